@@ -277,13 +277,13 @@ def outages(results):
     which = f" (the first {style.MAX_LINES} cells)" * (len(series) > style.MAX_LINES)
     lengths = [sorted(ns / 1e9 for ns in of_runs(s, "longest_outage_ns")) for s in series]
     if not any(map(any, lengths)):
-        raise NoData("outages: takes a sweep in which a run had an outage")
+        raise NoData("outages: takes a sweep with requests")
     fig, ax = style.figure()
     style.title(fig, "The longest outage of each run" + which, results)
     for each, values, colour, marker in zip(series, lengths, style.COLOURS, style.MARKERS):
         ax.step([0, *values], np.linspace(0, 1, len(values) + 1), where="post", color=colour,
                 marker=marker, markevery=(1, max(1, len(values) // 40)), clip_on=False,
-                label=f"{each.label}: an outage in {sum(map(bool, values))} of {len(values)} runs")
+                label=f"{each.label} ({len(values)} runs)")
     ax.set(xlabel="longest time in which no request succeeded", xlim=(0, None), ylim=(0, 1.02),
            ylabel="runs with no longer outage")
     ax.xaxis.set_major_formatter(lambda v, _: style.in_time(v) if v else "none")

@@ -1,5 +1,4 @@
-// Says what happened in a run of any algorithm that states the shared facts: who was elected, and
-// which value was chosen.
+// Says which value was chosen, in a run of any algorithm that states the shared facts.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -20,48 +19,6 @@ PerNode<std::size_t> group_indices(std::span<const Group> groups) {
   }
   return indices;
 }
-
-class ElectionNarrator final : public Narrator {
- public:
-  explicit ElectionNarrator(std::span<const Group> groups) : group_of_(group_indices(groups)) {}
-
-  void subscribe(Subscriptions& to) override { to.subscribe<Elected>(this); }
-  void on(const Elected&, const StatedFact& heard) {
-    elections_[group_of_[heard.node]].push_back({heard.node, heard.at});
-  }
-
-  void tell(std::vector<Sentence>& findings, Time) const override {
-    constexpr std::size_t max_groups = 3;
-    std::size_t told = 0;
-    for (const auto& [group, all] : elections_) {
-      if (++told <= max_groups) findings.push_back(sentence(all));
-    }
-    if (told <= max_groups) return;
-    findings.emplace_back("{} elected leaders too", counted(told - max_groups, "more group"));
-  }
-
- private:
-  struct Election {
-    NodeId node;
-    Time at;
-  };
-
-  static Sentence sentence(const std::vector<Election>& all) {
-    Sentence words("{} was elected at {}", all.front().node, all.front().at);
-    if (all.size() > 4) {
-      return words += Sentence("; {} followed, the last of {} at {}",
-                               counted(all.size() - 1, "election"), all.back().node, all.back().at);
-    }
-    for (std::size_t i = 1; i < all.size(); ++i) {
-      words += Sentence(", then {} at {}", all[i].node, all[i].at);
-    }
-    return words;
-  }
-
-  PerNode<std::size_t> group_of_;
-  std::map<std::size_t, std::vector<Election>> elections_;  // by group
-};
-const RegisterNarrator<ElectionNarrator> election_narrator("elections", {});
 
 // Follows single-decree consensus. A value is chosen once a quorum has accepted it in one ballot.
 class ChoiceNarrator final : public Narrator {

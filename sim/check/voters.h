@@ -20,6 +20,9 @@ class Voters {
  public:
   explicit Voters(Group group);
 
+  // All nodes of the group, whether or not they vote.
+  const std::vector<NodeId>& members() const { return group_.nodes; }
+
   static FactSet interests() {
     return facts<Reconfigured, SnapshotInstalled, VotersChanged, Executed, Checkpointed>();
   }

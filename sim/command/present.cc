@@ -4,11 +4,10 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/fault/act.h"
 #include "sim/measure/latency.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/summary.h"
-#include "sim/output/text/names.h"
+#include "sim/run/faults.h"
 #include "sim/run/metrics.h"
 
 namespace ballast {
@@ -74,27 +73,12 @@ std::string messages(const Counters& counters) {
                    if_any(counters.retransmitted, ", {} retransmitted by TCP"));
 }
 
-// "crash of n2 at 3.000 s for 500ms". Names the nodes only if they are few.
-std::string fault_words(const FiredFault& fired, const Names& names) {
-  Fault fault = fired.fault;
-  if (!fired.fired) return formatted("{} never fired", name_of(fault.action));
-  std::vector<std::vector<NodeId>> targets;
-  for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
-  const bool are_few = targets.size() == 1 && !targets[0].empty() && targets[0].size() <= 3;
-  const auto* crash = fault.action.get_if<Crash>();
-  std::string place = are_few ? names.of(Sentence(" of {}", targets[0])) : "";
-  if (const auto* link = fault.action.get_if<LinkDown>())
-    place = formatted(" between {} and {}", in_quotes(link->between.at(0)),
-                      in_quotes(link->between.at(1)));
-  return formatted("{}{} at {}{}{}", name_of(fault.action), place, to_brief_text(fault.at),
-                   fault.lasts ? " for " + rounded(*fault.lasts) : "",
-                   crash != nullptr && crash->refuse ? ", refusing" : "");
-}
-
-std::string faults(const RunOutcome& outcome, const Names& names) {
+std::string faults(const RunOutcome& outcome, std::uint32_t servers) {
   std::vector<std::string> shown;
   for (const FiredFault& each : outcome.faults) {
-    if (shown.size() < 4) shown.push_back(fault_words(each, names));
+    if (shown.size() == 4) break;
+    shown.push_back(each.fired ? fault_words(each.fault, servers)
+                               : formatted("{} never fired", name_of(each.fault.action)));
   }
   shown.push_back(if_any(outcome.faults.size() - shown.size(), "and {} more"));
   return outcome.faults.empty() ? "none" : joined(shown, "; ");
@@ -135,7 +119,8 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
 void add_values(const RunMetrics& metrics, std::span<const Metric> asked,
                 std::vector<ResultLine>& lines) {
   for (const auto& [info, value] : metrics.others.all()) {
-    const bool is_dull = value == (info.name == "availability" ? scale_of(info.unit) : 0);
+    const bool is_dull = is_shown_on_request(info.name) ||
+                         value == (info.name == "availability" ? scale_of(info.unit) : 0);
     if (is_dull && index_of(asked, info.name) == asked.size()) continue;
     lines.push_back({"metrics", joined({std::string(info.name), metric_words(info.unit, value),
                                         std::string(info.per)},
@@ -188,11 +173,14 @@ Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const St
   Result result{.headline = run_headline(scenario, outcome),
                 .verdict = outcome.verdict,
                 .notes = outcome.notes};
+  // The headline has the first missed bound, or else the first reason.
+  const bool has_bound = leads_with_missed_bound(outcome);
+  for (std::size_t i = has_bound ? 1 : 0; i < outcome.missed.size(); ++i)
+    result.explanation.push_back({"", outcome.missed[i]});
   if (outcome.verdict == Verdict::inconclusive) {
-    for (std::size_t i = 1; i < outcome.reasons.size(); ++i)
-      result.explanation.push_back({"", "and " + outcome.reasons[i]});
+    for (std::size_t i = has_bound ? 0 : 1; i < outcome.reasons.size(); ++i)
+      result.explanation.push_back({"", (i == 0 ? "inconclusive: " : "and ") + outcome.reasons[i]});
   }
-  for (const std::string& missed : outcome.missed) result.explanation.push_back({"", missed});
   if (story == nullptr) return result;
   for (const std::string& sentence : in_short(*story)) result.explanation.push_back({"", sentence});
   return result;
@@ -206,7 +194,7 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
       {"nodes", group_legend(scenario)},
       {"happened", activity(outcome)},
       {"messages", messages(outcome.counters)},
-      {"faults", faults(outcome, Names(scenario))}};
+      {"faults", faults(outcome, scenario.server_count())}};
   const RunMetrics metrics = metrics_of(outcome);
   add_requests(outcome, metrics.requests, lines);
   if (outcome.statistics) {

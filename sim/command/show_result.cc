@@ -55,9 +55,9 @@ std::string table_text(const ResultTable& table, const Painter& paint) {
 // Scripts look for a verdict, so its line is not wrapped.
 std::string headline_text(const Result& result, const Painter& paint) {
   if (!result.verdict) return result.headline.empty() ? "" : wrap("", result.headline, 0);
-  const Color color = result.verdict == Verdict::held       ? Color::green
-                      : result.verdict == Verdict::violated ? Color::red
-                                                            : Color::yellow;
+  Color color = result.verdict == Verdict::held ? Color::green : Color::yellow;
+  if (result.verdict == Verdict::violated || result.headline.starts_with(missed_word))
+    color = Color::red;
   const std::size_t length = std::min(
       {result.headline.find("  "), result.headline.find_first_of(":,"), result.headline.size()});
   return formatted("{}{}\n", paint(color, result.headline.substr(0, length)),

@@ -27,7 +27,7 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
                              std::uint64_t seed)
     : schedule_(std::move(schedule)),
       groups_(std::move(groups)),
-      roles_(groups_.front().nodes),
+      roles_(groups_),
       needs_(schedule_.size()),
       fire_count_(schedule_.size()),
       to_come_(schedule_.size()),
@@ -330,6 +330,7 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
   const std::size_t self = applied_.size();
   const std::size_t record = history_.size();
   history_.push_back({fault, true, leaves_model(fault.action)});
+  history_.back().scheduled = firing.index;
   history_.back().fault.until.reset();
   history_.back().awaits_until = fault.until.has_value();
   has_left_model_ = has_left_model_ || history_.back().outside_model;

@@ -21,6 +21,7 @@ struct FiredFault {
   bool outside_model = false;
   std::string why{};
   bool awaits_until = false;  // the event of its `until` has not come
+  std::size_t scheduled = 0;  // The index in the schedule, if the fault has fired.
 };
 
 class FaultInjector {
@@ -59,9 +60,10 @@ class FaultInjector {
   void finish();
 
   void hear(const StatedFact& heard) { roles_.hear(heard); }
-  void crashed(NodeId node) { roles_.crashed(node); }
+  void crashed(NodeId node, Time at) { roles_.crashed(node, at); }
   void booted(NodeId node, Time at) { roles_.booted(node, at); }
   const RoleTracker& roles() const { return roles_; }
+  LeaderTimeline& leaders() { return roles_.leaders(); }
 
   // The faults so far, in firing order, with explicit nodes, times and event counts. Used as a
   // schedule, the list reproduces the run.
@@ -153,7 +155,7 @@ class FaultInjector {
   std::vector<Needs> needs_;               // by index into schedule_
   std::vector<std::uint64_t> fire_count_;  // by index into schedule_
   OccurrenceMask occurrences_ = 0;
-  FactSet facts_ = RoleTracker::leadership();
+  FactSet facts_ = LeaderTimeline::interests();
   std::vector<AppliedFault> applied_;
   std::vector<Firing> origins_;      // by index into applied_
   std::vector<std::size_t> active_;  // indices into applied_

@@ -45,13 +45,12 @@ void RoleTracker::hear(const StatedFact& heard) {
   State& state = state_of(heard.node);
   if (follow_log(*heard.fact, state)) return;
   ++changes_;
-  if (const auto* elected = heard.fact->get_if<Elected>()) {
+  leaders_.hear(heard);
+  if (heard.fact->is<Elected>()) {
     states_roles_ = states_roles_ || is_member(heard.node);
     if (states_roles_) inferred_ = {};
-    state.leading = elected->term;
     state.campaigning = {};
-  } else if (const auto* down = heard.fact->get_if<SteppedDown>()) {
-    if (down->term >= state.leading) state.leading = {};
+  } else if (heard.fact->is<SteppedDown>()) {
     state.campaigning = {};
   } else if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
     state.campaigning = campaigned->term;
@@ -90,8 +89,7 @@ void RoleTracker::infer_leader(const World& world) {
   std::pair<bool, std::uint64_t> highest;
   for (const NodeId member : members_) {
     if (!world.is_up(member)) continue;
-    const std::pair rank{world.process(member).standing({}).leads.value_or(false),
-                         state(member).traffic};
+    const std::pair rank{leaders_.tenure_of(member) != nullptr, state(member).traffic};
     if (rank <= highest) continue;
     highest = rank;
     best = member;
@@ -103,9 +101,9 @@ void RoleTracker::infer_leader(const World& world) {
 }
 
 // Keep the log's length: the log is durable, and a restarted node states only changes to it.
-void RoleTracker::crashed(NodeId node) {
+void RoleTracker::crashed(NodeId node, Time at) {
+  leaders_.crashed(node, at);
   State& state = state_of(node);
-  state.leading = {};
   state.campaigning = {};
   state.locks = 0;
   state.traffic = 0;
@@ -151,13 +149,18 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
   return true;
 }
 
+Ballot RoleTracker::stated_term(NodeId node) const {
+  const Tenure* tenure = leaders_.tenure_of(node);
+  return tenure != nullptr && tenure->is_stated ? tenure->term : Ballot{};
+}
+
 NodeId RoleTracker::leader(const std::vector<NodeId>& among) const {
   if (inferred_ && std::find(among.begin(), among.end(), inferred_) != among.end())
     return inferred_;
   NodeId best;
-  Term term;
+  Ballot term;
   for (const NodeId node : among) {
-    const Term leading = state(node).leading;
+    const Ballot leading = stated_term(node);
     if (leading > term) {
       term = leading;
       best = node;

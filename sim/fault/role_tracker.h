@@ -1,6 +1,6 @@
 // Tracks each node's role from the facts that it states: leader, candidate, length of the log.
-// Selectors use it to find the node that has a role now. The leader of nodes that state no
-// elections is inferred from their traffic and their state.
+// Selectors use it to find the node that has a role now. If the timeline of leaders cannot
+// name one leader, because the nodes state no elections, their traffic decides.
 #pragma once
 
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/fault/leader_timeline.h"
 #include "sim/fault/selector.h"
 #include "sim/kernel/world.h"
 #include "sim/protocol/checking/checker.h"
@@ -16,15 +17,18 @@ namespace ballast {
 
 class RoleTracker {
  public:
-  // `members` are the nodes whose leader may have to be inferred; ascending.
-  explicit RoleTracker(std::vector<NodeId> members = {}) : members_(std::move(members)) {}
+  // Only the leader of the first group is ever inferred. REQUIRES a group.
+  explicit RoleTracker(std::span<const Group> groups)
+      : leaders_(groups), members_(groups.front().nodes) {}
 
-  // Leadership is always tracked. The other facts are frequent, so they are tracked only if needed.
-  static FactSet leadership() { return facts<Elected, SteppedDown>(); }
+  LeaderTimeline& leaders() { return leaders_; }
+  const LeaderTimeline& leaders() const { return leaders_; }
+
+  // Leaders are always tracked. The other facts are frequent, so they are tracked only if needed.
   static FactSet everything();
 
   void hear(const StatedFact& heard);
-  void crashed(NodeId node);
+  void crashed(NodeId node, Time at);
   void booted(NodeId node, Time at);
 
   // Whether a member has stated an election, or is a balancer and so has none. No traffic is needed
@@ -41,10 +45,10 @@ class RoleTracker {
   // Whether the node has the role or, for a randomly chosen role, is eligible for it.
   bool has_role(Role role, NodeId node, const std::vector<NodeId>& among) const;
 
-  // The leader with the highest term among these nodes, if any. A node stops being a leader when it
-  // crashes or steps down.
+  // The node in office with the highest term among these nodes, if any. It may be frozen or
+  // isolated, so that a schedule can first isolate the leader and then crash it.
   NodeId leader(const std::vector<NodeId>& among) const;
-  bool leads(NodeId node) const { return state(node).leading != Term{}; }
+  bool leads(NodeId node) const { return stated_term(node) != Ballot{}; }
   // Whether the node has started an election and has neither won nor stepped down.
   bool is_candidate(NodeId node) const { return state(node).campaigning != Term{}; }
   std::uint64_t log_length(NodeId node) const { return state(node).log; }
@@ -55,7 +59,6 @@ class RoleTracker {
 
  private:
   struct State {
-    Term leading;      // the term that it leads, or zero
     Term campaigning;  // the term in which it stands for election, or zero
     std::uint64_t log = 0;
     std::uint64_t committed = 0;
@@ -65,6 +68,8 @@ class RoleTracker {
     std::uint64_t traffic = 0;  // recent messages and answers, weighted
   };
   static bool follow_log(const Fact& fact, State& state);
+  // The term in which the node has stated its election, or zero unless it is in office.
+  Ballot stated_term(NodeId node) const;
   State& state_of(NodeId node);
   State state(NodeId node) const {
     return node.value < states_.size() ? states_[node.value] : State{};
@@ -74,6 +79,7 @@ class RoleTracker {
     return std::binary_search(members_.begin(), members_.end(), node);
   }
 
+  LeaderTimeline leaders_;
   std::vector<State> states_;  // by node
   std::vector<NodeId> members_;
   bool states_roles_ = false;

@@ -137,6 +137,28 @@ void Network::keep_order(Link& link, Time& arrival) {
   link.last_arrival = arrival;
 }
 
+bool Network::delivers_nothing(NodeId from, NodeId to) const {
+  if (is_cut(from, to) || is_clogged(from, to)) return true;
+  const auto loses_all = [&](NodeId here, NodeId next) {
+    return std::ranges::any_of(faults_, [&](const LinkFault& fault) {
+      const Loss* loss = fault.condition ? std::get_if<Loss>(&*fault.condition) : nullptr;
+      return loss != nullptr && loss->rate >= Ratio{1, 1} && acts_on(fault, here, next);
+    });
+  };
+  return loses_all(from, to) || any_hop(from, to, loses_all);
+}
+
+std::vector<std::pair<NodeId, NodeId>> Network::used_links() const {
+  std::vector<std::pair<NodeId, NodeId>> used;
+  const auto node = [](std::uint64_t from_0) {
+    return NodeId{static_cast<std::uint32_t>(from_0 + 1)};
+  };
+  for (const std::uint64_t number : links_.numbers()) {
+    if (links_[number].count > 0) used.emplace_back(node(number / nodes_), node(number % nodes_));
+  }
+  return used;
+}
+
 Delivery Network::send_slow(NodeId from, NodeId to, Time now, std::uint64_t bytes) {
   Link& used = link(from, to);
   const std::uint64_t number = used.count++;

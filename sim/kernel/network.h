@@ -148,6 +148,10 @@ class Network {
   bool is_clogged(NodeId from, NodeId to) const {
     return clogs_ > 0 && route_has(&Harm::clogged, from, to);
   }
+  // Whether the route is cut or clogged, or a fault makes it lose every message.
+  bool delivers_nothing(NodeId from, NodeId to) const;
+  // The sender and the receiver of each link on which anything was sent, in no particular order.
+  std::vector<std::pair<NodeId, NodeId>> used_links() const;
   // False if no condition can act on the sending of a message from `from` to `to`.
   bool may_meet_conditions(NodeId from, NodeId to) const {
     return faults_.size() > cuts_ + clogs_ && (harm(from, to).impaired || link(from, to).routed);

@@ -487,6 +487,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   const std::uint64_t message = next_message_++;
   AnyPool& pool = pools_[outgoing.payload];
   ++counters_.sent;
+  ++at(from).sent;
   const std::uint64_t content = pool.digest(outgoing.payload.slot);
   fingerprint_.fold(outgoing.to.value);
   fingerprint_.fold(content);

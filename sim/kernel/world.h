@@ -224,6 +224,8 @@ class World {
   // Whether none of the node's facts and messages are waiting for its CPU or for a flush.
   bool is_settled(NodeId node) const { return at(node).held.empty() && at(node).working.empty(); }
   const Usage& usage(NodeId node) const { return at(node).usage; }
+  // The node's part of Counters::sent.
+  std::uint64_t sent(NodeId node) const { return at(node).sent; }
   // How often the node reached each of its algorithm's goals; empty if it never reached any.
   const std::vector<std::uint64_t>& reached(NodeId node) const { return at(node).reached; }
   const Pools& pools() const { return pools_; }
@@ -346,6 +348,7 @@ class World {
     std::vector<std::uint32_t> waiting;           // queue entries popped during a pause, in order
     HashMap<std::uint64_t, ConnectionId> askers;  // of its unanswered requests, by call_of()
     std::vector<std::uint64_t> reached;
+    std::uint64_t sent = 0;
     std::vector<std::uint32_t> keyed_timers;  // all its further slots
     std::vector<std::uint32_t> idle_timers;   // those of them that are not armed
     std::uint64_t crashed_by = 0;             // FullDisk: the condition that crashed the node

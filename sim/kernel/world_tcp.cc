@@ -77,6 +77,7 @@ class World::TcpHost final : public Tcp::Host {
     const Outgoing outgoing{path.from, payload, path.connection};
     const std::uint64_t message = w_.next_message_++;
     ++w_.counters_.sent;
+    ++w_.at(path.from).sent;
     if (w_.watched(OccurrenceKind::sent))
       w_.show_sent(path.from, outgoing, message, {1, {}, 0, {now()}, 0}, w_.last_event(), {});
     hand_over(path.from, outgoing, message, w_.last_event());

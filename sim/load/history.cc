@@ -204,7 +204,7 @@ void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
   } else {
     w.raw(operation);
   }
-  w.member("time", line.invocation ? op.invoked.ns : op.returned.ns);
+  w.member("time", line.at().ns);
   w.member("client", client);
   w.member("session", op.request.session);
   w.member("event", line.event.value);

@@ -9,6 +9,7 @@
 
 #include "sim/check/client_operation.h"
 #include "sim/measure/histogram.h"
+#include "sim/measure/outages.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/fact.h"
 
@@ -19,6 +20,14 @@ struct HistoryLine {
   bool invocation = false;
   const ClientOperation* operation = nullptr;
   EventId event;
+  bool is_abandoned = false;  // The operation ends because its own client has crashed.
+
+  Time at() const { return invocation ? operation->invoked : operation->returned; }
+  RequestEvent what() const {
+    if (invocation) return RequestEvent::began;
+    if (operation->succeeded()) return RequestEvent::succeeded;
+    return is_abandoned ? RequestEvent::abandoned : RequestEvent::failed;
+  }
 };
 
 // Hears Invoked and Returned. Keeps counts and latencies in constant memory; keeps the operations

@@ -170,6 +170,7 @@ struct Workload {
   std::uint64_t value_size = 0;
   std::uint32_t fan_out = 1;
   Duration timeout{5'000'000'000};
+  std::optional<Duration> latency_limit;
   std::optional<Duration> retry_after = Duration{250'000'000};
   std::uint32_t attempts = 1;
   std::optional<Ratio> retry_budget;
@@ -245,6 +246,10 @@ struct Workload {
           .at_most(10'000),
       field("timeout", &Workload::timeout,
             "The time after which a client gives up; the outcome is then unknown.")
+          .at_least(1),
+      field("latency_limit", &Workload::latency_limit,
+            "The latency that your SLO allows. A slower request counts against the metric "
+            "availability, even if it succeeds.")
           .at_least(1),
       field("retry_after", &Workload::retry_after,
             "The time after which a client retries an unanswered request, at another server if "

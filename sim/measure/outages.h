@@ -1,76 +1,61 @@
 // Finds the outages of a service from the requests of its clients.
 //
-// A *wait* begins with the first request after a success, and ends with the next success of any
-// request. Failed requests do not end it. A wait is an *outage* if it lasts at least 100 ms, and
-// more than twice as long as every wait before the first fault. So a slow service is not called
-// down. Nor is one that a fault has slowed: a wait in which no request failed must also be twice as
-// long as the waits around it. A wait during a failover needs only twice the median latency.
+// An outage is a period in which requests wait or fail, and none succeeds. It begins as soon as a
+// request is open, and ends with the next success. It has no minimum length: a healthy service has
+// a short one before each answer.
+//
+// If no request is open for a while after the outage's last failure, that pause does not count,
+// because the service may have come back at any time in it.
 #pragma once
 
-#include <algorithm>
-#include <array>
+#include <cstdint>
 #include <optional>
-#include <span>
-#include <vector>
 
-#include "sim/base/time.h"
-#include "sim/measure/histogram.h"
+#include "sim/measure/period.h"
 
 namespace ballast {
 
-struct Period {
-  Time from;
-  Time to;
-
-  Duration length() const { return to - from; }
-  // Negative if the two are apart.
-  Duration overlap(const Period& other) const {
-    return std::min(to, other.to) - std::max(from, other.from);
-  }
-};
+// A step in the life of a request. A request is abandoned if its own client crashes.
+enum class RequestEvent : std::uint8_t { began, succeeded, failed, abandoned };
 
 struct Outage : Period {
-  bool is_final = false;  // no request succeeded after it
+  Duration pause = {};
+  std::uint64_t requests = 0;  // The number that began in the outage.
+  std::uint64_t failures = 0;  // The number that failed in it.
+  bool is_first = false;       // No request had succeeded before it.
+  bool is_final = false;       // No request succeeded after it.
+
+  Duration downtime() const { return length() - pause; }
 };
 
-class OutageFinder {
+// Follows one set of requests in constant memory.
+class OutageTracker {
  public:
-  void began(Time at);
-  void ended(Time at, bool succeeded);
-  // Call this before the first call above that follows the fault.
-  void first_fault(Time at) { first_fault_ = at; }
+  // Takes the events in the order of time. Returns the outage that the event ends, or null. The
+  // pointer is valid until the next call.
+  const Outage* record(RequestEvent event, Time at);
 
-  // The start of the present wait.
-  std::optional<Time> waiting_since() const { return since_; }
-  // In order of time. `answered` holds the latencies of the successful requests.
-  std::vector<Outage> outages(Time now, const Histogram& answered,
-                              std::span<const Period> failovers) const;
+  // The outage that has not ended yet. It lasts until `now`, or until its last request has failed.
+  std::optional<Outage> ongoing(Time now) const;
+  // Both include the ongoing outage, and return nothing if there was none.
+  std::optional<Outage> longest(Time now) const;
+  std::optional<Outage> longest_after_first_success(Time now) const;
 
  private:
-  struct LongWait : Outage {
-    std::uint64_t number = 0;  // among all waits
-    bool has_failure = false;
-    std::uint64_t requests = 0;  // that began in it
-    Duration nearby;             // the usual wait just before or just after it, whichever is longer
-  };
-
-  void end_wait(Period wait);
-  Duration usual_of_recent() const;
+  const Outage* end_outage(Time at);
 
   std::uint64_t open_ = 0;
-  std::optional<Time> since_;
-  Time idle_since_;             // when the last open request ended
-  std::optional<Period> idle_;  // a long time without requests, since the last failure of this wait
-  Time first_fault_ = Time::max();
   bool has_succeeded_ = false;
-  std::uint64_t calm_waits_ = 0;  // before the first fault
-  Duration longest_calm_;
-  bool has_failure_ = false;    // in the present wait
-  std::uint64_t requests_ = 0;  // likewise
-  std::uint64_t waits_ = 0;
-  std::array<Duration, 8> recent_{};  // a ring of the last waits
-  std::vector<LongWait> long_waits_;
-  std::size_t settled_ = 0;  // the long waits that have left the ring
+  std::optional<Outage> ongoing_;  // Its end is its last failure so far.
+  Outage ended_;
+  std::optional<Outage> longest_first_;
+  std::optional<Outage> longest_later_;
 };
+
+// Tells an outage from a run of bad luck. Suppose that each request goes unserved independently, as
+// `unserved` of `asked` did. Returns whether the chance is below 5 % that any of `attempts`
+// requests begins a streak of so many unserved ones. No metric depends on this test.
+bool is_streak_significant(std::uint64_t streak, std::uint64_t unserved, std::uint64_t asked,
+                           std::uint64_t attempts);
 
 }  // namespace ballast

@@ -80,6 +80,10 @@ struct ResultLine {
   bool is_verbatim = false;  // it is never wrapped, because the reader may copy it
 };
 
+// If a bound of `expect` was missed and nothing was violated, a headline begins with this word in
+// place of the verdict.
+inline constexpr std::string_view missed_word = "MISSED";
+
 // The members stand in the order in which the terminal shows them.
 struct Result {
   std::string title = {};

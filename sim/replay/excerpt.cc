@@ -145,13 +145,14 @@ void ExcerptRecorder::note_periods(const Occurrence& seen) {
     if (!fault.node) note_links(fault, seen.at);
   }
   if (seen.what == OccurrenceKind::crashed) {
-    roles_.crashed(seen.node);
+    leaders_.crashed(seen.node, seen.at);
   } else if (seen.fact != nullptr && (seen.fact->is<Elected>() || seen.fact->is<SteppedDown>())) {
-    roles_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
+    leaders_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
   } else {
     return;
   }
-  set_period(Excerpt::Period::Kind::leader, seen.node, "leader", roles_.leads(seen.node), seen.at);
+  set_period(Excerpt::Period::Kind::leader, seen.node, "leader",
+             leaders_.tenure_of(seen.node) != nullptr, seen.at);
 }
 
 Excerpt ExcerptRecorder::take(RunOutcome outcome) {

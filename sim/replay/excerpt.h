@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/fault/role_tracker.h"
+#include "sim/fault/leader_timeline.h"
 #include "sim/output/record/trace_record.h"
 #include "sim/run/run.h"
 
@@ -85,7 +85,7 @@ class ExcerptRecorder final : public Recorder {
   std::uint64_t last_ = 0;
   std::uint64_t next_ = 0;
   bool awaits_state_ = false;  // the last record began a step
-  RoleTracker roles_;
+  LeaderTimeline leaders_;
   FaultTimeline faults_;
   std::map<std::string, std::size_t> latest_;  // index of the period, by node and name
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/base/mean.h"
+
 namespace ballast {
 
 ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
@@ -12,24 +14,31 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
       length_(scenario.length()),
       sampled_(sampled) {
   if (scenario.statistics) steady_.emplace(*scenario.statistics);
+  if (sampled) partial_outages_.emplace(scenario);
+  if (!workload_) return;
+  availability_.latency_limit = workload_->latency_limit.value_or(Duration::max());
+  const auto* closed = std::get_if<Closed>(&workload_->arrivals);
+  if (closed != nullptr && !workload_->script) availability_.think_time = mean_of(closed->think);
 }
 
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_ && measuring_) measure(line);
   if (injector_.fired().size() != faults_seen_) follow_faults(line);
+  const Outage* ended = outages_.record(line.what(), line.at());
+  if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
+  if (partial_outages_) partial_outages_->record(line, ended);
   OperationTally& tally = operations_[static_cast<std::size_t>(op.operation)];
   if (line.invocation) {
     ++tally.invoked;
-    outages_.began(op.invoked);
     first_invocation_ = std::min(first_invocation_, op.invoked);
     return occupancy_.enter(op.invoked);
   }
   tally.ok += op.succeeded();
-  outages_.ended(op.returned, op.succeeded());
   if (!op.succeeded()) failing_clients_.insert(op.client);
   last_return_ = op.returned;
   const Duration waited = op.returned - op.invoked;
+  if (!line.is_abandoned) availability_.add(op.succeeded(), waited);
   occupancy_.leave(op.returned, waited);
   if (sampled_)
     interval_latencies_.record(
@@ -37,7 +46,6 @@ void ClientMetrics::record(const HistoryLine& line) {
 }
 
 void ClientMetrics::follow_faults(const HistoryLine& line) {
-  if (faults_seen_ == 0) outages_.first_fault(injector_.fired().front().fault.at);
   faults_seen_ = injector_.fired().size();
   if (occupancy_.there() == 0) idle_.push_back({last_return_, line.operation->invoked});
 }

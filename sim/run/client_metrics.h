@@ -1,13 +1,15 @@
-// Measures the client operations of a run: occupancy, outages, steady-state statistics, and the
-// latencies of the current sample.
+// Measures the client operations of a run: occupancy, availability, outages, steady-state
+// statistics, and the latencies of the current sample.
 #pragma once
 
 #include <optional>
 #include <set>
 
 #include "sim/load/history.h"
+#include "sim/measure/availability.h"
 #include "sim/measure/occupancy.h"
 #include "sim/measure/steady_state.h"
+#include "sim/run/partial_outages.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
 
@@ -27,7 +29,14 @@ class ClientMetrics {
   // The throughput from the start of the workload to `now`, or to the end of a finite workload.
   Throughput throughput(Time now) const;
 
-  const OutageFinder& waits() const { return outages_; }
+  // This has the requests that have ended.
+  const AvailabilityTally& availability() const { return availability_; }
+  const OutageTracker& outages() const { return outages_; }
+  const OutageTracker& write_outages() const { return write_outages_; }
+  // See PartialOutages::worst(). REQUIRES a sampled run.
+  std::optional<OutageReport> worst_partial_outage(Time now) {
+    return partial_outages_->worst(now, outages_.ongoing(now));
+  }
   // Whether no request was open at any time of the period. REQUIRES that a fault began it.
   bool was_idle(Period period) const;
   // The clients of which a request has failed.
@@ -46,7 +55,10 @@ class ClientMetrics {
   const FaultInjector& injector_;
   const std::optional<Workload>& workload_;
   Duration length_;  // of the run
-  OutageFinder outages_;
+  AvailabilityTally availability_;
+  OutageTracker outages_;
+  OutageTracker write_outages_;
+  std::optional<PartialOutages> partial_outages_;
   std::size_t faults_seen_ = 0;
   std::vector<Period> idle_;  // the times without an open request in which a fault began
   std::set<NodeId> failing_clients_;

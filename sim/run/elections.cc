@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <map>
 
 #include "sim/base/mean.h"
 #include "sim/base/parse.h"
@@ -103,7 +104,33 @@ std::string split_votes(const Timeouts& all, const Scenario& scenario) {
   return {};
 }
 
+Sentence elections_of_group(const std::vector<Tenure>& all) {
+  constexpr std::size_t max_named = 4;
+  Sentence words("{} was elected at {}", all.front().node, all.front().from);
+  if (all.size() > max_named) {
+    return words += Sentence("; {} followed, the last of {} at {}",
+                             counted(all.size() - 1, "election"), all.back().node, all.back().from);
+  }
+  for (const Tenure& each : std::span(all).subspan(1))
+    words += Sentence(", then {} at {}", each.node, each.from);
+  return words;
+}
+
 }  // namespace
+
+std::vector<Sentence> election_findings(const LeaderTimeline& leaders) {
+  constexpr std::size_t max_groups = 3;
+  std::map<std::size_t, std::vector<Tenure>> by_group;
+  for (const Tenure& each : leaders.tenures()) by_group[each.group].push_back(each);
+  std::vector<Sentence> findings;
+  for (const auto& [group, all] : by_group) {
+    if (findings.size() < max_groups) findings.push_back(elections_of_group(all));
+  }
+  if (by_group.size() > max_groups)
+    findings.emplace_back("{} elected leaders too",
+                          counted(by_group.size() - max_groups, "more group"));
+  return findings;
+}
 
 std::string split_votes(const Scenario& scenario) {
   const std::optional<Timeouts> all = timeouts_of(scenario);

@@ -1,4 +1,4 @@
-// Explains from the election timeouts why a group has no leader.
+// Says who was elected, or explains from the election timeouts why a group has no leader.
 #pragma once
 
 #include <string>
@@ -6,6 +6,9 @@
 #include "sim/run/run.h"
 
 namespace ballast {
+
+// A finding for each of the first few groups that have had a leader.
+std::vector<Sentence> election_findings(const LeaderTimeline& leaders);
 
 // Returns a reason why every election may split the vote, or an empty string: "all five election
 // timeouts are 300 ms".

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/fault/act.h"
 #include "sim/kernel/world.h"
 
 namespace ballast {
@@ -94,6 +97,20 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
   std::vector<FaultPeriod> changed;
   if ((fault_occurrences & mask_of(seen.what)) != 0) enter(timeline, seen, world, changed);
   return changed;
+}
+
+std::string fault_words(Fault fault, std::uint32_t servers) {
+  std::vector<std::vector<NodeId>> targets;
+  for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
+  const bool are_few = targets.size() == 1 && !targets[0].empty() && targets[0].size() <= 3;
+  const auto* crash = fault.action.get_if<Crash>();
+  std::string place = are_few ? Sentence(" of {}", targets[0]).text(servers) : "";
+  if (const auto* link = fault.action.get_if<LinkDown>())
+    place = formatted(" between {} and {}", in_quotes(link->between.at(0)),
+                      in_quotes(link->between.at(1)));
+  return formatted("{}{} at {}{}{}", name_of(fault.action), place, to_brief_text(fault.at),
+                   fault.lasts ? " for " + rounded(*fault.lasts) : "",
+                   crash != nullptr && crash->refuse ? ", refusing" : "");
 }
 
 OccurrenceMask wanted_by(const Checks& checks) {

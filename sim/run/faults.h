@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "sim/check/checks.h"
+#include "sim/fault/fault.h"
 #include "sim/kernel/observer.h"
 
 namespace ballast {
@@ -20,6 +21,10 @@ constexpr OccurrenceMask fault_occurrences =
 // without a duration is there twice.
 std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen,
                                        const World& world);
+
+// A fault as it has fired: "crash of n2 at 3.000 s for 500 ms". Names the nodes only if they are
+// few.
+std::string fault_words(Fault fault, std::uint32_t servers);
 
 // The occurrences that notify_checks() needs for these checks.
 OccurrenceMask wanted_by(const Checks& checks);

@@ -7,7 +7,8 @@
 namespace ballast {
 
 // Measures the service_metrics as far as the run has come. Call this at the end of the duration,
-// before a check heals the faults. Also tells the outages of a recorded run, and notes idle faults.
+// before a check heals the faults. Also observes the outages of a recorded run, and notes idle
+// faults.
 MetricValues measure_service(const RunContext& run);
 // Sets RunOutcome::metrics from the meters and from measure_service().
 void report_metrics(const RunContext& run, const MetricValues& of_service);
@@ -16,13 +17,15 @@ RunMetrics metrics_of(const RunOutcome& outcome);
 // The metrics to which the bounds of `expect` apply; see RunOutcome::final_latencies.
 RunMetrics final_metrics_of(const RunOutcome& outcome);
 // Judges the final metrics. A run without a value misses the requirement, with one exception: a run
-// with neither failover nor outage meets any limit on failover_time.
+// that has kept its leader meets any limit on failover_time. A failover or an outage that the end
+// of the run has cut off meets no upper bound.
 bool meets(const RunOutcome& outcome, const Requirement& required);
 
 // Continues a copy of the run until its open operations have ended, and sets the final
-// histograms. An operation counts as failed if it outlasts as many events again as the run had.
+// histograms and availability. An operation counts as failed if it outlasts as many events again as
+// the run had.
 void await_open_operations(World world, FaultInjector injector, const HistoryRecorder& history,
-                           RunOutcome& outcome);
+                           AvailabilityTally availability, RunOutcome& outcome);
 
 // Fills in RunOutcome::missed, or adds a note on why the bounds of `expect` do not apply.
 void judge_bounds(const Scenario& scenario, RunOutcome& outcome);

@@ -1,199 +1,156 @@
 #include "sim/run/outage_causes.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 
-#include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/measure/latency.h"
+#include "sim/run/fault_experiment.h"
+#include "sim/run/faults.h"
+#include "sim/run/partial_outages.h"
 
 namespace ballast {
 namespace {
 
-// The faults that hold at one time.
-class StandingFaults {
+// These two keep the reruns within a few seconds.
+constexpr std::uint64_t max_repeated_events = 1'000'000;
+constexpr std::size_t max_tested_faults = 12;
+
+constexpr std::uint64_t pairs_of_reruns = 3;
+
+// Measures the longest outage that a rerun has within the period of a reported one.
+class OutageProbe final : public Recorder {
  public:
-  StandingFaults(const FaultTimeline& timeline, Time at) {
-    for (const FaultPeriod& each : timeline.periods()) {
-      if (each.from > at || each.until <= at) continue;
-      if (each.target == FaultTarget::crash || each.target == FaultTarget::pause)
-        down_.insert(each.node);
-      if (each.name == "cut") cuts_.push_back(each.links);
-      if (each.name == cpu_overloaded) overloaded = each.node;
-      names.insert(in_quotes(each.target == FaultTarget::crash ? "crash" : each.name));
+  OutageProbe(const Scenario& scenario, const OutageReport& report)
+      : classes_(scenario), report_(report) {}
+
+  OccurrenceMask wants() const override { return 0; }
+  bool wants_states() const override { return false; }
+  void see(const Occurrence&, const World&) override {}
+  void line(const HistoryLine& line) override {
+    if (!belongs_to(*line.operation, report_.requests, classes_)) return;
+    if (const Outage* ended = outages_.record(line.what(), line.at())) measure(*ended);
+  }
+
+  Duration finish() {
+    if (const std::optional<Outage> ongoing = outages_.ongoing(report_.outage.to))
+      measure(*ongoing);
+    return longest_;
+  }
+
+ private:
+  void measure(const Outage& outage) {
+    longest_ = std::max(longest_, std::min(outage.downtime(), outage.overlap(report_.outage)));
+  }
+
+  RequestClasses classes_;
+  const OutageReport& report_;
+  OutageTracker outages_;
+  Duration longest_;
+};
+
+// The random choices of a fault depend on the other faults of its instant. So a fault is not
+// removed from the schedule, but made to wait for one that does not exist.
+void disarm(Fault& fault) {
+  fault.when.reset();
+  fault.every.reset();
+  fault.after = After{};
+}
+
+// Tests the faults that had fired by the end of one outage.
+class CauseSearch {
+ public:
+  CauseSearch(const Scenario& scenario, const RunOutcome& outcome, OutageReport& report,
+              const volatile int* interrupted)
+      : scenario_(scenario), report_(report), interrupted_(interrupted) {
+    scenario_.until = report.outage.to - Time{};
+    scenario_.expect.reset();
+    scenario_.statistics.reset();
+    // A fault may have saved work, so a rerun needs a limit of its own.
+    scenario_.budget.events = std::min(scenario.budget.events, 4 * max_repeated_events);
+    for (const FiredFault& each : outcome.faults) {
+      if (each.fired && each.fault.at < report.outage.to) firings_[each.scheduled].push_back(&each);
     }
   }
 
-  // Those of the nodes that run, and that can talk to `peer` if one is given.
-  std::vector<NodeId> working(std::vector<NodeId> nodes, NodeId peer = {}) const {
-    std::erase_if(nodes, [&](NodeId node) {
-      return down_.contains(node) || std::ranges::any_of(cuts_, [&](const LinkSet& cut) {
-               return cut.contains(node, peer) || cut.contains(peer, node);
-             });
-    });
-    return nodes;
-  }
+  std::size_t suspects() const { return firings_.size(); }
 
-  bool separate(const Group& senders, const Group& receivers) const {
-    return std::ranges::all_of(senders.nodes,
-                               [&](NodeId node) { return working(receivers.nodes, node).empty(); });
+  void run() {
+    for (const auto& [index, firings] : firings_) test_fault(index, firings);
+    report_.is_finding |= !report_.causes.empty();
+    // If each of two faults suffices, neither is a cause, but the outage is still their work.
+    if (!report_.is_finding && suspects() > 1) report_.is_finding = goes_away_without_faults();
   }
-
-  NodeId overloaded;
-  std::set<std::string> names;
 
  private:
-  std::set<NodeId> down_;
-  std::vector<LinkSet> cuts_;
+  void test_fault(std::size_t index, const std::vector<const FiredFault*>& firings) {
+    const Fault &written = scenario_.faults[index], &first = firings.front()->fault;
+    FaultExperiment experiment{scenario_, scenario_, *first.after_event};
+    // With another seed, a fault on a random node must hit the same one.
+    if (firings.size() == 1) experiment.with.faults[index].action = first.action;
+    disarm(experiment.without.faults[index]);
+    const std::optional<Duration> remainder = remainder_without_fault(experiment);
+    if (!remainder) return;
+    const std::string words = firings.size() == 1
+                                  ? fault_words(first, scenario_.server_count())
+                                  : formatted("{} that recurs from {} on", name_of(written.action),
+                                              to_brief_text(first.at));
+    report_.causes.push_back(
+        {index,
+         joined({"the", words, written.id.empty() ? "" : formatted("({})", written.id)}, " "),
+         *remainder});
+  }
+
+  bool goes_away_without_faults() const {
+    FaultExperiment experiment{scenario_, scenario_, max_repeated_events};
+    for (const auto& [index, firings] : firings_)
+      experiment.fork = std::min(experiment.fork, *firings.front()->fault.after_event);
+    experiment.without.faults.clear();
+    return remainder_without_fault(experiment).has_value();
+  }
+
+  // Returns what is left of the outage with the run's own seed, if it goes away in every pair.
+  std::optional<Duration> remainder_without_fault(const FaultExperiment& experiment) const {
+    std::optional<Duration> remainder;
+    for (std::uint64_t pair = 0; pair < pairs_of_reruns; ++pair) {
+      const auto with = pair == 0 ? report_.outage.downtime() : measure(experiment, pair, true);
+      const auto without = measure(experiment, pair, false);
+      if (!with || !without || *without >= *with / 2) return std::nullopt;
+      if (pair == 0) remainder = without;
+    }
+    return remainder;
+  }
+
+  // Returns nothing if the rerun ends too early to tell.
+  std::optional<Duration> measure(const FaultExperiment& experiment, std::uint64_t pair,
+                                  bool has_fault) const {
+    OutageProbe probe(scenario_, report_);
+    if (experiment.rerun(pair, has_fault, probe, interrupted_).ended < report_.outage.to)
+      return std::nullopt;
+    return probe.finish();
+  }
+
+  Scenario scenario_;
+  OutageReport& report_;
+  const volatile int* interrupted_;
+  std::map<std::size_t, std::vector<const FiredFault*>> firings_;  // by the index in the schedule
 };
-
-// Why the faults keep a group from serving; empty if they do not. A stateless group has no
-// `voters`.
-std::string why_stopped(const Group& group, const Voters* voters, const StandingFaults& faults) {
-  const std::vector<NodeId> up = faults.working(group.nodes);
-  const std::string name = in_quotes(group.name);
-  if (up.empty()) return formatted("no node of {} is running", name);
-  // A group without quorums, such as the servers of shards, counts as needing all its nodes.
-  if (voters == nullptr || voters->fewest() >= std::max<std::size_t>(group.nodes.size(), 3))
-    return "";
-  if (!voters->can_go_on(up)) {
-    return formatted("no quorum, with {} of the {} nodes of {} running", up.size(),
-                     group.nodes.size(), name);
-  }
-  const auto can_lead = [&](NodeId node) { return voters->can_go_on(faults.working(up, node)); };
-  return std::ranges::any_of(up, can_lead)
-             ? ""
-             : formatted("no quorum, because {} is partitioned", name);
-}
-
-// Looks at the groups that requests pass, in the middle of the outage.
-std::string cause_of_outage(const RunContext& run, const Outage& outage,
-                            std::span<const Failover> failovers) {
-  const Scenario& s = run.scenario;
-  const auto target = std::ranges::find(s.groups, s.workload->target, &NodeGroup::name);
-  if (target == s.groups.end()) return {};
-  for (const auto& [node, download] : run.observer.downloads()) {
-    const Duration overlap =
-        std::min(download.to, outage.to) - std::max(download.from, outage.from);
-    // A download that outlasts the outage was not needed.
-    if (download.to <= outage.to && overlap > outage.length() / 2)
-      return formatted("{} was fetching a snapshot for {}", node,
-                       rounded(download.to - download.from));
-  }
-  const StandingFaults faults(run.observer.checks().faults(), outage.from + outage.length() / 2);
-  const std::vector<Group> groups = s.node_groups();
-  const auto index = [&](const NodeGroup* group) {
-    return static_cast<std::size_t>(group - s.groups.data());
-  };
-  std::set<NodeId> on_path;
-  std::vector<std::string> reasons;  // for each group that serves requests itself
-  for (const NodeGroup* group : s.reached_from(*target)) {
-    const Group& own = groups[index(group)];
-    on_path.insert(own.nodes.begin(), own.nodes.end());
-    const bool is_stateless =
-        group->forwards() || group->algorithm->options(group->config).capacity() > 0;
-    std::string why =
-        why_stopped(own, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
-    if (group == &*target && !why.empty()) return why;
-    if (why.empty() && group != &*target && faults.separate(groups[index(&*target)], own))
-      why = formatted("{} is cut off from {}", in_quotes(target->name), in_quotes(own.name));
-    if (!group->forwards()) reasons.push_back(std::move(why));
-  }
-  if (!reasons.empty() && std::ranges::count(reasons, "") == 0) return first_few(reasons, 2);
-  if (faults.separate(groups.back(), groups[index(&*target)]))
-    return "the clients are cut off from " + in_quotes(target->name);
-  for (const Failover& each : failovers) {
-    if (!on_path.contains(each.lost) || each.overlap(outage) < outage.length() / 4) continue;
-    return formatted("no leader for {} after the loss of {}", rounded(each.length()), each.lost);
-  }
-  if (on_path.contains(faults.overloaded))
-    return formatted("the CPU of {} is overloaded", faults.overloaded);
-  return faults.names.size() == 1 ? formatted("the only fault then is {}", *faults.names.begin())
-                                  : "";
-}
-
-// Names the end of the last cut, if the outage went on for long while TCP was backing off.
-std::string backoff_in(const RunContext& run, const Outage& outage) {
-  const auto& hold = run.world.counters().longest_hold;
-  Time healed;
-  for (const FaultPeriod& each : run.observer.checks().faults().periods()) {
-    if (each.name == "cut" && each.from < outage.to) healed = std::max(healed, each.until);
-  }
-  const Time resumed = std::min(hold.until, outage.to);
-  if (healed <= std::max(outage.from, hold.until - hold.length) ||
-      resumed - healed < outage.length() / 10)
-    return {};
-  return formatted("the links healed at {}, but TCP was still backing off", to_brief_text(healed));
-}
 
 }  // namespace
 
-void tell_outages(const RunContext& run, std::span<const Outage> outages,
-                  std::span<const Failover> failovers) {
-  if (outages.empty()) return;
-  const auto with_cause = [&](const std::string& text, const Outage& outage) {
-    const std::string cause =
-        joined({cause_of_outage(run, outage, failovers), backoff_in(run, outage)}, "; ");
-    return joined({text, cause}, ": ");
-  };
-  const Outage& longest = *run.outcome.outage;
-  run.outcome.findings.push_back(with_cause(
-      formatted(
-          "No request succeeded for {}, from {} to {}{}", rounded(longest.length()),
-          to_brief_text(longest.from),
-          longest.to == run.world.now() ? "the end of the run" : to_brief_text(longest.to),
-          outages.size() == 1 ? "" : formatted(" (the longest of {} outages)", outages.size())),
-      longest));
-  if (const Outage& last = outages.back(); last.is_final) {
-    run.outcome.final_outage =
-        with_cause(formatted("unavailable from {} on", rounded(last.from - Time{})), last);
+void find_causes(const Scenario& scenario, RunOutcome& outcome, const volatile int* interrupted) {
+  if (scenario.has_random_faults || !outcome.violations.empty()) return;
+  const bool is_cheap = outcome.counters.events <= max_repeated_events &&
+                        std::ranges::none_of(scenario.groups, [](const NodeGroup& each) {
+                          return each.program.has_value();
+                        });
+  for (OutageReport& report : outcome.outages) {
+    CauseSearch search(scenario, outcome, report, interrupted);
+    if (is_cheap && search.suspects() <= max_tested_faults) {
+      search.run();
+    } else {
+      report.is_finding |= search.suspects() > 0 && report.requests.kind == RequestSet::Kind::all;
+    }
   }
-}
-
-// A few losses in a row are no news.
-void tell_backoff(const RunContext& run) {
-  const auto& [path, length, until] = run.world.counters().longest_hold;
-  if (length < Duration{1'400'000'000}) return;
-  run.outcome.findings.push_back(formatted(
-      "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
-      run.world.name(path.from), run.world.name(path.to), rounded(length), to_brief_text(until)));
-}
-
-void tell_failing_clients(const RunContext& run) {
-  RunOutcome& outcome = run.outcome;
-  if (outcome.abandoned > 0) outcome.findings.push_back(abandoned_text(outcome.abandoned));
-  std::set<NodeId> clients = run.observer.metrics().failing_clients();
-  run.observer.history().for_each_open([&](const ClientOperation& op) {
-    if (run.world.now() - op.invoked > outcome.latencies.max()) clients.insert(op.client);
-  });
-  if (outcome.failures.count() < 5 ||
-      clients.size() > std::min(run.scenario.client_count() / 2, 4U))
-    return;
-  outcome.findings.push_back(
-      Sentence("All failed requests were those of {}", std::vector(clients.begin(), clients.end()))
-          .text(run.scenario.server_count()));
-}
-
-// A script places its few requests around the faults on purpose, and random faults are many.
-void note_idle_faults(const RunContext& run) {
-  if (run.observer.history().invoked() == 0 || run.scenario.workload->script ||
-      run.scenario.has_random_faults || !run.observer.violations().empty())
-    return;
-  std::vector<std::string> idle;
-  for (const FiredFault& each : run.injector.fired()) {
-    const Fault& fault = each.fault;
-    const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
-    const FaultProperties kind = properties_of(fault.action);
-    if (!each.fired || kind.instant || kind.needs == FaultNeeds::clients ||
-        !run.observer.metrics().was_idle({fault.at, end}))
-      continue;
-    idle.push_back(formatted("{} at {}", name_of(fault.action), to_brief_text(fault.at)));
-  }
-  run.outcome.idle_faults = idle.size();
-  if (idle.empty()) return;
-  run.outcome.notes.push_back(
-      formatted("{} met no request, and so tested nothing that clients see: {}",
-                counted(idle.size(), "fault"), first_few(idle, 3)));
 }
 
 }  // namespace ballast

@@ -1,24 +1,18 @@
-// Says what the faults of a run did to its clients.
+// Finds the causes of outages by experiment.
+//
+// A fault of the scenario is a cause if the outage goes away without it: in the same period, less
+// than half as much of an outage is left. That must hold for the run's own seed and for two others;
+// see fault_experiment.h. The other faults stay as the user wrote them, so one that selects the
+// leader still hits the leader.
 #pragma once
 
-#include <span>
-
-#include "sim/run/run_check.h"
+#include "sim/run/run.h"
 
 namespace ballast {
 
-// Adds a finding on the longest outage, and sets RunOutcome::final_outage. Both name a cause only
-// if the run shows one: a group without a quorum, a group without a leader, or an overloaded CPU.
-void tell_outages(const RunContext& run, std::span<const Outage> outages,
-                  std::span<const Failover> failovers);
-
-// Adds a finding if clients crashed with open requests, and if all failed requests were those of a
-// few clients. Call this at the end.
-void tell_failing_clients(const RunContext& run);
-// Adds a finding if TCP has held up a message for long, which can outlast the fault.
-void tell_backoff(const RunContext& run);
-
-// Sets RunOutcome::idle_faults, and adds a note on them.
-void note_idle_faults(const RunContext& run);
+// Sets `causes` and `is_finding` of RunOutcome::outages. Does nothing after random faults or a
+// violation. A run with programs, over a million events or over a dozen faults is too expensive to
+// repeat; its longest outage is then a finding without a cause, if a fault has preceded it.
+void find_causes(const Scenario& scenario, RunOutcome& outcome, const volatile int* interrupted);
 
 }  // namespace ballast

@@ -6,8 +6,10 @@
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
+#include "sim/run/elections.h"
 #include "sim/run/metrics.h"
 #include "sim/run/outage_causes.h"
+#include "sim/run/outage_findings.h"
 #include "sim/run/outcome.h"
 #include "sim/run/prefix.h"
 #include "sim/run/program_notes.h"
@@ -51,7 +53,9 @@ class Runner final : public RunExtension {
     // The bounds are about the scenario, and not about what `liveness` heals afterwards.
     has_awaited_ = !stopped_ && scenario_.expect && !scenario_.expect->bounds.empty() &&
                    !scenario_.has_random_faults;
-    if (has_awaited_) await_open_operations(world_, injector_, observer_.history(), outcome_);
+    if (has_awaited_)
+      await_open_operations(world_, injector_, observer_.history(),
+                            observer_.metrics().availability(), outcome_);
     if (!stopped_ && !ends_early_ && scenario_.length() < scenario_.duration) stop_at_until();
     const bool owes_progress = within_fault_model();
     for (const auto& check : checks_) {
@@ -248,7 +252,9 @@ class Runner final : public RunExtension {
     sampler_.finish();
     report_metrics(context(), service_metrics_);
     if (options_.recorder != nullptr) {
-      for (const Sentence& each : observer_.findings(world_.now())) {
+      std::vector<Sentence> findings = election_findings(observer_.leaders());
+      std::ranges::move(observer_.findings(world_.now()), std::back_inserter(findings));
+      for (const Sentence& each : findings) {
         outcome_.findings.push_back(each.brief(scenario_.server_count()));
       }
     }
@@ -310,7 +316,10 @@ class Runner final : public RunExtension {
 }  // namespace
 
 RunOutcome run(const Scenario& scenario, const RunOptions& options) {
-  return Runner(scenario, options).run();
+  RunOutcome outcome = Runner(scenario, options).run();
+  if (options.seeks_causes) find_causes(scenario, outcome, options.interrupted);
+  tell_outages(scenario, outcome);
+  return outcome;
 }
 
 }  // namespace ballast

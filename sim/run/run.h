@@ -16,7 +16,7 @@
 #include "sim/measure/steady_state.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/meter.h"
-#include "sim/run/leadership.h"
+#include "sim/run/outage_report.h"
 #include "sim/run/stall.h"
 #include "sim/scenario/scenario.h"
 
@@ -108,11 +108,18 @@ struct RunOutcome {
   // For the bounds of `expect`: the same two for the operations of the duration, as they end.
   Histogram final_latencies;
   Histogram final_failures;
-  Histogram failovers;  // the complete ones; see failovers.h
+  std::optional<std::uint64_t> final_availability;
+  Time measured_until;  // The service_metrics end here, before a check heals the faults.
+  Histogram failovers;  // the complete ones; see leader_timeline.h
+  // The run has ended before these did, so their metrics are only lower bounds.
   bool ends_in_failover = false;
-  std::optional<Outage> outage;  // the longest
-  // "unavailable from 10.0 s on: no quorum, ...", if an outage lasts to the end of a recorded run.
-  std::string final_outage;
+  bool ends_in_outage = false;
+  bool ends_in_write_outage = false;
+  std::optional<Outage> outage;       // the longest
+  std::vector<OutageReport> outages;  // The findings of a recorded run.
+  // What the clients of a recorded run have suffered, for its headline: "unavailable from 10.0 s
+  // on".
+  std::string impact;
   std::uint64_t idle_faults = 0;  // the scenario's own faults that fired, but met no request
   std::uint64_t elections = 0;
   std::uint64_t candidacies = 0;  // how often a node stood for election
@@ -136,6 +143,7 @@ struct RunOutcome {
   std::optional<Time> healed;
   std::vector<NodeId> unhealed;
 
+  LeaderTimeline leaders;
   // The longest change of leaders; nothing if no leader was heard by all.
   std::optional<LeaderChange> leader_change;
   // The election time of the leader that is in office at the end, if any.
@@ -191,6 +199,8 @@ struct RunOptions {
   // For the experiment that asks whether a violation needs a duplicate: see World::deduplicate().
   // All other requests may then take effect once for each delivery.
   std::optional<std::pair<RequestId, EventId>> deduplicated = {};
+  // Whether a recorded run is repeated without its faults, to find the causes of its outages.
+  bool seeks_causes = false;
 };
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
 

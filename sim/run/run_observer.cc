@@ -60,7 +60,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
       clients_(scenario.groups.size()),
       voters_(electorates(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
-      failovers_(voters_.size(), checks_.faults(), metrics_.waits()),
+      leader_feed_(scenario, group_of_, voters_, injector.leaders()),
       settled_(voters_.size()),
       decided_(voters_.size()) {
   checks_.follow_faults();
@@ -74,7 +74,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
 }
 
 OccurrenceMask RunObserver::wants() const {
-  sees_messages_ = leadership_.awaits();
+  sees_messages_ = leaders().awaits_followers();
   for_injector_ = injector_.occurrences();
   const OccurrenceMask own =
       mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
@@ -104,13 +104,10 @@ OccurrenceMask RunObserver::wants() const {
     if (group == clients_)
       record(
           history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
-  } else if (seen.fact->is<Elected>() || seen.fact->is<SteppedDown>()) {
-    follow_leader(heard, world);
-  } else if (const auto* campaigned = seen.fact->get_if<Campaigned>()) {
-    candidacy_ = {campaigned->term, seen.node, seen.at};
+  } else if (seen.fact->is<Elected>()) {
+    leader_feed_.elected(seen.node, world);
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
     decided_[group] = std::max(decided_[group], decided->slot.value);
-    failovers_.decided(group, seen.node, seen.at);
     settled_[group].decided(seen.node, decided->slot);
     if (group == target_) log_.decide(*decided);
   } else if (kind.executes_command) {
@@ -118,8 +115,9 @@ OccurrenceMask RunObserver::wants() const {
     if (group == target_) log_.execute(kind.executed(*seen.fact));
   } else if (seen.fact->is<Routed>()) {
     ++routed_;
-  } else if (membership_facts_.contains(kind)) {
-    changes_ += voters_[group].hear(heard);
+  } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
+    ++changes_;
+    leader_feed_.reach_may_have_changed();
   }
   if (snapshot_facts_.contains(kind)) settle(heard, group);
 }
@@ -157,8 +155,9 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 [[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
   notify_checks(checks_, group_of_[seen.node.value], seen, world);
   if ((changing & mask_of(seen.what)) != 0 || is_rerouting(seen)) ++changes_;
+  if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.reach_may_have_changed();
   if (seen.what == OccurrenceKind::received) {
-    leadership_.received(seen.node, seen.peer, seen.cause, seen.at);
+    injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
     if (history_.keeps()) deliveries_.see(seen, world);
     if (history_.keeps() && seen.payload.type == Pools::answer_type &&
         group_of_[seen.node.value] != clients_) {
@@ -170,6 +169,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     crashed(seen);
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
+    leader_feed_.booted(seen.node);
     if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
     note_speaker(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
@@ -212,28 +212,6 @@ void RunObserver::compare_accounts(const World& world) {
   checks_.guarded(here, compare, "account");
 }
 
-[[gnu::noinline]] void RunObserver::follow_leader(const StatedFact& heard, const World& world) {
-  const std::size_t group = group_of_[heard.node.value];
-  if (const auto* elected = heard.fact->get_if<Elected>()) {
-    ++elections_;
-    const bool stood = candidacy_.node == heard.node && candidacy_.term == elected->term;
-    failovers_.elected(group, heard.node, elected->term, stood ? candidacy_.since : heard.at,
-                       heard.at);
-    std::vector<NodeId> others;
-    // The nodes of a group are consecutive.
-    std::uint32_t node = heard.node.value;
-    while (node > 1 && group_of_[node - 1] == group) --node;
-    for (; node < group_of_.size() && group_of_[node] == group; ++node) {
-      if (node != heard.node.value && world.is_up({node})) others.push_back({node});
-    }
-    leadership_.elected(elected->term, heard.node, heard.at, heard.event, std::move(others));
-  } else {
-    const Term term = heard.fact->get<SteppedDown>().term;
-    failovers_.left_office(group, heard.node, heard.at);
-    leadership_.stepped_down(term, heard.node, heard.at);
-  }
-}
-
 void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
   metrics_.record(line);
@@ -241,9 +219,7 @@ void RunObserver::record(const HistoryLine& line) {
 }
 
 void RunObserver::crashed(const Occurrence& seen) {
-  failovers_.left_office(group_of_[seen.node.value], seen.node, seen.at);
-  leadership_.crashed(seen.node, seen.at);
-  injector_.crashed(seen.node);
+  injector_.crashed(seen.node, seen.at);
   executed_[seen.node.value] = 0;
   if (history_.keeps()) {
     open_downtimes_[seen.node] = downtimes_.size();
@@ -251,7 +227,7 @@ void RunObserver::crashed(const Occurrence& seen) {
   }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     ++abandoned_;
-    record({false, &op, seen.event});
+    record({false, &op, seen.event, /*is_abandoned=*/true});
   }
 }
 
@@ -310,10 +286,12 @@ void RunObserver::report(RunOutcome& outcome) const {
   outcome.abandoned = abandoned_;
   outcome.open = history_.open();
   outcome.latencies = history_.latencies();
-  outcome.elections = elections_;
+  outcome.elections = elections();
+  outcome.leaders = leaders();
   outcome.candidacies = stated(facts<Campaigned>());
-  outcome.leader_change = leadership_.longest();
-  outcome.leader_since = leadership_.in_office_since();
+  outcome.leader_change = leaders().longest_change();
+  if (const Time since = leaders().in_office_since(); since < Time::max())
+    outcome.leader_since = since;
   outcome.decisions = decisions();
   outcome.routed = routed_;
 }

@@ -12,8 +12,7 @@
 #include "sim/run/client_metrics.h"
 #include "sim/run/decided_log.h"
 #include "sim/run/deliveries.h"
-#include "sim/run/failovers.h"
-#include "sim/run/leadership.h"
+#include "sim/run/leader_feed.h"
 #include "sim/run/run.h"
 #include "sim/run/settled_slots.h"
 
@@ -44,7 +43,8 @@ class RunObserver final : public Observer {
   // Whether the world must query wants() again. The observer needs messages only while followers
   // have yet to hear from a new leader, and while faults infer the leader from the traffic.
   bool wants_changed() const {
-    return leadership_.awaits() != sees_messages_ || injector_.occurrences() != for_injector_;
+    return leaders().awaits_followers() != sees_messages_ ||
+           injector_.occurrences() != for_injector_;
   }
 
   void listen(OperationListener& listener) { listeners_.push_back(&listener); }
@@ -52,6 +52,7 @@ class RunObserver final : public Observer {
   // Call this after each event and after faults have acted: only then can a node's state be
   // compared with its facts.
   bool has_violation(const World& world) {
+    leader_feed_.update(world);
     if (last_speaker_) compare_accounts(world);
     return !checks_.violations().empty();
   }
@@ -78,10 +79,11 @@ class RunObserver final : public Observer {
   const std::vector<Downtime>& downtimes() const { return downtimes_; }  // if the history is kept
   RequestDeliveries& deliveries() { return deliveries_; }                // likewise
   DecidedLog& log() { return log_; }
-  const Failovers& failovers() const { return failovers_; }
-  const Leadership& leadership() const { return leadership_; }
+  const LeaderTimeline& leaders() const { return injector_.leaders(); }
+  // The index into Scenario::groups; that of the clients comes after those.
+  std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   const std::vector<Voters>& voters() const { return voters_; }  // by group
-  std::uint64_t elections() const { return elections_; }
+  std::uint64_t elections() const { return leaders().tenures().size(); }
   std::uint64_t decisions() const;
   std::uint64_t decisions(std::size_t group) const { return decided_[group]; }
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
@@ -94,19 +96,12 @@ class RunObserver final : public Observer {
   }
 
  private:
-  struct Candidacy {
-    Term term;
-    NodeId node;
-    Time since;
-  };
-
   void hear(const Occurrence& seen, const World& world);
   void see_other(const Occurrence& seen, const World& world);
   void note_speaker(NodeId node, std::size_t group);
   void compare_accounts(const World& world);
   void compare_account(NodeId node, const World& world);
   void report_account(NodeId node, const World& world);
-  void follow_leader(const StatedFact& heard, const World& world);
   void settle(const StatedFact& snapshot, std::size_t group);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
@@ -144,9 +139,7 @@ class RunObserver final : public Observer {
   bool watches_links_;
   std::uint64_t changes_ = 0;
 
-  Leadership leadership_;
-  Candidacy candidacy_;  // the latest
-  Failovers failovers_;
+  LeaderFeed leader_feed_;
   mutable bool sees_messages_ = false;       // as of the last wants()
   mutable OccurrenceMask for_injector_ = 0;  // likewise
 
@@ -156,7 +149,6 @@ class RunObserver final : public Observer {
   // For an algorithm without slots: the commands that each node has executed in its present
   // incarnation.
   std::vector<std::uint64_t> executed_;
-  std::uint64_t elections_ = 0;
   std::uint64_t abandoned_ = 0;
   std::uint64_t routed_ = 0;
 };

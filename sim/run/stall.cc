@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "sim/base/random.h"
-#include "sim/run/leadership.h"
+#include "sim/fault/leader_timeline.h"
 #include "sim/run/request_classes.h"
 
 namespace ballast {
@@ -33,23 +33,21 @@ class FirstAnswer final : public Observer {
 
 class LeaderWatch final : public Observer {
  public:
-  explicit LeaderWatch(const Leadership& so_far) : leadership_(so_far) {}
+  explicit LeaderWatch(const LeaderTimeline& so_far) : leaders_(so_far) {}
   OccurrenceMask wants() const override {
     return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
   }
   void see(const Occurrence& seen, const World& /*world*/) override {
     if (seen.what == OccurrenceKind::crashed) {
-      leadership_.crashed(seen.node, seen.at);
-    } else if (const auto* elected = seen.fact->get_if<Elected>()) {
-      leadership_.elected(elected->term, seen.node, seen.at, seen.event, {});
-    } else if (const auto* down = seen.fact->get_if<SteppedDown>()) {
-      leadership_.stepped_down(down->term, seen.node, seen.at);
+      leaders_.crashed(seen.node, seen.at);
+    } else {
+      leaders_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
     }
   }
-  Time since() const { return leadership_.since(); }
+  Time since() const { return leaders_.in_office_since(); }
 
  private:
-  Leadership leadership_;
+  LeaderTimeline leaders_;
 };
 
 constexpr std::uint64_t events_per_experiment = 40'000;
@@ -68,7 +66,7 @@ std::optional<Time> next_answer(World world, Time end, const Awaited& awaited,
 
 // Runs the world until a leader has been in office for `tenure`. If the events run out first, a
 // leader that has been in office for most of the experiment counts as stable.
-bool gets_stable_leader(World world, Time end, const Leadership& so_far, Duration tenure) {
+bool gets_stable_leader(World world, Time end, const LeaderTimeline& so_far, Duration tenure) {
   LeaderWatch leader(so_far);
   world.observe(&leader);
   const Time start = world.now();
@@ -175,7 +173,7 @@ StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
 }
 
 StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
-                                  const Leadership& leadership, Duration tenure) {
+                                  const LeaderTimeline& leadership, Duration tenure) {
   StallEvidence stall = observe_stall(world, since);
   stall.awaits_leader = true;
   const Time end = saturating_add(world.now(), limit);

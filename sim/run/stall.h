@@ -73,12 +73,12 @@ struct Awaited {
 StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
                              const Awaited& awaited = {});
 
-class Leadership;
+class LeaderTimeline;
 
 // The same for a lack of stable leaders: an experiment waits until a node has led the highest term
 // for `tenure`.
 StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
-                                  const Leadership& leadership, Duration tenure);
+                                  const LeaderTimeline& leadership, Duration tenure);
 
 // Continues a copy of the world with another seed, for a multiple of the events of the run so far,
 // and returns the time until a client gets an answer. A stall is a livelock only if chance does not

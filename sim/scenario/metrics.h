@@ -32,20 +32,33 @@ inline constexpr MetricInfo request_metrics[] = {
 
 inline constexpr MetricInfo service_metrics[] = {
     {"longest_outage", MetricUnit::duration,
-     "The longest downtime: clients asked, and no request succeeded. An outage lasts at least 100 "
-     "ms, and twice as long as clients usually wait."},
+     "The longest downtime: a period in which requests waited or failed, and none succeeded. A "
+     "pause of all clients after its last failure does not count."},
+    {"write_outage", MetricUnit::duration,
+     "The same as longest_outage, for the operations that change data."},
     {"availability",
      MetricUnit::share,
-     "The share of the workload's time without an outage.",
+     "The share of requests that succeeded, within workload.latency_limit if that is given. In a "
+     "closed loop, a request weighs as much as its duration and the mean think time. Requests that "
+     "end because their own client crashed do not count.",
      {},
      /*higher_is_better=*/true},
     {"failover_time", MetricUnit::duration,
-     "The longest time from the loss of a leader to the next election in its group, or to the end "
-     "of the run. The election at boot does not count."},
+     "The longest time for which a group had no working leader, after it had had one. A leader is "
+     "lost when it crashes, freezes, is isolated or steps down, or else when its successor stands "
+     "for election."},
+    {"elections", MetricUnit::count,
+     "How often a node became the leader, the first time included. A node shows that by the fact "
+     "elected, by its role, or in its log."},
     {"lost_writes", MetricUnit::count,
      "Acknowledged writes that a later read missed, and that no read returned after that."},
     {"messages_per_operation", MetricUnit::number,
-     "All messages, heartbeats included, per successful operation."}};
+     "All messages of the service, heartbeats included, per successful operation."}};
+
+// Whether tables show a metric only if the user names it, because other lines say nearly the same.
+constexpr bool is_shown_on_request(std::string_view metric) {
+  return metric == "write_outage" || metric == "elections";
+}
 
 // A meter that uses the name of a metric above replaces that metric.
 std::vector<Metric> metrics_for(const Scenario& scenario);

@@ -50,7 +50,6 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
            {"duplicated", counters.duplicated},
            {"crashes", row.crashes},
            {"records_lost", counters.records_lost},
-           {"elections", outcome.elections},
            {"decisions", outcome.decisions},
            {"routed", outcome.routed},
            {"faults", row.faults},
@@ -115,6 +114,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.metrics.add(plan.metrics, metrics_of(outcome));
   row.failovers = outcome.failovers;
   row.ends_in_failover = outcome.ends_in_failover;
+  row.ends_in_outage = outcome.ends_in_outage;
   row.outage = outcome.outage;
   row.recovery = outcome.recovery;
   row.goals = outcome.goals;
@@ -188,9 +188,9 @@ void CellTotals::add(const SweepRow& row) {
   open_failovers += row.ends_in_failover;
   if (row.outage) {
     Histogram one;
-    one.record(row.outage->length());
+    one.record(row.outage->downtime());
     add_outages(one, Example{row.run, row.seed, {}, {}});
-    final_outages += row.outage->is_final;
+    final_outages += row.ends_in_outage;
   }
   if (row.recovery) recoveries.record(*row.recovery);
   for (const CheckTally& each : row.undecided) {

@@ -44,6 +44,7 @@ struct SweepRow {
   MetricTotals metrics;          // those of SweepPlan::metrics
   Histogram failovers;
   bool ends_in_failover = false;
+  bool ends_in_outage = false;
   std::optional<Outage> outage;  // the longest
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
@@ -122,8 +123,8 @@ struct CellTotals {
   std::uint64_t with_idle_faults = 0;     // runs
   MetricTotals metrics;                   // those of SweepPlan::metrics
   Histogram failovers;
-  Histogram outages;                 // the longest of each run that had one
-  std::uint64_t final_outages = 0;   // those of them that lasted to the end
+  Histogram outages;                 // the longest of each run
+  std::uint64_t final_outages = 0;   // runs that ended during an outage
   std::uint64_t open_failovers = 0;  // runs that ended during a failover
   std::optional<Example> worst_outage;
   Histogram recoveries;  // from healing to the first answer in the liveness check
@@ -133,6 +134,10 @@ struct CellTotals {
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
   std::uint64_t judged() const { return held + violated; }
+  // Without a fault, a failed request or a failover, the outages are only the usual waits.
+  bool had_trouble() const {
+    return faults + metrics.requests.failed.count() + failovers.count() + open_failovers > 0;
+  }
   // The first run that keeps this cell from a pass without being violated; nothing if there is
   // none. A starved run is one only if no run has shown the work that it lacks.
   const std::optional<Example>& doubt() const {

@@ -215,7 +215,7 @@ TEST_CASE("the leader is the live node with the highest term that has not steppe
   CHECK(leader() == n2);
   fixture.step_down(n2, 5);
   CHECK(leader() == n3);
-  fixture.injector.crashed(n3);
+  fixture.injector.crashed(n3, {});
   CHECK(leader() == n1);
   CHECK(fixture.injector.roles().leader({n4, n5}) == NodeId{});
 }

@@ -55,7 +55,7 @@ struct Tier {
   std::map<NodeId, Time> ejected = {};  // for the first time
 };
 
-// Some endpoints, and their requests.
+// Some endpoints, and the attempts that they got.
 struct Trouble {
   std::vector<NodeId> nodes;
   std::uint64_t sent = 0;
@@ -70,7 +70,6 @@ struct Trouble {
     if (nodes.size() <= 5) return Sentence("{}", nodes);
     return Sentence("{}, {} and {} more", nodes[0], nodes[1], nodes.size() - 2);
   }
-  const char* their() const { return nodes.size() == 1 ? "its" : "their"; }
 };
 
 class BalancerNarrator final : public Narrator {
@@ -148,7 +147,7 @@ class BalancerNarrator final : public Narrator {
       const Tallies tallies(tier.endpoints.begin(), tier.endpoints.end());
       tell_troubles(findings, tallies);
       tell_ejections(findings, who, tier);
-      tell_shares(findings, who, tallies, tell_idle(findings, who, tier));
+      tell_shares(findings, who, tallies, tell_idle(findings, who, tier), tier.repeats > 0);
       tell_speeds(findings, tallies);
       if (tier.repeats == 0) continue;
       findings.emplace_back("{} added {} to {}, as retries or hedges", who,
@@ -179,18 +178,18 @@ class BalancerNarrator final : public Narrator {
     for (const auto& [node, tally] : tallies) {
       if (tally.sent < enough) continue;
       if (tally.has_long_queue() && can_overload_.contains(node)) {
-        overloaded.add(node, tally.sent, tally.late);
+        overloaded.add(node, tally.sent, tally.failed);
       } else if (tally.failed * 10 >= tally.sent) {
         failing.add(node, tally.sent, tally.failed);
       }
     }
     if (!overloaded.nodes.empty()) {
       findings.emplace_back(
-          "{} became overloaded: {} of {} requests timed out or were stuck at the end",
-          overloaded.names(), share_text(overloaded.bad, overloaded.sent), overloaded.their());
+          "{} became overloaded: {} of the attempts there failed, timed out or were sent again",
+          overloaded.names(), share_text(overloaded.bad, overloaded.sent));
     }
     if (!failing.nodes.empty()) {
-      findings.emplace_back("At {}, {} of the requests failed, timed out or were sent again",
+      findings.emplace_back("At {}, {} of the attempts failed, timed out or were sent again",
                             failing.names(), share_text(failing.bad, failing.sent));
     }
   }
@@ -212,7 +211,7 @@ class BalancerNarrator final : public Narrator {
   }
 
   static void tell_shares(std::vector<Sentence>& findings, const Sentence& who,
-                          const Tallies& tallies, bool some_are_idle) {
+                          const Tallies& tallies, bool some_are_idle, bool has_repeats) {
     if (tallies.size() < 2) return;
     std::uint64_t total = 0;
     for (const auto& [node, tally] : tallies) total += tally.sent;
@@ -220,11 +219,12 @@ class BalancerNarrator final : public Narrator {
         std::ranges::minmax_element(tallies, {}, [](const auto& each) { return each.second.sent; });
     const std::string low = share_text(fewest->second.sent, total);
     const std::string high = share_text(most->second.sent, total);
-    findings.emplace_back("{} sent each of {}{} servers {} of the requests", who,
+    findings.emplace_back("{} sent each of {}{} servers {} of the {}", who,
                           some_are_idle ? "the other " : "", tallies.size(),
                           low == high ? Sentence(low)
                                       : Sentence("between {} ({}) and {} ({})", low, fewest->first,
-                                                 high, most->first));
+                                                 high, most->first),
+                          has_repeats ? "attempts" : "requests");
   }
 
   static void tell_speeds(std::vector<Sentence>& findings, const Tallies& tallies) {

@@ -22,15 +22,9 @@ constexpr MetricInfo read_latency{"read_latency", MetricUnit::duration,
                                   "The median latency of reads."};
 constexpr MetricInfo messages{"data_messages", MetricUnit::number,
                               "Messages among clients and replicas per answered operation."};
-constexpr MetricInfo write_outage{
-    "write_outage", MetricUnit::duration,
-    "The longest time for which writes were tried and none succeeded."};
 constexpr MetricInfo stale_reads{
     "stale_reads", MetricUnit::share,
     "Reads of a value that a completed write had replaced before they began."};
-constexpr MetricInfo lost_writes{"lost_writes", MetricUnit::count,
-                                 "Acknowledged writes that the last primary lacks, or that lost to "
-                                 "the timestamp of an earlier write."};
 constexpr MetricInfo unclean_elections{
     "unclean_elections", MetricUnit::count,
     "Promotions of a replica from outside the in-sync set, which may lose writes."};
@@ -58,7 +52,6 @@ class CostMeter final : public Meter {
   void on(const Invoked& invoked, const StatedFact& heard) {
     open_[session_of(invoked.request)] = {invoked, heard.at, heard.event, last_write_[invoked.key]};
     has_deletes_ |= invoked.operation == Operation::delete_;
-    if (invoked.operation != Operation::read && !waiting_since_) waiting_since_ = heard.at;
   }
   void on(const Returned& returned, const StatedFact& heard) {
     if (returned.outcome != Completion::ok) return;
@@ -69,22 +62,16 @@ class CostMeter final : public Meter {
       return;
     }
     writes_.push_back(heard.at - open.at);
-    end_outage(heard.at);
-    // This write may already have been waiting at the previous success.
-    outage_ = std::max(outage_, heard.at - std::max(open.at, last_success_));
-    last_success_ = heard.at;
     if (open.call.operation == Operation::cas && returned.value == 0) return;
     completed_[open.call.value] = heard.event;
     EventId& last = last_write_[open.call.key];
     last = std::max(last, open.event);
   }
 
-  void report(MetricValues& out, Time ended) override {
-    end_outage(ended);
+  void report(MetricValues& out, Time) override {
     if (!writes_.empty()) out.set(metric::write_latency, median(writes_));
     if (!reads_.empty()) out.set(metric::read_latency, median(reads_));
     out.set(metric::messages, messages_, reads_.size() + writes_.size());
-    out.set(metric::write_outage, outage_);
     out.set(metric::stale_reads, stale_, reads_.size());
   }
 
@@ -109,10 +96,6 @@ class CostMeter final : public Meter {
     const EventId* completed = completed_.find(value);
     return completed != nullptr && *completed <= read.last_write;
   }
-  void end_outage(Time now) {
-    if (waiting_since_) outage_ = std::max(outage_, now - *waiting_since_);
-    waiting_since_.reset();
-  }
   static Duration median(std::vector<Duration>& all) {
     std::stable_sort(all.begin(), all.end());
     return all[all.size() / 2];
@@ -124,9 +107,6 @@ class CostMeter final : public Meter {
   FlatMap<std::int64_t, EventId> completed_;    // by value: the end of its write
   std::vector<Duration> reads_;
   std::vector<Duration> writes_;
-  std::optional<Time> waiting_since_;
-  Time last_success_;
-  Duration outage_;
   std::uint64_t messages_ = 0;
   std::uint64_t stale_ = 0;
   bool has_deletes_ = false;
@@ -134,32 +114,44 @@ class CostMeter final : public Meter {
 
 const RegisterMeter<CostMeter> cost_meter({"replica", "quorum_store"},
                                           {metric::write_latency, metric::read_latency,
-                                           metric::messages, metric::write_outage,
-                                           metric::stale_reads});
+                                           metric::messages, metric::stale_reads});
 
-class LossMeter final : public Meter {
+class UncleanElectionMeter final : public Meter {
  public:
-  explicit LossMeter(std::span<const Group> groups) : stores_(groups) {}
+  explicit UncleanElectionMeter(std::span<const Group> groups) : stores_(groups) {}
 
-  void subscribe(Subscriptions& to) override {
-    logs_ = to.tracker<NodeLogs>();
-    writes_ = to.tracker<PrecedingWrites>();
-    to.subscribe<ViewChosen, Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
-    to.faults(this);
-  }
-
-  // A quorum store states no log, so only reads can show what its disks have lost.
-  void on_fault(const FaultPeriod& fault, Time) override {
-    may_miss_losses_ |=
-        !stores_.has_replicas() && (fault.name == "damaged" || fault.name == "lying_flush");
-  }
-
+  void subscribe(Subscriptions& to) override { to.subscribe<ViewChosen>(this); }
   // Several monitors may announce the same view.
   void on(const ViewChosen& view, const StatedFact& heard) {
     Store& store = stores_.of(heard.node);
     unclean_ += view.unclean && view.epoch > store.chosen;
     store.chosen = std::max(store.chosen, view.epoch);
   }
+  void report(MetricValues& out, Time) override { out.set(metric::unclean_elections, unclean_); }
+
+ private:
+  struct Store : ReplicaGroup {
+    Term chosen;
+  };
+
+  Stores<Store> stores_;
+  std::uint64_t unclean_ = 0;
+};
+
+const RegisterMeter<UncleanElectionMeter> unclean_meter({"replica"}, {metric::unclean_elections});
+
+// The metric lost_writes takes the clients' point of view, and misses a write that was overwritten
+// before anybody read it. This narrator looks inside the store, and warns of such writes.
+class LossNarrator final : public Narrator {
+ public:
+  explicit LossNarrator(std::span<const Group> groups) : stores_(groups) {}
+
+  void subscribe(Subscriptions& to) override {
+    logs_ = to.tracker<NodeLogs>();
+    writes_ = to.tracker<PrecedingWrites>();
+    to.subscribe<Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
+  }
+
   void on(const Elected& elected, const StatedFact& heard) {
     Store& store = stores_.of(heard.node);
     if (elected.term < store.epoch || !store.has(heard.node)) return;
@@ -175,7 +167,7 @@ class LossMeter final : public Meter {
   void on(const VersionDropped& old, const StatedFact&) { keeps_siblings_ = old.by_vector_clock; }
 
   // A retried write may be in the log several times, and is lost only if no copy is left.
-  void report(MetricValues& out, Time) override {
+  void tell(std::vector<Sentence>& findings, Time) const override {
     std::set<RequestId> lost;
     if (!keeps_siblings_) lost = outdated_;
     for (const Store& store : stores_) {
@@ -189,20 +181,15 @@ class LossMeter final : public Meter {
         if (is_kept(write)) lost.erase(write.request);
       }
     }
-    lost_ = lost.size();
-    if (lost_ > 0 || !may_miss_losses_) out.set(metric::lost_writes, lost_);
-    if (stores_.has_replicas()) out.set(metric::unclean_elections, unclean_);
-  }
-
-  void tell(std::vector<Sentence>& findings, Time) const override {
-    if (lost_ == 0 && may_miss_losses_) return;
-    findings.emplace_back("The store lost {}", lost_ == 0 ? "no acknowledged write"
-                                                          : counted(lost_, "acknowledged write"));
+    if (lost.empty()) return;
+    findings.emplace_back(
+        "The store discarded {}. The metric lost_writes counts those that a read missed, which are "
+        "all with the workload's write_once and final_reads",
+        counted(lost.size(), "acknowledged write"));
   }
 
  private:
   struct Store : ReplicaGroup {
-    Term chosen;
     Term epoch;
     NodeId primary;
     std::vector<WriteAcknowledged> acknowledged;
@@ -211,15 +198,11 @@ class LossMeter final : public Meter {
   Stores<Store> stores_;
   NodeLogs* logs_ = nullptr;
   const PrecedingWrites* writes_ = nullptr;
-  std::uint64_t unclean_ = 0;
   std::set<RequestId> outdated_;
   bool keeps_siblings_ = false;
-  bool may_miss_losses_ = false;
-  std::uint64_t lost_ = 0;  // set by report()
 };
 
-const RegisterMeter<LossMeter> loss_meter({"replica", "quorum_store"},
-                                          {metric::lost_writes, metric::unclean_elections});
+const RegisterNarrator<LossNarrator> loss_narrator("losses", {"replica", "quorum_store"});
 
 }  // namespace
 }  // namespace ballast::replication

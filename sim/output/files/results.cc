@@ -444,7 +444,11 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
     std::optional<RecorderPair> both;
     Recorder* recorder = &into;
     if (tells) recorder = &both.emplace(into, teller.emplace(scenario));
-    return run(which, {recorder, options.check, interrupted, {}, wanted.progress});
+    return run(which, {.recorder = recorder,
+                       .check = options.check,
+                       .interrupted = interrupted,
+                       .progress = wanted.progress,
+                       .seeks_causes = &into == &recording && wanted.page});
   };
   result.outcome =
       record(with_history ? heard : scenario, recording, options.is_violated, options.interrupted);

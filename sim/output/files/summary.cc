@@ -8,8 +8,10 @@
 #include "sim/measure/latency.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/version.h"
+#include "sim/output/result.h"
 #include "sim/output/text/names.h"
 #include "sim/run/metrics.h"
+#include "sim/run/partial_outages.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -123,9 +125,33 @@ void write_faults(JsonWriter& w, const RunOutcome& outcome) {
   w.end_array();
 }
 
+void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
+  w.key("outages").begin_array();
+  for (const OutageReport& each : outcome.outages) {
+    w.begin_object().member("of", to_text(each.requests, scenario));
+    w.member("from", each.outage.from.ns).member("to", each.outage.to.ns);
+    w.member("downtime_ns", each.outage.downtime().ns).member("failed", each.outage.failures);
+    write_json(w.key("observed"), each.observations);
+    w.key("causes").begin_array();
+    for (const OutageCause& cause : each.causes)
+      w.begin_object()
+          .member("fault", cause.fault)
+          .member("without_ns", cause.remainder.ns)
+          .end_object();
+    w.end_array().end_object();
+  }
+  w.end_array();
+}
+
 }  // namespace
 
+bool leads_with_missed_bound(const RunOutcome& outcome) {
+  return !outcome.missed.empty() && outcome.violations.empty();
+}
+
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
+  if (leads_with_missed_bound(outcome))
+    return formatted("{}  {}", missed_word, outcome.missed.front());
   const std::string word = upper(name_of(outcome.verdict));
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();
@@ -135,10 +161,9 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
   }
   const bool are_all_idle = outcome.idle_faults > 0 && outcome.idle_faults == outcome.faults.size();
   const std::string reservation = outcome.verdict == Verdict::inconclusive ? outcome.reasons.front()
-                                  : !outcome.final_outage.empty()
-                                      ? "safe, but " + outcome.final_outage
-                                  : are_all_idle ? "safe, but no fault met a request"
-                                                 : "";
+                                  : !outcome.impact.empty() ? "safe, but " + outcome.impact
+                                  : are_all_idle            ? "safe, but no fault met a request"
+                                                            : "";
   return joined({word + expectation(scenario, outcome), reservation}, ": ");
 }
 
@@ -187,7 +212,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
   w.member("headline", run_headline(scenario, outcome));
-  if (!outcome.final_outage.empty()) w.member("final_outage", outcome.final_outage);
+  if (!outcome.impact.empty()) w.member("impact", outcome.impact);
+  if (outcome.ends_in_outage) w.member("final_outage", outcome.impact);
   w.key("expected");
   scenario.expect ? w.value(name_of(scenario.expect->verdict)) : w.null();
   w.member("as_expected", outcome.as_expected && outcome.missed.empty());
@@ -215,6 +241,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
     write_json(w, *outcome.statistics);
   }
   write_metrics(w, scenario, outcome);
+  w.member("measured_until", outcome.measured_until.ns);
+  write_outages(w, scenario, outcome);
   write_faults(w, outcome);
   w.key("coverage").begin_object();
   for (const GoalTally& goal : outcome.goals) {

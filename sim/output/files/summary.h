@@ -11,6 +11,9 @@
 
 namespace ballast {
 
+// Whether the headline gives the first bound that the run has missed, in place of its verdict.
+bool leads_with_missed_bound(const RunOutcome& outcome);
+
 // The verdict in one line, such as "HELD: safe, but unavailable from 10.0 s on: no quorum".
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome);
 

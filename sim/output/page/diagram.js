@@ -10,7 +10,6 @@ const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
 const FAULT_PINS_HEIGHT = 26;
 const ROW_HEIGHT = 14; // of a field of the state
 const ROWS_BEGIN = 27; // below the lane's line
-const LEADING = /leader|primary|master|head|active|holder/;
 const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain" };
 
 export class Diagram {
@@ -156,7 +155,7 @@ export class Diagram {
       this.bandTexts.push([texts, x, middle, width, ink, alpha ? undefined : colour]);
       pen.hits.push({ ends: [[x, middle], [x + width, middle]], text: `${key} ${span.text}` });
     };
-    this.eachSpan(role, draw("role", y, 16, ({ text, i }) => (LEADING.test(text)
+    this.eachSpan(role, draw("role", y, 16, ({ leads, i }) => (leads
       ? { colour: "term1", ink: "on-term" } : { colour: "plain", alpha: i % 2 ? 0.7 : 0.4 })));
     rows.forEach(({ key, spans }, row) => this.eachSpan(spans,
       draw(key, y + ROWS_BEGIN + ROW_HEIGHT * (row + 0.5), ROW_HEIGHT - 1,

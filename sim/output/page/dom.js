@@ -32,7 +32,11 @@ export function bar(share, classes = "", full = 90) {
   return made;
 }
 
-export const badge = (verdict) => element(`span.badge.${verdict}`, verdict.toUpperCase());
+// Takes the summary of a run or a sweep. Only a violation comes before a missed bound.
+export function badge({ verdict, missed }) {
+  const word = missed && verdict !== "violated" ? "missed" : verdict;
+  return element(`span.badge.${word}`, word.toUpperCase());
+}
 
 // A sandboxed frame has no clipboard, so the button also selects the text.
 export function command(label, text) {

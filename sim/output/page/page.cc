@@ -130,6 +130,11 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
     w.member("options", options_text(each.fault.action, scenario));
     w.member("lasts", each.fault.lasts.value_or(Duration{}).ns).end_object();
   }
+  w.end_array().key("leaders").begin_array();
+  for (const Tenure& each : outcome.leaders.tenures()) {
+    w.begin_object().member("node", each.node.value).member("from", each.from.ns);
+    w.member("to", std::min(each.to, outcome.ended).ns).end_object();
+  }
   w.end_array().key("request_times").raw(recording.request_times_json());
   if (story != nullptr) write_story(w.key("story"), *story);
   page.records = recording.packed().write(w.key("trace"), Names(scenario));
@@ -143,7 +148,8 @@ PageRun page_run_around(const Scenario& scenario, const Story* story, EventId ev
   run(scenario, {&counter, true, nullptr, {}, options.progress});
   options.trace_skipped = counter.skipped(options.trace_cap);
   Recording recording(options);
-  const RunOutcome outcome = run(scenario, {&recording, true, nullptr, {}, options.progress});
+  const RunOutcome outcome =
+      run(scenario, {.recorder = &recording, .progress = options.progress, .seeks_causes = true});
   return page_run(scenario, outcome, story, recording);
 }
 

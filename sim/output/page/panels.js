@@ -25,7 +25,7 @@ function omissions(view) {
 export function headPanel(view) {
   const { summary, story } = view.run;
   const about = ({ summary: s, servers, end }, title) => element("p",
-    title && element("b", `${title} `), badge(s.verdict), element("b", s.scenario),
+    title && element("b", `${title} `), badge(s), element("b", s.scenario),
     element("span.muted", ` · seed ${s.seed} · ${counted(servers, "server")} · ` +
       `${counted(s.faults.filter((fault) => fault.fired).length, "fault")} · ` +
       (s.messages.dropped.lost ? `${counted(s.messages.dropped.lost, "lost message")} · ` : "") +
@@ -54,7 +54,8 @@ export function headPanel(view) {
     (hasBallots ? text.includes(" was chosen ") : operations.invoked === 0));
   const findings = summary.findings.filter((text) => text !== lead);
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
-    (summary.verdict === "held" && summary.final_outage ? `Safe, but ${summary.final_outage}`
+    summary.missed?.join("; ") ??
+    (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact}`
       : lead ?? (operations.invoked > 0 ? counts
         : `${counted(summary.messages.sent, "message")} sent`));
   return [about(view.run), element("h1", shortened(`${sentence}.`, 400)),

@@ -5,8 +5,10 @@ import { stateBands } from "./states.js";
 import { inWords, parseCsv } from "./text.js";
 import { Trace } from "./trace.js";
 
+// The role after each of these facts. A candidate is drawn as a leader while the simulator's timeline
+// of leaders has it in office.
 const ROLES = {
-  term_started: "follower", stepped_down: "follower", campaigned: "candidate", elected: "leader",
+  term_started: "follower", stepped_down: "follower", campaigned: "candidate", elected: "candidate",
 };
 // A run without terms shows its ballots in their place.
 const BALLOT_ROLES = {
@@ -55,6 +57,11 @@ export class Run {
     this.recorded = run.summary.trace.left_out === 0 ? { from: 0, to: this.end }
       : { from: trace.time[trace.first], to: trace.time[trace.last] };
     this.faults = trace.select((kind) => kind.isFault || kind.what === "booted");
+    const tenures = this.byNode(() => []);
+    for (const { node, from, to } of run.leaders) {
+      tenures[node].push({ from: Number(from), to: Number(to) });
+    }
+    this.tenures = tenures.map(Intervals.of);
     this.findRoles();
     this.findBands();
     this.findOperations();
@@ -74,6 +81,11 @@ export class Run {
       what === "crashed" || (what === "stated" && names.includes(name)));
   }
 
+  isInOffice(node, time) {
+    return this.tenures[node].within({ from: time, to: time })
+      .some(({ from, to }) => from === time || (from < time && time < to));
+  }
+
   findRoles() {
     const { trace } = this;
     const stated = (names) => trace.facts(...Object.keys(names)).length > 0;
@@ -85,7 +97,9 @@ export class Run {
       const { name } = trace.kindOf(record);
       const fields = trace.fields(record);
       const term = fields.ballot ? inWords(fields.ballot, trace.nodes) : fields.term ?? last?.term;
-      const role = names[name] ?? "follower";
+      const leads = !ballots && names[name] === "candidate" &&
+        this.isInOffice(trace.node[record], trace.time[record]);
+      const role = leads ? "leader" : names[name] ?? "follower";
       if (term === undefined) continue;
       if (last?.term === term && (last.role === role || name === "promised")) continue;
       if (last) last.to = trace.time[record];

@@ -41,7 +41,8 @@ export function stateBands(run, until) {
     const keys = [...new Set(group.flatMap((other) => [...other.fields.keys()]))]
       .filter((key) => key !== "role" && new Set(all(key).map((span) => span.text)).size > 1)
       .sort((a, b) => all(a).length - all(b).length).slice(0, run.servers > 5 ? 2 : 4);
-    const spans = (key) => Intervals.of((fields.get(key) ?? []).map((span, i) => ({ ...span, i })));
+    const spans = (key) => Intervals.of((fields.get(key) ?? [])
+      .map((span, i) => ({ ...span, i, leads: run.isInOffice(id, span.from) })));
     bands[id] = { role: spans("role"), rows: keys.map((key) => ({ key, spans: spans(key) })) };
   }
   return bands;

@@ -238,9 +238,8 @@ function generalSteps(run) {
     return [...milestoneSteps(run, run.recorded.from, answered[0]?.to).slice(-2),
       ...(answered.length > 0 ? requestSteps(run, answered[0]) : [])];
   }
-  const outage = run.summary.metrics.longest_outage_ns;
-  const again = outage > 0 && answered.find(({ to }, i) =>
-    to > faults[0].time && to - answered[i - 1]?.to >= outage);
+  const outage = run.summary.outages.find(({ to }) => Number(to) > faults[0].time);
+  const again = outage && answered.find(({ to }) => to === Number(outage.to));
   return faults.flatMap((step, i) => [step, ...milestoneSteps(run, step.time, faults[i + 1]?.time)])
     .concat(again ? { decides: true, ...stepAt(run, again.end, `completed ${run.nameOf(again)}`,
       "Requests succeed again.", run.trace.chain(again.end, 8)) } : []);

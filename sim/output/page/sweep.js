@@ -96,7 +96,7 @@ export function sweepPanel({ sweep, grid, recoveries }) {
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
     ...sweep.reservations.map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`)];
   return [
-    element("p", badge(sweep.verdict),
+    element("p", badge(sweep),
       element("b", names.length > 1 ? counted(names.length, "scenario") : names),
       element("span.muted", ` · seeds ${sweep.seeds} · ${counted(sweep.events, "event")} · ` +
         counted(sweep.faults, "fault"))),

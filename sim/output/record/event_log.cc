@@ -146,20 +146,6 @@ const TraceRecord* EventLog::returned(NodeId client, Time at) const {
   return nullptr;
 }
 
-const TraceRecord* EventLog::leader_at(const TraceRecord& answer) const {
-  const TraceRecord* latest = nullptr;
-  Term highest;
-  for (const TraceRecord& logged : entries_) {
-    if (logged.number > answer.number) break;
-    if (!logged.fact || group_of_[logged.node.value] != group_of_[answer.node.value]) continue;
-    const auto* elected = logged.fact->get_if<Elected>();
-    if (elected == nullptr || elected->term < highest) continue;
-    highest = elected->term;
-    latest = &logged;
-  }
-  return latest;
-}
-
 const TraceRecord* EventLog::shown_before(const TraceRecord& answer, NodeId node) const {
   for (std::uint64_t number = answer.number; number-- > forgotten_;) {
     const TraceRecord& logged = (*this)[number];

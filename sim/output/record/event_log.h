@@ -55,9 +55,6 @@ class EventLog final : public Recorder {
   const TraceRecord* sending(std::uint64_t message) const;
   // The end of the client's operation at this time; null if the log has none.
   const TraceRecord* returned(NodeId client, Time at) const;
-  // The election with the highest term in the answering node's group before the answer; null if
-  // there was none.
-  const TraceRecord* leader_at(const TraceRecord& answer) const;
   // The last occurrence before the answer that shows the node's state; null if there is none.
   const TraceRecord* shown_before(const TraceRecord& answer, NodeId node) const;
   // The records that the step persisted; null if there are none.

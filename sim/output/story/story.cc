@@ -391,9 +391,14 @@ class StoryDraft {
 
   // Tells who led when the answer was sent, and what that leader knew.
   void tell_leader(const TraceRecord& answer, Story& story) {
-    const TraceRecord* elected = log_.leader_at(answer);
+    const Tenure* tenure = outcome_.leaders.latest_election(answer.node, answer.event);
+    if (tenure == nullptr) return;
+    const TraceRecord* elected = nullptr;
+    for (const TraceRecord* each : log_.of(tenure->election)) {
+      if (each->fact && each->fact->is<Elected>()) elected = each;
+    }
     if (elected == nullptr) return;
-    const std::string term = std::to_string(elected->fact->get<Elected>().term.value);
+    const std::uint64_t term = tenure->term.round;
     if (elected->node == answer.node) {
       story.causes.push_back(
           line_at(*elected, formatted("{} was the leader then, elected in term {} at {}.",

@@ -86,10 +86,10 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
 std::string sweep_headline(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   return joined(
-      {formatted("{}  {}", upper(name_of(result.verdict())), claim(result)),
+      {formatted("{}  {}", verdict_word(result), claim(result)),
        sum.violated > 0 && result.as_expected() ? "as expected" : "",
        result.part().ended == SweepEnd::interrupted ? "INCOMPLETE: it was interrupted" : "",
-       sum.missed > 0 ? "NOT AS EXPECTED" : "",
+       sum.missed > 0 && result.verdict() == Verdict::violated ? "NOT AS EXPECTED" : "",
        result.too_few() ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
                         : "",
        result.lacks_goals() ? counted(result.missed_goals(), "coverage goal") + " never reached"
@@ -158,7 +158,8 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
       .next = {{"results", visible(results)}, {"page", visible(results) + "/report.html"}}};
   // Random faults are there to find bugs, and their outages say little about the system.
   const std::string profile = random_faults(plan);
-  if (profile.empty()) result.explanation.push_back({"", outage_sentence(sweep)});
+  const bool tells_outages = profile.empty() && sweep.sum().had_trouble();
+  if (tells_outages) result.explanation.push_back({"", outage_sentence(sweep)});
   if (quiet) return result;
   result.title =
       plan.single() ? plan.cells[0].name : counted(plan.cells.size(), "cell") + " of a grid";
@@ -166,7 +167,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
   result.details = sweep_details(sweep, consent);
   if (!plan.single()) result.tables.push_back(cell_table(sweep, max_cells_shown));
   result.tables.push_back(metric_table(sweep, max_cells_shown));
-  if (plan.single() && profile.empty()) result.tables.push_back(outage_table(sweep.sum()));
+  if (plan.single() && tells_outages) result.tables.push_back(outage_table(sweep.sum()));
   std::vector<LabelledNotes> notes;
   for (const SweepCell& cell : plan.cells) notes.push_back({label(plan, cell), cell.notes});
   result.notes = distinct_notes(notes);
@@ -218,7 +219,8 @@ std::string present_shard(const SweepPart& part, const std::string& results) {
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,
                     const Painter& paint, const std::string& consent, bool plot) {
   Result shown = sweep_result(result, path, quiet, consent);
-  const bool has_outages = result.plan().single() && result.sum().worst_outage;
+  const bool has_outages =
+      result.plan().single() && result.sum().had_trouble() && result.sum().worst_outage;
   const ExitCode drawn = plot || result.sum().ok > 0
                              ? add_picture(shown, path, has_outages ? "outages" : "metrics", plot)
                              : ExitCode::held;

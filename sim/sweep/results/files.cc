@@ -107,6 +107,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"violated", sum.violated},
                    {"inconclusive", sum.inconclusive},
                    {"starved", sum.starved},
+                   {"missed", sum.missed},
                    {"reservations", json_cell(to_json(reservations(result)))},
                    {"min_runs", plan.min_runs},
                    {"determinism_checks", result.totals().repeated},
@@ -133,8 +134,7 @@ std::string grid_csv(const SweepResult& result) {
 }
 
 std::string sweep_md(const SweepResult& result) {
-  std::string text =
-      formatted("## {}: {}\n\n", upper(name_of(result.verdict())), markdown(claim(result)));
+  std::string text = formatted("## {}: {}\n\n", verdict_word(result), markdown(claim(result)));
   const std::string less = shortfall(result.part());
   if (!less.empty()) text += formatted("Runs completed: {}.\n\n", less);
   if (result.too_few())

@@ -31,9 +31,22 @@ std::string runs_like(std::uint64_t runs, const Example& first) {
   return formatted("{}, first seed {}: {}", with_commas(runs), first.seed, first.sentence);
 }
 
+bool leads_with_missed_bound(const SweepResult& result) {
+  return result.sum().first_missed && result.verdict() != Verdict::violated;
+}
+
 }  // namespace
 
+std::string verdict_word(const SweepResult& result) {
+  return upper(leads_with_missed_bound(result) ? missed_word : name_of(result.verdict()));
+}
+
 std::string claim(const SweepResult& result) {
+  if (leads_with_missed_bound(result)) {
+    const CellTotals& sum = result.sum();
+    return formatted("{} (seed {}); {} of {} missed a bound", sum.first_missed->sentence,
+                     sum.first_missed->seed, with_commas(sum.missed), counted(sum.runs(), "run"));
+  }
   std::string entries;
   for (const CorpusCase& each : result.part().corpus) {
     if (is_good(each.result)) continue;
@@ -91,8 +104,11 @@ std::vector<std::string> reservations(const SweepResult& result) {
         formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",
                   with_commas(sum.with_idle_faults), counted(sum.runs(), "run")));
   }
-  if (sum.first_missed)
+  if (leads_with_missed_bound(result)) {
+    all.push_back(claim_of_runs(result));
+  } else if (sum.first_missed) {
     all.push_back("missed a bound: " + runs_like(sum.missed, *sum.first_missed));
+  }
   if (sum.first_inconclusive) {
     all.push_back("inconclusive: " +
                   runs_like(sum.inconclusive - sum.starved, *sum.first_inconclusive));
@@ -131,15 +147,13 @@ std::string outage_sentence(const SweepResult& result) {
   const std::string cell =
       plan.single() ? ""
                     : visible(label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
-  const std::string outages = formatted(
-      "{} of {} had an outage. In those runs, the longest outage had a median of {} and a maximum "
-      "of {} ({}).{}",
-      with_commas(sum.outages.count()), counted(sum.runs(), "run"),
-      rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
-      joined({cell, formatted("seed {}", sum.worst_outage->seed)}),
-      sum.final_outages == 0
-          ? ""
-          : formatted(" In {}, it lasted to the end.", counted(sum.final_outages, "run")));
+  const std::string outages =
+      formatted("The longest outage of a run had a median of {} and a maximum of {} ({}).{}",
+                rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
+                joined({cell, formatted("seed {}", sum.worst_outage->seed)}),
+                sum.final_outages == 0
+                    ? ""
+                    : formatted(" {} ended in an outage.", counted(sum.final_outages, "run")));
   return joined({outages, leaderless}, " ");
 }
 
@@ -149,9 +163,8 @@ ResultTable outage_table(const CellTotals& totals) {
     if (runs > 0)
       table.rows.push_back({{"range", "longest outage", range}, {"runs", "runs", runs}});
   };
-  if (totals.outages.count() > 0) add("none", totals.runs() - totals.outages.count());
-  // The bounds are 100, 200 and 500 ms, 1 s, and so on.
-  Duration low{100'000'000};
+  // The bounds are 1, 2, 5 and 10 ns, and so on.
+  Duration low{1};
   for (std::uint64_t i = 0, below = 0; below < totals.outages.count(); ++i) {
     const Duration high = low > Duration::max() / 5 ? Duration::max()
                           : i % 3 == 1              ? low * 5 / 2
@@ -205,7 +218,6 @@ ResultTable cell_table(const SweepResult& result, std::size_t most) {
                 {"ok_per_second", "ok/s",
                  number_cell(fixed_point(
                      static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100, 1))},
-                {"elections", sum.elections},
                 {"crashes", sum.crashes},
                 {"dropped", sum.dropped},
                 {"faults", sum.faults},

@@ -9,6 +9,9 @@
 
 namespace ballast {
 
+// The verdict in capitals, or missed_word.
+std::string verdict_word(const SweepResult& result);
+
 // "0 violations in 1,000 runs: failure probability < 0.3 % per run, at 95 % confidence".
 // If the corpus decides the verdict, the claim begins with that.
 std::string claim(const SweepResult& result);

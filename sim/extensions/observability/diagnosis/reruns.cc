@@ -7,6 +7,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/extensions/observability/diagnosis/collector.h"
+#include "sim/run/fault_experiment.h"
 #include "sim/trials/interval.h"
 
 namespace ballast::diagnosis {
@@ -86,8 +87,8 @@ Scenario variant_of(const Scenario& happened, const FaultTest& test, bool with) 
 class Pairs {
  public:
   Pairs(const FaultTest& test, const Scenario& happened, const Question& question, Trials& trials)
-      : variants_{variant_of(happened, test, true), variant_of(happened, test, false)},
-        fork_(*happened.faults[test.alone ? 0 : test.fault].after_event),
+      : experiment_{variant_of(happened, test, true), variant_of(happened, test, false),
+                    *happened.faults[test.alone ? 0 : test.fault].after_event},
         interval_(question.telemetry.interval),
         trials_(trials) {}
 
@@ -97,20 +98,16 @@ class Pairs {
     const std::size_t done = results_.size();
     results_.resize(static_cast<std::size_t>(count));
     trials_.all(2 * (results_.size() - done), [&](std::size_t i) {
-      const Scenario& variant = variants_[i % 2];
-      SymptomCollector collector(variant, interval_);
-      RunOptions options{&collector, false, trials_.interrupted()};
+      SymptomCollector collector(experiment_.with, interval_);
       const std::size_t pair = done + i / 2;
-      if (pair > 0) options.reseed = Reseed{fork_, mix(variant.seed) + pair};
-      run(variant, options);
+      experiment_.rerun(pair, /*has_fault=*/i % 2 == 0, collector, trials_.interrupted());
       results_[pair][i % 2] = measure(collector.telemetry());
     });
     return results_;
   }
 
  private:
-  std::array<Scenario, 2> variants_;
-  std::uint64_t fork_;
+  FaultExperiment experiment_;
   Duration interval_;
   Trials& trials_;
   std::vector<std::array<std::uint64_t, 2>> results_;

@@ -1,8 +1,7 @@
 // Measures the time without a leader, and the time until all followers know the new one.
-#include "sim/run/leadership.h"
-
 #include <doctest/doctest.h>
 
+#include "sim/run/leadership.h"
 #include "tests/support/print.h"
 
 using namespace ballast;

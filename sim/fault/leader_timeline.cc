@@ -1,0 +1,192 @@
+#include "sim/fault/leader_timeline.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ballast {
+
+LeaderTimeline::LeaderTimeline(std::span<const Group> groups)
+    : groups_(std::max<std::size_t>(groups.size(), 1)) {
+  for (std::size_t g = groups.size(); g-- > 0;) {
+    for (const NodeId node : groups[g].nodes) nodes_[node].group = g;
+  }
+}
+
+// --- Taking and leaving office -------------------------------------------------------------------
+
+void LeaderTimeline::hear(const StatedFact& heard) {
+  if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
+    nodes_[heard.node].candidacy = campaigned->term;
+    nodes_[heard.node].candidate_since = heard.at;
+  } else if (const auto* elected = heard.fact->get_if<Elected>()) {
+    hear_election(heard, elected->term);
+  } else if (const auto* down = heard.fact->get_if<SteppedDown>()) {
+    const Tenure* tenure = tenure_of(heard.node);
+    if (tenure != nullptr && down->term.value >= tenure->term.round)
+      leave_office(heard.node, heard.at);
+  }
+}
+
+// A fact may wait for a flush, so a node can show its role before it states its election. The
+// group's first such fact therefore replaces the tenures that are known only from roles.
+void LeaderTimeline::hear_election(const StatedFact& heard, Term term) {
+  const std::size_t group = nodes_[heard.node].group;
+  if (!groups_[group].states_elections) {
+    std::erase_if(in_office_, [&](NodeId node) { return nodes_[node].group == group; });
+    for (const Tenure& each : tenures_) nodes_[each.node].tenure.reset();
+    std::erase_if(tenures_, [&](const Tenure& each) { return each.group == group; });
+    std::erase_if(complete_failovers_, [&](const Failover& each) { return each.group == group; });
+    highest_term_ = {};
+    for (std::size_t i = 0; i < tenures_.size(); ++i) {
+      if (tenures_[i].to == Time::max()) nodes_[tenures_[i].node].tenure = i;
+      highest_term_ = std::max(highest_term_, tenures_[i].term);
+    }
+    groups_[group] = {};
+    groups_[group].states_elections = true;
+  }
+  take_office(heard.node, Standing::term_of(term), heard.at, heard.event);
+}
+
+bool LeaderTimeline::see(NodeId node, const Standing& shown, Time at, EventId event) {
+  if (!shown.leads || states_elections(nodes_[node].group)) return false;
+  const Tenure* tenure = tenure_of(node);
+  const Ballot term = shown.term.value_or(Ballot{});
+  const bool is_elected = *shown.leads && (tenure == nullptr || tenure->term < term);
+  if (is_elected) take_office(node, term, at, event);
+  if (!*shown.leads) leave_office(node, at);
+  return is_elected;
+}
+
+void LeaderTimeline::crashed(NodeId node, Time at) {
+  leave_office(node, at);
+  stop_awaiting(node, at);
+}
+
+void LeaderTimeline::set_unreachable(NodeId node, bool is_unreachable, Time at) {
+  if (std::exchange(nodes_[node].is_unreachable, is_unreachable) != is_unreachable)
+    follow_failover(nodes_[node].group, at);
+}
+
+void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event) {
+  end_tenure(id, at);
+  Node& node = nodes_[id];
+  GroupState& group = groups_[node.group];
+  // A leader that still works is lost when its successor stands for election.
+  if (group.leader && group.leader != id && !group.lost_at && term > group.term) {
+    const bool has_stood = node.candidacy.value == term.round;
+    group.lost_at = has_stood ? std::max(node.candidate_since, group.working_since) : at;
+  }
+  node.tenure = tenures_.size();
+  node.is_unreachable = false;
+  tenures_.push_back({{at, Time::max()}, id, node.group, term, event, group.states_elections});
+  in_office_.push_back(id);
+  highest_term_ = std::max(highest_term_, term);
+  group.term = term;
+  for (const NodeId each : in_office_) {
+    if (nodes_[each].group == node.group) group.term = std::max(group.term, tenure_of(each)->term);
+  }
+  follow_failover(node.group, at);
+}
+
+void LeaderTimeline::end_tenure(NodeId node, Time at) {
+  if (const auto tenure = std::exchange(nodes_[node].tenure, {})) tenures_[*tenure].to = at;
+  std::erase(in_office_, node);
+}
+
+void LeaderTimeline::leave_office(NodeId node, Time at) {
+  const Tenure* tenure = tenure_of(node);
+  if (tenure == nullptr) return;
+  end_tenure(node, at);
+  follow_failover(tenure->group, at);
+  GroupState& group = groups_[tenure->group];
+  if (tenure->term < group.term) return;
+  set_unaware(group, {});
+  if (!group.vacant_since) group.vacant_since = at;
+}
+
+// Begins or ends a failover, if the group has lost or gained a working leader.
+void LeaderTimeline::follow_failover(std::size_t index, Time at) {
+  GroupState& group = groups_[index];
+  const auto working = std::ranges::find_if(in_office_, [&](NodeId node) {
+    return nodes_[node].group == index && !nodes_[node].is_unreachable &&
+           tenure_of(node)->term >= group.term;
+  });
+  if (working == in_office_.end()) {
+    if (group.leader && !group.lost_at) group.lost_at = at;
+    return;
+  }
+  if (group.lost_at) complete_failovers_.push_back({{*group.lost_at, at}, index, group.leader});
+  if (group.lost_at || group.leader != *working) group.working_since = at;
+  group.lost_at.reset();
+  group.leader = *working;
+}
+
+// --- Results -------------------------------------------------------------------------------------
+
+const Tenure* LeaderTimeline::tenure_of(NodeId id) const {
+  const Node* node = nodes_.find(id);
+  return node != nullptr && node->tenure ? &tenures_[*node->tenure] : nullptr;
+}
+
+const Tenure* LeaderTimeline::latest_election(NodeId member, EventId last) const {
+  const Node* node = nodes_.find(member);
+  const Tenure* latest = nullptr;
+  for (const Tenure& each : tenures_) {
+    if (node == nullptr || each.group != node->group || each.election > last) continue;
+    if (latest == nullptr || each.term >= latest->term) latest = &each;
+  }
+  return latest;
+}
+
+Time LeaderTimeline::in_office_since() const {
+  for (const NodeId node : in_office_) {
+    if (tenure_of(node)->term == highest_term_) return tenure_of(node)->from;
+  }
+  return Time::max();
+}
+
+std::vector<Failover> LeaderTimeline::failovers(Time now) const {
+  std::vector<Failover> all = complete_failovers_;
+  for (std::size_t g = 0; g < groups_.size(); ++g) {
+    if (const std::optional<Time> lost_at = groups_[g].lost_at)
+      all.push_back({{*lost_at, now}, g, groups_[g].leader, /*is_complete=*/false});
+  }
+  return all;
+}
+
+// --- Followers -----------------------------------------------------------------------------------
+
+void LeaderTimeline::announce(NodeId leader, std::vector<NodeId> followers) {
+  const Tenure& tenure = *tenure_of(leader);
+  GroupState& group = groups_[tenure.group];
+  if (!group.vacant_since || tenure.term < group.term) return;
+  group.announced = tenure;
+  set_unaware(group, std::move(followers));
+  if (group.unaware.empty()) complete_change(group, tenure.from);
+}
+
+void LeaderTimeline::received(NodeId node, NodeId from, EventId sent_in, Time at) {
+  const Tenure& announced = groups_[nodes_[node].group].announced;
+  if (from == announced.node && sent_in >= announced.election) stop_awaiting(node, at);
+}
+
+void LeaderTimeline::set_unaware(GroupState& group, std::vector<NodeId> followers) {
+  unaware_count_ -= group.unaware.size();
+  unaware_count_ += followers.size();
+  group.unaware = std::move(followers);
+}
+
+void LeaderTimeline::stop_awaiting(NodeId follower, Time at) {
+  GroupState& group = groups_[nodes_[follower].group];
+  if (std::erase(group.unaware, follower) == 0) return;
+  --unaware_count_;
+  if (group.unaware.empty()) complete_change(group, at);
+}
+
+void LeaderTimeline::complete_change(GroupState& group, Time at) {
+  const Time start = *std::exchange(group.vacant_since, {});
+  const LeaderChange change{group.announced.from - start, at - start, {group.announced.term.round}};
+  if (!longest_change_ || change.followed > longest_change_->followed) longest_change_ = change;
+}
+
+}  // namespace ballast

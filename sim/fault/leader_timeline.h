@@ -1,0 +1,127 @@
+// Says who led each group, from when to when. A run has one timeline, which selectors, checks,
+// metrics, findings, stories and the page all read.
+//
+// A node is *in office* from its election until it steps down or crashes. It announces both with
+// the facts Elected and SteppedDown or, in a group that states none, with the `role` of its state.
+// Several nodes may be in office at once, because a deposed leader need not know of its successor.
+//
+// A group has a *working leader* while a node of its latest term is in office and is neither frozen
+// nor isolated. A *failover* is a time without one, after the group has had one.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "sim/measure/period.h"
+#include "sim/protocol/checking/checker.h"
+#include "sim/protocol/checking/per_node.h"
+#include "sim/protocol/host/standing.h"
+
+namespace ballast {
+
+// A node's time in office. It ends at Time::max() while the node is in office.
+struct Tenure : Period {
+  NodeId node;
+  std::size_t group = 0;
+  Ballot term;             // This is zero if the node shows no term.
+  EventId election;        // The event in which the node took office.
+  bool is_stated = false;  // The node has stated the fact Elected, and not only shown its role.
+};
+
+struct Failover : Period {
+  std::size_t group = 0;
+  NodeId lost;
+  bool is_complete = true;  // This is false if the run ended first.
+};
+
+// The duration of a leader change, from the start of the run or from when the previous leader
+// crashed or stepped down. `followed` is the time that Figure 16 of the Raft paper measures.
+struct LeaderChange {
+  Duration elected;   // until this leader was elected
+  Duration followed;  // until every other member of its group that is up had heard from it
+  Term term;          // of the new leader
+};
+
+class LeaderTimeline {
+ public:
+  // A node belongs to the first of the groups that has it, or else to group 0.
+  explicit LeaderTimeline(std::span<const Group> groups = {});
+
+  // --- Input, in the order of time ---
+
+  static FactSet interests() { return facts<Campaigned, Elected, SteppedDown>(); }
+  // Ignores all other facts.
+  void hear(const StatedFact& heard);
+  // Takes the role that a node's state shows after an event. Returns whether it has taken office.
+  bool see(NodeId node, const Standing& shown, Time at, EventId event);
+  void crashed(NodeId node, Time at);
+  // Says whether a node in office is frozen or isolated from now on.
+  void set_unreachable(NodeId node, bool is_unreachable, Time at);
+
+  // --- Results ---
+
+  // There is one tenure for each election, in the order of time.
+  const std::vector<Tenure>& tenures() const { return tenures_; }
+  const std::vector<NodeId>& in_office() const { return in_office_; }
+  // Returns null unless the node is in office.
+  const Tenure* tenure_of(NodeId node) const;
+  // The election of the highest term in the node's group, up to an event. Null if there was none.
+  const Tenure* latest_election(NodeId member, EventId last) const;
+  // The election time of the leader of the highest term; Time::max() if it has left office.
+  Time in_office_since() const;
+  bool states_elections(std::size_t group) const { return groups_[group].states_elections; }
+  // Those that are under way come last, and end at `now`.
+  std::vector<Failover> failovers(Time now) const;
+
+  // --- The time until all followers know a new leader ---
+
+  // Call this after the fact Elected, with the nodes that must hear from that leader. Replacing a
+  // leader that is still in office is not measured.
+  void announce(NodeId leader, std::vector<NodeId> followers);
+  // `node` has received a message that `from` sent in the event `sent_in`.
+  void received(NodeId node, NodeId from, EventId sent_in, Time at);
+  // Whether a follower has yet to hear from its leader. Only then is received() needed.
+  bool awaits_followers() const { return unaware_count_ > 0; }
+  // The longest complete leader change; the earliest one if there is a tie.
+  const std::optional<LeaderChange>& longest_change() const { return longest_change_; }
+
+ private:
+  struct Node {
+    std::size_t group = 0;
+    std::optional<std::size_t> tenure;  // An index into tenures_, while the node is in office.
+    bool is_unreachable = false;
+    Term candidacy;  // The last term in which it has stood for election.
+    Time candidate_since;
+  };
+  struct GroupState {
+    Ballot term;    // The highest term in office at the last election.
+    NodeId leader;  // The last working leader.
+    Time working_since;
+    std::optional<Time> lost_at;  // This is set during a failover.
+    bool states_elections = false;
+    std::optional<Time> vacant_since = Time{};  // This is set until all follow a new leader.
+    Tenure announced;                           // The tenure of that leader.
+    std::vector<NodeId> unaware;
+  };
+
+  void take_office(NodeId node, Ballot term, Time at, EventId event);
+  void hear_election(const StatedFact& heard, Term term);
+  void end_tenure(NodeId node, Time at);
+  void leave_office(NodeId node, Time at);
+  void follow_failover(std::size_t group, Time at);
+  void set_unaware(GroupState& group, std::vector<NodeId> followers);
+  void stop_awaiting(NodeId follower, Time at);
+  void complete_change(GroupState& group, Time at);
+
+  PerNode<Node> nodes_;
+  std::vector<GroupState> groups_;
+  std::vector<Tenure> tenures_;
+  std::vector<NodeId> in_office_;
+  Ballot highest_term_;
+  std::vector<Failover> complete_failovers_;
+  std::size_t unaware_count_ = 0;
+  std::optional<LeaderChange> longest_change_;
+};
+
+}  // namespace ballast

@@ -1,0 +1,51 @@
+// Tells the timeline of leaders what no fact says: the roles that nodes show in their state, and
+// whether a leader is frozen or isolated.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "sim/check/voters.h"
+#include "sim/fault/leader_timeline.h"
+#include "sim/kernel/world.h"
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+class LeaderFeed {
+ public:
+  // `group_of` is indexed by node, and `voters` by group. All arguments must outlive this object.
+  LeaderFeed(const Scenario& scenario, const std::vector<std::size_t>& group_of,
+             const std::vector<Voters>& voters, LeaderTimeline& timeline);
+
+  // Call this when the timeline has heard the node's fact Elected.
+  void elected(NodeId node, const World& world);
+  void booted(NodeId node);
+  // Call this when a fault has begun or ended, or the voters have changed.
+  void reach_may_have_changed() { is_reach_stale_ = has_work_ = true; }
+
+  // Call this after each event, and after faults have acted.
+  void update(const World& world) {
+    if (has_work_) do_update(world);
+  }
+
+ private:
+  void do_update(const World& world);
+  void look_at_role(NodeId node, const World& world);
+  void stop_watching(std::size_t group);
+  bool is_isolated(NodeId leader, const Network& network) const;
+
+  const Scenario& scenario_;
+  const std::vector<std::size_t>& group_of_;
+  const std::vector<Voters>& voters_;
+  LeaderTimeline& timeline_;
+  // For each group of servers whose roles are watched: the member of the state that has the term.
+  std::vector<std::optional<std::string_view>> term_fields_;
+  std::size_t watched_groups_;
+  std::vector<NodeId> just_booted_;
+  bool is_reach_stale_ = false;
+  bool has_work_ = true;
+};
+
+}  // namespace ballast

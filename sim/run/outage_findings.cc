@@ -1,0 +1,264 @@
+#include "sim/run/outage_findings.h"
+
+#include <algorithm>
+#include <set>
+
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/measure/latency.h"
+
+namespace ballast {
+namespace {
+
+// The faults that hold at one time.
+class StandingFaults {
+ public:
+  StandingFaults(const FaultTimeline& timeline, Time at) {
+    for (const FaultPeriod& each : timeline.periods()) {
+      if (each.from > at || each.until <= at) continue;
+      if (each.target == FaultTarget::crash || each.target == FaultTarget::pause)
+        down_.insert(each.node);
+      if (each.name == "cut") cuts_.push_back(each.links);
+      if (each.name == cpu_overloaded) overloaded.insert(each.node);
+    }
+  }
+
+  // Those of the nodes that run, and that can talk to `peer` if one is given.
+  std::vector<NodeId> working(std::vector<NodeId> nodes, NodeId peer = {}) const {
+    std::erase_if(nodes, [&](NodeId node) {
+      return down_.contains(node) || std::ranges::any_of(cuts_, [&](const LinkSet& cut) {
+               return cut.contains(node, peer) || cut.contains(peer, node);
+             });
+    });
+    return nodes;
+  }
+
+  bool separate(const Group& senders, const Group& receivers) const {
+    return std::ranges::all_of(senders.nodes,
+                               [&](NodeId node) { return working(receivers.nodes, node).empty(); });
+  }
+
+  std::set<NodeId> overloaded;
+
+ private:
+  std::set<NodeId> down_;
+  std::vector<LinkSet> cuts_;
+};
+
+// Why the faults keep a group from serving; empty if they do not. A stateless group has no
+// `voters`.
+std::string why_stopped(const Group& group, const Voters* voters, const StandingFaults& faults) {
+  const std::vector<NodeId> up = faults.working(group.nodes);
+  const std::string name = in_quotes(group.name);
+  if (up.empty()) return formatted("no node of {} is running", name);
+  // A group without quorums, such as the servers of shards, counts as needing all its nodes.
+  if (voters == nullptr || voters->fewest() >= std::max<std::size_t>(group.nodes.size(), 3))
+    return "";
+  if (!voters->can_go_on(up)) {
+    return formatted("no quorum, with {} of the {} nodes of {} running", up.size(),
+                     group.nodes.size(), name);
+  }
+  const auto can_lead = [&](NodeId node) { return voters->can_go_on(faults.working(up, node)); };
+  return std::ranges::any_of(up, can_lead)
+             ? ""
+             : formatted("no quorum, because {} is partitioned", name);
+}
+
+// Says what keeps all requests from being served at a moment; empty if nothing plainly does.
+std::string obstacle_at(const RunContext& run, Time at) {
+  const Scenario& s = run.scenario;
+  const auto target = std::ranges::find(s.groups, s.workload->target, &NodeGroup::name);
+  if (target == s.groups.end()) return {};
+  const StandingFaults faults(run.observer.checks().faults(), at);
+  const std::vector<Group> groups = s.node_groups();
+  const auto index = [&](const NodeGroup* group) {
+    return static_cast<std::size_t>(group - s.groups.data());
+  };
+  std::set<NodeId> on_path;
+  std::vector<std::string> reasons;  // for each group that serves requests itself
+  for (const NodeGroup* group : s.reached_from(*target)) {
+    const Group& own = groups[index(group)];
+    on_path.insert(own.nodes.begin(), own.nodes.end());
+    const bool is_stateless =
+        group->forwards() || group->algorithm->options(group->config).capacity() > 0;
+    std::string why =
+        why_stopped(own, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
+    if (group == &*target && !why.empty()) return why;
+    if (why.empty() && group != &*target && faults.separate(groups[index(&*target)], own))
+      why = formatted("{} is cut off from {}", in_quotes(target->name), in_quotes(own.name));
+    if (!group->forwards()) reasons.push_back(std::move(why));
+  }
+  if (!reasons.empty() && std::ranges::count(reasons, "") == 0) return first_few(reasons, 2);
+  if (faults.separate(groups.back(), groups[index(&*target)]))
+    return "the clients are cut off from " + in_quotes(target->name);
+  for (const NodeId node : faults.overloaded) {
+    if (on_path.contains(node)) return formatted("the CPU of {} is overloaded", node);
+  }
+  return {};
+}
+
+std::string period_words(const Period& period, Time end_of_run) {
+  return formatted("from {} to {}", to_brief_text(period.from),
+                   period.to == end_of_run ? "the end of the run" : to_brief_text(period.to));
+}
+
+// Adds what happened in the service during the outage, each with its own times.
+void observe(const RunContext& run, const Service& service, OutageReport& report) {
+  const Outage& outage = report.outage;
+  const Time now = run.world.now();
+  const auto is_during = [&](const Period& period) { return period.overlap(outage) > Duration{}; };
+  report.is_finding = report.has_failures = has_failures(outage, run.observer.history());
+
+  std::vector<std::string> leaderless;
+  for (const Failover& each : service.failovers()) {
+    if (is_during(each)) leaderless.push_back(period_words(each, now));
+  }
+  if (!leaderless.empty()) report.observations.push_back("no leader " + first_few(leaderless, 2));
+  report.is_finding |= !leaderless.empty();
+
+  const Time middle = outage.from + outage.length() / 2;
+  if (const std::string obstacle = obstacle_at(run, middle); !obstacle.empty())
+    report.observations.push_back(formatted("at {}, {}", to_brief_text(middle), obstacle));
+  for (const auto& [node, download] : run.observer.downloads()) {
+    if (!service.has_node(node) || !is_during({download.from, download.to})) continue;
+    report.observations.push_back(formatted("{} was fetching a snapshot {}", node,
+                                            period_words({download.from, download.to}, now)));
+  }
+  const auto& [path, length, until] = run.world.counters().longest_hold;
+  if (is_during({until - length, until}) && until <= outage.to && service.has_node(path.from))
+    report.observations.push_back(formatted("TCP was backing off until {}", to_brief_text(until)));
+}
+
+// "writes failed for 8.95 s"
+std::string outage_words(const Scenario& scenario, const OutageReport& report) {
+  const std::string time = rounded(report.outage.downtime());
+  if (report.requests.kind == RequestSet::Kind::all) return "no request succeeded for " + time;
+  return formatted("{} {} for {}", to_text(report.requests, scenario),
+                   report.outage.failures > 0 ? "failed" : "waited", time);
+}
+
+// ", while 440 reads succeeded"; empty unless the outage is partial.
+std::string others_words(const OutageReport& report) {
+  const RequestSet::Kind kind = report.requests.kind;
+  if (kind == RequestSet::Kind::all) return {};
+  const std::string words = formatted(
+      ", while {} succeeded",
+      counted(report.other_successes, kind == RequestSet::Kind::writes ? "read" : "other request"));
+  if (report.further_sets == 0) return words;
+  const char* noun = kind == RequestSet::Kind::shard    ? "more shard"
+                     : kind == RequestSet::Kind::client ? "more client"
+                                                        : "more operation";
+  return formatted("{}; {} had an outage too", words, counted(report.further_sets, noun));
+}
+
+std::string impact_of(const RunContext& run) {
+  const RunOutcome& outcome = run.outcome;
+  if (outcome.ends_in_outage) {
+    const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
+    return joined({formatted("unavailable from {} on", rounded(from - Time{})),
+                   obstacle_at(run, run.world.now())},
+                  ": ");
+  }
+  for (const OutageReport& each : outcome.outages) {
+    if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
+      return outage_words(run.scenario, each) + others_words(each);
+  }
+  const std::optional<std::uint64_t> share = outcome.final_availability;
+  if (!share || share == scale_of(MetricUnit::share)) return {};
+  return "availability is " + metric_words(MetricUnit::share, *share);
+}
+
+std::string finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
+  const Outage& outage = report.outage;
+  std::string text = formatted(
+      "{}, {}{}{}", outage_words(scenario, report), period_words(outage, end_of_run),
+      outage.pause == Duration{} ? ""
+                                 : formatted(" (less {} without requests)", rounded(outage.pause)),
+      others_words(report));
+  text.replace(0, 1, upper(text.substr(0, 1)));
+  std::vector<std::string> causes;
+  for (const OutageCause& each : report.causes)
+    causes.push_back(
+        formatted("without {}, that shrinks to {}", each.words, rounded(each.remainder)));
+  return joined({joined({text, joined(causes, "; ")}, ": "), joined(report.observations, "; ")},
+                ". Observed: ");
+}
+
+}  // namespace
+
+bool has_failures(const Outage& outage, const HistoryRecorder& history) {
+  return outage.failures > 0 || (outage.is_final && outage.downtime() > history.latencies().max());
+}
+
+void observe_outages(const RunContext& run, const Service& service) {
+  ClientMetrics& clients = run.observer.metrics();
+  const Time now = run.world.now();
+  std::vector<OutageReport>& reports = run.outcome.outages;
+  const auto add = [&](const std::optional<Outage>& outage) {
+    const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
+    if (outage && std::ranges::none_of(reports, is_same)) reports.push_back({{}, *outage});
+  };
+  add(clients.outages().longest(now));
+  // The wait for a service to boot must not hide what happened later.
+  add(clients.outages().longest_after_first_success(now));
+  if (run.outcome.ends_in_outage) add(clients.outages().ongoing(now));
+  if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
+  for (OutageReport& each : reports) observe(run, service, each);
+  run.outcome.impact = impact_of(run);
+}
+
+void tell_outages(const Scenario& scenario, RunOutcome& outcome) {
+  std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_finding; });
+  std::vector<std::string> findings;
+  for (const OutageReport& each : outcome.outages)
+    findings.push_back(finding_on(scenario, each, outcome.measured_until));
+  outcome.findings.insert(outcome.findings.begin(), findings.begin(), findings.end());
+}
+
+// A few losses in a row are no news.
+void tell_backoff(const RunContext& run) {
+  const auto& [path, length, until] = run.world.counters().longest_hold;
+  if (length < Duration{1'400'000'000}) return;
+  run.outcome.findings.push_back(formatted(
+      "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
+      run.world.name(path.from), run.world.name(path.to), rounded(length), to_brief_text(until)));
+}
+
+void tell_failing_clients(const RunContext& run) {
+  RunOutcome& outcome = run.outcome;
+  if (outcome.abandoned > 0) outcome.findings.push_back(abandoned_text(outcome.abandoned));
+  std::set<NodeId> clients = run.observer.metrics().failing_clients();
+  run.observer.history().for_each_open([&](const ClientOperation& op) {
+    if (run.world.now() - op.invoked > outcome.latencies.max()) clients.insert(op.client);
+  });
+  if (outcome.failures.count() < 5 ||
+      clients.size() > std::min(run.scenario.client_count() / 2, 4U))
+    return;
+  outcome.findings.push_back(
+      Sentence("All failed requests were those of {}", std::vector(clients.begin(), clients.end()))
+          .text(run.scenario.server_count()));
+}
+
+// A script places its few requests around the faults on purpose, and random faults are many.
+void note_idle_faults(const RunContext& run) {
+  if (run.observer.history().invoked() == 0 || run.scenario.workload->script ||
+      run.scenario.has_random_faults || !run.observer.violations().empty())
+    return;
+  std::vector<std::string> idle;
+  for (const FiredFault& each : run.injector.fired()) {
+    const Fault& fault = each.fault;
+    const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
+    const FaultProperties kind = properties_of(fault.action);
+    if (!each.fired || kind.instant || kind.needs == FaultNeeds::clients ||
+        !run.observer.metrics().was_idle({fault.at, end}))
+      continue;
+    idle.push_back(formatted("{} at {}", name_of(fault.action), to_brief_text(fault.at)));
+  }
+  run.outcome.idle_faults = idle.size();
+  if (idle.empty()) return;
+  run.outcome.notes.push_back(
+      formatted("{} met no request, and so tested nothing that clients see: {}",
+                counted(idle.size(), "fault"), first_few(idle, 3)));
+}
+
+}  // namespace ballast

@@ -1,0 +1,45 @@
+// What a recorded run has to say about one outage.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/measure/outages.h"
+
+namespace ballast {
+
+// The requests that an outage concerns.
+struct RequestSet {
+  enum class Kind : std::uint8_t { all, writes, operation, shard, client };
+  Kind kind = Kind::all;
+  std::uint64_t which = 0;  // The Operation, the number of the shard, or the client's node.
+  friend auto operator<=>(const RequestSet&, const RequestSet&) = default;
+};
+
+// A fault without which an outage goes away.
+struct OutageCause {
+  std::size_t fault = 0;  // An index into Scenario::faults.
+  std::string words;      // "the crash of n2 at 3.000 s"
+  Duration remainder;     // The longest part of the outage that is left without the fault.
+};
+
+struct OutageReport {
+  RequestSet requests;
+  Outage outage;
+  // For a partial outage: the other requests that succeeded during it, and the further shards or
+  // clients that had an outage at the same time.
+  std::uint64_t other_successes = 0;
+  std::uint64_t further_sets = 0;
+  // Whether a request failed in the outage, or is still waiting for longer than any success took.
+  bool has_failures = false;
+  // Every run has outages. One is a finding if it has failures, if a leader was lost during it, or
+  // if reruns show that faults bring it about.
+  bool is_finding = false;
+  // True statements about its time, such as "no leader from 3.000 s to 3.200 s". None claims a
+  // cause.
+  std::vector<std::string> observations = {};
+  std::vector<OutageCause> causes = {};
+};
+
+}  // namespace ballast

@@ -1,0 +1,70 @@
+// Finds outages that concern only some requests: the writes, one kind of operation, one shard or
+// one client.
+//
+// Each of these sets has outages as measure/outages.h defines them. One is partial if other
+// requests succeed meanwhile, too many for bad luck to explain it, and if no outage of the whole
+// service makes up the greater part of it.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "sim/run/outage_report.h"
+#include "sim/run/request_classes.h"
+
+namespace ballast {
+
+// Whether the operation may change the data of a store.
+constexpr bool is_write(Operation operation) {
+  return operation != Operation::read && operation != Operation::work &&
+         operation != Operation::administer;
+}
+
+bool belongs_to(const ClientOperation& op, const RequestSet& set, const RequestClasses& classes);
+// "all requests", "writes", "reads", "requests to shard 3" or "requests of c2".
+std::string to_text(const RequestSet& set, const Scenario& scenario);
+
+class PartialOutages {
+ public:
+  explicit PartialOutages(const Scenario& scenario) : classes_(scenario) {}
+
+  // `of_service` is the outage of the whole service that this line ends, or null.
+  void record(const HistoryLine& line, const Outage* of_service);
+
+  // The partial outage that concerns the most requests; one with failures comes first. `of_service`
+  // is the ongoing outage of the whole service. Call this once, at the end.
+  std::optional<OutageReport> worst(Time now, const std::optional<Outage>& of_service);
+
+ private:
+  // The requests of all sets together.
+  struct Counts {
+    std::uint64_t begun = 0;
+    std::uint64_t succeeded = 0;
+  };
+  struct Candidate {
+    Outage outage;
+    Counts meanwhile;
+
+    auto rank() const { return std::pair(outage.failures > 0, outage.requests); }
+  };
+  struct Watch {
+    OutageTracker outages;
+    Counts before;  // The counts when the ongoing outage began.
+    Counts at_last_failure;
+    std::optional<Candidate> worst;
+  };
+
+  void note_outage_of_service(const Outage& outage);
+  void consider(const Outage& outage, const Counts& at_end, Watch& watch) const;
+  bool is_significant(const Candidate& candidate) const;
+
+  RequestClasses classes_;
+  std::map<RequestSet, Watch> watches_;
+  Counts counts_;
+  // The outages of the whole service that no later one exceeds, in the order of time. The first
+  // that ends after some moment is thus the longest since then.
+  std::vector<Outage> longest_of_service_;
+};
+
+}  // namespace ballast

@@ -1,0 +1,28 @@
+// The groups that make up the service which the clients use. Only these count in its metrics.
+#pragma once
+
+#include <vector>
+
+#include "sim/run/run_check.h"
+
+namespace ballast {
+
+// A group belongs to the service if requests can be forwarded to it, or if it has exchanged a
+// message with the clients or with another group of the service. Without a workload, all groups do.
+class Service {
+ public:
+  explicit Service(const RunContext& run);
+
+  bool has_node(NodeId node) const { return has_group_[observer_.group_of(node)]; }
+  // Those of its groups so far.
+  const std::vector<Failover>& failovers() const { return failovers_; }
+
+ private:
+  void add_partners(const World& world);
+
+  const RunObserver& observer_;
+  std::vector<bool> has_group_;  // The clients come last.
+  std::vector<Failover> failovers_;
+};
+
+}  // namespace ballast
