@@ -25,7 +25,8 @@ def draw_line(ax, line, name, look):
     capacity = f", up to {rate}/s" if line["saturated"] else ""
     ax.plot(x, [m.value for m in values], label=as_label(line["label"]) + capacity, **look)
     # Few seeds can give a huge interval. The values set the scale, and the frame cuts it off.
-    bars = [[(at, m.value - m.half), (at, m.value + m.half)] for at, m in zip(x, values)]
+    beyond_frame = 1e6 * max((m.value for m in values), default=0)
+    bars = [[(at, m.low), (at, min(m.high, beyond_frame))] for at, m in zip(x, values)]
     ax.add_collection(LineCollection(bars, color=look["color"], linewidth=0.9, alpha=0.55),
                       autolim=False)
     failing = [(at, own[name].value) for at, (_, own) in zip(x, points) if own["failed"].value]

@@ -2,6 +2,7 @@
 import csv
 import io
 import json
+import math
 import os
 import re
 from dataclasses import dataclass, field, replace
@@ -64,11 +65,16 @@ def histogram(rows):
 
 @dataclass
 class Metric:
-    """A value over several seeds, with the half-width of its interval. Durations are seconds."""
+    """A value over several seeds, with its interval. Durations are seconds."""
     value: float
-    half: float
+    low: float             # both ends equal the value if there is no interval
+    high: float            # infinite if the runs give no upper end
     unit: str              # count, duration, number or share
     unclear: bool = False  # a comparison found no significant difference from its first value
+
+    def reach(self, top):
+        """The distances to both ends, for an error bar. One without an upper end goes to `top`."""
+        return self.value - self.low, (top if self.high == math.inf else self.high) - self.value
 
 
 def metrics_of(row):
@@ -77,8 +83,9 @@ def metrics_of(row):
     for key, each in row.items():
         if isinstance(each, dict) and each.get("value") is not None:
             scale, name = (1e9, key.removesuffix("_ns")) if each["unit"] == "duration" else (1, key)
-            found[as_label(name)] = Metric(each["value"] / scale, (each["half_width"] or 0) / scale,
-                                           each["unit"])
+            value, low, high = each["value"], each.get("low"), each.get("high")
+            ends = (value, value) if low is None else (low, math.inf if high is None else high)
+            found[as_label(name)] = Metric(*(end / scale for end in (value, *ends)), each["unit"])
     return found
 
 
@@ -197,7 +204,7 @@ def read_run(path):
         failed=summary["operations"]["failed_share"], folder=path,
         unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))
     series.add_metrics({
-        key: {"value": value, "half_width": 0, "unit": "duration" if key.endswith("_ns") else
+        key: {"value": value, "unit": "duration" if key.endswith("_ns") else
               "share" if key in ("failed", "availability") else "number"}
         for key, value in summary.get("metrics", {}).items()})
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])

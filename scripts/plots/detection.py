@@ -21,7 +21,8 @@ def tradeoff(results):
         for i, (name, cells) in enumerate(curves.items()):
             ax.errorbar([c.column(f"{time}_ns") / 1e9 for c in cells],
                         [c.column(rate) for c in cells],
-                        yerr=[float(c.cell[f"{rate}_half"] or 0) for c in cells], elinewidth=0.8,
+                        yerr=[[abs(float(c.cell[f"{rate}_{end}"] or c.cell[rate]) - c.column(rate))
+                               for c in cells] for end in ("low", "high")], elinewidth=0.8,
                         label=name, color=style.COLOURS[i], marker=style.MARKERS[i])
         style.log_time(ax.xaxis)
         ax.set(xlabel=across, ylabel=upwards)

@@ -44,11 +44,16 @@ def panels(names, height, margin, **options):
     return fig, list(grid.flat[:len(names)])
 
 
+def highest(values):
+    """The highest of the values and of their known upper ends."""
+    return max(m.value if m.high == math.inf else m.high for m in values if m)
+
+
 def scale(axis, values):
     """Starts the axis at zero, unless durations differ so much that only logarithms show all."""
     limit = axis.axes.set_xlim if axis is axis.axes.xaxis else axis.axes.set_ylim
     unit = values[0].unit
-    least, most = min(m.value for m in values), max(m.value + m.half for m in values)
+    least, most = min(m.value for m in values), highest(values)
     if unit == "duration" and most > 30 * least > 0:
         limit(least / 1.6, most * 1.6)
         style.log_time(axis)
@@ -62,7 +67,7 @@ def scale(axis, values):
 
 
 def footnote(fig, results, *more):
-    has_bars = any(m.half for s in results.series for m in s.metrics.values())
+    has_bars = any(m.low < m.high for s in results.series for m in s.metrics.values())
     sentences = [f"Bars: {results.confidence} intervals over the seeds."] * has_bars + [*more]
     if any(s.failed for s in results.series):
         sentences.append("A failed request counts as at least its timeout in the latency.")
@@ -93,7 +98,8 @@ def rows_of_values(results, wanted, what):
             if m:
                 untested = results.varied and (row == 0 or name == "open")
                 colour = "#555555" if untested else style.COLOURS[0]
-                ax.errorbar(m.value, row, xerr=m.half, color=colour, marker="o", capsize=2.5,
+                reach = [[each] for each in m.reach(top=2 * highest(values))]
+                ax.errorbar(m.value, row, xerr=reach, color=colour, marker="o", capsize=2.5,
                             markersize=5.5, markerfacecolor="white" if m.unclear else colour
                             )[0].set_clip_on(False)
         if results.varied and values[0]:
@@ -130,9 +136,11 @@ def along(results, wanted, axis):
             values = [s.metrics.get(name) for s in cells]
             if not any(values):
                 continue
+            top = 2 * highest(s.metrics.get(name) for s in results.series)
+            reaches = [m.reach(top) if m else (0, 0) for m in values]
             ax.errorbar([number(s.values[axis]) for s in cells],
                         [m.value if m else math.nan for m in values],
-                        [m.half if m else 0 for m in values], label=label, capsize=2,
+                        list(zip(*reaches)), label=label, capsize=2,
                         color=style.COLOURS[i], marker=style.MARKERS[i], elinewidth=0.8)
         scale(ax.yaxis, [s.metrics[name] for s in results.series if name in s.metrics])
         if number(ticks[-1]) >= 20 * number(ticks[0]) > 0:

@@ -46,7 +46,7 @@ struct ComparedRun {
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;
   std::uint64_t abandoned = 0;
-  bool has_outage = false;
+  bool has_failover = false;
   bool has_idle_faults = false;
   std::vector<std::uint64_t> jobs;
 };
@@ -58,18 +58,22 @@ ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupt
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front();
   if (!outcome.violations.empty())
     end.why = outcome.violations.front().sentence.text(scenario.server_count());
-  return {end,           metrics_of(outcome), outcome.statistics,         outcome.invoked,
-          outcome.open,  outcome.abandoned,   outcome.outage.has_value(), outcome.idle_faults > 0,
+  return {end,
+          metrics_of(outcome),
+          outcome.statistics,
+          outcome.invoked,
+          outcome.open,
+          outcome.abandoned,
+          outcome.metrics.find("failover_time") != nullptr,
+          outcome.idle_faults > 0,
           jobs.digests()};
 }
 
-// Interpolates a percentile, because a difference is often smaller than a bucket of the histogram.
-std::optional<std::int64_t> fine_value(const RunMetrics& run, const Metric& metric) {
-  const std::optional<std::uint64_t> value = run.value(metric);
-  if (!value) return std::nullopt;
-  if (const auto share = percentile_of(metric.name); share && metric.is_pooled)
-    return all_requests(run.requests.answered, run.requests.failed).interpolated(*share);
-  return static_cast<std::int64_t>(*value << fine_bits);
+// Returns a percentile or the maximum in 1024ths. It interpolates, because a difference is often
+// smaller than a bucket of the histogram.
+WideSigned order_statistic(const Requests& requests, const Metric& metric) {
+  return all_requests(requests.answered, requests.failed)
+      .interpolated(percentile_of(metric.name).value_or(Ratio{1, 1}));
 }
 
 // The latency without the warm-up, if the run has measured that.
@@ -81,6 +85,34 @@ std::optional<std::int64_t> steady_value(const ComparedRun& run, const Metric& m
   return steady ? std::optional(steady->mean) : std::nullopt;
 }
 
+// Returns a value for each of a variant's runs. Unless the metric is an order statistic, their mean
+// is the variant's value.
+std::vector<WideSigned> values_by_seed(const std::vector<const ComparedRun*>& runs,
+                                       const Metric& metric, bool is_steady) {
+  std::vector<WideSigned> values;
+  std::vector<Quotient> parts;
+  for (const ComparedRun* run : runs) {
+    if (is_steady) {
+      values.push_back(*steady_value(*run, metric));
+    } else if (metric.is_order_statistic()) {
+      values.push_back(order_statistic(run->metrics.requests, metric));
+    } else {
+      parts.push_back(*run->metrics.part(metric));
+    }
+  }
+  if (std::ranges::any_of(parts, &Quotient::weight)) return linearised(parts);
+  values.resize(runs.size());
+  return values;
+}
+
+// The test has compared the percentiles of single runs, but the values are those of all runs
+// together. Its interval is thus that of another quantity, and its verdict counts only if the signs
+// agree.
+void use_pooled_difference(WideSigned pooled, Difference& pair) {
+  pair.is_significant &= pooled != 0 && (pooled > 0) == (pair.estimate.value > 0);
+  pair.estimate = {pair.estimate.runs, pooled};
+}
+
 // `runs` holds all variants for the first seed, then all for the second, and so on.
 MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t index,
                                 const std::vector<ComparedRun>& runs, const PairedComparison& all) {
@@ -89,28 +121,30 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
   std::vector<std::size_t> valued;  // the variants that have a value
   for (const VariantTotals& variant : all.variants) {
     result.values.push_back(variant.estimate(metrics, index, all.confidence));
-    if (result.values.back().values > 0) valued.push_back(result.values.size() - 1);
+    if (result.values.back().runs > 0) valued.push_back(result.values.size() - 1);
   }
   if (valued.empty()) return result;
   const bool is_steady =
       all.without_warmup && std::ranges::all_of(runs, [&](const ComparedRun& run) {
         return steady_value(run, metric).has_value();
       });
-  std::vector<std::vector<std::int64_t>> paired(valued.size());
+  std::vector<std::vector<const ComparedRun*>> common(valued.size());
   for (std::size_t first = 0; first < runs.size(); first += all.variants.size()) {
-    const auto value = [&](std::size_t v) {
-      return is_steady ? steady_value(runs[first + v], metric)
-                       : fine_value(runs[first + v].metrics, metric);
+    const auto has_value = [&](std::size_t v) {
+      return runs[first + v].metrics.part(metric).has_value();
     };
-    if (!std::ranges::all_of(valued, [&](std::size_t v) { return value(v).has_value(); })) continue;
-    for (std::size_t i = 0; i < valued.size(); ++i) paired[i].push_back(*value(valued[i]));
+    if (!std::ranges::all_of(valued, has_value)) continue;
+    for (std::size_t i = 0; i < valued.size(); ++i) common[i].push_back(&runs[first + valued[i]]);
   }
-  std::vector<std::int64_t> fine(all.variants.size());
+  const bool is_pooled_order = metric.is_order_statistic() && !is_steady;
+  std::vector<std::vector<WideSigned>> paired;
+  std::vector<WideSigned> fine(all.variants.size());
   for (std::size_t i = 0; i < valued.size(); ++i) {
     const std::size_t v = valued[i];
-    if (is_steady) result.values[v] = estimate(paired[i], all.confidence);
-    fine[v] = metric.is_pooled && !is_steady ? *fine_value({all.variants[v].requests, {}}, metric)
-                                             : result.values[v].mean;
+    paired.push_back(values_by_seed(common[i], metric, is_steady));
+    if (is_steady) result.values[v] = estimate_mean(paired[i], all.confidence);
+    fine[v] = is_pooled_order ? order_statistic(all.variants[v].requests, metric)
+                              : result.values[v].value;
   }
   const auto best = std::ranges::min_element(valued, {}, [&](std::size_t v) {
     return std::pair(all.variants[v].is_violated(), metric.higher_is_better ? -fine[v] : fine[v]);
@@ -118,12 +152,11 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
   result.best = *best;
   if (paired.front().size() > 1)
     result.differences =
-        differences(paired, all.confidence, static_cast<std::size_t>(best - valued.begin()));
+        differences(paired, all.test_confidence, static_cast<std::size_t>(best - valued.begin()));
   for (Difference& pair : result.differences) {
     pair.a = valued[pair.a];
     pair.b = valued[pair.b];
-    // The longest latency of all seeds is one run's luck, so it keeps the mean of the differences.
-    if (metric.is_pooled && metric.name != "max") pair.estimate.mean = fine[pair.a] - fine[pair.b];
+    if (is_pooled_order) use_pooled_difference(fine[pair.a] - fine[pair.b], pair);
   }
   return result;
 }
@@ -135,27 +168,25 @@ bool VariantTotals::is_violated() const {
 }
 
 Difference MetricComparison::between(std::size_t a, std::size_t b) const {
-  for (Difference pair : differences) {
-    if (std::minmax(a, b) != std::minmax(pair.a, pair.b)) continue;
-    if (pair.a != a) pair.estimate.mean = -pair.estimate.mean;
-    return {a, b, pair.estimate, pair.gain_milli};
+  for (const Difference& pair : differences) {
+    if (std::minmax(a, b) == std::minmax(pair.a, pair.b))
+      return pair.a == a ? pair : pair.reversed();
   }
-  return {a, b, {}, 0};
+  return {a, b};
 }
 
 bool MetricComparison::is_better(std::size_t a, std::size_t b) const {
   const Difference pair = between(a, b);
-  return pair.is_significant() && (pair.estimate.mean > 0) == metric.higher_is_better;
+  return pair.is_significant && (pair.estimate.value > 0) == metric.higher_is_better;
 }
 
 bool MetricComparison::is_tie() const {
-  return std::ranges::all_of(values,
-                             [&](const Estimate& e) {
-                               return e.values == values[0].values && e.mean == values[0].mean;
-                             }) &&
-         std::ranges::all_of(differences, [](const Difference& pair) {
-           return pair.estimate.mean == 0 && pair.estimate.half_width == 0;
-         });
+  const auto is_as_first = [&](const MetricEstimate& e) {
+    return e.runs == values[0].runs && e.value == values[0].value;
+  };
+  const auto ever_differs = [](const Difference& pair) { return pair.higher + pair.lower > 0; };
+  return std::ranges::all_of(values, is_as_first) &&
+         std::ranges::none_of(differences, ever_differs);
 }
 
 const MetricComparison& PairedComparison::of(std::string_view metric) const {
@@ -168,10 +199,10 @@ const MetricComparison& PairedComparison::of(std::string_view metric) const {
 bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
   const Requests& of_a = variants[a].requests;
   const Requests& of_b = variants[b].requests;
-  const Difference pair =
-      differences(std::vector{failed_shares[a], failed_shares[b]}, confidence)[0];
-  return (pair.is_significant() && pair.estimate.mean > 0) ||
-         (pair.estimate.mean > 10'000 &&
+  const MetricComparison& failed = of("failed");
+  constexpr WideSigned one_percent = scale_of(MetricUnit::share) / 100 << fine_bits;
+  return failed.is_better(b, a) ||
+         (failed.values[a].value - failed.values[b].value > one_percent &&
           shares_differ(of_a.failed.count(), of_a.count(), of_b.failed.count(), of_b.count()));
 }
 
@@ -186,21 +217,20 @@ PairedComparison compare_variants(const std::vector<Scenario>& variants,
     runs[i] = compared_run(scenario, trials.interrupted());
   });
   PairedComparison result;
-  result.confidence = confidence;
+  result.confidence = result.test_confidence = confidence;
   result.variants.resize(count);
-  result.failed_shares.resize(count);
   for (std::size_t i = 0; i < runs.size(); ++i) {
     const ComparedRun& each = runs[i];
     VariantTotals& totals = result.variants[i % count];
-    totals.add(metrics, each.metrics);
+    totals.add(metrics, each.metrics, i / count);
     totals.invoked += each.invoked;
     totals.open += each.open;
     totals.abandoned += each.abandoned;
-    totals.with_outage += each.has_outage;
+    totals.with_failover += each.has_failover;
     totals.with_idle_faults += each.has_idle_faults;
     totals.verdicts.push_back(each.end);
     const std::uint64_t failed = each.metrics.requests.value("failed").value_or(0);
-    result.failed_shares[i % count].push_back(static_cast<std::int64_t>(failed));
+    if (failed > 0) result.test_confidence = for_all(confidence, 2);
     if (!same_jobs(each.jobs, runs[i - i % count].jobs)) result.same_jobs = false;
     // The steady state is detected from answered requests only.
     if (!each.statistics || failed > 0) result.without_warmup = false;

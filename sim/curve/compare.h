@@ -25,7 +25,7 @@ struct VariantTotals : MetricTotals {
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;              // when the runs ended
   std::uint64_t abandoned = 0;         // see RunOutcome
-  std::uint64_t with_outage = 0;       // runs
+  std::uint64_t with_failover = 0;     // runs
   std::uint64_t with_idle_faults = 0;  // runs; see RunOutcome::idle_faults
   std::vector<RunVerdict> verdicts;    // by seed
 
@@ -35,10 +35,11 @@ struct VariantTotals : MetricTotals {
 // All values are in 1024ths of MetricValue::value.
 struct MetricComparison {
   Metric metric;
-  std::vector<Estimate> values;  // by variant; see MetricTotals::estimate()
+  std::vector<MetricEstimate> values;  // by variant; see MetricTotals::estimate()
   // The variant with the best value, among those without a violation if there are any.
   std::size_t best = 0;
-  // Among the variants that have a value, over the seeds with which all of them do.
+  // Among the variants that have a value, over the seeds with which all of them do. The
+  // difference of two percentiles has no interval.
   std::vector<Difference> differences;
 
   // Variant a minus variant b; without any values if the pair was not compared.
@@ -51,11 +52,11 @@ struct MetricComparison {
 
 struct PairedComparison {
   Ratio confidence;
+  Ratio test_confidence;  // This is higher if failed requests give a second chance to win.
   std::vector<VariantTotals> variants;
   std::vector<MetricComparison> metrics;
   bool without_warmup = true;  // in the latencies that `statistics` measures
   bool same_jobs = true;       // all variants got the same requests at the same times
-  std::vector<std::vector<std::int64_t>> failed_shares;  // in millionths: by variant, then by seed
 
   // REQUIRES that the metric was compared.
   const MetricComparison& of(std::string_view metric) const;

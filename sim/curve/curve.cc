@@ -221,7 +221,7 @@ class CurveMeasurer {
       std::uint64_t complete = 0;
       for (std::size_t s = 0; s < seeds; ++s) {
         note_trouble(line, load, seeds_[s], runs[i * seeds + s]);
-        add_run(point, runs[i * seeds + s]);
+        add_run(point, runs[i * seeds + s], s);
         complete += runs[i * seeds + s].trouble.empty();
       }
       if (complete == 0) continue;
@@ -233,9 +233,9 @@ class CurveMeasurer {
     }
   }
 
-  void add_run(CurvePoint& point, const LoadRun& run) const {
+  void add_run(CurvePoint& point, const LoadRun& run, std::uint64_t place) const {
     point.add(run);
-    point.totals.add(options_.metrics, run.metrics);
+    point.totals.add(options_.metrics, run.metrics, place);
     for (std::size_t r = 0; r < resource_count; ++r) {
       const std::uint64_t sum = point.busiest[r].share + run.busiest[r].share;
       if (!point.busiest[r].node) point.busiest[r] = run.busiest[r];
@@ -315,9 +315,7 @@ class CurveMeasurer {
 
 std::optional<std::uint64_t> CurvePoint::value(std::span<const Metric> metrics,
                                                std::string_view name) const {
-  const Estimate e = totals.estimate(metrics, index_of(metrics, name));
-  return e.values == 0 ? std::nullopt
-                       : std::optional(static_cast<std::uint64_t>(e.mean) >> fine_bits);
+  return totals.value(metrics, index_of(metrics, name));
 }
 
 const CurvePoint* CurveLine::lightest() const {

@@ -44,7 +44,7 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
   FrontierProbe probe;
   for (std::size_t i = 0; i < finished; ++i) {
     const ProbedRun& each = runs[i];
-    probe.metrics.add(required_metrics(required), each.metrics);
+    probe.metrics.add(required_metrics(required), each.metrics, i);
     probe.invoked += each.invoked;
     probe.open += each.open;
     if (each.inconclusive) ++probe.inconclusive;

@@ -22,7 +22,6 @@ struct OfferedLoad {
   std::uint32_t clients = 0;  // a closed loop: its sessions
   friend auto operator<=>(const OfferedLoad&, const OfferedLoad&) = default;
 
-  // Throughput saturates here; see MetricValue::most.
   static constexpr std::uint64_t max_milli = 4'000'000'000;
   static constexpr std::uint32_t max_clients = 10'000;
 };

@@ -111,6 +111,19 @@ std::int64_t Histogram::interpolated(Ratio share) const {
   return max_.ns << fine_bits;
 }
 
+std::vector<Histogram::Bucket> Histogram::used_buckets() const {
+  std::vector<Bucket> used;
+  for (std::size_t i = bucket(at_least_zero(min_)); i < buckets_.size(); ++i) {
+    if (buckets_[i] > 0) used.push_back({upper_end(i), buckets_[i]});
+  }
+  return used;
+}
+
+std::pair<std::uint64_t, std::uint64_t> Histogram::bucket_around(Duration value) {
+  const std::size_t own = bucket(at_least_zero(value));
+  return {own == 0 ? 0 : upper_end(own - 1) + 1, upper_end(own)};
+}
+
 std::uint64_t Histogram::count_up_to(Duration value) const {
   const std::size_t last = bucket(static_cast<std::uint64_t>(value.ns));
   std::uint64_t count = 0;

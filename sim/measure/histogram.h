@@ -54,6 +54,14 @@ class Histogram {
   // worst-case error of quantile() but not its bias: for a smooth distribution the relative error
   // is a few 100,000ths.
   std::int64_t interpolated(Ratio share) const;
+  struct Bucket {
+    std::uint64_t up_to = 0;  // in nanoseconds
+    std::uint64_t count = 0;
+  };
+  // Those that are not empty, ascending.
+  std::vector<Bucket> used_buckets() const;
+  // The first and the last nanosecond of the value's bucket.
+  static std::pair<std::uint64_t, std::uint64_t> bucket_around(Duration value);
   // The number of values up to the end of the bucket of `value`.
   std::uint64_t count_up_to(Duration value) const;
   // The inverse of interpolated(): the share of values up to `fine`, in Q40.

@@ -9,8 +9,6 @@
 namespace ballast {
 namespace {
 
-static_assert(MetricValue::most <= OverRuns::most);
-
 // Rounds the quotient to six decimals, or to fewer if its digits reach `enough` before that.
 std::string quotient_text(WideSigned total, WideSigned divisor, WideSigned enough) {
   WideSigned size = std::max(total, -total);
@@ -61,26 +59,62 @@ std::optional<std::uint64_t> RunMetrics::value(const Metric& metric) const {
   return found == nullptr ? std::nullopt : std::optional(found->value);
 }
 
-void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run) {
+std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
+  if (!metric.is_pooled) {
+    const std::optional<std::uint64_t> own = value(metric);
+    return own ? std::optional(Quotient{*own, 1}) : std::nullopt;
+  }
+  const Wide scale = scale_of(metric.unit);
+  const auto& [answered, failed, throughput] = requests;
+  if (requests.count() == 0) return std::nullopt;
+  if (metric.name == "failed") return Quotient{scale * failed.count(), requests.count()};
+  if (metric.name == "mean") return Quotient{answered.sum() + failed.sum(), requests.count()};
+  if (metric.name == "throughput")
+    return Quotient{scale * throughput.ok * 1'000'000'000, throughput.ns};
+  return Quotient{};
+}
+
+void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
+                       std::uint64_t place) {
   requests.add(run.requests);
-  runs.resize(metrics.size());
+  runs.add_latencies(place, run.requests.answered);
+  runs.add_latencies(place, run.requests.failed);
   for (std::size_t i = 0; i < metrics.size(); ++i) {
-    if (const auto value = run.value(metrics[i])) runs[i].add(*value);
+    if (const std::optional<Quotient> part = run.part(metrics[i])) runs.add_value(place, i, *part);
   }
 }
 
 void MetricTotals::add(const MetricTotals& other) {
   requests.add(other.requests);
-  runs.resize(std::max(runs.size(), other.runs.size()));
-  for (std::size_t i = 0; i < other.runs.size(); ++i) runs[i].add(other.runs[i]);
+  runs.add(other.runs);
 }
 
-Estimate MetricTotals::estimate(std::span<const Metric> metrics, std::size_t index,
-                                Ratio confidence) const {
-  Estimate e = (index < runs.size() ? runs[index] : OverRuns{}).estimate(confidence);
-  if (e.values == 0 || !metrics[index].is_pooled) return e;
-  e.mean = static_cast<std::int64_t>(requests.value(metrics[index].name).value_or(0) << fine_bits);
-  if (metrics[index].name == "max") e.half_width = 0;  // it is the value of one run
+std::optional<std::uint64_t> MetricTotals::value(std::span<const Metric> metrics,
+                                                 std::size_t index) const {
+  if (runs.runs(index) == 0) return std::nullopt;
+  if (metrics[index].is_pooled) return requests.value(metrics[index].name);
+  Wide total = 0;
+  for (const Quotient& part : runs.parts(index)) total += part.total;
+  return static_cast<std::uint64_t>(total / runs.runs(index));
+}
+
+MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size_t index,
+                                      Ratio confidence) const {
+  const std::vector<Quotient> parts = runs.parts(index);
+  MetricEstimate e =
+      parts.empty() ? MetricEstimate{} : estimate_mean(linearised(parts), confidence);
+  e.runs = runs.runs(index);
+  if (e.runs == 0) return e;
+  const Metric& metric = metrics[index];
+  if (metric.is_pooled) e.value = WideSigned{requests.value(metric.name).value_or(0)} << fine_bits;
+  if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled)
+    runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);
+  // Some shares of meters can exceed 100 %, but these cannot.
+  if (e.high && (metric.name == "failed" || metric.name == "availability"))
+    e.high = std::min(*e.high, WideSigned{scale_of(metric.unit)} << fine_bits);
+  // The value of a pooled metric is rounded, which must not put it outside.
+  if (e.low) e.low = std::min(*e.low, e.value);
+  if (e.high) e.high = std::max(*e.high, e.value);
   return e;
 }
 
@@ -91,7 +125,7 @@ std::size_t index_of(std::span<const Metric> metrics, std::string_view name) {
 
 std::string metric_decimal(MetricUnit unit, WideSigned total, std::uint64_t divisor) {
   return quotient_text(total, WideSigned{divisor} * scale_of(unit),
-                       unit == MetricUnit::duration ? 0 : MetricValue::most);
+                       unit == MetricUnit::duration ? 0 : MetricValue::most / 100);
 }
 
 std::string metric_words(MetricUnit unit, WideSigned total, std::uint64_t divisor) {

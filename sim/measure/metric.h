@@ -23,6 +23,8 @@ struct Metric {
   // Names a column or a JSON key: "p99_ns", "lost_writes".
   std::string key() const { return unit == MetricUnit::duration ? name + "_ns" : name; }
   bool is_latency() const { return is_pooled && unit == MetricUnit::duration; }
+  // Whether it is a percentile or the maximum. All other metrics are means.
+  bool is_order_statistic() const { return is_latency() && name != "mean"; }
 
   static constexpr auto fields =
       Fields{field("name", &Metric::name).needed(), field("unit", &Metric::unit).needed(),
@@ -70,19 +72,23 @@ struct RunMetrics {
 
   // On the scale of MetricValue::value; nothing if the run has no value for the metric.
   std::optional<std::uint64_t> value(const Metric& metric) const;
+  // The run's part of the metric's mean over several runs. That of an order statistic is empty.
+  std::optional<Quotient> part(const Metric& metric) const;
 };
 
 // Some metrics over several runs. Every call REQUIRES the same list of metrics.
 struct MetricTotals {
   Requests requests;
-  std::vector<OverRuns> runs;  // by metric; empty before the first run
+  OverRuns runs;
 
-  void add(std::span<const Metric> metrics, const RunMetrics& run);
+  // `place` is that of the run's seed in the list of seeds.
+  void add(std::span<const Metric> metrics, const RunMetrics& run, std::uint64_t place);
   void add(const MetricTotals& other);
-  // The value of metrics[index] in 1024ths, with an interval from the variation between the runs.
-  // Estimate::values is 0 if no run has a value.
-  Estimate estimate(std::span<const Metric> metrics, std::size_t index,
-                    Ratio confidence = {95, 100}) const;
+  // The value of metrics[index], on the scale of MetricValue::value; nothing if no run has one.
+  std::optional<std::uint64_t> value(std::span<const Metric> metrics, std::size_t index) const;
+  // The same with its interval. The maximum has none, because it grows with the number of runs.
+  MetricEstimate estimate(std::span<const Metric> metrics, std::size_t index,
+                          Ratio confidence = {95, 100}) const;
 
   static constexpr auto fields = Fields{field("requests", &MetricTotals::requests).needed(),
                                         field("runs", &MetricTotals::runs).needed()};

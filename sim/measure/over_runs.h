@@ -1,40 +1,95 @@
-// Accumulates one value per independent run, in constant memory, for their mean and its confidence
-// interval. Accumulators can be merged.
+// Confidence intervals from independent runs.
+//
+// The requests of one run are not independent: a single failover delays hundreds. So all intervals
+// come from the variation between runs, by the method of random groups (Wolter, Introduction to
+// Variance Estimation, chapter 2). The runs are dealt into ten groups, which takes constant memory
+// and lets shards be merged. tests/measure/calibration_test.py counts how often the intervals
+// cover.
 #pragma once
 
+#include <array>
 #include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
 
-#include "sim/base/describe.h"
-#include "sim/base/wide.h"
 #include "sim/measure/estimate.h"
+#include "sim/measure/histogram.h"
 
 namespace ballast {
 
+// Five runs all lie on one side of their median in 1 case out of 16. Without knowing their
+// distribution, nothing can then be claimed with 95 % confidence.
+inline constexpr std::uint64_t min_runs_for_interval = 6;
+
+// A value in 1024ths of MetricValue::value, with its confidence interval.
+struct MetricEstimate {
+  std::uint64_t runs = 0;  // The runs that have a value. With 0, the other members mean nothing.
+  WideSigned value = 0;
+  // Both ends are missing if the runs are too few, or show no variation. `high` alone is missing if
+  // the runs have too few slow requests to bound a percentile from above.
+  std::optional<WideSigned> low = {};
+  std::optional<WideSigned> high = {};
+};
+
+// A part of a weighted mean, such as the latencies of a run and the number of its requests. `total`
+// is on the scale of MetricValue::value.
+struct Quotient {
+  Wide total = 0;
+  std::uint64_t weight = 0;
+};
+
+// Returns a value in 1024ths for each part, such that their plain mean is the weighted mean of the
+// parts and varies as that does (Taylor linearisation). REQUIRES some weight.
+std::vector<WideSigned> linearised(std::span<const Quotient> parts);
+
+// How far the interval of a mean reaches, in the unit of the values.
+struct Margins {
+  WideSigned below = 0;
+  WideSigned above = 0;
+  WideSigned standard_error = 0;
+};
+// Student's interval, widened on the side to which the values are skewed. REQUIRES two values.
+Margins margins_of(std::span<const WideSigned> values, Ratio confidence);
+
+// The mean of one value for each run. REQUIRES a value.
+MetricEstimate estimate_mean(std::span<const WideSigned> values, Ratio confidence);
+
+// Accumulates the metrics and the latencies of runs. Metrics are identified by an index.
 class OverRuns {
  public:
-  // Larger values are clamped to this: 73 minutes in nanoseconds.
-  static constexpr std::uint64_t most = std::uint64_t{1} << 42;
-  // Further runs are ignored, because the sums might overflow.
-  static constexpr std::uint64_t max_runs = std::uint64_t{1} << 20;
-
-  void add(std::uint64_t value);
+  // `run` is the place of the run's seed in the list of seeds, which decides its group.
+  void add_value(std::uint64_t run, std::size_t metric, Quotient value);
+  void add_latencies(std::uint64_t run, const Histogram& latencies);
   void add(const OverRuns& other);
-  std::uint64_t runs() const { return runs_; }
-  std::uint64_t sum() const { return sum_; }
-  // Student's interval, in 1024ths of the unit of the values.
-  Estimate estimate(Ratio confidence) const;
+
+  // The number of runs that have a value.
+  std::uint64_t runs(std::size_t metric) const;
+  // The sums of those groups that have a value.
+  std::vector<Quotient> parts(std::size_t metric) const;
+  // Sets the ends of the interval of a percentile. `all` holds the latencies of all runs.
+  void bound_percentile(const Histogram& all, Ratio share, Ratio confidence,
+                        MetricEstimate& estimate) const;
+
+  // Serialises the accumulator. from() is the inverse, and returns nothing for an invalid state.
+  std::vector<std::uint64_t> state() const;
+  static std::optional<OverRuns> from(const std::vector<std::uint64_t>& state);
 
  private:
-  std::uint64_t runs_ = 0;
-  std::uint64_t sum_ = 0;
-  std::uint64_t squares_high_ = 0;
-  std::uint64_t squares_low_ = 0;
+  struct Sum : Quotient {
+    std::uint64_t runs = 0;
+  };
+  struct RunGroup {
+    std::vector<Sum> sums;                     // by metric
+    std::vector<Histogram::Bucket> latencies;  // ascending
 
- public:
-  static constexpr auto fields =
-      Fields{field("runs", &OverRuns::runs_).needed(), field("sum", &OverRuns::sum_).needed(),
-             field("squares_high", &OverRuns::squares_high_).needed(),
-             field("squares_low", &OverRuns::squares_low_).needed()};
+    void add(std::size_t metric, const Sum& more);
+    void add(const std::vector<Histogram::Bucket>& more);
+  };
+
+  std::vector<Quotient> shares_above(std::uint64_t nanoseconds) const;
+
+  std::array<RunGroup, 10> groups_;
 };
 
 }  // namespace ballast

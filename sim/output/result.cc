@@ -1,5 +1,7 @@
 #include "sim/output/result.h"
 
+#include <algorithm>
+
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -13,6 +15,14 @@ std::string one_level_deeper(std::string_view json) {
   std::string text;
   for (const char c : json) text.append(1, c).append(c == '\n' ? 2 : 0, ' ');
   return text;
+}
+
+// The end of an interval names its unit only if that differs from the value's.
+std::string without_unit_of(const std::string& value, const std::string& end) {
+  const std::size_t space = end.find(' ');
+  const bool is_implied =
+      space != std::string::npos && (end.starts_with("0 ") || value.ends_with(end.substr(space)));
+  return is_implied ? end.substr(0, space) : end;
 }
 
 }  // namespace
@@ -48,22 +58,46 @@ ResultCell metric_cell(MetricUnit unit, std::optional<std::uint64_t> value) {
                : ResultCell();
 }
 
-ResultCell estimate_cell(MetricUnit unit, const Estimate& estimate) {
-  const auto part = [&](WideSigned fine, std::uint64_t least_runs) {
-    if (estimate.values < least_runs) return ResultCell();
-    return number_cell(metric_decimal(unit, fine, 1 << fine_bits),
-                       metric_words(unit, fine, 1 << fine_bits));
+ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
+  const auto part = [&](std::optional<WideSigned> fine) {
+    if (estimate.runs == 0 || !fine) return ResultCell();
+    return number_cell(metric_decimal(unit, *fine, 1 << fine_bits),
+                       metric_words(unit, *fine, 1 << fine_bits));
   };
-  ResultCell cell = part(estimate.mean, 1);
-  const ResultCell half = part(estimate.half_width, 2);
+  ResultCell cell = part(estimate.value);
+  const ResultCell low = part(estimate.low), high = part(estimate.high);
+  std::optional<WideSigned> half_width;
+  if (estimate.low && estimate.high)
+    half_width = std::max(estimate.value - *estimate.low, *estimate.high - estimate.value);
   cell.json = object_cell({{"unit", name_of(unit)},
-                           {"runs", estimate.values},
+                           {"runs", estimate.runs},
                            {"value", cell},
-                           {"half_width", half}})
+                           {"low", low},
+                           {"high", high},
+                           {"half_width", part(half_width)}})
                   .json;
-  cell.half_width = half.csv;
-  if (estimate.values > 1 && estimate.half_width > 0) cell.text += " +- " + half.text;
+  cell.interval = low.csv + "," + high.csv;
+  if (estimate.runs > 1 && estimate.runs < min_runs_for_interval)
+    cell.caveat = formatted("an interval needs {} runs that have a value; give more --seeds",
+                            min_runs_for_interval);
+  if (!estimate.low || estimate.low == estimate.high) return cell;
+  if (!estimate.high)
+    cell.caveat =
+        "?: too few runs had such slow requests to give an upper end; give more --seeds, or a "
+        "longer duration";
+  cell.text += formatted(" [{}, {}]", without_unit_of(cell.text, low.text),
+                         estimate.high ? without_unit_of(cell.text, high.text) : "?");
   return cell;
+}
+
+void ResultTable::add_caveats_of_cells() {
+  for (const ResultRow& row : rows) {
+    for (const auto& [name, heading, cell] : row) {
+      if (!heading.empty() && !cell.caveat.empty() &&
+          std::ranges::count(footnotes, cell.caveat) == 0)
+        footnotes.push_back(cell.caveat);
+    }
+  }
 }
 
 ResultCell json_cell(std::string json) {
@@ -125,10 +159,11 @@ std::string csv_heading(const ResultRow& row) {
   for (const auto& [key, heading, cell] : row) {
     if (key.empty()) continue;
     keys.push_back(csv_field(key));
-    // The unit stays at the end: p99_ns, p99_half_ns.
-    if (cell.half_width)
+    if (!cell.interval) continue;
+    // The unit stays at the end: p99_ns, p99_low_ns, p99_high_ns.
+    for (const char* end : {"_low", "_high"})
       keys.push_back(
-          csv_field(std::string(key).insert(key.size() - (key.ends_with("_ns") ? 3 : 0), "_half")));
+          csv_field(std::string(key).insert(key.size() - (key.ends_with("_ns") ? 3 : 0), end)));
   }
   return joined(keys, ",") + "\n";
 }
@@ -138,7 +173,7 @@ std::string csv_line(const ResultRow& row) {
   for (const auto& [key, heading, cell] : row) {
     if (key.empty()) continue;
     line.append(",").append(cell.csv);
-    if (cell.half_width) line.append(",").append(*cell.half_width);
+    if (cell.interval) line.append(",").append(*cell.interval);
   }
   return line.erase(0, 1) + "\n";
 }

@@ -24,8 +24,10 @@ struct ResultCell {
   std::string text = "-";  // for people: "1,204", "3.17 ms"
   std::string json = "null";
   std::string csv = {};
-  std::optional<std::string> half_width = {};  // of an estimate; CSV gives it a column of its own
-  bool is_words = false;                       // words stand flush left, and numbers flush right
+  // The two ends of an estimate's interval, as "LOW,HIGH". CSV gives them columns of their own.
+  std::optional<std::string> interval = {};
+  std::string caveat = {};  // A table that shows the cell to people has this as a footnote.
+  bool is_words = false;    // words stand flush left, and numbers flush right
 
   ResultCell() = default;
   ResultCell(std::string_view words);
@@ -45,9 +47,9 @@ ResultCell number_cell(std::string decimal, std::string text = {});
 ResultCell share_cell(std::uint64_t part, std::uint64_t whole);
 // `value` is on the scale of MetricValue::value.
 ResultCell metric_cell(MetricUnit unit, std::optional<std::uint64_t> value);
-// Takes the result of MetricTotals::estimate(). People read "1.52 s +- 30.1 ms", and JSON has
-// {"unit", "runs", "value", "half_width"}. A single run has no interval.
-ResultCell estimate_cell(MetricUnit unit, const Estimate& estimate);
+// People read "1.52 s [1.49, 1.58]", and JSON has {"unit", "runs", "value", "low", "high",
+// "half_width"}. The last is the distance to the farther end. An end that is not known is null.
+ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate);
 // These three are for JSON only: an object, a list of objects, and any JSON text.
 ResultCell object_cell(const ResultRow& row);
 ResultCell list_cell(const std::vector<ResultRow>& rows);
@@ -72,6 +74,8 @@ struct ResultTable {
 
   // The headings, and then the texts of each row. Empty if no cell has a heading.
   std::vector<std::vector<std::string>> texts() const;
+  // Call this when the rows are complete.
+  void add_caveats_of_cells();
 };
 
 struct ResultLine {

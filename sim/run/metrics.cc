@@ -1,6 +1,7 @@
 #include "sim/run/metrics.h"
 
 #include <map>
+#include <set>
 
 #include "sim/check/lost_writes.h"
 #include "sim/run/outage_findings.h"
@@ -15,17 +16,23 @@ class LateEnds final : public Observer {
   LateEnds(const HistoryRecorder& history, AvailabilityTally& availability, RunOutcome& outcome)
       : history_(history), availability_(availability), outcome_(outcome) {}
 
-  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
+  OccurrenceMask wants() const override {
+    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
+  }
   void see(const Occurrence& seen, const World&) override {
-    if (const auto* returned = seen.fact->get_if<Returned>())
+    if (seen.what == OccurrenceKind::crashed) {
+      crashed_.insert(seen.node);
+    } else if (const auto* returned = seen.fact->get_if<Returned>()) {
       end(returned->request, returned->outcome, seen.at);
+    }
   }
   void end(RequestId request, Completion how, Time at) {
     const auto found = open.find(request);
     if (found == open.end()) return;
     (how == Completion::ok ? outcome_.final_latencies : outcome_.final_failures)
         .record(history_.counted(how, at - found->second));
-    availability_.add(how == Completion::ok, at - found->second);
+    if (!crashed_.contains(request.client))
+      availability_.add(how == Completion::ok, at - found->second);
     open.erase(found);
   }
 
@@ -35,6 +42,7 @@ class LateEnds final : public Observer {
   const HistoryRecorder& history_;
   AvailabilityTally& availability_;
   RunOutcome& outcome_;
+  std::set<NodeId> crashed_;
 };
 
 const MetricInfo& service_metric(std::string_view name) {

@@ -95,7 +95,7 @@ std::optional<std::uint64_t> parse_bound(std::string_view text, MetricUnit unit)
   if (!ratio || (unit != MetricUnit::share && text.ends_with('%'))) return std::nullopt;
   const Wide scaled = Wide{ratio->numerator} * scale_of(unit);
   const Wide most =
-      unit == MetricUnit::share && !text.ends_with('%') ? scale_of(unit) : MetricValue::most;
+      unit == MetricUnit::share && !text.ends_with('%') ? scale_of(unit) : MetricValue::most - 1;
   if (scaled % ratio->denominator != 0 || scaled / ratio->denominator > most) return std::nullopt;
   return static_cast<std::uint64_t>(scaled / ratio->denominator);
 }

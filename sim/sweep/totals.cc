@@ -65,9 +65,8 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
   add("leader_since_ns", outcome.leader_since ? *outcome.leader_since - Time{} : ResultCell());
   add("fingerprint", to_hex(outcome.fingerprint));
   for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
-    const bool has_value = i < row.metrics.runs.size() && row.metrics.runs[i].runs() > 0;
     add(plan.metrics[i].key(),
-        has_value ? metric_cell(plan.metrics[i].unit, row.metrics.runs[i].sum()) : ResultCell());
+        metric_cell(plan.metrics[i].unit, row.metrics.value(plan.metrics, i)));
   }
   return all;
 }
@@ -111,7 +110,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.as_expected = outcome.as_expected;
   if (!outcome.missed.empty()) row.missed = outcome.missed.front();
   row.has_idle_faults = outcome.idle_faults > 0;
-  row.metrics.add(plan.metrics, metrics_of(outcome));
+  row.metrics.add(plan.metrics, metrics_of(outcome), run / plan.cells.size());
   row.failovers = outcome.failovers;
   row.ends_in_failover = outcome.ends_in_failover;
   row.ends_in_outage = outcome.ends_in_outage;
@@ -332,15 +331,18 @@ void SweepTotals::join_same_kinds() {
 
 std::string failure_folder(const FailureKind& kind) { return "failures/" + kind.id; }
 
-void write_json(JsonWriter& w, const Histogram& histogram) {
+namespace {
+
+void write_compactly(JsonWriter& w, const std::vector<std::uint64_t>& state) {
   std::string text;
-  for (const std::uint64_t number : histogram.state()) {
+  for (const std::uint64_t number : state) {
     text += (text.empty() ? "" : " ") + std::to_string(number);
   }
   w.value(std::string_view(text));
 }
 
-bool read(const Value& v, Histogram& out, Reader& r, const Limits&) {
+template <class T>
+bool read_compact(const Value& v, T& out, Reader& r, const char* what) {
   std::string text;
   if (!read(v, text, r)) return false;
   std::vector<std::uint64_t> state;
@@ -348,14 +350,28 @@ bool read(const Value& v, Histogram& out, Reader& r, const Limits&) {
   for (const char* at = text.data(); at < end; ++at) {
     const auto number = std::from_chars(at, end, state.emplace_back());
     if (number.ec != std::errc{} || (number.ptr < end && *number.ptr != ' ')) {
-      return r.wrong(v, "a histogram");
+      return r.wrong(v, what);
     }
     at = number.ptr;
   }
-  const std::optional<Histogram> histogram = Histogram::from(state);
-  if (!histogram) return r.wrong(v, "a histogram");
-  out = *histogram;
+  const std::optional<T> made = T::from(state);
+  if (!made) return r.wrong(v, what);
+  out = *made;
   return true;
+}
+
+}  // namespace
+
+void write_json(JsonWriter& w, const Histogram& histogram) {
+  write_compactly(w, histogram.state());
+}
+void write_json(JsonWriter& w, const OverRuns& runs) { write_compactly(w, runs.state()); }
+
+bool read(const Value& v, Histogram& out, Reader& r, const Limits&) {
+  return read_compact(v, out, r, "a histogram");
+}
+bool read(const Value& v, OverRuns& out, Reader& r, const Limits&) {
+  return read_compact(v, out, r, "the sums of runs");
 }
 
 }  // namespace ballast

@@ -254,8 +254,10 @@ struct SweepTotals {
 // Returns the folder of a failure, relative to the directory of the sweep.
 std::string failure_folder(const FailureKind& kind);
 
-// A histogram is stored as one compact string, because a sweep may have thousands of cells.
+// Each of these is stored as one compact string, because a sweep may have thousands of cells.
 void write_json(JsonWriter& w, const Histogram& histogram);
 bool read(const Value& v, Histogram& out, Reader& r, const Limits& limits = {});
+void write_json(JsonWriter& w, const OverRuns& runs);
+bool read(const Value& v, OverRuns& out, Reader& r, const Limits& limits = {});
 
 }  // namespace ballast

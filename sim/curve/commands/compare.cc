@@ -81,9 +81,11 @@ void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis
         compare_variants({variants[v], *ordered}, parse_metrics("throughput,p50,p99", known),
                          SeedList::parse("1..3"), {95, 100}, trials);
     for (const MetricComparison& each : pair.metrics) {
-      const auto before = each.values[0].mean;
-      if (before <= 0 || !each.is_better(1, 0)) continue;
-      const auto percent = std::abs(each.values[1].mean - before) / (before / 100 + 1);
+      const WideSigned before = each.values[0].value;
+      const Difference gain =
+          each.metric.higher_is_better ? each.between(1, 0) : each.between(0, 1);
+      if (before <= 0 || gain.higher < gain.estimate.runs) continue;
+      const auto percent = static_cast<std::int64_t>(gain.estimate.value * 100 / before);
       if (percent < 10) continue;
       result.notes.push_back(
           axis.values[v] + ": " +
@@ -99,8 +101,9 @@ std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
   for (std::size_t model = 0; model < axis.values.size(); model += 2) {
     std::vector<std::string> names{"failed", "p50", "p99"};
     std::erase_if(names, [&](const std::string& name) {
-      const std::vector<Estimate>& values = compared.of(name).values;
-      return std::abs(values[model].mean - values[model + 1].mean) <= values[model + 1].mean / 5;
+      const std::vector<MetricEstimate>& values = compared.of(name).values;
+      const WideSigned real = values[model + 1].value, off = values[model].value - real;
+      return std::max(off, -off) <= real / 5;
     });
     sentences.push_back(formatted("The model of {} {} the real proxy in {}.", axis.values[model],
                                   names.empty() ? "is within 20 % of" : "is more than 20 % off",
@@ -141,10 +144,10 @@ std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
 
 ExitCode execute_compare(const Arguments& arguments) {
   const std::vector<std::string>& files = arguments.all("FILES");
-  const SeedList seeds = seeds_of(arguments, "1..10");
+  SeedList seeds = seeds_of(arguments, "1..10");
   Trials trials(jobs_of(arguments), 0, interrupted());
   if (seeds.size() < 2) {
-    throw UsageError{"--seeds: one seed has no interval; expected two or more, such as 1..10"};
+    throw UsageError{"--seeds: one seed shows no variation; expected two or more, such as 1..10"};
   }
   GridAxis axis;
   const std::vector<Scenario> variants = load_values(arguments, axis);
@@ -164,6 +167,9 @@ ExitCode execute_compare(const Arguments& arguments) {
   const std::uint64_t begun = wall_milliseconds();
   catch_interrupts();
   const Ratio confidence = base.statistics ? base.statistics->confidence : Ratio{95, 100};
+  const std::uint64_t needed = seeds_needed(variants.size(), for_all(confidence, 2));
+  if (!arguments.has("--seeds") && needed > seeds.size())
+    seeds = SeedList::parse(formatted("1..{}", needed));
   const PairedComparison compared = compare_variants(variants, metrics, seeds, confidence, trials);
   if (*interrupted() != 0) return ExitCode::interrupted;
 
@@ -209,7 +215,7 @@ CommandSpec compare_spec() {
       "The configuration of a proxy is read as by the command import.",
       {files_option,
        {"--vary", "PATH=A,B,C", "The setting to vary in a single file, and its values"},
-       {"--seeds", "A..B", "Two or more seeds; default 1..10"},
+       {"--seeds", "A..B", "Two or more seeds; default 1..10, or as many as a winner needs"},
        {"--metrics", "A,B,C",
         "Show only these metrics, and decide by the first; default all, and p99"},
        {"--plot", "", "Draw one picture of the metrics with their intervals"},

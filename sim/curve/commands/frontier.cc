@@ -134,9 +134,9 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
          share_cell(requests.failed.count(), requests.count())},
         {"open_share", metrics.empty() ? "" : "open", share_cell(each.open, each.invoked)}};
     for (std::size_t k = 0; k < metrics.size(); ++k) {
-      const Estimate measured = each.metrics.estimate(metrics, k);
+      const MetricEstimate measured = each.metrics.estimate(metrics, k);
       row.push_back({metrics[k].key(), metrics[k].name, estimate_cell(metrics[k].unit, measured)});
-      if (measured.values == 0)
+      if (measured.runs == 0)
         table.footnotes = {"a metric has no value in any run; check the duration and the warmup"};
     }
     row.push_back({"", "what broke", joined(broken)});

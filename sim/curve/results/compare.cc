@@ -68,18 +68,18 @@ class ComparisonReport {
       for (std::size_t v = 0; v < names_.size() && !each.is_tie(); ++v) {
         const Difference pair = each.between(v, each.best);
         const std::string amount =
-            (pair.estimate.mean > 0 ? "+" : "") + estimate_cell(metric.unit, pair.estimate).text;
+            (pair.estimate.value > 0 ? "+" : "") + estimate_cell(metric.unit, pair.estimate).text;
         add(v == 0 ? metric.name : "", names_[v], estimate_cell(metric.unit, each.values[v]),
             v == each.best ? "best" : amount,
-            pair.estimate.values == 0 ? ""
-            : pair.is_significant()   ? "significant"
-                                      : "not significant");
+            pair.estimate.runs == 0 ? ""
+            : pair.is_significant   ? "significant"
+                                    : "not significant");
       }
     }
     for (std::size_t v = 0; v < names_.size(); ++v) {
       const VariantTotals& each = all_.variants[v];
       const std::string remarks = joined(
-          {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", outage_remark(each),
+          {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", failover_remark(each),
            abandoned_text(each.abandoned),
            is_backlog(each.open, each.invoked)
                ? share_text(each.open, each.invoked) + " of the requests were still open at the end"
@@ -87,7 +87,8 @@ class ComparisonReport {
           "; ");
       if (!remarks.empty()) table.footnotes.push_back(formatted("{}: {}", names_[v], remarks));
     }
-    if (std::ranges::any_of(all_.of("failed").values, &Estimate::mean))
+    table.add_caveats_of_cells();
+    if (std::ranges::any_of(all_.of("failed").values, &MetricEstimate::value))
       table.footnotes.emplace_back(failures_count);
     table.footnotes.emplace_back(all_.same_jobs
                                      ? "every value got the same requests at the same times"
@@ -117,7 +118,7 @@ class ComparisonReport {
              {"of", names_[pair.a]},
              {"minus", names_[pair.b]},
              {"difference", estimate_cell(each.metric.unit, pair.estimate)},
-             {"significant", pair.is_significant()},
+             {"significant", pair.is_significant},
              {"variance_ratio",
               number_cell(fixed_point(static_cast<std::int64_t>(pair.gain_milli), 3))}});
       }
@@ -129,29 +130,34 @@ class ComparisonReport {
   bool shows(const MetricComparison& each) const {
     const std::string& name = each.metric.name;
     if (index_of(asked_, name) < asked_.size()) return true;
-    if (each.values[each.best].values == 0) return false;
-    return name == "failed" ||
-           (asked_.empty() && name != "p999" && name != "max" && (name == "p99" || !each.is_tie()));
+    if (each.values[each.best].runs == 0) return false;
+    return name == "failed" || (asked_.empty() && !is_shown_on_request(name) && name != "p999" &&
+                                name != "max" && (name == "p99" || !each.is_tie()));
   }
 
  private:
   // Without requests, the first metric decides in which the values differ.
   const MetricComparison& deciding_metric() const {
     const MetricComparison& first = all_.of(asked_.empty() ? "p99" : asked_.front().name);
-    if (!asked_.empty() || first.values[first.best].values > 0) return first;
+    if (!asked_.empty() || first.values[first.best].runs > 0) return first;
     const auto differs = std::ranges::find_if_not(all_.metrics, &MetricComparison::is_tie);
     return differs == all_.metrics.end() ? first : *differs;
   }
 
-  // An outage often depends on luck, such as the place of the leader. No run is then near the mean.
-  std::string outage_remark(const VariantTotals& variant) const {
-    const bool is_shown = std::ranges::any_of(all_.metrics, [&](const MetricComparison& each) {
-      return each.metric.name == "longest_outage" && shows(each);
-    });
+  // Whether a fault hits the leader often depends on luck. No run is then near the mean.
+  static std::string failover_remark(const VariantTotals& variant) {
     const std::size_t runs = variant.verdicts.size();
-    if (!is_shown || variant.with_outage == 0 || variant.with_outage == runs) return {};
-    return formatted("{} of {} runs had an outage, and the others count as 0 s in the mean",
-                     variant.with_outage, runs);
+    if (variant.with_failover == 0 || variant.with_failover == runs) return {};
+    return formatted("only {} of {} runs lost a leader", variant.with_failover, runs);
+  }
+
+  std::string lack_of_seeds(const MetricComparison& compared) const {
+    const std::uint64_t seeds =
+        compared.differences.empty() ? 0 : compared.differences[0].estimate.runs;
+    const std::uint64_t needed = seeds_needed(names_.size(), all_.test_confidence);
+    if (seeds >= needed) return {};
+    return formatted(
+        "No lead could be with fewer than {} seeds that have a value; give more --seeds.", needed);
   }
 
   std::string failed_text(std::size_t variant) const {
@@ -162,19 +168,19 @@ class ComparisonReport {
   Answer answer_by(const MetricComparison& compared) const {
     const Metric& metric = compared.metric;
     const std::size_t best = compared.best;
-    if (compared.values[best].values == 0)
+    if (compared.values[best].runs == 0)
       return {formatted("No run has a value for {}.", metric.name)};
     if (all_.variants[best].is_violated())
       return {"No value wins: each of them violates a property."};
     if (compared.is_tie())
       return {formatted("No value wins: {} is the same under all of them.", metric.name)};
     const auto value = [&](std::size_t v) {
-      return metric_words(metric.unit, compared.values[v].mean, 1 << fine_bits);
+      return metric_words(metric.unit, compared.values[v].value, 1 << fine_bits);
     };
     std::vector<std::string> beaten, level, safer, violated, unknown;
     for (std::size_t v = 0; v < names_.size(); ++v) {
       if (v == best) continue;
-      if (all_.variants[v].is_violated() || compared.values[v].values == 0) {
+      if (all_.variants[v].is_violated() || compared.values[v].runs == 0) {
         (all_.variants[v].is_violated() ? violated : unknown).push_back(names_[v]);
       } else if (all_.fails_more(best, v)) {
         safer.push_back(formatted("{} ({})", names_[v], failed_text(v)));
@@ -203,6 +209,7 @@ class ComparisonReport {
                       : formatted(", and {} failed", failed_text(best)));
     return {joined({lead, about("That beats {}.", beaten),
                     about("Its lead over {} is not significant.", level),
+                    level.empty() ? "" : lack_of_seeds(compared),
                     about("But it fails significantly more than {}.", safer),
                     about("A violation rules out {}.", violated),
                     about("The runs of {} have no such value.", unknown)},

@@ -249,9 +249,9 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
       const bool is_shown = metric.name == "failed" || metric.name == "throughput" ||
                             index_of(curves.shown, metric.name) < curves.shown.size();
       const bool is_steady = !point.is_overloaded || !metric.is_latency();
-      row.push_back(
-          {metric.key(), is_shown ? metric.name : "",
-           estimate_cell(metric.unit, is_steady ? point.totals.estimate(metrics, k) : Estimate{})});
+      row.push_back({metric.key(), is_shown ? metric.name : "",
+                     estimate_cell(metric.unit, is_steady ? point.totals.estimate(metrics, k)
+                                                          : MetricEstimate{})});
     }
     for (std::size_t r = 0; r < resource_count; ++r) {
       const Busiest& most = point.busiest[r];
@@ -300,13 +300,15 @@ ResultTable line_table(const Curves& curves) {
   return table;
 }
 
-// Whether the goodput at the heaviest load is not known to a fifth.
+// Whether the goodput at the heaviest load differs between the seeds by over a seventh.
 bool seeds_disagree(const CurveLine& line, std::span<const Metric> metrics) {
   if (!line.is_saturated || line.points.empty()) return false;
-  const Estimate goodput =
-      line.points.back().totals.estimate(metrics, index_of(metrics, "throughput"));
-  return goodput.values > 2 && line.points.back().throughput() >= line.capacity &&
-         !goodput.within({1, 5});
+  const CurvePoint& heaviest = line.points.back();
+  const std::vector<Quotient> goodputs =
+      heaviest.totals.runs.parts(index_of(metrics, "throughput"));
+  if (goodputs.size() <= 2 || heaviest.throughput() < line.capacity) return false;
+  const auto [least, greatest] = std::ranges::minmax(linearised(goodputs));
+  return greatest - least > greatest / 7;
 }
 
 }  // namespace

@@ -50,8 +50,8 @@ struct MetricInfo {
 };
 
 struct MetricValue {
-  // Values saturate here: 73 minutes, a count of 4 * 10^12, or a number of 4 * 10^6.
-  static constexpr std::uint64_t most = std::uint64_t{1} << 42;
+  // The largest value. It exceeds every duration, and every bound that a scenario can give.
+  static constexpr std::uint64_t most = ~std::uint64_t{0} >> 1;
 
   MetricInfo info;
   std::uint64_t value = 0;  // multiplied by scale_of(info.unit)

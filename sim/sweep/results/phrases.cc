@@ -228,6 +228,7 @@ ResultTable cell_table(const SweepResult& result, std::size_t most) {
     std::ranges::move(metric_columns(plan, sum), std::back_inserter(row));
     table.rows.push_back(std::move(row));
   }
+  table.add_caveats_of_cells();
   if (most < plan.cells.size())
     table.footnotes.push_back(
         formatted("and {} more in grid.csv", with_commas(plan.cells.size() - most)));
@@ -244,18 +245,20 @@ ResultTable metric_table(const SweepResult& result, std::size_t most) {
   ResultTable table;
   for (std::size_t k = 0; k < plan.metrics.size(); ++k) {
     const Metric& metric = plan.metrics[k];
-    const Estimate all = result.sum().metrics.estimate(plan.metrics, k);
-    const bool is_dull = metric.is_pooled || all.mean == 0 ||
-                         (metric.name == "availability" && !result.sum().worst_outage);
+    const MetricEstimate all = result.sum().metrics.estimate(plan.metrics, k);
+    const WideSigned usual = metric.name == "availability" ? scale_of(metric.unit) << fine_bits : 0;
+    const bool is_dull =
+        metric.is_pooled || is_shown_on_request(metric.name) || all.runs == 0 || all.value == usual;
     if (is_dull && std::ranges::count(plan.asked_metrics, metric.name) == 0) continue;
     for (std::size_t i = 0; i < std::min(plan.cells.size(), most); ++i) {
-      const Estimate value = result.totals().cells[i].metrics.estimate(plan.metrics, k);
+      const MetricEstimate value = result.totals().cells[i].metrics.estimate(plan.metrics, k);
       table.rows.push_back({{"", "metric", i == 0 ? metric.name : ""},
                             {"", plan.single() ? "" : "cell", label(plan, plan.cells[i])},
                             {"", "value", estimate_cell(metric.unit, value)},
-                            {"", "runs", value.values}});
+                            {"", "runs", value.runs}});
     }
   }
+  table.add_caveats_of_cells();
   return table;
 }
 
