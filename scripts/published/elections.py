@@ -251,7 +251,7 @@ def refloated(ballast, full):
 # --- Partial partitions ---------------------------------------------------------------------------
 
 PARTITIONS = (("howard_abraham_1.json", "plain Raft", "stable_leader"),
-              ("howard_abraham_2.json", "PreVote alone", "availability"),
+              ("howard_abraham_2.json", "PreVote alone", "quorum_liveness"),
               ("howard_abraham_3.json", "PreVote and CheckQuorum", None))
 
 

@@ -317,7 +317,7 @@ void add_checks(Page& page, const Scenario& s) {
   };
   if (check.linearizable) add(*check.linearizable);
   if (check.liveness) add(*check.liveness);
-  if (check.availability) add(*check.availability);
+  if (check.quorum_liveness) add(*check.quorum_liveness);
   if (check.stable_leader) add(*check.stable_leader);
   if (all.empty()) return;
   Value list{Value::Kind::array};

@@ -301,19 +301,25 @@ struct Liveness {
             "the check sets this if the workload or the run ends early.")};
 };
 
-struct Availability {
+struct QuorumLiveness {
   std::uint32_t timeout_multiple = 50;
-  static constexpr std::string_view name = "availability";
+  static constexpr std::string_view name = "quorum_liveness";
   static constexpr std::string_view doc =
       "Liveness during faults: while a quorum of each group's voters is up, and its members "
       "and some client all reach each other, the time between answered operations stays within a "
       "limit.";
   static constexpr auto fields =
-      Fields{field("timeout_multiple", &Availability::timeout_multiple,
+      Fields{field("timeout_multiple", &QuorumLiveness::timeout_multiple,
                    "The time limit, in inactivity timeouts; see liveness.")
                  .at_least(1)
                  .at_most(1'000'000)};
 };
+
+// Kept tests may have the former name of a property.
+inline std::string present_property_name(std::string_view name) {
+  if (name == "ensure") return "assertion";
+  return std::string(name == "availability" ? QuorumLiveness::name : name);
+}
 
 struct StableLeader {
   std::uint32_t min_tenure = 10;
@@ -342,7 +348,7 @@ struct CheckSpec {
   std::vector<std::string> except;
   std::optional<Linearizable> linearizable;
   std::optional<Liveness> liveness;
-  std::optional<Availability> availability;
+  std::optional<QuorumLiveness> quorum_liveness;
   std::optional<StableLeader> stable_leader;
   bool heals(Heal heal) const { return liveness && liveness->heal == heal; }
   bool excepts(std::string_view name) const;
@@ -350,7 +356,7 @@ struct CheckSpec {
   bool has(std::string_view name) const;
   // Whether `safety` leaves a check out. Naming every check is the same as naming none.
   bool selects_safety_checks() const;
-  bool while_faults_stand() const { return availability || stable_leader; }
+  bool while_faults_stand() const { return quorum_liveness || stable_leader; }
 };
 
 // Some nodes of a group whose configuration differs, as during a rollout that went wrong.

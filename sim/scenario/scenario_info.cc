@@ -200,7 +200,7 @@ std::vector<TypeInfo> trigger_infos() {
 }
 
 std::vector<TypeInfo> run_check_infos() {
-  return {type_info<Linearizable>(), type_info<Liveness>(), type_info<Availability>(),
+  return {type_info<Linearizable>(), type_info<Liveness>(), type_info<QuorumLiveness>(),
           type_info<StableLeader>()};
 }
 

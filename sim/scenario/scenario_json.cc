@@ -31,7 +31,7 @@ std::vector<std::string_view> check_names() {
   for (const CheckInfo& info : checks()) names.push_back(info.name);
   names.push_back(Linearizable::name);
   names.push_back(Liveness::name);
-  names.push_back(Availability::name);
+  names.push_back(QuorumLiveness::name);
   names.push_back(StableLeader::name);
   return names;
 }
@@ -204,7 +204,8 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
       return r.error(named->name_at, "liveness is named twice; a run heals in one way");
     return read_body(*named, check.liveness.emplace(), r);
   }
-  if (named->name == Availability::name) return read_body(*named, check.availability.emplace(), r);
+  if (present_property_name(named->name) == QuorumLiveness::name)
+    return read_body(*named, check.quorum_liveness.emplace(), r);
   if (named->name == StableLeader::name) return read_body(*named, check.stable_leader.emplace(), r);
   // The new name alone would select another way to heal.
   if (named->name == "progress" || named->name == "recovery") {
@@ -276,7 +277,7 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   ObjectReader object(v, r);
   object.may_have("verdict", expect.verdict);
   object.may_have("property", expect.property);
-  if (expect.property == "ensure") expect.property = "assertion";  // kept tests have the old name
+  if (expect.property) expect.property = present_property_name(*expect.property);
   if (expect.property && !is_property(v, *expect.property, r)) object.fail();
   if (!nodes_known) return false;
   std::vector<Metric> metrics = metrics_for(s);
@@ -486,7 +487,7 @@ void write_checks(JsonWriter& w, const CheckSpec& check) {
   }
   if (check.linearizable) write_named(w, *check.linearizable);
   if (check.liveness) write_named(w, *check.liveness);
-  if (check.availability) write_named(w, *check.availability);
+  if (check.quorum_liveness) write_named(w, *check.quorum_liveness);
   if (check.stable_leader) write_named(w, *check.stable_leader);
   w.end_array();
 }

@@ -281,21 +281,21 @@ TEST_CASE("random timeouts allow for the slowest path through the network") {
             .violations.empty());
 }
 
-TEST_CASE("availability is required during faults while a majority is connected") {
+TEST_CASE("quorum_liveness is required during faults while a majority is connected") {
   // A client that gets no answer from the leader n1 tries n2 next. If n2 were in the minority, it
   // would send the client back to n1 for as long as the partition lasts.
   Scenario minority =
       scenario(R"({ "at": "1ms", "fire_timer": { "nodes": 1, "timer": "election" } },
                   { "at": "1s", "partition": [[1, 5], [2, 3, 4]] })");
   minority.check.liveness.reset();
-  minority.check.availability = Availability{20};
+  minority.check.quorum_liveness = QuorumLiveness{20};
   minority.duration = 20_s;
   CHECK(run(minority).verdict == Verdict::held);
 
   // No majority is fully connected, so no progress is required.
   Scenario chain = scenario(R"({ "at": "1s", "chain": {} })");
   chain.check.liveness.reset();
-  chain.check.availability = Availability{20};
+  chain.check.quorum_liveness = QuorumLiveness{20};
   chain.duration = 20_s;
   CHECK(run(chain).violations.empty());
 
@@ -305,7 +305,7 @@ TEST_CASE("availability is required during faults while a majority is connected"
   slow.network.latency = Distribution::constant(400_ms);
   const RunOutcome outcome = run(slow);
   REQUIRE(outcome.verdict == Verdict::violated);
-  CHECK(outcome.violations.front().property == "availability");
+  CHECK(outcome.violations.front().property == "quorum_liveness");
 }
 
 TEST_CASE("a sweep's scenario is explicit, and its faults depend only on the seed") {
@@ -344,7 +344,7 @@ TEST_CASE("progress during faults is required only while a quorum of voters is c
                       R"( }, "network": { "latency": "2ms" },
       "workload": { "clients": 2, "arrivals": { "poisson": "20/s" } },
       "faults": [)" + faults +
-                      R"(], "check": [ { "availability": { "timeout_multiple": 20 } } ] })");
+                      R"(], "check": [ { "quorum_liveness": { "timeout_multiple": 20 } } ] })");
     return run(s).verdict;
   };
   const std::string raft = R"({ "count": 3, "algorithm": "raft" })";

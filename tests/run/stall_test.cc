@@ -26,7 +26,7 @@ Scenario coordinated(const std::string& faults) {
                           "config": { "mode": "direct", "probe_failures": 1000 } },
                "coordinator": { "count": 1, "algorithm": "raft" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "operations": { "write": 1 } },
-    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
+    "check": [ { "quorum_liveness": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }
 
@@ -36,7 +36,7 @@ Scenario blocking(const std::string& faults) {
   Scenario scenario = scenario_from(R"({ "name": "blocking", "duration": "6s",
     "nodes": { "server": { "count": 3, "algorithm": "two_phase_commit" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } },
-    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
+    "check": [ { "quorum_liveness": { "timeout_multiple": 2 } } ], "faults": [)" +
                                     faults + "]}");
   for (;; ++scenario.seed) {
     REQUIRE(scenario.seed < 100);
@@ -53,7 +53,7 @@ Scenario pinned(const std::string& faults) {
                  "mode": "direct", "policy": "first", "probe_failures": 1000 } },
                "e": { "count": 3, "algorithm": "endpoint" } },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" }, "attempts": 100 },
-    "check": [ { "availability": { "timeout_multiple": 2 } } ], "faults": [)" +
+    "check": [ { "quorum_liveness": { "timeout_multiple": 2 } } ], "faults": [)" +
                        faults + "]}");
 }
 
@@ -131,7 +131,7 @@ TEST_CASE("stall: slow progress after a crash does not shrink into another fault
   Scenario s = coordinated(R"({ "at": "1s", "crash": 2, "for": "1s" },
     { "at": "1s", "latency": "500ms", "for": "1s" })");
   s.network.fifo = true;  // later messages queue behind the delayed ones
-  s.check.availability.reset();
+  s.check.quorum_liveness.reset();
   s.check.liveness = Liveness{.within = 20_ms, .heal = Heal::scheduled};
   check_keeps_first_fault(s);
   check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
@@ -184,7 +184,7 @@ TEST_CASE("stall: the story says what is broken, since when, and what a request 
   CHECK(down.find("cut off") == std::string::npos);
 }
 
-TEST_CASE("stall: idle clients do not violate availability" * needs({"balancing"})) {
+TEST_CASE("stall: idle clients do not violate quorum_liveness" * needs({"balancing"})) {
   Scenario late = coordinated("");
   late.workload->start = 3_s;
   CHECK(run(late).verdict == Verdict::held);
@@ -193,7 +193,7 @@ TEST_CASE("stall: idle clients do not violate availability" * needs({"balancing"
   CHECK(run(early).verdict == Verdict::held);
 }
 
-TEST_CASE("stall: the budget also ends a run that checks availability" * needs({"balancing"})) {
+TEST_CASE("stall: the budget also ends a run that checks quorum_liveness" * needs({"balancing"})) {
   Scenario s = coordinated("");
   s.budget.events = 100;
   const RunOutcome outcome = run(s);

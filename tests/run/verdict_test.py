@@ -71,9 +71,9 @@ class NoFalsePass(Case):
         self.play(RESIZE, 2, "INCONCLUSIVE: reconciled", check=["reconciled", "attempt_fencing"])
         self.play(PAGED, 2, "Down of n2 is due by 140.000 s", duration="50s")
         self.play(RAFT, 2, "the limit of 15s", check=["stable_leader"])
-        self.play(RAFT, 0, check=["stable_leader", "availability"], duration="4s")
+        self.play(RAFT, 0, check=["stable_leader", "quorum_liveness"], duration="4s")
         deaf = [{"at": "1s", "loss": {"rate": "100%"}}]
-        self.play(RAFT, 2, "the limit of 15s", check=["availability"], duration="4s", faults=deaf)
+        self.play(RAFT, 2, "the limit of 15s", check=["quorum_liveness"], duration="4s", faults=deaf)
 
     @pytest.mark.long
     def test_a_named_check_must_decide_something(self):
@@ -193,7 +193,7 @@ class NoFalseAccusation(Case):
     def test_progress_behind_a_proxy_needs_a_quorum_of_its_members(self):
         for mode, algorithm in (("direct", "raft"), ("proxy", "raft"), ("proxy", "endpoint")):
             nodes = behind(algorithm, {"mode": mode})
-            self.play(RAFT, 0, nodes=nodes, duration="3m", check=["availability"],
+            self.play(RAFT, 0, nodes=nodes, duration="3m", check=["quorum_liveness"],
                       faults=[{"at": "2s", "crash": "back"}])
         sticky = {"mode": "direct", "policy": "jump_hash", "hash_on": "client"}
         self.sweep(RAFT, 30, (0, 2), " 0 violated", nodes=behind("raft", sticky))

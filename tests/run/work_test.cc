@@ -97,7 +97,7 @@ TEST_CASE("a run without requests is inconclusive") {
 TEST_CASE("the checks of the whole run report how much they checked") {
   Scenario scenario = raft(R"(["150ms", "300ms"])",
                            asked + R"(, "check": ["agreement", { "linearizable": "register" },
-      { "liveness": { "heal": "scheduled", "within": "1s" } }, { "availability": {} }])");
+      { "liveness": { "heal": "scheduled", "within": "1s" } }, { "quorum_liveness": {} }])");
   const auto heard = [&](std::string_view property) {
     for (const CheckTally& tally : run(scenario).checks) {
       if (tally.property == property) return tally.decided;
@@ -108,9 +108,9 @@ TEST_CASE("the checks of the whole run report how much they checked") {
   CHECK(heard("agreement") > 0);
   CHECK(heard("linearizable") > 10);
   CHECK(heard("liveness") > 0);
-  CHECK(heard("availability") > 0);
+  CHECK(heard("quorum_liveness") > 0);
   scenario.workload->start = {1'900'000'000};
   scenario.workload->stop = Duration{1'900'000'001};
   CHECK(heard("linearizable") == 0);
-  CHECK(heard("availability") == 0);
+  CHECK(heard("quorum_liveness") == 0);
 }

@@ -260,7 +260,7 @@ TEST_CASE("a leader change causes a spike, and a storm if retries have no budget
     CAPTURE(seed);
     const RunOutcome down = run_with(storm, {seed});
     REQUIRE(down.violations.size() == 1);
-    CHECK(down.violations.front().property == "availability");
+    CHECK(down.violations.front().property == "quorum_liveness");
     const RunOutcome cured = run_with(curves + "leader_change_budget.json", {seed});
     CHECK(cured.verdict == Verdict::held);
     CHECK(answered_milli(cured) > 970);

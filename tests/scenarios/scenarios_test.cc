@@ -189,7 +189,7 @@ TEST_CASE("correct algorithms have no violations, whatever the seed" *
       // An unlucky seed may miss the time limit of progress, but must still be safe.
       const std::string property =
           outcome.violations.empty() ? "" : outcome.violations.front().property;
-      const bool only_late = property == Liveness::name || property == Availability::name ||
+      const bool only_late = property == Liveness::name || property == QuorumLiveness::name ||
                              property == StableLeader::name;
       const bool outside_model =
           std::any_of(outcome.faults.begin(), outcome.faults.end(),

@@ -104,7 +104,7 @@ TEST_CASE("a shortened run still covers the scenario's own faults and its client
 
 TEST_CASE("a run is not shortened if its duration matters") {
   CHECK(drawn_lengths(swept("")) == as_the_scenario_says);  // without clients
-  CHECK(drawn_lengths(swept(with_clients + R"(, "check": [ "availability" ])")) ==
+  CHECK(drawn_lengths(swept(with_clients + R"(, "check": [ "quorum_liveness" ])")) ==
         as_the_scenario_says);
   CHECK(drawn_lengths(swept(with_clients + R"(, "statistics": {})")) == as_the_scenario_says);
   CHECK(drawn_lengths(swept(R"(, "workload": { "clients": 1, "arrivals": { "curve": { "points": [

@@ -154,7 +154,7 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   Repro out;
   read_outcome(document, out);
   out.property = document.text("property");
-  if (out.property == "ensure") out.property = "assertion";  // its old name
+  out.property = present_property_name(out.property);
   if (document.has("sentence")) out.sentence = document.text("sentence");
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);

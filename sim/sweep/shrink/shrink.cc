@@ -350,7 +350,7 @@ void ShrinkSearch::drop_checks() {
     attempt_change([check](Scenario& s) { (s.check.*check).reset(); });
   };
   const auto drop_each = [&](auto... checks) { (drop(checks), ...); };
-  drop_each(&CheckSpec::liveness, &CheckSpec::availability, &CheckSpec::linearizable,
+  drop_each(&CheckSpec::liveness, &CheckSpec::quorum_liveness, &CheckSpec::linearizable,
             &CheckSpec::stable_leader);
 }
 

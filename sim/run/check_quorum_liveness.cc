@@ -1,4 +1,4 @@
-// Availability: while a connected quorum exists, operations keep succeeding, even during faults.
+// Quorum liveness: while a connected quorum exists, operations keep succeeding, even during faults.
 #include <algorithm>
 
 #include "sim/base/text.h"
@@ -9,12 +9,12 @@
 namespace ballast {
 namespace {
 
-class AvailabilityCheck final : public RunCheck {
+class QuorumLivenessCheck final : public RunCheck {
  public:
-  explicit AvailabilityCheck(const RunContext& run)
-      : RunCheck(Availability::name, run),
+  explicit QuorumLivenessCheck(const RunContext& run)
+      : RunCheck(QuorumLiveness::name, run),
         limit_(inactivity_timeout_of(run.scenario) *
-               run.scenario.check.availability->timeout_multiple) {
+               run.scenario.check.quorum_liveness->timeout_multiple) {
     run.observer.listen(*this);
   }
 
@@ -68,8 +68,9 @@ class AvailabilityCheck final : public RunCheck {
   Time waiting_since_ = Time::max();
 };
 
-const RegisterRunCheck availability_check({Availability::name, Availability::doc, 40,
-                                           &make_if<AvailabilityCheck, &CheckSpec::availability>});
+const RegisterRunCheck quorum_liveness_check(
+    {QuorumLiveness::name, QuorumLiveness::doc, 40,
+     &make_if<QuorumLivenessCheck, &CheckSpec::quorum_liveness>});
 
 }  // namespace
 
