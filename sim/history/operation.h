@@ -90,7 +90,8 @@ struct History {
   std::uint32_t events = 0;        // calls and returns
   std::uint32_t failed_reads = 0;  // they are not among the operations
   TimeUnit unit = TimeUnit::nanosecond;
-  bool one_instant = false;  // all times are equal, so all operations overlap
+  bool one_instant = false;     // all times are equal, so all operations overlap
+  std::string untested_faults;  // A sentence on the faults during which nothing succeeded.
 
   Word initial_of(std::uint32_t object) const {
     return object < initial.size() ? initial[object] : nil;

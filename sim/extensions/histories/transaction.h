@@ -45,7 +45,8 @@ struct TransactionHistory {
   TransactionModel model = TransactionModel::list_append;  // as given to the reader
   std::uint32_t events = 0;
   TimeUnit unit = TimeUnit::nanosecond;
-  bool one_instant = false;  // whether all times are equal
+  bool one_instant = false;     // whether all times are equal
+  std::string untested_faults;  // A sentence on the faults during which nothing succeeded.
 
   Word initially(std::uint32_t key) const { return initial.empty() ? nil : initial[key]; }
   const MicroOp* begin_of(const Transaction& t) const { return micro_ops.data() + t.first; }

@@ -200,6 +200,7 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
     return say_nothing_to_judge(file, command.format, read->transactions.size());
   }
   if (read->one_instant) mention_one_instant(file);
+  mention_untested_faults(read->untested_faults);
   mention_unused_initial(command, read->initial, file);
   const history::TransactionVerdict verdict =
       history::judge_transactions(*read, model, command.isolation);
@@ -225,6 +226,10 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
 }
 
 }  // namespace
+
+void mention_untested_faults(const std::string& sentence) {
+  if (!sentence.empty()) complain("ballast check: note: " + sentence + "\n");
+}
 
 ExitCode report(const history::WorkloadVerdict& verdict, std::size_t operations, Format format) {
   const std::string_view word = verdict.answer == history::Holds::yes  ? "valid"
@@ -259,6 +264,7 @@ ExitCode execute(const CheckCommand& command, const std::string& text) {
     return say_nothing_to_judge(file, command.format, read->operations.size());
   }
   if (read->one_instant) mention_one_instant(file);
+  mention_untested_faults(read->untested_faults);
   mention_unused_initial(command, read->initial, file);
   std::vector<CheckReport> all;
   history::Page page{&*read, file, {}, {}};

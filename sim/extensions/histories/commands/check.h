@@ -29,4 +29,7 @@ struct CheckCommand {
 ExitCode execute(const CheckCommand& command, const std::string& text);
 ExitCode report(const history::WorkloadVerdict& verdict, std::size_t operations, Format format);
 
+// Prints History::untested_faults as a note, unless that is empty.
+void mention_untested_faults(const std::string& sentence);
+
 }  // namespace ballast

@@ -120,6 +120,7 @@ std::optional<ExitCode> recognise(const Arguments& arguments, const std::string&
         throw UsageError{
             formatted("{} does not apply to the workload {}", option, verdict->workload)};
     }
+    mention_untested_faults(plain.untested_faults);
     return report(*verdict, plain.operations.size(), format_of(arguments));
   }
   const history::GuessedModel guess = guess_model(plain);

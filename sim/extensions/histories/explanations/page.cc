@@ -7,6 +7,7 @@
 
 #include "sim/base/text.h"
 #include "sim/extensions/histories/explanations/report.h"
+#include "sim/extensions/histories/reading/nemesis.h"
 
 namespace ballast::history {
 namespace {
@@ -119,14 +120,6 @@ class SectionData {
   Time last_{std::numeric_limits<std::int64_t>::min()};
 };
 
-// Returns the remark that `word` ends, if any: "stop-partition" ends "start-partition".
-std::string opened_by(const std::string& word) {
-  if (word.starts_with("stop")) return "start" + word.substr(4);
-  if (word == "resume") return "pause";
-  if (word == "restart") return "kill";
-  return "";
-}
-
 }  // namespace
 
 // A nemesis logs each action twice: when it starts and when it completes. A band runs from the
@@ -138,7 +131,7 @@ std::vector<Band> bands_of(const History& history) {
   for (const Note& remark : history.remarks) {
     const std::string& word = remark.action;
     const std::string began = opened_by(word);
-    if (word.starts_with("start") || word == "pause" || word == "kill") {
+    if (begins_fault(word)) {
       if (!standing.contains(word)) {
         standing[word] = bands.size();
         bands.push_back({remark.at, Time::max(), remark.text()});

@@ -310,6 +310,7 @@ History HistoryBuilder::finish() {
   finish_reading();
   history_.unit = unit();
   history_.one_instant = one_instant();
+  history_.untested_faults = untested_faults();
   std::size_t kept = 0;
   for (std::size_t i = 0; i < history_.operations.size(); ++i) {
     if (!absent_[i]) history_.operations[kept++] = history_.operations[i];

@@ -148,7 +148,10 @@ void OperationReader::add(const ParsedLine& line) {
   if (!line.wrong.empty()) return complain(line, std::string(line.wrong));
   note_time(line);
   if (line.has_process) return take(line);
-  if (line.by_nemesis || (line.type == "info" && !is_operation(line))) return remark(line);
+  if (line.by_nemesis || (line.type == "info" && !is_operation(line))) {
+    coverage_.nemesis_acted(std::string(line.f));
+    return remark(line);
+  }
   add_nameless(line);
 }
 
@@ -208,7 +211,9 @@ void OperationReader::take(const ParsedLine& line) {
     return remark(line);
   }
   ++events_;
+  if (is_idle) coverage_.invoked(process);
   if (line.type == "invoke") return invoke(line, open_[process]);
+  coverage_.completed(process, line.type == "ok");
   complete(line, open_[process]);
 }
 

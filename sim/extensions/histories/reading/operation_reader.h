@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/extensions/histories/reading/datum.h"
+#include "sim/extensions/histories/reading/nemesis.h"
 #include "sim/extensions/histories/reading/read.h"
 
 namespace ballast::history {
@@ -77,6 +78,8 @@ class OperationReader {
   void fill(ParsedLine& line, const Datum& map);
   Word word(const Datum& datum) { return word_of(datum, values()); }
   void complain(const ParsedLine& line, std::string sentence, std::string_view meant = {});
+  // See FaultCoverage::finish().
+  std::string untested_faults() { return coverage_.finish(); }
 
  protected:
   // Whether the line may be an operation rather than a remark.
@@ -104,6 +107,7 @@ class OperationReader {
 
   Problems& problems_;
   std::uint32_t source_;
+  FaultCoverage coverage_;
 
  private:
   // The members that a completion may repeat, but not change. Those that a line lacks are nil.

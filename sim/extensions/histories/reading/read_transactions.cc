@@ -27,6 +27,7 @@ class TransactionBuilder final : public OperationReader {
     finish_reading();
     history_.unit = unit();
     history_.one_instant = one_instant();
+    history_.untested_faults = untested_faults();
     put_in_order(history_);
     for (Transaction& transaction : history_.transactions) {
       transaction.invoked = final_time(transaction.invoked);

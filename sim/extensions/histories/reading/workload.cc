@@ -48,6 +48,7 @@ const PlainOperation* PlainHistory::find(std::string_view f) const {
 PlainHistory read_plain(std::string_view text, const std::string& name, Problems& problems) {
   PlainReader reader(problems, problems.add_source(name));
   read_lines(text, reader);
+  reader.history.untested_faults = reader.untested_faults();
   return std::move(reader.history);
 }
 

@@ -24,6 +24,7 @@ struct PlainOperation {
 struct PlainHistory {
   Values values;
   std::vector<PlainOperation> operations;  // in the order of their invocations
+  std::string untested_faults;  // A sentence on the faults during which nothing succeeded.
 
   // The first operation with this "f", or null.
   const PlainOperation* find(std::string_view f) const;
