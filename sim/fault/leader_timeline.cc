@@ -27,24 +27,18 @@ void LeaderTimeline::hear(const StatedFact& heard) {
   }
 }
 
-// A fact may wait for a flush, so a node can show its role before it states its election. The
-// group's first such fact therefore replaces the tenures that are known only from roles.
+// A fact may wait for a flush, so a node can show its role before it states the same election.
 void LeaderTimeline::hear_election(const StatedFact& heard, Term term) {
-  const std::size_t group = nodes_[heard.node].group;
-  if (!groups_[group].states_elections) {
-    std::erase_if(in_office_, [&](NodeId node) { return nodes_[node].group == group; });
-    for (const Tenure& each : tenures_) nodes_[each.node].tenure.reset();
-    std::erase_if(tenures_, [&](const Tenure& each) { return each.group == group; });
-    std::erase_if(complete_failovers_, [&](const Failover& each) { return each.group == group; });
-    highest_term_ = {};
-    for (std::size_t i = 0; i < tenures_.size(); ++i) {
-      if (tenures_[i].to == Time::max()) nodes_[tenures_[i].node].tenure = i;
-      highest_term_ = std::max(highest_term_, tenures_[i].term);
-    }
-    groups_[group] = {};
-    groups_[group].states_elections = true;
-  }
-  take_office(heard.node, Standing::term_of(term), heard.at, heard.event);
+  const Node& node = nodes_[heard.node];
+  GroupState& group = groups_[node.group];
+  if (std::exchange(group.states_elections, true) || !node.tenure)
+    return take_office(heard.node, Standing::term_of(term), heard.at, heard.event);
+  Tenure& shown = tenures_[*node.tenure];
+  if (highest_term_ == shown.term) highest_term_ = {};
+  shown.term = group.term = Standing::term_of(term);
+  shown.election = heard.event;
+  shown.is_stated = true;
+  highest_term_ = std::max(highest_term_, shown.term);
 }
 
 bool LeaderTimeline::see(NodeId node, const Standing& shown, Time at, EventId event) {

@@ -141,8 +141,9 @@ bool Network::delivers_nothing(NodeId from, NodeId to) const {
   if (is_cut(from, to) || is_clogged(from, to)) return true;
   const auto loses_all = [&](NodeId here, NodeId next) {
     return std::ranges::any_of(faults_, [&](const LinkFault& fault) {
-      const Loss* loss = fault.condition ? std::get_if<Loss>(&*fault.condition) : nullptr;
-      return loss != nullptr && loss->rate >= Ratio{1, 1} && acts_on(fault, here, next);
+      const auto* loss =
+          fault.condition ? std::get_if<condition::Loss>(&*fault.condition) : nullptr;
+      return loss != nullptr && !(loss->rate < Ratio{1, 1}) && acts_on(fault, here, next);
     });
   };
   return loses_all(from, to) || any_hop(from, to, loses_all);

@@ -10,7 +10,7 @@ namespace {
 // The largest number of alternatives for which all pairs are compared.
 constexpr std::size_t max_paired_ways = 5;
 
-std::uint64_t most_pairs(std::size_t alternatives) {
+std::uint64_t compared_pairs(std::size_t alternatives) {
   if (alternatives > max_paired_ways) return 2 * alternatives - 3;
   return std::max<std::uint64_t>(alternatives * (alternatives - 1) / 2, 1);
 }
@@ -81,7 +81,7 @@ Difference Difference::reversed() const {
 }
 
 std::uint64_t seeds_needed(std::size_t alternatives, Ratio confidence) {
-  const Ratio of_pair = for_all(confidence, most_pairs(alternatives));
+  const Ratio of_pair = for_all(confidence, compared_pairs(alternatives));
   std::uint64_t seeds = 1;
   while (seeds < 64 && rejected_of(seeds, of_pair) == 0) ++seeds;
   return seeds;
@@ -112,7 +112,7 @@ std::vector<Difference> differences(std::span<const std::vector<WideSigned>> val
       pair.lower += by_seed.back() < 0;
     }
     pair.estimate = {by_seed.size(), estimate_mean(by_seed, confidence).value};
-    test_signs(by_seed, for_all(confidence, most_pairs(values.size())), pair);
+    test_signs(by_seed, for_all(confidence, compared_pairs(values.size())), pair);
     pair.gain_milli = gain_of_pairing(values[pair.a], values[pair.b], by_seed);
   }
   return all;

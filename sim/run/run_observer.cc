@@ -5,6 +5,7 @@
 
 #include "sim/run/core.h"
 #include "sim/run/faults.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -27,6 +28,18 @@ Duration least_wait(const Scenario& scenario) {
   constexpr Duration day{std::int64_t{86'400} * 1'000'000'000};
   return scenario.workload && scenario.workload->timeout < day ? scenario.workload->timeout
                                                                : Duration{};
+}
+
+// The history also serves the metric lost_writes, which matters most where a store promises
+// nothing.
+bool needs_history(const Scenario& scenario) {
+  if (scenario.check.linearizable) return true;
+  if (!scenario.workload) return false;
+  const auto is_on_losses = [](const Requirement& bound) {
+    return bound.metric.name == "lost_writes";
+  };
+  return (scenario.expect && std::ranges::any_of(scenario.expect->bounds, is_on_losses)) ||
+         std::ranges::count(stores_of(scenario), "", &Store::promise) > 0;
 }
 
 std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions& options) {
@@ -55,7 +68,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
       injector_(injector),
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, options),
               wanted_meters(options)),
-      history_(options.check && scenario.check.linearizable.has_value(), least_wait(scenario)),
+      history_(options.check && needs_history(scenario), least_wait(scenario)),
       metrics_(scenario, history_, injector, recorder_ != nullptr),
       clients_(scenario.groups.size()),
       voters_(electorates(scenario)),

@@ -49,12 +49,13 @@ doctest::Approx within(double percent, double exact) {
 
 // Checks that the 99.9 % interval of the mean latency is narrow, and holds the exact value.
 void check_mean(const Scenario& scenario, std::uint64_t per_second, double exact) {
-  OverRuns means;
+  std::vector<std::int64_t> means;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, 10'000, nullptr);
-    means.add(run.metrics.requests.value("mean").value());
+    means.push_back(
+        static_cast<std::int64_t>(run.metrics.requests.value("mean").value() << fine_bits));
   }
-  const Estimate mean = means.estimate({999, 1000});
+  const Estimate mean = estimate(means, {999, 1000});
   const double half = static_cast<double>(mean.half_width) / 1024e9;
   CHECK(half < 0.03 * exact);
   CHECK(std::abs(static_cast<double>(mean.mean) / 1024e9 - exact) <= half);

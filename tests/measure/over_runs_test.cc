@@ -1,73 +1,77 @@
-// The mean over runs, from sums that can be added up.
-#include "sim/measure/over_runs.h"
-
+// Intervals from groups of runs. calibration_test.py counts how often they cover the truth.
 #include <doctest/doctest.h>
 
-#include <vector>
+#include "sim/measure/metric.h"
 
-#include "sim/base/random.h"
-#include "tests/support/print.h"
+namespace ballast::over_runs_test {
 
-using namespace ballast;
+constexpr MetricInfo outage{"longest_outage", MetricUnit::duration, {}};
+const std::vector<Metric> metrics{{"longest_outage", MetricUnit::duration},
+                                  {"p99", MetricUnit::duration, false, /*is_pooled=*/true},
+                                  {"failed", MetricUnit::share, false, /*is_pooled=*/true}};
 
-namespace {
-
-OverRuns over(const std::vector<std::uint64_t>& values) {
-  OverRuns all;
-  for (const std::uint64_t value : values) all.add(value);
-  return all;
-}
-// The estimate computed directly from the values.
-Estimate directly(const std::vector<std::uint64_t>& values) {
-  std::vector<std::int64_t> fine;
-  for (const std::uint64_t value : values) {
-    fine.push_back(static_cast<std::int64_t>(value << fine_bits));
-  }
-  return estimate(fine, {95, 100});
-}
-bool close(std::uint64_t a, std::uint64_t b, std::uint64_t by) {
-  return a <= b + by && b <= a + by;
+RunMetrics with_outage(std::uint64_t nanoseconds) {
+  RunMetrics run;
+  run.others.set(outage, nanoseconds);
+  return run;
 }
 
-}  // namespace
+// The answers take 1, 2, 3 ns and so on.
+RunMetrics with_requests(std::int64_t answered, std::uint64_t failed = 0) {
+  RunMetrics run;
+  for (std::int64_t ns = 1; ns <= answered; ++ns) run.requests.answered.record({ns});
+  while (run.requests.failed.count() < failed) run.requests.failed.record({1'000'000});
+  return run;
+}
 
-TEST_CASE("sums give the interval that the values give") {
-  Stream random(1, Purpose::choice, 1);
-  for (const std::uint64_t scale : {std::uint64_t{10}, std::uint64_t{1} << 30}) {
-    for (const int runs : {2, 5, 40, 300}) {
-      std::vector<std::uint64_t> values;
-      for (int i = 0; i < runs; ++i) values.push_back(7 * scale + random.below(scale));
-      CAPTURE(scale);
-      CAPTURE(runs);
-      const Estimate sums = over(values).estimate({95, 100});
-      const Estimate wanted = directly(values);
-      CHECK(sums.values == wanted.values);
-      CHECK(
-          close(static_cast<std::uint64_t>(sums.mean), static_cast<std::uint64_t>(wanted.mean), 1));
-      CHECK(close(sums.half_width, wanted.half_width, 2 + wanted.half_width / 1'000));
-    }
+MetricTotals total_of(const std::vector<RunMetrics>& runs, std::uint64_t place = 0) {
+  MetricTotals totals;
+  for (const RunMetrics& run : runs) totals.add(metrics, run, place++);
+  return totals;
+}
+
+double plain(std::optional<WideSigned> fine) { return static_cast<double>(fine.value()) / 1024; }
+
+TEST_CASE("over runs: symmetric values of any size get Student's interval, from six runs on") {
+  for (const std::uint64_t unit : {std::uint64_t{1000}, MetricValue::most / 8}) {
+    std::vector<RunMetrics> runs;
+    for (std::uint64_t i = 1; i <= 5; ++i) runs.push_back(with_outage(i * unit));
+    CHECK_FALSE(total_of(runs).estimate(metrics, 0).low.has_value());
+    runs.push_back(with_outage(6 * unit));
+    const MetricEstimate e = total_of(runs).estimate(metrics, 0);
+    const double reach = 2.5706 * 0.76376;  // t with 5 degrees of freedom, and the standard error
+    CHECK(plain(e.low) / static_cast<double>(unit) == doctest::Approx(3.5 - reach).epsilon(0.01));
+    CHECK(plain(e.high) / static_cast<double>(unit) == doctest::Approx(3.5 + reach).epsilon(0.01));
   }
 }
 
-TEST_CASE("merged parts equal the whole, and constant values have an interval of width 0") {
-  OverRuns whole = over({5, 9, 1'000'000'000'000, 4});
-  OverRuns part = over({5, 9});
-  part.add(over({1'000'000'000'000, 4}));
-  CHECK(part.estimate({95, 100}).mean == whole.estimate({95, 100}).mean);
-  CHECK(part.estimate({95, 100}).half_width == whole.estimate({95, 100}).half_width);
-  const Estimate same = over({77, 77, 77}).estimate({95, 100});
-  CHECK(same.mean == 77 << fine_bits);
-  CHECK(same.half_width == 0);
+TEST_CASE("over runs: the interval of a share lies between 0 and 100 %") {
+  std::vector<RunMetrics> runs(5, with_requests(10));
+  runs.push_back(with_requests(0, 30));
+  const MetricEstimate e = total_of(runs).estimate(metrics, 2);
+  CHECK(plain(e.value) == 375'000);
+  CHECK(plain(e.low) == 0);
+  CHECK(plain(e.high) == 1'000'000);
 }
 
-TEST_CASE("the greatest values do not overflow, and one run has no interval") {
-  OverRuns most;
-  for (int i = 0; i < 1'000; ++i) most.add(i % 2 == 0 ? ~std::uint64_t{0} : 0);
-  const Estimate e = most.estimate({95, 100});
-  CHECK(e.mean == static_cast<std::int64_t>(OverRuns::most / 2) << fine_bits);
-  // Half of the greatest value, over the root of 1,000, times 1.96.
-  const std::uint64_t wanted = (OverRuns::most / 2 << fine_bits) / 31'623 * 1'963;
-  CHECK(close(e.half_width, wanted, wanted / 100));
-  CHECK_FALSE(over({3}).estimate({95, 100}).excludes_zero());
-  CHECK(over({}).estimate({95, 100}).values == 0);
+TEST_CASE("over runs: a percentile has no upper end if few requests or few runs lie beyond it") {
+  std::vector<RunMetrics> runs(10, with_requests(200));
+  CHECK(plain(total_of(runs).estimate(metrics, 1).high) == 200);
+  runs.back() = with_requests(185, 15);
+  CHECK_FALSE(total_of(runs).estimate(metrics, 1).high.has_value());
+  runs.assign(10, with_requests(20));
+  CHECK_FALSE(total_of(runs).estimate(metrics, 1).high.has_value());
 }
+
+TEST_CASE("over runs: saved parts add up to the whole") {
+  std::vector<RunMetrics> runs;
+  for (std::int64_t i = 0; i < 25; ++i) runs.push_back(with_requests(500 - 17 * i, 2));
+  OverRuns merged = total_of({runs.begin() + 7, runs.end()}, 7).runs;
+  std::vector<std::uint64_t> saved = total_of({runs.begin(), runs.begin() + 7}).runs.state();
+  merged.add(OverRuns::from(saved).value());
+  CHECK(merged.state() == total_of(runs).runs.state());
+  saved.pop_back();
+  CHECK_FALSE(OverRuns::from(saved));
+}
+
+}  // namespace ballast::over_runs_test

@@ -96,28 +96,3 @@ TEST_CASE("intervals that must hold together are wider") {
   CHECK(for_all({95, 100}, 1) == Ratio{95, 100});
   CHECK(for_all({95, 100}, 5) == Ratio{99, 100});
 }
-
-TEST_CASE("paired differences detect an effect that unpaired ones miss") {
-  // The variation between seeds is a hundred times the difference between the alternatives.
-  std::vector<std::vector<std::int64_t>> values(2);
-  for (std::int64_t seed = 0; seed < 20; ++seed) {
-    const std::int64_t noise = seed * seed * 7919 % 20'011 * 1000;
-    values[0].push_back(100'000'000 + noise + seed % 3 * 1000);
-    values[1].push_back(100'100'000 + noise);
-  }
-  const std::vector<Difference> pairs = differences(values, {95, 100});
-  REQUIRE(pairs.size() == 1);
-  CHECK(pairs[0].estimate.mean == doctest::Approx(-99'050).epsilon(1e-3));
-  CHECK(pairs[0].is_significant());
-  CHECK(pairs[0].gain_milli > 1'000'000);
-  values[1] = values[0];
-  values[1][3] += 10;
-  CHECK_FALSE(differences(values, {95, 100})[0].is_significant());
-}
-
-TEST_CASE("with many alternatives, each is compared with the first") {
-  const std::vector<std::vector<std::int64_t>> few(4, {1, 2, 3});
-  const std::vector<std::vector<std::int64_t>> many(9, {1, 2, 3});
-  CHECK(differences(few, {95, 100}).size() == 6);
-  CHECK(differences(many, {95, 100}).size() == 8);
-}

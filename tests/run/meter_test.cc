@@ -86,20 +86,20 @@ TEST_CASE("meters: a sweep has a column for each metric, and skips runs without 
     return estimate_cell(info.unit, merged.metrics.estimate(metrics, index_of(metrics, info.name)))
         .text;
   };
-  CHECK(text(delay) == "3.5 ms +- 19.1 ms");
+  CHECK(text(delay) == "3.5 ms");
   CHECK(text(boots_per_crash) == "-");
 }
 
 TEST_CASE("meters: a comparison pairs the variants that have a metric" * needs({"paxos"})) {
-  SeedList seeds = SeedList::parse("1..3");
+  SeedList seeds = SeedList::parse("1..7");
   Trials trials(1, 0, nullptr);
   const PairedComparison result =
       compare_variants({metered("paxos", "1ms"), metered("echo", "2ms"), metered("echo", "5ms")},
                        metrics_for(metered("echo", "2ms")), seeds, {95, 100}, trials);
   REQUIRE(result.of(delay.name).differences.size() == 1);
   const Difference& pair = result.of(delay.name).differences.front();
-  CHECK((pair.a == 1 && pair.b == 2 && pair.is_significant()));
-  CHECK(metric_words(delay.unit, pair.estimate.mean, 1 << fine_bits) == "-3 ms");
+  CHECK((pair.a == 1 && pair.b == 2 && pair.is_significant));
+  CHECK(metric_words(delay.unit, pair.estimate.value, 1 << fine_bits) == "-3 ms");
 }
 
 TEST_CASE("meters: small values keep their digits") {

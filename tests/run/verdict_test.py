@@ -73,7 +73,8 @@ class NoFalsePass(Case):
         self.play(RAFT, 2, "the limit of 15s", check=["stable_leader"])
         self.play(RAFT, 0, check=["stable_leader", "quorum_liveness"], duration="4s")
         deaf = [{"at": "1s", "loss": {"rate": "100%"}}]
-        self.play(RAFT, 2, "the limit of 15s", check=["quorum_liveness"], duration="4s", faults=deaf)
+        self.play(RAFT, 2, "the limit of 15s", check=["quorum_liveness"], duration="4s",
+                  faults=deaf)
 
     @pytest.mark.long
     def test_a_named_check_must_decide_something(self):

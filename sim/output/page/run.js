@@ -5,8 +5,8 @@ import { stateBands } from "./states.js";
 import { inWords, parseCsv } from "./text.js";
 import { Trace } from "./trace.js";
 
-// The role after each of these facts. A candidate is drawn as a leader while the simulator's timeline
-// of leaders has it in office.
+// The role after each of these facts. A candidate is drawn as a leader while the simulator's
+// timeline of leaders has it in office.
 const ROLES = {
   term_started: "follower", stepped_down: "follower", campaigned: "candidate", elected: "candidate",
 };

@@ -36,7 +36,7 @@ class Witnesses(simulator.Case):
         if program:
             del group["algorithm"]
             group.update(program=program, directory=str(HERE))
-        violated = "(liveness|quorum_liveness)" if bug["property"] == "liveness" else bug["property"]
+        violated = "(quorum_)?liveness" if bug["property"] == "liveness" else bug["property"]
         self.assertRegex(self.play(witness, 1), f"VIOLATED {violated}")
         group["config"]["bug"] = "none"
         self.play(witness, 0, "HELD")

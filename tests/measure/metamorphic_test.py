@@ -1,0 +1,76 @@
+"""Changes that cannot matter leave the verdict, the metrics and the named causes as they are."""
+import json
+import pathlib
+import re
+
+import pytest
+
+import everyday
+
+pytestmark = [pytest.mark.area, pytest.mark.needs(*everyday.PARTS),
+              pytest.mark.parametrize("number", everyday.NUMBERS)]
+
+RATES = "throughput", "false_suspicions", "false_failures", "healthy_failures"
+UNUSED = {"count": 3, "algorithm": "raft",
+          "config": {"election_timeout": ["1s", "2s"], "heartbeat": "400ms"}}
+HARMLESS = [{"at": "1ms", "clock_jump": {"nodes": "unused", "by": "1ns"}},
+            {"at": "1950ms", "slow_disk": {"nodes": "unused", "flush": "2ms"}},
+            {"at": "2550ms", "crash": "unused", "for": "2s"},
+            {"at": "3050ms", "pause": "unused"}]
+
+
+def causes(summary):
+    return [(outage["of"], cause["fault"])
+            for outage in summary["outages"] for cause in outage["causes"]]
+
+
+def answer(summary):
+    return summary["verdict"], summary["metrics"], causes(summary)
+
+
+def test_names_do_not_matter(number):
+    scenario = everyday.scenario(number)
+    renamed = json.loads(json.dumps(scenario).replace('"db"', '"zz"').replace('"lb"', '"aa"'))
+    assert answer(everyday.run(renamed)) == answer(everyday.run(scenario))
+
+
+def test_a_fault_in_an_unused_group_does_not_matter(number):
+    scenario = everyday.scenario(number)
+    scenario["nodes"]["unused"] = UNUSED
+    decoy = HARMLESS[number % len(HARMLESS)]
+    with_decoy = scenario | {"faults": [*scenario["faults"], decoy]}
+    assert answer(everyday.run(with_decoy)) == answer(everyday.run(scenario))
+
+
+def slowed(text, factor):
+    """Multiplies all times of a resolved scenario, and divides its rates."""
+    text = re.sub(f'"({everyday.DURATION})"',
+                  lambda time: f'"{everyday.nanoseconds(time[1]) * factor}ns"', text)
+    return json.loads(re.sub(r'"(\d+)/s"', rf'"\1/{factor}s"', text))
+
+
+def test_the_unit_of_time_does_not_matter(number):
+    scenario = everyday.scenario(number)
+    # TCP and the models of products have timers that no scenario can scale.
+    scenario["network"].pop("transport", None)
+    scenario["nodes"].get("lb", {}).pop("config", None)
+    factor = 10
+    usual = everyday.run(scenario)
+    slow = everyday.run(slowed(pathlib.Path("out/scenario.resolved.json").read_text(), factor))
+    # A percentile is the end of a bucket, and a random time is rounded to the nanosecond.
+    scaled = {name: pytest.approx(value * factor, rel=1 / 100) if name.endswith("_ns")
+              else pytest.approx(value / (factor if name in RATES else 1), abs=1e-3)
+              for name, value in usual["metrics"].items()}
+    assert answer(slow) == (usual["verdict"], scaled, causes(usual))
+
+
+def test_an_outage_goes_away_without_its_named_cause(number):
+    scenario = everyday.scenario(number)
+    for outage in everyday.run(scenario)["outages"]:
+        for cause in outage["causes"]:
+            others = [each for i, each in enumerate(scenario["faults"]) if i != cause["fault"]]
+            without = everyday.run(scenario | {"faults": others})
+            for each in without["outages"]:
+                overlap = min(each["to"], outage["to"]) - max(each["from"], outage["from"])
+                left = min(overlap, each["downtime_ns"])
+                assert each["of"] != outage["of"] or left < outage["downtime_ns"] / 2

@@ -1,0 +1,213 @@
+"""Recomputes every general metric from the history and the trace, by its sentence in the guide.
+
+Nothing here shares code with Ballast. Where that follows events one by one, this looks at whole
+lists, so that the two are unlikely to share a mistake.
+"""
+import bisect
+import collections
+import dataclasses
+import json
+import math
+import pathlib
+
+import pytest
+
+import everyday
+from everyday import nanoseconds
+
+pytestmark = [pytest.mark.area, pytest.mark.needs(*everyday.PARTS)]
+
+
+@dataclasses.dataclass
+class Request:
+    call: dict             # The line of its invocation.
+    start: int
+    end: int               # For an open request, this is the end of the run.
+    outcome: str = "open"  # Otherwise "ok", "failed" or "abandoned".
+    answer: dict = None
+
+    @property
+    def duration(self):
+        return self.end - self.start
+
+
+def lines_of(name):
+    return [json.loads(line) for line in pathlib.Path("out", name).read_text().splitlines()]
+
+
+def read_requests(trace, end):
+    crashes = {(each["node"], each["time"]) for each in trace if each["what"] == "crashed"}
+    requests, by_process = [], {}
+    for line in lines_of("history.jsonl"):
+        if line["type"] == "invoke":
+            by_process[line["process"]] = Request(line, line["time"], end)
+            requests.append(by_process[line["process"]])
+            continue
+        request = by_process[line["process"]]
+        request.end, request.answer = line["time"], line
+        request.outcome = "ok" if line["type"] == "ok" else "failed"
+        if (line["client"], line["time"]) in crashes:
+            request.outcome = "abandoned"
+    return requests
+
+
+def slowest_success(requests):
+    return max((each.duration for each in requests if each.outcome == "ok"), default=0)
+
+
+def latency_metrics(requests, timeout):
+    slowest = slowest_success(requests)
+    good = [each.duration for each in requests if each.outcome == "ok"]
+    bad = [max(timeout, each.duration) for each in requests
+           if each.outcome != "ok" and (each.outcome != "open" or each.duration > slowest)]
+    latencies = sorted(good + bad)
+    metrics = {"failed": pytest.approx(len(bad) / len(latencies), abs=1e-6),
+               "mean_ns": sum(latencies) // len(latencies), "max_ns": latencies[-1]}
+    for name, thousandths in ("p50_ns", 500), ("p99_ns", 990), ("p999_ns", 999):
+        rank = math.ceil(thousandths * len(latencies) / 1000)
+        metrics[name] = pytest.approx(latencies[rank - 1], rel=1 / 128)
+    return metrics
+
+
+def availability(requests, workload):
+    limit = nanoseconds(workload["latency_limit"]) if workload["latency_limit"] else math.inf
+    overdue = min(limit, slowest_success(requests))
+    closed = workload["arrivals"].get("closed")
+    counted = [each for each in requests if each.outcome in ("ok", "failed")
+               or (each.outcome == "open" and each.duration > overdue)]
+    good = [each for each in counted if each.outcome == "ok" and each.duration <= limit]
+
+    def weight(some):
+        return sum(each.duration + nanoseconds(closed["think"]) if closed else 1 for each in some)
+    return weight(good) / weight(counted)
+
+
+def longest_outage(requests, end):
+    """Looks at each stretch between two successes. A client's crash that leaves no request open
+    ends a stretch too."""
+    def leaves_none_open(request):
+        return not any(each.start <= request.end < each.end for each in requests)
+    borders = sorted({0, end, *(each.end for each in requests if each.outcome == "ok"
+                                or (each.outcome == "abandoned" and leaves_none_open(each)))})
+    stretches = collections.defaultdict(list)
+    for each in requests:
+        first = bisect.bisect_right(borders, each.start)
+        last = bisect.bisect_left(borders, each.end)
+        for place in range(first, last + 1):
+            stretches[borders[place - 1], borders[place]].append(each)
+    longest = 0
+    for (before, after), inside in stretches.items():
+        start = max(before, min(each.start for each in inside))
+        last_failure = max((each.end for each in inside
+                            if each.outcome == "failed" and each.end <= after), default=start)
+        asked_again = min((each.start for each in inside if each.end > last_failure), default=after)
+        longest = max(longest, after - start - max(0, asked_again - last_failure))
+    return longest
+
+
+def lost_writes(requests):
+    def written(write):
+        return write.call["value"][1] if write.call["f"] == "cas" else write.call["value"]
+    done = [each for each in requests if each.outcome == "ok" and each.answer.get("applied", True)]
+    writes = [each for each in done if each.call["f"] in ("write", "cas")]
+    acknowledged = {None: -1} | {written(each): each.end for each in writes}
+    reads = collections.defaultdict(list)
+    for each in done:
+        if each.call["f"] == "read":
+            reads[each.call["key"]].append((each.start, each.answer["value"]))
+
+    def is_lost(write):
+        of_key = reads[write.call["key"]]
+        last_seen = max([write.end, *(at for at, value in of_key if value == written(write))])
+        return any(at > last_seen and acknowledged.get(value, math.inf) < write.start
+                   for at, value in of_key)
+    return sum(map(is_lost, writes))
+
+
+def expanded(names):
+    """Turns ["n1..n3", "c1"] into single names."""
+    for name in names:
+        first, _, last = name.partition("..")
+        yield from (f"{first[0]}{i}" for i in range(int(first[1:]), int((last or first)[1:]) + 1))
+
+
+class Leaders:
+    """Replays the trace, and asks after each record whether the group "db" has a working leader."""
+
+    def __init__(self, nodes):
+        total = sum(group.get("count", 1) for group in nodes.values())
+        self.servers = [f"n{i + 1}" for i in range(total)]
+        self.members = self.servers[:nodes["db"]["count"]]
+        self.has_quorums = nodes["db"]["algorithm"] in everyday.CONSENSUS
+        self.terms, self.latest_term, self.candidacies = {}, 0, {}
+        self.frozen, self.dead_links = collections.Counter(), collections.Counter()
+
+    def works(self, node):
+        def reached(nodes):
+            return [other for other in nodes if other == node
+                    or self.dead_links[node, other] + self.dead_links[other, node] == 0]
+        if self.frozen[node] or self.terms[node] < self.latest_term:
+            return False
+        if self.has_quorums:
+            return 2 * len(reached(self.members)) > len(self.members)
+        return len(reached(self.servers)) > 1
+
+    def follow(self, record):
+        node, what, fields = record["node"], record["what"], record.get("fields", {})
+        fact = record["name"] if what == "stated" and node in self.members else None
+        if fact == "campaigned":
+            self.candidacies[node, fields["term"]] = record["time"]
+        if fact == "elected":
+            self.terms[node] = fields["term"]
+            self.latest_term = max(self.terms.values())
+        if fact == "stepped_down" or what == "crashed":
+            self.terms.pop(node, None)
+        if what == "crashed":
+            del self.frozen[node]
+        self.frozen[node] += (what == "paused") - (what == "resumed")
+        if what in ("cut", "healed") or fields.get("rate") == "1":
+            for block in record["links"]:
+                self.dead_links.update({(a, b): 1 if what in ("cut", "imposed") else -1
+                                        for a in expanded(block["from"])
+                                        for b in expanded(block["to"])})
+
+    def failovers(self, trace, end):
+        leader, since = None, None
+        for record in trace:
+            if record["what"] in ("sent", "received", "dropped"):
+                continue
+            self.follow(record)
+            working, now = next(filter(self.works, self.terms), None), record["time"]
+            if working == leader:
+                continue
+            if working and leader:
+                yield now - max(since, self.candidacies.get((working, self.terms[working]), now))
+            elif working and since is not None:
+                yield now - since
+            leader, since = working, now
+        if since is not None and not leader:
+            yield end - since
+
+
+@pytest.mark.parametrize("number", everyday.NUMBERS)
+def test_each_metric_follows_from_the_result_files(number):
+    scenario = everyday.scenario(number)
+    summary = everyday.run(scenario, trace="messages")
+    assert summary["trace"]["left_out"] == 0
+    workload, end = scenario["workload"], summary["time"]
+    trace = lines_of("trace.jsonl")[1:]
+    requests = read_requests(trace, end)
+    successes = sum(each.outcome == "ok" for each in requests)
+    writes = [each for each in requests if each.call["f"] not in ("read", "work")]
+    messages = sum(each["what"] == "sent" for each in trace)
+    expected = latency_metrics(requests, nanoseconds(workload["timeout"])) | {
+        "throughput": pytest.approx(1e9 * successes / (end - nanoseconds(workload["start"])),
+                                    abs=1e-3),
+        "availability": pytest.approx(availability(requests, workload), abs=1e-6),
+        "longest_outage_ns": longest_outage(requests, end),
+        "write_outage_ns": longest_outage(writes, end) if writes else None,
+        "failover_time_ns": max(Leaders(scenario["nodes"]).failovers(trace, end), default=None),
+        "elections": sum(each.get("name") == "elected" for each in trace),
+        "lost_writes": lost_writes(requests) if writes else None,
+        "messages_per_operation": pytest.approx(messages / successes) if successes else None}
+    assert {name: summary["metrics"].get(name) for name in expected} == expected
