@@ -180,6 +180,23 @@ def statistics(night, job):
     return f"{size:,} replications"
 
 
+@step(15, weight=2)
+def metrics(night, job):
+    """metrics must follow from the result files, and not change with what cannot matter"""
+    def check(size):
+        for oracle in "recomputation", "metamorphic":
+            pytest(job, night.ballast, f"measure/{oracle}_test.py", BALLAST_FIRST=night.first,
+                   BALLAST_SCENARIOS=size)
+    return f"{job.grow(check, 10, most=20_000):,} scenarios"
+
+
+@step(10 * MINUTE)
+def calibration(night, job):
+    """equal systems must seldom get a winner, and intervals over seeds must cover"""
+    pytest(job, night.ballast, "measure/calibration_test.py", BALLAST_FIRST=night.first,
+           BALLAST_TRIALS=2000)
+
+
 @step(10, weight=6)
 def configurations(night, job):
     """random configurations of correct code must accuse nobody"""

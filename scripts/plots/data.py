@@ -72,6 +72,10 @@ class Metric:
     unit: str              # count, duration, number or share
     unclear: bool = False  # a comparison found no significant difference from its first value
 
+    @classmethod
+    def exact(cls, value, unit):
+        return cls(value, value, value, unit)
+
     def reach(self, top):
         """The distances to both ends, for an error bar. One without an upper end goes to `top`."""
         return self.value - self.low, (top if self.high == math.inf else self.high) - self.value
@@ -115,7 +119,7 @@ class Series:
         """Takes the metrics of a row of summary.json, and the share of open requests."""
         self.metrics = metrics_of(row)
         if "failed" in self.metrics:
-            self.metrics["open"] = Metric(self.unfinished, 0, "share")
+            self.metrics["open"] = Metric.exact(self.unfinished, "share")
 
     def add_percentile(self, name):
         """Reads a percentile such as p99.5 or p9999 from the histogram, without an interval."""
@@ -127,7 +131,7 @@ class Series:
         for up_to, count in self.latency:
             left -= count
             if left <= 0:
-                self.metrics[name] = Metric(up_to, 0, "duration")
+                self.metrics[name] = Metric.exact(up_to, "duration")
                 return
 
     def column(self, name):

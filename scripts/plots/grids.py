@@ -140,7 +140,7 @@ def heat_value(results, wanted):
 def heat_metric(cell, name):
     if name == "violated":
         violated = sum(run["verdict"] == "violated" for run in cell.runs)
-        return Metric(violated / len(cell.runs), 0, "share")
+        return Metric.exact(violated / len(cell.runs), "share")
     return cell.metrics.get(name)
 
 

@@ -20,36 +20,49 @@ std::optional<std::int64_t> value_written(const ClientOperation& op) {
   return std::nullopt;
 }
 
+// The writes and reads of one value of a key. Only the 0 that deletes leave is often written twice.
+struct UsesOfValue {
+  // For each write in the order of their starts: the start, and the last time at which this or an
+  // earlier write may have taken effect.
+  std::vector<std::pair<Time, Time>> writes;
+  Time last_read;  // The start of the last read that returned the value.
+
+  void add_write(const ClientOperation& op) {
+    const Time done = op.succeeded() ? op.returned : Time::max();
+    writes.emplace_back(op.invoked, writes.empty() ? done : std::max(done, writes.back().second));
+  }
+  // The last time at which the value may have been written, for a read that has returned it.
+  Time written_for(const ClientOperation& read) const {
+    const auto later = std::ranges::upper_bound(writes, std::pair(read.returned, Time::max()));
+    return later == writes.begin() ? Time{} : std::prev(later)->second;
+  }
+};
+
 std::uint64_t lost_of_key(std::span<const ClientOperation* const> operations) {
-  struct Seen {
-    Time written;  // the last time at which a write of the value may have taken effect
-    Time read;     // the start of the last read that returned it
-  };
-  HashMap<std::uint64_t, Seen> values;
-  const auto seen = [&](std::int64_t value) -> Seen& {
+  HashMap<std::uint64_t, UsesOfValue> values;
+  const auto seen = [&](std::int64_t value) -> UsesOfValue& {
     return values[static_cast<std::uint64_t>(value)];
   };
   std::vector<const ClientOperation*> reads;
   for (const ClientOperation* op : operations) {
     if (op->operation == Operation::add) return 0;  // the values of a counter name no write
     if (const auto value = value_written(*op)) {
-      seen(*value).written =
-          std::max(seen(*value).written, op->succeeded() ? op->returned : Time::max());
+      seen(*value).add_write(*op);
     } else if (op->operation == Operation::read && op->succeeded()) {
-      seen(op->result).read = op->invoked;
+      seen(op->result).last_read = op->invoked;
       reads.push_back(op);
     }
   }
   // oldest[i] is when the oldest value was written that the reads from i on have returned.
   std::vector<Time> oldest(reads.size() + 1, Time::max());
   for (std::size_t i = reads.size(); i-- > 0;)
-    oldest[i] = std::min(oldest[i + 1], seen(reads[i]->result).written);
+    oldest[i] = std::min(oldest[i + 1], seen(reads[i]->result).written_for(*reads[i]));
   return static_cast<std::uint64_t>(
       std::ranges::count_if(operations, [&](const ClientOperation* op) {
         const std::optional<std::int64_t> value = value_written(*op);
         if (!value || !op->succeeded()) return false;
         const auto later = std::ranges::upper_bound(
-            reads, std::max(op->returned, seen(*value).read), {}, &ClientOperation::invoked);
+            reads, std::max(op->returned, seen(*value).last_read), {}, &ClientOperation::invoked);
         return oldest[static_cast<std::size_t>(later - reads.begin())] < op->invoked;
       }));
 }

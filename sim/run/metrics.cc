@@ -101,8 +101,10 @@ void measure_leaders(const RunContext& run, const Service& service, MetricValues
                std::ranges::max(service.failovers(), {}, &Period::length).length());
   }
   std::uint64_t elections = 0;
-  for (const Tenure& each : run.observer.leaders().tenures())
+  for (const Tenure& each : run.observer.leaders().tenures()) {
     elections += service.has_node(each.node);
+    run.outcome.has_serving_leader |= service.gets_requests(each.node);
+  }
   values.set(service_metric("elections"), elections);
 }
 
@@ -162,8 +164,8 @@ void report_metrics(const RunContext& run, const MetricValues& of_service) {
   };
   // Only reads, or the checks of a replicated log, can tell that no write is lost. A violation
   // stops the run before they do.
-  const bool was_watched =
-      run.observer.decisions() > 0 || (has(Operation::read) && !has(Operation::add));
+  const bool was_watched = (run.scenario.check.linearizable && run.observer.decisions() > 0) ||
+                           (has(Operation::read) && !has(Operation::add));
   const std::uint64_t lost = has(Operation::read) ? count_lost_writes(history.kept()) : 0;
   if (lost > 0 || (was_watched && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);
@@ -188,7 +190,7 @@ bool meets(const RunOutcome& outcome, const Requirement& required) {
   const std::string& name = required.metric.name;
   if (!required.sign().starts_with('>') && !why_unfinished(outcome, name).empty()) return false;
   if (name == "failover_time" && !got && required.sign().starts_with('<'))
-    return outcome.metrics.find("elections")->value > 0 && !outcome.ends_in_outage;
+    return outcome.has_serving_leader && !outcome.ends_in_outage;
   return got && required.is_met_by(*got);
 }
 

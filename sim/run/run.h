@@ -111,6 +111,7 @@ struct RunOutcome {
   std::optional<std::uint64_t> final_availability;
   Time measured_until;  // The service_metrics end here, before a check heals the faults.
   Histogram failovers;  // the complete ones; see leader_timeline.h
+  bool has_serving_leader = false;  // A group that gets the requests has had a leader.
   // The run has ended before these did, so their metrics are only lower bounds.
   bool ends_in_failover = false;
   bool ends_in_outage = false;

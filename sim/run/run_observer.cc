@@ -35,10 +35,7 @@ Duration least_wait(const Scenario& scenario) {
 bool needs_history(const Scenario& scenario) {
   if (scenario.check.linearizable) return true;
   if (!scenario.workload) return false;
-  const auto is_on_losses = [](const Requirement& bound) {
-    return bound.metric.name == "lost_writes";
-  };
-  return (scenario.expect && std::ranges::any_of(scenario.expect->bounds, is_on_losses)) ||
+  return has_bound_on("lost_writes", scenario) ||
          std::ranges::count(stores_of(scenario), "", &Store::promise) > 0;
 }
 

@@ -16,6 +16,7 @@ Service::Service(const RunContext& run)
     for (const NodeGroup* group : s.reached_from(target))
       has_group_[static_cast<std::size_t>(group - s.groups.data())] = true;
   }
+  gets_requests_ = has_group_;
   if (std::count(has_group_.begin(), has_group_.end(), false) > 0) add_partners(run.world);
   std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.lost); });
 }

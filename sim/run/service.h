@@ -14,6 +14,7 @@ class Service {
   explicit Service(const RunContext& run);
 
   bool has_node(NodeId node) const { return has_group_[observer_.group_of(node)]; }
+  bool gets_requests(NodeId node) const { return gets_requests_[observer_.group_of(node)]; }
   // Those of its groups so far.
   const std::vector<Failover>& failovers() const { return failovers_; }
 
@@ -22,6 +23,7 @@ class Service {
 
   const RunObserver& observer_;
   std::vector<bool> has_group_;  // The clients come last.
+  std::vector<bool> gets_requests_;
   std::vector<Failover> failovers_;
 };
 

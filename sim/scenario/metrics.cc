@@ -50,6 +50,11 @@ bool Requirement::is_met_by(std::uint64_t value) const {
   return sign().find(found) != std::string_view::npos;
 }
 
+bool has_bound_on(std::string_view metric, const Scenario& scenario) {
+  const auto is_on_metric = [&](const Requirement& bound) { return bound.metric.name == metric; };
+  return scenario.expect && std::ranges::any_of(scenario.expect->bounds, is_on_metric);
+}
+
 std::optional<Requirement> parse_requirement(const Metric& metric, std::string_view text) {
   std::string rest(text);
   std::erase(rest, ' ');

@@ -79,6 +79,9 @@ struct Requirement {
   bool is_met_by(std::uint64_t value) const;
 };
 
+// Whether the scenario's `expect` has a bound on the metric.
+bool has_bound_on(std::string_view metric, const Scenario& scenario);
+
 // Parses a sign and a bound, as in "<50ms". Without a sign, the metric must equal the bound.
 std::optional<Requirement> parse_requirement(const Metric& metric, std::string_view text);
 // The text from which parse_requirement() makes the same requirement.

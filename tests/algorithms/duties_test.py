@@ -41,11 +41,10 @@ class Bounds(simulator.Case):
     def test_a_missed_bound_is_exit_code_3(self):
         self.play(REPLICAS, 0, "HELD, as expected",
                   expect={"lost_writes": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
-        self.play(REPLICAS, 3, "HELD, NOT AS EXPECTED: 2 bounds missed",
-                  "lost_writes is 0, but the scenario expects >0",
+        self.play(REPLICAS, 3, "MISSED lost_writes is 0, but the scenario expects >0",
                   expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
         self.assertFalse(self.summary()["as_expected"])
-        self.command("run out/scenario.resolved.json --out again", 3, "2 bounds missed")
+        self.command("run out/scenario.resolved.json --out again", 3, "MISSED", "write_outage is")
 
     def test_a_measure_without_a_value_misses_its_bound(self):
         self.play(REPLICAS, 3, "detection_time has no value in this run", faults=[],
@@ -58,7 +57,7 @@ class Bounds(simulator.Case):
 
     def test_a_sweep_judges_bounds_only_without_random_faults(self):
         expect = {"p50": "<1ns"}
-        self.sweep(REPLICAS, 2, 3, "missed a bound: 2,", options="--profile none", expect=expect)
+        self.sweep(REPLICAS, 2, 3, "MISSED p50 is", options="--profile none", expect=expect)
         self.assertIn("<failure", (self.folder / "out/junit.xml").read_text())
         self.sweep(REPLICAS, 1, (0, 2), "not judged under random ones",
                    options="--profile default", expect=expect)
@@ -130,7 +129,7 @@ class Checks(simulator.Case):
     def test_silences_and_inhibit_rules_mute_what_they_name(self):
         outage = shipped("monitoring/zone_outage")
         silences = [{"matchers": "{zone='b'}", "until": "3m"}]
-        self.play(configured(outage, "monitor", silences=silences), (0, 3), "HELD")
+        self.play(configured(outage, "monitor", silences=silences), (0, 3))
         self.play(configured(outage, "monitor", silences=silences, bug="silence_never_ends"), 1,
                   "alert_muting")
 

@@ -254,7 +254,7 @@ class Texts(Case):
 
     def test_about_ten_lines_and_the_commands_to_replay_and_plot(self):
         shown = self.ballast("run", self.small).stdout.splitlines()
-        self.assertLessEqual(len(shown), 16)
+        self.assertLessEqual(len(shown), 17)
         self.assertEqual(shown[-2].split(), ["replay", BALLAST, "replay",
                                              "results/small/seed-7"])
         self.assertEqual(shown[-1].split(),

@@ -26,7 +26,7 @@ EXAMPLES = {
     "sweep": ([SWEEP], {"held": 4}),
     "shrink": (["shrink bug.json --out out", "run out/shrunk.json"], {"verdict": "violated"}),
     "curve": (["curve pool.json --load 50,100 --seeds 1 --requests 200 --no-plot"], {}),
-    "compare": (["compare pool.json --vary service=5ms,10ms --seeds 1..3"], {"winner": "5ms"}),
+    "compare": (["compare pool.json --vary service=5ms,10ms"], {"winner": "5ms"}),
     "plot": (["run small.json --out out", "plot out cdf"], {}),
     "show": (["show bug.json"], {"verdict": "violated"}),
     "diff": (["diff small.json small.json"], {"same": True}),

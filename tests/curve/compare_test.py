@@ -18,7 +18,7 @@ class Case(simulator.Case):
 
 class Compare(Case):
     def test_policies_are_told_apart_on_the_same_jobs(self):
-        words = ("compare", "equal.json", "--until", "4s", "--seeds", "1..6", "--vary",
+        words = ("compare", "equal.json", "--until", "4s", "--seeds", "1..10", "--vary",
                  "policy=random,round_robin,least_loaded")
         told = json.loads(self.ballast(*words, "--json").stdout)
         self.assertEqual(told["path"], "nodes.balancer.config.policy")
@@ -30,9 +30,9 @@ class Compare(Case):
         pairs = [each for each in told["differences"] if each["metric"] == "mean"]
         self.assertEqual(len(pairs), 3)
         for each in pairs:
-            value, half = each["difference"]["value"], each["difference"]["half_width"]
+            value, low, high = (each["difference"][key] for key in ("value", "low", "high"))
             self.assertAlmostEqual(value / (mean[each["of"]] - mean[each["minus"]]), 1, delta=0.05)
-            self.assertEqual(each["significant"], abs(value) > half)
+            self.assertEqual(each["significant"], not low <= 0 <= high)
 
     def test_chosen_metrics_do_not_hide_a_backlog(self):
         words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",
@@ -47,10 +47,16 @@ class Compare(Case):
 
     def test_an_irrelevant_setting_makes_no_significant_difference(self):
         told = json.loads(self.ballast(
-            "compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--json",
+            "compare", "equal.json", "--until", "2s", "--json",
             "--vary", "queue_limit=1000000,2000000").stdout)
         self.assertFalse(any(each["significant"] for each in told["differences"]))
         self.assertIsNone(told["winner"])
+
+    def test_too_few_seeds_give_neither_a_winner_nor_an_interval(self):
+        told = json.loads(self.ballast("compare", "equal.json", "--until", "2s", "--seeds", "1..5",
+                                       "--vary", "network.latency=1ms,30ms", "--json").stdout)
+        self.assertEqual((told["winner"], told["values"][0]["p50_ns"]["low"]), (None, None))
+        self.assertIn("--seeds", told["headline"])
 
     def test_the_same_is_shown_for_any_number_of_jobs(self):
         words = ("compare", "equal.json", "--until", "2s", "--seeds", "1..4", "--vary",
@@ -66,8 +72,8 @@ class Compare(Case):
         self.assertIn(" 2 open requests failed when", self.ballast("run", "s.json").stdout)
         shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader").stdout
         self.assertIn("c1: 20 open requests failed when the client itself crashed", shown)
-        self.assertRegex(shown, "n1: [1-9] of 10 runs had an outage")
-        self.assertEqual(shown.count("had an outage"), 1)
+        self.assertRegex(shown, "n1: only [1-9] of 10 runs lost a leader")
+        self.assertEqual(shown.count("lost a leader"), 1)
         self.assertIn("Under c1, most failed requests were open", " ".join(shown.split()))
 
     def test_usage_errors(self):
@@ -110,7 +116,7 @@ class Failures(Case):
 
     def test_failures_count_as_timeouts_and_decide(self):
         words = ("compare", "dead.json", "--vary", "policy=round_robin,least_loaded", "--seeds",
-                 "1..4")
+                 "1..7")
         told = json.loads(self.ballast(*words, "--json").stdout)
         robin, least = told["values"]
         self.assertAlmostEqual(robin["failed"]["value"], 1 / 6, delta=0.01)

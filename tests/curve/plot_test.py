@@ -146,8 +146,8 @@ class Plots(simulator.Case):
         for (_, _, bars), row in zip(ax.containers, told["values"], strict=True):
             each = row["mean_ns"]
             low, high = bars[0].get_segments()[0][:, 0] * 1e9
-            self.assertAlmostEqual(low, each["value"] - each["half_width"], delta=1)
-            self.assertAlmostEqual(high, each["value"] + each["half_width"], delta=1)
+            self.assertAlmostEqual(low, each["low"], delta=1)
+            self.assertAlmostEqual(high, each["high"], delta=1)
         self.assertEqual([dot.get_markerfacecolor() == "white" for dot, _, _ in ax.containers],
                          [False, False, True])
 

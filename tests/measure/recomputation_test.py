@@ -108,20 +108,26 @@ def longest_outage(requests, end):
 def lost_writes(requests):
     def written(write):
         return write.call["value"][1] if write.call["f"] == "cas" else write.call["value"]
-    done = [each for each in requests if each.outcome == "ok" and each.answer.get("applied", True)]
-    writes = [each for each in done if each.call["f"] in ("write", "cas")]
-    acknowledged = {None: -1} | {written(each): each.end for each in writes}
-    reads = collections.defaultdict(list)
-    for each in done:
-        if each.call["f"] == "read":
-            reads[each.call["key"]].append((each.start, each.answer["value"]))
+    changes, reads = collections.defaultdict(list), collections.defaultdict(list)
+    for each in requests:
+        answer = each.answer or {}
+        may_have_effect = answer.get("type") != "fail" and answer.get("applied", True)
+        if each.call["f"] != "read" and may_have_effect:
+            changes[each.call["key"], written(each)].append(each)
+        elif each.call["f"] == "read" and each.outcome == "ok":
+            reads[each.call["key"]].append(each)
+
+    def misses(read, write):
+        """Whether every write that could explain the read was over before this one began."""
+        return all(each.outcome == "ok" and each.end < write.start or each.start > read.end
+                   for each in changes.get((read.call["key"], read.answer["value"]), []))
 
     def is_lost(write):
         of_key = reads[write.call["key"]]
-        last_seen = max([write.end, *(at for at, value in of_key if value == written(write))])
-        return any(at > last_seen and acknowledged.get(value, math.inf) < write.start
-                   for at, value in of_key)
-    return sum(map(is_lost, writes))
+        seen = [read.start for read in of_key if read.answer["value"] == written(write)]
+        last_seen = max([write.end, *seen])
+        return any(read.start > last_seen and misses(read, write) for read in of_key)
+    return sum(each.outcome == "ok" and is_lost(each) for some in changes.values() for each in some)
 
 
 def expanded(names):

@@ -53,14 +53,14 @@ class Findings(Case):
                   faults=[{"at": "3s", "crash": "follower", "for": "1s"}])
         self.assertNotIn("No request succeeded", self.shown)
         self.tell("viewstamped_replication/too_many_crashes")
-        self.find("to the end of the run: no leader")
+        self.find("to the end of the run: .*no leader from")
 
     def test_a_time_without_requests_is_no_outage(self):
         script = [{"at": at, "write": 1} for at in ("1s", "2.1s", "50s")]
         self.tell("quick/raft_leader_crash", (0, 2), duration="60s", expect=None, check=[],
                   workload={"script": script, "timeout": "5s"},
                   faults=[{"at": "2s", "crash": "all", "for": "6s"}])
-        self.find("^No request succeeded for 5.00 s, from 2.100 s")
+        self.find("^No request succeeded for 5.0. s, from 2.100 s")
 
     def test_the_clients_behind_a_partition_are_named(self):
         self.tell("guide/regions")
@@ -145,15 +145,18 @@ class Findings(Case):
         self.tell("two_phase_commit/coordinator_recovers")
         self.assertGreater(nanoseconds(*self.find(f"held its lock for {SPAN}$")), 0.9e9)
 
-    def test_a_zero_is_shown_only_with_a_bound_or_in_a_sentence(self):
+    def test_a_zero_is_shown_only_with_a_bound(self):
         self.tell("replication/quorum_store", expect={"stale_reads": 0})
         self.assertIn("stale_reads 0 %", self.shown)
         self.assertIn("0 % failed", self.shown)
         self.assertNotIn("lost_writes", self.shown)
-        self.find("lost no acknowledged write")
-        self.tell("replication/failover")
-        lost, = self.find(r"lost (\d+) acknowledged writes")
-        self.assertIn(f"lost_writes {lost}", self.shown)
+
+    def test_lost_writes_are_all_that_the_store_has_discarded_if_none_is_overwritten(self):
+        workload = simulator.shipped("replication/failover")["workload"]
+        self.tell("replication/failover", duration="8s",
+                  workload=workload | {"write_once": True, "final_reads": {"at": "4s"}})
+        lost, = self.find(r"discarded (\d+) acknowledged writes")
+        self.assertEqual(self.summary()["metrics"]["lost_writes"], int(lost))
 
     def test_a_run_that_is_cut_short_still_tells(self):
         self.tell("locks/chubby", 2, "--until 1s", expect=None)

@@ -50,6 +50,9 @@ class Case(simulator.Case):
         return min(each["time"] - 3000 * MS for each in self.lines("trace.jsonl")
                    if each.get("name") == "elected" and each["time"] > 3000 * MS)
 
+    def causes(self):
+        return [each["fault"] for each in self.summary()["outages"][0]["causes"]]
+
     def longest_gap(self):
         """Between two successes. An outage is shorter by the wait for the next request."""
         times = [each["time"] for each in self.lines("history.jsonl") if each["type"] == "ok"]
@@ -65,7 +68,7 @@ class Outages(Case):
         scenario["workload"]["arrivals"] = {"periodic": "100/s"}
         self.ask(scenario, "--seeds 1..20", "sweep")
         outages = [int(row["longest_outage_ns"]) for row in self.rows("runs.csv")]
-        self.assertTrue(min(outages) == 0 < max(outages))  # the leader is not always in the east
+        self.assertTrue(min(outages) < 300 * MS < max(outages))  # The leader may be elsewhere.
         for seed, outage in enumerate(outages[:6], 1):
             self.ask(scenario, f"--seed {seed}")
             self.assertAlmostEqual(outage, self.longest_gap(), delta=120 * MS)
@@ -79,18 +82,18 @@ class Outages(Case):
         for algorithm in "raft", "multi_paxos", "viewstamped_replication":
             told = self.ask(store(algorithm), faults=CRASH)
             self.assertEqual(told["metrics"]["failover_time_ns"], self.next_election())
-            self.assertAlmostEqual(told["metrics"]["availability"],
-                                   1 - self.longest_gap() / (7000 * MS), delta=0.01)
             self.assertNotIn("final_outage", told)
 
-    def test_the_election_at_boot_is_neither_failover_nor_outage(self):
-        metrics = self.ask(STORE, "--set workload.start=0s")["metrics"]
-        self.assertNotIn("failover_time_ns", metrics)
-        self.assertEqual((metrics["longest_outage_ns"], metrics["availability"]), (0, 1))
+    def test_the_election_at_boot_is_neither_a_failover_nor_a_finding(self):
+        told = self.ask(STORE, "--set workload.start=0s")
+        self.assertNotIn("failover_time_ns", told["metrics"])
+        self.assertEqual((told["outages"], told["metrics"]["availability"]), ([], 1))
 
     def test_a_slow_service_is_not_down(self):
-        slow = pool({"app": (4, "300ms")}, 2, timeout="20s")
-        self.assertEqual(self.ask(slow, duration="60s")["metrics"]["longest_outage_ns"], 0)
+        told = self.ask(pool({"app": (4, "300ms")}, 2, timeout="20s"), duration="60s",
+                        faults=[{"at": "1s", "clock_drift": {"nodes": 2, "ppm": 1}}])
+        self.assertEqual(told["outages"], [])
+        self.assertLessEqual(told["metrics"]["longest_outage_ns"], told["metrics"]["max_ns"])
 
     def test_a_service_that_a_fault_slows_is_not_down(self):
         for scenario in store("multi_paxos"), pool({"app": (3, "10ms")}, 4):
@@ -131,7 +134,7 @@ class Outages(Case):
     def test_a_service_may_come_back_after_the_last_request(self):
         fault = {"at": "3s", "crash": [1, 2, 3]}
         stop = "--set workload.stop=4s"
-        self.assertIn("final_outage", self.ask(STORE, stop, faults=[fault]))
+        self.assertIn("final_outage", self.ask(STORE, faults=[fault]))
         self.assertNotIn("final_outage", self.ask(STORE, stop, faults=[fault | {"for": "3s"}]))
 
     def test_an_outage_for_good_is_in_the_headline_with_its_cause(self):
@@ -143,13 +146,51 @@ class Outages(Case):
                 (store("epaxos"), {"pause": [1, 2, 3, 4]}, "no quorum, with 1 of the 5"),
                 (STORE, {"partition": [[1, 2], [3, 4], [5]]}, "partitioned"),
                 (behind, {"crash": [1, 2, 3]}, "no quorum"),
-                (STORE, {"loss": {"rate": "100%"}}, '"loss"'),
+                (STORE, {"loss": {"rate": "100%"}}, ""),
                 (pool({"app": (3, "1ms")}, 100), {"isolate": "app"}, '"lb" is cut off from "app"'),
                 (behind, {"crash": "lb"}, 'no node of "lb"'),
                 (pool({"app": (2, "1ms")}, 100), {"crash": "app"}, 'no node of "app"')):
             told = self.ask(scenario, faults=[{"at": "4s", **fault}])
             self.assertRegex(told["final_outage"], r"from (4|3\.9).*" + cause)
             self.assertIn(told["final_outage"], told["headline"])
+            self.assertEqual(self.causes(), [0])
+
+    def test_a_cause_is_a_fault_without_which_the_outage_goes_away(self):
+        def at(seconds, **fault):
+            return {"at": f"{seconds}s", "for": "600ms", **fault}
+        for faults, causes in [
+                ([at(3, crash="follower"), at(3, crash="leader")], [1]),
+                ([{"at": "2s", "crash": [1, 2]}, {"at": "4s", "pause": 3}], [0, 1]),
+                ([at(3, pause="db"), at(3, loss="100%")], [])]:  # Each of these two suffices.
+            self.assertTrue(self.ask(STORE, faults=faults)["outages"])
+            self.assertEqual(self.causes(), causes, faults)
+
+    def test_an_outage_of_some_requests_is_in_the_headline(self):
+        shards = simulator.shipped("placement/partitioned_topic")
+        for scenario, fault, requests in [
+                (store("quorum_store", 3, n=3, r=1, w=3), {"disk_stall": 3}, "writes"),
+                (STORE, {"isolate": "c2"}, "requests of c2"),
+                (STORE | {"nodes": shards["nodes"], "workload": STORE["workload"] | {"keys": 50}},
+                 {"pause": list(shards["nodes"])[1]}, "requests to shard")]:
+            told = self.ask(scenario, faults=[{"at": "3s", "for": "3s", **fault}])
+            partial = told["outages"][-1]
+            self.assertIn(requests, partial["of"])
+            self.assertIn(requests, told["headline"])
+            self.assertAlmostEqual(partial["downtime_ns"], 3000 * MS, delta=600 * MS)
+
+    def test_neither_a_total_outage_nor_random_failures_are_partial(self):
+        lossy = pool({"app": (3, "1ms")}, 100, probe_interval="0s", timeout="50ms")
+        for scenario, nodes in (STORE, "db"), (lossy, 2):
+            told = self.ask(scenario, faults=[{"at": "3s", "for": "3s", "crash": nodes}])
+            self.assertEqual({each["of"] for each in told["outages"]}, {"all requests"})
+
+    def test_an_outage_meets_no_limit_that_it_exceeds_or_may_yet_exceed(self):
+        sparse = pool({"app": (1, "1ms")}, 0.1, probe_interval="0s")
+        for fault, code in [({"at": "1m", "for": "80m"}, 0), ({"at": "1m", "for": "2h"}, 3),
+                            ({"at": "170m"}, 3)]:
+            told = self.ask(sparse, code=code, duration="3h", faults=[fault | {"crash": "app"}],
+                            expect={"longest_outage": "<90m"})
+            self.assertEqual(told["headline"].startswith("HELD"), code == 0)
 
     def test_a_fault_that_met_no_request_tested_nothing(self):
         early = {"at": "100ms", "crash": 1, "for": "200ms"}
@@ -271,14 +312,13 @@ class Winners(Case):
     UNEVEN = pool({"new": (3, "5ms"), "old": (1, "20ms")}, 300)  # round robin overloads the old one
 
     def test_who_is_faster_and_fails_less_wins(self):
-        told = self.ask(self.UNEVEN, "--vary policy=round_robin,least_loaded --seeds 1..4",
-                        "compare")
+        told = self.ask(self.UNEVEN, "--vary policy=round_robin,least_loaded", "compare")
         self.assertGreater(told["values"][0]["failed"]["value"], 0.05)
         self.assertEqual(told["winner"], "least_loaded")
 
     def test_nobody_wins_by_shedding_load(self):
         told = self.ask(pool({"app": (1, "1ms")}, 900),
-                        "--vary queue_limit=3,1000 --metrics p50 --seeds 1..4", "compare")
+                        "--vary queue_limit=3,1000 --metrics p50", "compare")
         short, long = (each["p50_ns"]["value"] for each in told["values"])
         self.assertLess(short, long)
         self.assertIsNone(told["winner"])

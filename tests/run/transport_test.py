@@ -92,7 +92,7 @@ class Transport(Case):
 
     def test_only_a_backoff_is_called_one(self):
         raft = {"nodes": {"s": RAFT}, "duration": "30s", "network": TCP, "workload": LOAD}
-        self.play(raft, 0, "healed at 17.000 s, but TCP was still backing off", "TCP held up",
+        self.play(raft, 0, "TCP was backing off until", "TCP held up",
                   faults=[{"at": "2s", "partition": [1, 2, 3], "for": "15s"}])
         self.assertNotIn("TCP held up", self.play(pool(), 0, faults=[
             {"at": "1s", "loss": "3%", "for": "1s"}, {"at": "4s", "clog": {}, "for": "3s"}]))

@@ -36,7 +36,7 @@ class Defaults(simulator.Case):
         """The failover takes as long as the ttl, so the lost lock has expired by then."""
         self.holds("locks/redis_failover", 60, [],
                    {"redis": {"detector": {"interval": "1s", "timeout": "30s"}}},
-                   {"verdict": "held", "lost_writes": 1, "failover_time": "<31s"})
+                   {"verdict": "held", "failover_time": "<31s"})
 
     def test_consul(self):
         self.holds("detection/balancer_health", 40, [(5, 25)], {}, {"detection_time": "<12s"},

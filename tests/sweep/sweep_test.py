@@ -5,7 +5,6 @@ import os
 import pathlib
 import shutil
 import signal
-import statistics
 import subprocess
 import time
 import unittest
@@ -162,10 +161,7 @@ class Grid(SweepCase):
             values = [int(row["p99_ns"]) for row in asked]
             self.assertLessEqual(min(values), int(cell["p99_ns"]))
             self.assertEqual(max(int(row["max_ns"]) for row in asked), int(cell["max_ns"]))
-            # How far the seeds lie apart, by Student's t.
-            t = {8: 2.3646, 7: 2.4469, 6: 2.5706, 5: 2.7764, 4: 3.1824}[len(values)]
-            half = t * statistics.stdev(values) / len(values) ** 0.5
-            self.assertAlmostEqual(int(cell["p99_half_ns"]), half, delta=2 + half / 1000)
+            self.assertEqual(bool(cell["p99_low_ns"]), len(values) >= 6)
             self.assertIn(f"network.loss={cell['network.loss']}", shown)
         self.assertGreater(int(cells[2]["dropped"]), int(cells[1]["dropped"]))
 

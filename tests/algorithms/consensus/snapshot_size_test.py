@@ -44,7 +44,7 @@ class SnapshotSize(Case):
         scenario = lagging("raft", snapshot_size=50_000_000)
         scenario["faults"].append({"at": "10s", "crash": 2})
         del scenario["workload"]["stop"]
-        self.play(scenario, 0, "n3 was fetching a snapshot for")
+        self.play(scenario, 0, "n3 was fetching a snapshot from")
 
     def test_one_download_is_enough_under_load(self):
         for algorithm in LOGS:

@@ -5,6 +5,13 @@
 
 namespace ballast::replication {
 
+// Counts exactly: no write hides another, and the clients read all keys in the end.
+double lost_writes(const std::string& name, std::vector<std::string> settings) {
+  settings.insert(settings.end(), {"duration=8s", "workload.write_once=true",
+                                   R"(workload.final_reads={"at": "4s"})"});
+  return metric(held(name, settings), "lost_writes");
+}
+
 TEST_CASE("only asynchronous replication loses writes in a quick failover") {
   CHECK(metric(held("failover"), "lost_writes") > 0);
   for (const std::string scheme :
@@ -54,11 +61,10 @@ TEST_CASE("unflushed entries are lost only with the whole in-sync set, in an unc
   CHECK(metric(one, "unclean_elections") == 0);
   const std::string blackout = R"(faults=[{"at": "2s", "crash": [1, 2, 3], "for": "20ms"}])";
   const RunOutcome all = held("last_replica_standing", {blackout});
-  CHECK(metric(all, "lost_writes") > 100);
+  CHECK(lost_writes("last_replica_standing", {blackout}) > 100);
   CHECK(metric(all, "unclean_elections") == 1);
   CHECK(metric(all, "write_outage") < 1000);
-  CHECK(metric(held("last_replica_standing", {blackout, replica + "flush_interval=100ms"}),
-               "lost_writes") < 25);
+  CHECK(lost_writes("last_replica_standing", {blackout, replica + "flush_interval=100ms"}) < 25);
   const RunOutcome wrong =
       run(shipped("last_replica_standing", {replica + "bug=eligible_after_restart"}));
   REQUIRE(wrong.verdict == Verdict::violated);
@@ -149,17 +155,16 @@ TEST_CASE("a backup that lags too much is not promoted") {
   CHECK(metric(waits, "lost_writes") == 0);
   CHECK(metric(waits, "write_outage") > 1000);
   const RunOutcome promotes = held("failover", {faults, replica + "max_lag_on_failover=500"});
-  CHECK(metric(promotes, "lost_writes") > 50);
+  CHECK(lost_writes("failover", {faults, replica + "max_lag_on_failover=500"}) > 50);
   CHECK(metric(promotes, "write_outage") < 500);
 }
 
 TEST_CASE("min_replicas_to_write bounds the loss to the writes of max_lag") {
   const std::string faults = R"(faults=[{"at": "500ms", "partition": [[1], [2, 3]], "for": "2s"},
                                         {"at": "2400ms", "crash": 1}])";
-  CHECK(metric(held("failover", {faults}), "lost_writes") > 150);
-  const double lost = metric(
-      held("failover", {faults, replica + "min_replicas_to_write=1", replica + "max_lag=300ms"}),
-      "lost_writes");
+  CHECK(lost_writes("failover", {faults}) > 150);
+  const double lost = lost_writes(
+      "failover", {faults, replica + "min_replicas_to_write=1", replica + "max_lag=300ms"});
   CHECK(lost > 20);  // of 100 writes a second
   CHECK(lost < 55);
 }

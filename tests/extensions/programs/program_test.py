@@ -323,6 +323,9 @@ class Search(Case):
         self.play((0, 2), options="--trace full")
         crash, = (line for line in self.result("trace.jsonl").splitlines() if '"crashed"' in line)
         self.assertIn('"node":"n2"', crash)
+        told = json.loads(self.result("summary.json"))
+        self.assertEqual((told["metrics"]["elections"], told["metrics"]["failover_time_ns"]),
+                         (1, told["measured_until"] - 900_000_000))
 
     def test_a_stall_costs_a_small_multiple_of_its_run(self):
         (self.mine / "stubborn.py").write_text(STUBBORN)
