@@ -109,8 +109,11 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   if (metric.is_pooled) e.value = WideSigned{requests.value(metric.name).value_or(0)} << fine_bits;
   if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled)
     runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);
-  // Some shares of meters can exceed 100 %, but these cannot.
-  if (e.high && (metric.name == "failed" || metric.name == "availability"))
+  // A few shares can exceed 100 %, such as that of the replicas that moved.
+  const auto is_within_whole = [&](const Quotient& part) {
+    return part.total <= Wide{part.weight} * scale_of(MetricUnit::share);
+  };
+  if (e.high && metric.unit == MetricUnit::share && std::ranges::all_of(parts, is_within_whole))
     e.high = std::min(*e.high, WideSigned{scale_of(metric.unit)} << fine_bits);
   // The value of a pooled metric is rounded, which must not put it outside.
   if (e.low) e.low = std::min(*e.low, e.value);

@@ -17,12 +17,17 @@ std::string one_level_deeper(std::string_view json) {
   return text;
 }
 
-// The end of an interval names its unit only if that differs from the value's.
-std::string without_unit_of(const std::string& value, const std::string& end) {
-  const std::size_t space = end.find(' ');
-  const bool is_implied =
-      space != std::string::npos && (end.starts_with("0 ") || value.ends_with(end.substr(space)));
-  return is_implied ? end.substr(0, space) : end;
+// Returns "[1.49, 1.58]" if both ends have the unit of the value, and otherwise "[882 ms, 1.48 s]".
+std::string interval_text(const std::string& value, std::string low, std::string high) {
+  const auto has_unit_of_value = [&](const std::string& end) {
+    const std::size_t space = end.find(' ');
+    return space == std::string::npos || end.starts_with("0 ") || value.ends_with(end.substr(space));
+  };
+  if (has_unit_of_value(low) && has_unit_of_value(high)) {
+    low = low.substr(0, low.find(' '));
+    high = high.substr(0, high.find(' '));
+  }
+  return formatted("[{}, {}]", low, high);
 }
 
 }  // namespace
@@ -80,13 +85,12 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
   if (estimate.runs > 1 && estimate.runs < min_runs_for_interval)
     cell.caveat = formatted("an interval needs {} runs that have a value; give more --seeds",
                             min_runs_for_interval);
-  if (!estimate.low || estimate.low == estimate.high) return cell;
+  if (!estimate.low || low.text == high.text) return cell;
   if (!estimate.high)
     cell.caveat =
         "?: too few runs had such slow requests to give an upper end; give more --seeds, or a "
         "longer duration";
-  cell.text += formatted(" [{}, {}]", without_unit_of(cell.text, low.text),
-                         estimate.high ? without_unit_of(cell.text, high.text) : "?");
+  cell.text += " " + interval_text(cell.text, low.text, estimate.high ? high.text : "?");
   return cell;
 }
 

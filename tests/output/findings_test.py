@@ -152,7 +152,7 @@ class Findings(Case):
         self.assertNotIn("lost_writes", self.shown)
 
     def test_lost_writes_are_all_that_the_store_has_discarded_if_none_is_overwritten(self):
-        workload = simulator.shipped("replication/failover")["workload"]
+        workload = shipped("replication/failover")["workload"]
         self.tell("replication/failover", duration="8s",
                   workload=workload | {"write_once": True, "final_reads": {"at": "4s"}})
         lost, = self.find(r"discarded (\d+) acknowledged writes")

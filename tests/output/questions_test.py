@@ -170,7 +170,8 @@ class Outages(Case):
         for scenario, fault, requests in [
                 (store("quorum_store", 3, n=3, r=1, w=3), {"disk_stall": 3}, "writes"),
                 (STORE, {"isolate": "c2"}, "requests of c2"),
-                (STORE | {"nodes": shards["nodes"], "workload": STORE["workload"] | {"keys": 50}},
+                (STORE | {"nodes": shards["nodes"],
+                          "workload": STORE["workload"] | {"keys": 50, "target": "producer"}},
                  {"pause": list(shards["nodes"])[1]}, "requests to shard")]:
             told = self.ask(scenario, faults=[{"at": "3s", "for": "3s", **fault}])
             partial = told["outages"][-1]

@@ -150,8 +150,8 @@ class BalancerNarrator final : public Narrator {
       tell_shares(findings, who, tallies, tell_idle(findings, who, tier), tier.repeats > 0);
       tell_speeds(findings, tallies);
       if (tier.repeats == 0) continue;
-      findings.emplace_back("{} added {} to {}, as retries or hedges", who,
-                            counted(tier.repeats, "attempt"), counted(tier.requests, "request"));
+      findings.emplace_back("{} added {} to the {} that it received, as retries or hedges", who,
+                            counted(tier.repeats, "attempt"), with_commas(tier.requests));
     }
   }
 

@@ -142,6 +142,7 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     row.push_back({"", "what broke", joined(broken)});
     table.rows.push_back(std::move(row));
   }
+  table.add_caveats_of_cells();
   return table;
 }
 

@@ -167,6 +167,10 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
   result.details = sweep_details(sweep, consent);
   if (!plan.single()) result.tables.push_back(cell_table(sweep, max_cells_shown));
   result.tables.push_back(metric_table(sweep, max_cells_shown));
+  if (!plan.single()) {
+    for (const std::string& told : result.tables.front().footnotes)
+      std::erase(result.tables.back().footnotes, told);
+  }
   if (plan.single() && tells_outages) result.tables.push_back(outage_table(sweep.sum()));
   std::vector<LabelledNotes> notes;
   for (const SweepCell& cell : plan.cells) notes.push_back({label(plan, cell), cell.notes});
