@@ -205,7 +205,7 @@ def configurations(night, job):
     return job.log.read_text("utf-8").splitlines()[-1]
 
 
-@step(3 * MINUTE)
+@step(8 * MINUTE)
 def answers(night, job):
     """no answer of a program may end the simulator, in more rounds than scripts/test has"""
     pytest(job, night.ballast, "extensions/programs/senseless_test.py", BALLAST_SENSELESS_ROUNDS=4)

@@ -278,6 +278,9 @@ def outages(results):
     lengths = [sorted(ns / 1e9 for ns in of_runs(s, "longest_outage_ns")) for s in series]
     if not any(map(any, lengths)):
         raise NoData("outages: takes a sweep with requests")
+    if not any(each.failed or any(of_runs(each, "faults")) or of_runs(each, "failover_time_ns")
+               for each in series):
+        raise NoData("outages: no run had a fault, a failed request or a failover")
     fig, ax = style.figure()
     style.title(fig, "The longest outage of each run" + which, results)
     for each, values, colour, marker in zip(series, lengths, style.COLOURS, style.MARKERS):

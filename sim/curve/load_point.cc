@@ -263,8 +263,11 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
                      std::uint64_t requests, const volatile int* interrupted, bool checked) {
   const Scenario s = under_load(scenario, load, seed);
   LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), interrupted);
-  RunOutcome outcome = run(
-      s, {.recorder = &window, .check = checked, .interrupted = &window.stop, .progress = &window});
+  RunOutcome outcome = run(s, {.recorder = &window,
+                               .check = checked,
+                               .interrupted = &window.stop,
+                               .progress = &window,
+                               .follows_open_requests = false});
   LoadRun measured;
   measured.violated = !outcome.violations.empty();
   if (measured.violated) {

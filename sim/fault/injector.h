@@ -62,6 +62,8 @@ class FaultInjector {
   void hear(const StatedFact& heard) { roles_.hear(heard); }
   void crashed(NodeId node, Time at) { roles_.crashed(node, at); }
   void booted(NodeId node, Time at) { roles_.booted(node, at); }
+  // Whether a fault selects its nodes by who leads.
+  bool asks_for_leader() const { return infers_leader_; }
   const RoleTracker& roles() const { return roles_; }
   LeaderTimeline& leaders() { return roles_.leaders(); }
 

@@ -23,7 +23,7 @@ void LeaderTimeline::hear(const StatedFact& heard) {
   } else if (const auto* down = heard.fact->get_if<SteppedDown>()) {
     const Tenure* tenure = tenure_of(heard.node);
     if (tenure != nullptr && down->term.value >= tenure->term.round)
-      leave_office(heard.node, heard.at);
+      step_down(heard.node, heard.at);
   }
 }
 
@@ -47,7 +47,7 @@ bool LeaderTimeline::see(NodeId node, const Standing& shown, Time at, EventId ev
   const Ballot term = shown.term.value_or(Ballot{});
   const bool is_elected = *shown.leads && (tenure == nullptr || tenure->term < term);
   if (is_elected) take_office(node, term, at, event);
-  if (!*shown.leads) leave_office(node, at);
+  if (!*shown.leads) step_down(node, at);
   return is_elected;
 }
 
@@ -62,17 +62,20 @@ void LeaderTimeline::set_unreachable(NodeId node, bool is_unreachable, Time at) 
 }
 
 void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event) {
-  end_tenure(id, at);
   Node& node = nodes_[id];
   GroupState& group = groups_[node.group];
-  // A leader that still works is lost when its successor stands for election.
-  if (group.leader && group.leader != id && !group.lost_at && term > group.term) {
-    const bool has_stood = node.candidacy.value == term.round;
-    group.lost_at = has_stood ? std::max(node.candidate_since, group.working_since) : at;
-  }
+  const bool has_stood = term.round > 0 && node.candidacy.value == term.round;
+  const bool is_renewal = node.tenure && group.leader == id && !has_stood;
+  elections_ += !is_renewal;
+  end_tenure(id, at);
+  // Without terms, a second leader replaces the first only if clients wait for one.
+  const bool replaces = term > group.term || (term == group.term && unserved_since_ < at);
+  if (replaces && group.leader && group.leader != id && !group.lost_at)
+    lose_in_hindsight(group, has_stood ? node.candidate_since : at);
   node.tenure = tenures_.size();
   node.is_unreachable = false;
-  tenures_.push_back({{at, Time::max()}, id, node.group, term, event, group.states_elections});
+  tenures_.push_back(
+      {{at, Time::max()}, id, node.group, term, event, group.states_elections, is_renewal});
   in_office_.push_back(id);
   highest_term_ = std::max(highest_term_, term);
   group.term = term;
@@ -85,6 +88,17 @@ void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event)
 void LeaderTimeline::end_tenure(NodeId node, Time at) {
   if (const auto tenure = std::exchange(nodes_[node].tenure, {})) tenures_[*tenure].to = at;
   std::erase(in_office_, node);
+}
+
+void LeaderTimeline::step_down(NodeId node, Time at) {
+  GroupState& group = groups_[nodes_[node].group];
+  const bool had_leader = !group.lost_at;
+  leave_office(node, at);
+  if (had_leader && group.lost_at) lose_in_hindsight(group, at);
+}
+
+void LeaderTimeline::lose_in_hindsight(GroupState& group, Time latest) const {
+  group.lost_at = std::max(std::min(latest, unserved_since_), group.working_since);
 }
 
 void LeaderTimeline::leave_office(NodeId node, Time at) {
@@ -140,10 +154,18 @@ Time LeaderTimeline::in_office_since() const {
 }
 
 std::vector<Failover> LeaderTimeline::failovers(Time now) const {
-  std::vector<Failover> all = complete_failovers_;
+  std::vector<Failover> all;
+  // A leader that was in hindsight lost from its first moment has not ended the failover.
+  const auto add = [&](const Failover& next) {
+    const auto last = std::ranges::find(all.rbegin(), all.rend(), next.group, &Failover::group);
+    if (last == all.rend() || last->to < next.from) return all.push_back(next);
+    last->to = next.to;
+    last->is_complete = next.is_complete;
+  };
+  for (const Failover& each : complete_failovers_) add(each);
   for (std::size_t g = 0; g < groups_.size(); ++g) {
     if (const std::optional<Time> lost_at = groups_[g].lost_at)
-      all.push_back({{*lost_at, now}, g, groups_[g].leader, /*is_complete=*/false});
+      add({{*lost_at, now}, g, groups_[g].leader, /*is_complete=*/false});
   }
   return all;
 }

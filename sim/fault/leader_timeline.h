@@ -7,6 +7,10 @@
 //
 // A group has a *working leader* while a node of its latest term is in office and is neither frozen
 // nor isolated. A *failover* is a time without one, after the group has had one.
+//
+// A leader can also fail in ways that show only when it steps down or is replaced, as with a
+// hanging disk. Its failover then began when the clients' outage did, or when its successor stood
+// for election if that was earlier.
 #pragma once
 
 #include <optional>
@@ -24,9 +28,10 @@ namespace ballast {
 struct Tenure : Period {
   NodeId node;
   std::size_t group = 0;
-  Ballot term;             // This is zero if the node shows no term.
-  EventId election;        // The event in which the node took office.
-  bool is_stated = false;  // The node has stated the fact Elected, and not only shown its role.
+  Ballot term;              // This is zero if the node shows no term.
+  EventId election;         // The event in which the node took office.
+  bool is_stated = false;   // The node has stated the fact Elected, and not only shown its role.
+  bool is_renewal = false;  // The leader has only moved to a new term, as for a change of members.
 };
 
 struct Failover : Period {
@@ -58,11 +63,14 @@ class LeaderTimeline {
   void crashed(NodeId node, Time at);
   // Says whether a node in office is frozen or isolated from now on.
   void set_unreachable(NodeId node, bool is_unreachable, Time at);
+  // The start of the clients' ongoing outage; Time::max() if there is none.
+  void set_unserved_since(Time since) { unserved_since_ = since; }
 
   // --- Results ---
 
-  // There is one tenure for each election, in the order of time.
+  // There is one tenure for each election or renewal, in the order of time.
   const std::vector<Tenure>& tenures() const { return tenures_; }
+  std::uint64_t elections() const { return elections_; }
   const std::vector<NodeId>& in_office() const { return in_office_; }
   // Returns null unless the node is in office.
   const Tenure* tenure_of(NodeId node) const;
@@ -108,6 +116,8 @@ class LeaderTimeline {
   void take_office(NodeId node, Ballot term, Time at, EventId event);
   void hear_election(const StatedFact& heard, Term term);
   void end_tenure(NodeId node, Time at);
+  void step_down(NodeId node, Time at);
+  void lose_in_hindsight(GroupState& group, Time latest) const;
   void leave_office(NodeId node, Time at);
   void follow_failover(std::size_t group, Time at);
   void set_unaware(GroupState& group, std::vector<NodeId> followers);
@@ -119,6 +129,8 @@ class LeaderTimeline {
   std::vector<Tenure> tenures_;
   std::vector<NodeId> in_office_;
   Ballot highest_term_;
+  std::uint64_t elections_ = 0;
+  Time unserved_since_ = Time::max();
   std::vector<Failover> complete_failovers_;
   std::size_t unaware_count_ = 0;
   std::optional<LeaderChange> longest_change_;

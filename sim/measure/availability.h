@@ -21,9 +21,10 @@ struct AvailabilityTally {
   Wide good = 0;
   Wide all = 0;
 
-  void add(bool succeeded, Duration duration) {
+  // `measured` is the part of the duration that lies before the end of the run.
+  void add(bool succeeded, Duration duration, Duration measured) {
     const Wide weight =
-        think_time ? static_cast<Wide>(WideSigned{duration.ns} + think_time->ns) : 1;
+        think_time ? static_cast<Wide>(WideSigned{measured.ns} + think_time->ns) : 1;
     all += weight;
     if (succeeded && duration <= latency_limit) good += weight;
   }

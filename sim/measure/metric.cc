@@ -9,6 +9,20 @@
 namespace ballast {
 namespace {
 
+void keep_least(std::optional<std::uint32_t>& least, std::optional<std::uint32_t> other) {
+  if (other && (!least || *other < *least)) least = other;
+}
+
+// Whether luck can explain that faults spared the leader in so many runs, if each node is as likely
+// to lead. The chance must exceed what an interval leaves out on one side.
+bool may_spare_leader_by_luck(std::uint32_t nodes, std::uint64_t runs, Ratio confidence) {
+  if (nodes == 0) return false;
+  const Wide one_side = Wide{confidence.denominator - confidence.numerator} << 31;
+  Wide chance = Wide{confidence.denominator} << 32;
+  for (; runs > 0 && chance > one_side; --runs) chance = chance * (nodes - 1) / nodes;
+  return chance > one_side;
+}
+
 // Rounds the quotient to six decimals, or to fewer if its digits reach `enough` before that.
 std::string quotient_text(WideSigned total, WideSigned divisor, WideSigned enough) {
   WideSigned size = std::max(total, -total);
@@ -77,6 +91,7 @@ std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
 void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
                        std::uint64_t place) {
   requests.add(run.requests);
+  keep_least(spared_leader_among, run.spared_leader_among);
   runs.add_latencies(place, run.requests.answered);
   runs.add_latencies(place, run.requests.failed);
   for (std::size_t i = 0; i < metrics.size(); ++i) {
@@ -87,6 +102,7 @@ void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
 void MetricTotals::add(const MetricTotals& other) {
   requests.add(other.requests);
   runs.add(other.runs);
+  keep_least(spared_leader_among, other.spared_leader_among);
 }
 
 std::optional<std::uint64_t> MetricTotals::value(std::span<const Metric> metrics,
@@ -107,6 +123,8 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   if (e.runs == 0) return e;
   const Metric& metric = metrics[index];
   if (metric.is_pooled) e.value = WideSigned{requests.value(metric.name).value_or(0)} << fine_bits;
+  if (may_spare_leader_by_luck(spared_leader_among.value_or(0), e.runs, confidence))
+    return {.runs = e.runs, .value = e.value, .lacks_lost_leader = true};
   if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled)
     runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);
   // A few shares can exceed 100 %, such as that of the replicas that moved.

@@ -69,6 +69,9 @@ struct Requests {
 struct RunMetrics {
   Requests requests;
   MetricValues others;
+  // If faults hit a group without regard to roles and happened to spare its leader, this is the
+  // size of that group. Otherwise it is 0.
+  std::uint32_t spared_leader_among = 0;
 
   // On the scale of MetricValue::value; nothing if the run has no value for the metric.
   std::optional<std::uint64_t> value(const Metric& metric) const;
@@ -80,6 +83,7 @@ struct RunMetrics {
 struct MetricTotals {
   Requests requests;
   OverRuns runs;
+  std::optional<std::uint32_t> spared_leader_among;  // The least of all runs; see RunMetrics.
 
   // `place` is that of the run's seed in the list of seeds.
   void add(std::span<const Metric> metrics, const RunMetrics& run, std::uint64_t place);
@@ -90,8 +94,10 @@ struct MetricTotals {
   MetricEstimate estimate(std::span<const Metric> metrics, std::size_t index,
                           Ratio confidence = {95, 100}) const;
 
-  static constexpr auto fields = Fields{field("requests", &MetricTotals::requests).needed(),
-                                        field("runs", &MetricTotals::runs).needed()};
+  static constexpr auto fields =
+      Fields{field("requests", &MetricTotals::requests).needed(),
+             field("runs", &MetricTotals::runs).needed(),
+             field("spared_leader_among", &MetricTotals::spared_leader_among)};
 };
 
 // The index of the metric with this name, or the size of the list.

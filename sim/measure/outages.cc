@@ -1,5 +1,7 @@
 #include "sim/measure/outages.h"
 
+#include <utility>
+
 #include "sim/base/wide.h"
 
 namespace ballast {
@@ -16,18 +18,24 @@ std::optional<Outage> longer_outage(const std::optional<Outage>& a,
 const Outage* OutageTracker::record(RequestEvent event, Time at) {
   if (event == RequestEvent::began) {
     if (!ongoing_) ongoing_ = Outage{{at, at}, {}, 0, 0, /*is_first=*/!has_succeeded_};
-    if (open_++ == 0) ongoing_->pause = at - ongoing_->to;
+    if (open_++ == 0) ongoing_->pause = excused_ + (at - ongoing_->to);
+    if (std::exchange(is_abandoned_, false)) excused_ = ongoing_->pause;
     ++ongoing_->requests;
     return nullptr;
   }
   --open_;
   if (event == RequestEvent::failed) {
     ++ongoing_->failures;
-    ongoing_->pause = {};
+    ongoing_->pause = excused_;
     ongoing_->to = at;
     return nullptr;
   }
-  if (event == RequestEvent::abandoned) return open_ == 0 ? end_outage(at) : nullptr;
+  if (event == RequestEvent::abandoned) {
+    is_abandoned_ = open_ == 0;
+    if (is_abandoned_) excused_ = ongoing_->pause;
+    ongoing_->to = at;
+    return nullptr;
+  }
   has_succeeded_ = true;
   return end_outage(at);
 }
@@ -38,6 +46,7 @@ const Outage* OutageTracker::end_outage(Time at) {
   std::optional<Outage>& longest = ended_.is_first ? longest_first_ : longest_later_;
   if (!longest || ended_.downtime() > longest->downtime()) longest = ended_;
   ongoing_.reset();
+  excused_ = {};
   if (open_ > 0) ongoing_ = Outage{{at, at}};
   return &ended_;
 }

@@ -5,7 +5,8 @@
 // a short one before each answer.
 //
 // If no request is open for a while after the outage's last failure, that pause does not count,
-// because the service may have come back at any time in it.
+// because the service may have come back at any time in it. Nor does a pause that begins with the
+// crash of a client.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +38,10 @@ class OutageTracker {
 
   // The outage that has not ended yet. It lasts until `now`, or until its last request has failed.
   std::optional<Outage> ongoing(Time now) const;
+  // The start of the ongoing outage, as if it had had no pause; Time::max() if there is none.
+  Time down_since() const {
+    return ongoing_ && !is_abandoned_ ? ongoing_->from + ongoing_->pause : Time::max();
+  }
   // Both include the ongoing outage, and return nothing if there was none.
   std::optional<Outage> longest(Time now) const;
   std::optional<Outage> longest_after_first_success(Time now) const;
@@ -47,6 +52,8 @@ class OutageTracker {
   std::uint64_t open_ = 0;
   bool has_succeeded_ = false;
   std::optional<Outage> ongoing_;  // Its end is its last failure so far.
+  bool is_abandoned_ = false;      // The crash of a client has left no request open.
+  Duration excused_;               // The part of the pause that no later failure cancels.
   Outage ended_;
   std::optional<Outage> longest_first_;
   std::optional<Outage> longest_later_;
@@ -54,7 +61,7 @@ class OutageTracker {
 
 // Tells an outage from a run of bad luck. Suppose that each request goes unserved independently, as
 // `unserved` of `asked` did. Returns whether the chance is below 5 % that any of `attempts`
-// requests begins a streak of so many unserved ones. No metric depends on this test.
+// requests begins a streak of so many unserved ones. No metric or bound depends on this test.
 bool is_streak_significant(std::uint64_t streak, std::uint64_t unserved, std::uint64_t asked,
                            std::uint64_t attempts);
 

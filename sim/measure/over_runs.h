@@ -30,6 +30,7 @@ struct MetricEstimate {
   // the runs have too few slow requests to bound a percentile from above.
   std::optional<WideSigned> low = {};
   std::optional<WideSigned> high = {};
+  bool lacks_lost_leader = false;  // There is no interval, because all runs may have been lucky.
 };
 
 // A part of a weighted mean, such as the latencies of a run and the number of its requests. `total`

@@ -21,7 +21,8 @@ std::string one_level_deeper(std::string_view json) {
 std::string interval_text(const std::string& value, std::string low, std::string high) {
   const auto has_unit_of_value = [&](const std::string& end) {
     const std::size_t space = end.find(' ');
-    return space == std::string::npos || end.starts_with("0 ") || value.ends_with(end.substr(space));
+    return space == std::string::npos || end.starts_with("0 ") ||
+           value.ends_with(end.substr(space));
   };
   if (has_unit_of_value(low) && has_unit_of_value(high)) {
     low = low.substr(0, low.find(' '));
@@ -85,6 +86,10 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
   if (estimate.runs > 1 && estimate.runs < min_runs_for_interval)
     cell.caveat = formatted("an interval needs {} runs that have a value; give more --seeds",
                             min_runs_for_interval);
+  if (estimate.runs > 1 && estimate.lacks_lost_leader)
+    cell.caveat =
+        "no interval: the faults spared the leader in all runs, which may be luck; give more "
+        "--seeds";
   if (!estimate.low || low.text == high.text) return cell;
   if (!estimate.high)
     cell.caveat =

@@ -38,7 +38,7 @@ void ClientMetrics::record(const HistoryLine& line) {
   if (!op.succeeded()) failing_clients_.insert(op.client);
   last_return_ = op.returned;
   const Duration waited = op.returned - op.invoked;
-  if (!line.is_abandoned) availability_.add(op.succeeded(), waited);
+  if (!line.is_abandoned) availability_.add(op.succeeded(), waited, waited);
   occupancy_.leave(op.returned, waited);
   if (sampled_)
     interval_latencies_.record(

@@ -36,8 +36,8 @@ void LeaderFeed::do_update(const World& world) {
   has_work_ = watched_groups_ > 0;
   if (!std::exchange(is_reach_stale_, false)) return;
   for (const NodeId leader : timeline_.in_office()) {
-    timeline_.set_unreachable(
-        leader, world.is_paused(leader) || is_isolated(leader, world.network()), world.now());
+    timeline_.set_unreachable(leader, world.is_paused(leader) || is_isolated(leader, world),
+                              world.now());
   }
 }
 
@@ -62,19 +62,25 @@ void LeaderFeed::look_at_role(NodeId node, const World& world) {
   is_reach_stale_ |= timeline_.see(node, shown, world.now(), world.last_event());
 }
 
-// A leader is isolated if its links to a quorum of its group deliver nothing in some direction. If
-// the group needs all its nodes or has no quorums, that must hold for its links to all servers.
-bool LeaderFeed::is_isolated(NodeId leader, const Network& network) const {
-  if (network.faults().empty()) return false;
+// A leader is isolated if the running nodes that it can talk to are no quorum of its group. If the
+// group needs all its nodes, or states no elections and so may need no quorum, then the leader is
+// isolated only if it is cut off from all servers.
+bool LeaderFeed::is_isolated(NodeId leader, const World& world) const {
+  const Network& network = world.network();
   const auto is_cut_off = [&](NodeId other) {
-    return other != leader &&
+    return other != leader && !network.faults().empty() &&
            (network.delivers_nothing(leader, other) || network.delivers_nothing(other, leader));
   };
-  const Voters& voters = voters_[group_of_[leader.value]];
-  std::vector<NodeId> reached = voters.members();
-  if (std::erase_if(reached, is_cut_off) == 0) return false;
-  if (voters.fewest() < voters.members().size())
-    return !voters.is_quorum(Phase::two, reached, leader);
+  const std::size_t group = group_of_[leader.value];
+  const Voters& voters = voters_[group];
+  if (timeline_.states_elections(group) && voters.fewest() < voters.members().size()) {
+    std::vector<NodeId> reached = voters.members();
+    const std::size_t missing = std::erase_if(reached, [&](NodeId other) {
+      return !world.is_up(other) || world.is_paused(other) || is_cut_off(other);
+    });
+    return missing > 0 && !voters.is_quorum(Phase::two, reached, leader);
+  }
+  if (std::ranges::none_of(voters.members(), is_cut_off)) return false;
   for (NodeId other{1}, last{scenario_.server_count()}; other <= last; other = other.next()) {
     if (other != leader && !is_cut_off(other)) return false;
   }

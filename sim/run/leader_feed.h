@@ -19,6 +19,10 @@ class LeaderFeed {
   LeaderFeed(const Scenario& scenario, const std::vector<std::size_t>& group_of,
              const std::vector<Voters>& voters, LeaderTimeline& timeline);
 
+  LeaderFeed redirected(LeaderTimeline& other) const {
+    return {scenario_, group_of_, voters_, other};
+  }
+
   // Call this when the timeline has heard the node's fact Elected.
   void elected(NodeId node, const World& world);
   void booted(NodeId node);
@@ -34,7 +38,7 @@ class LeaderFeed {
   void do_update(const World& world);
   void look_at_role(NodeId node, const World& world);
   void stop_watching(std::size_t group);
-  bool is_isolated(NodeId leader, const Network& network) const;
+  bool is_isolated(NodeId leader, const World& world) const;
 
   const Scenario& scenario_;
   const std::vector<std::size_t>& group_of_;

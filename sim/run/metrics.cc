@@ -1,49 +1,14 @@
 #include "sim/run/metrics.h"
 
-#include <map>
-#include <set>
+#include <algorithm>
 
 #include "sim/check/lost_writes.h"
+#include "sim/run/aftermath.h"
 #include "sim/run/outage_findings.h"
 
 namespace ballast {
 
 namespace {
-
-// Records how some open operations end.
-class LateEnds final : public Observer {
- public:
-  LateEnds(const HistoryRecorder& history, AvailabilityTally& availability, RunOutcome& outcome)
-      : history_(history), availability_(availability), outcome_(outcome) {}
-
-  OccurrenceMask wants() const override {
-    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
-  }
-  void see(const Occurrence& seen, const World&) override {
-    if (seen.what == OccurrenceKind::crashed) {
-      crashed_.insert(seen.node);
-    } else if (const auto* returned = seen.fact->get_if<Returned>()) {
-      end(returned->request, returned->outcome, seen.at);
-    }
-  }
-  void end(RequestId request, Completion how, Time at) {
-    const auto found = open.find(request);
-    if (found == open.end()) return;
-    (how == Completion::ok ? outcome_.final_latencies : outcome_.final_failures)
-        .record(history_.counted(how, at - found->second));
-    if (!crashed_.contains(request.client))
-      availability_.add(how == Completion::ok, at - found->second);
-    open.erase(found);
-  }
-
-  std::map<RequestId, Time> open;  // with the time of the invocation
-
- private:
-  const HistoryRecorder& history_;
-  AvailabilityTally& availability_;
-  RunOutcome& outcome_;
-  std::set<NodeId> crashed_;
-};
 
 const MetricInfo& service_metric(std::string_view name) {
   const auto found = std::ranges::find(service_metrics, name, &MetricInfo::name);
@@ -51,44 +16,72 @@ const MetricInfo& service_metric(std::string_view name) {
   return *found;
 }
 
-// An open request is bad once it has waited longer than the limit, or than any success took.
-// Younger ones do not count.
-std::optional<std::uint64_t> availability_of(const RunContext& run) {
+// Stands in for follow_aftermath(). An open request counts as failed once it has waited longer than
+// any success took, and as bad once it exceeds the limit. Younger ones do not count.
+Aftermath presumed_aftermath(const RunContext& run) {
   const HistoryRecorder& history = run.observer.history();
-  AvailabilityTally tally = run.observer.metrics().availability();
+  const ClientMetrics& clients = run.observer.metrics();
+  const Time now = run.world.now();
+  Aftermath presumed;
+  AvailabilityTally& tally = presumed.open_requests;
+  tally = {clients.availability().latency_limit, clients.availability().think_time};
   history.for_each_open([&](const ClientOperation& op) {
-    const Duration waited = run.world.now() - op.invoked;
-    if (waited > std::min(tally.latency_limit, history.latencies().max())) tally.add(false, waited);
+    const Duration waited = now - op.invoked;
+    if (waited > std::min(tally.latency_limit, history.latencies().max()))
+      tally.add(false, waited, waited);
   });
-  return tally.value();
+  if (const std::optional<Outage> last = clients.outages().ongoing(now)) {
+    presumed.outage_has_failures =
+        last->failures > 0 || last->downtime() > history.latencies().max();
+  }
+  return presumed;
 }
 
-// Nearly every run ends while a request waits, and the last request of a lossy service may just
-// have failed. The service is down only if that outage has failures, and is either its longest one
-// or more than bad luck.
-bool is_down_at_end(const OutageTracker& outages, const RunContext& run) {
+// The last request of a lossy service may just have failed. So the service is down only if its
+// ongoing outage is the longest one, or more than bad luck. REQUIRES that outage.
+bool is_down_at_end(const RunContext& run) {
   const HistoryRecorder& history = run.observer.history();
+  const OutageTracker& outages = run.observer.metrics().outages();
   const Time now = run.world.now();
-  const std::optional<Outage> last = outages.ongoing(now);
-  if (!last || !has_failures(*last, history)) return false;
-  if (run.scenario.workload->is_finite() && last->to < now) return false;  // Nobody asks any more.
+  const Outage last = *outages.ongoing(now);
+  if (run.scenario.workload->is_finite() && last.to < now) return false;  // Nobody asks any more.
   const std::uint64_t asked = history.invoked();
   return outages.longest(now)->is_final ||
-         is_streak_significant(last->requests, asked - history.ended(Completion::ok), asked, asked);
+         is_streak_significant(last.requests, asked - history.ended(Completion::ok), asked, asked);
 }
 
-void measure_requests(const RunContext& run, MetricValues& values) {
+void measure_requests(const RunContext& run, const Aftermath& aftermath, MetricValues& values) {
   RunOutcome& outcome = run.outcome;
   const ClientMetrics& clients = run.observer.metrics();
   outcome.outage = clients.outages().longest(run.world.now());
-  outcome.ends_in_outage = is_down_at_end(clients.outages(), run);
-  outcome.ends_in_write_outage = is_down_at_end(clients.write_outages(), run);
+  outcome.ends_in_outage = aftermath.outage_has_failures && is_down_at_end(run);
   if (outcome.outage) values.set(service_metric("longest_outage"), outcome.outage->downtime());
   if (const auto of_writes = clients.write_outages().longest(run.world.now()))
     values.set(service_metric("write_outage"), of_writes->downtime());
-  outcome.final_availability = availability_of(run);
-  if (const auto share = outcome.final_availability)
+  outcome.open_requests = aftermath.open_requests;
+  AvailabilityTally tally = clients.availability();
+  tally.good += aftermath.open_requests.good;
+  tally.all += aftermath.open_requests.all;
+  if (const auto share = tally.value())
     values.set(service_metric("availability"), *share, scale_of(MetricUnit::share));
+}
+
+// See RunMetrics::spared_leader_among.
+std::uint32_t spared_leader_among(const RunContext& run, const Service& service) {
+  if (!service.failovers().empty() || run.injector.asks_for_leader()) return 0;
+  for (const NodeId leader : run.observer.leaders().in_office()) {
+    if (!service.has_node(leader)) continue;
+    const NodeSet members = run.observer.voters()[run.observer.group_of(leader)].members();
+    const auto spares = [&](const FaultPeriod& fault) {
+      if (fault.node) return fault.node != leader && members.contains(fault.node);
+      return fault.name == "cut" && fault.links.intersects({members, members});
+    };
+    const std::span<const FaultPeriod> faults = run.observer.checks().faults().periods();
+    if (std::ranges::any_of(faults, spares) &&
+        std::ranges::count(faults, leader, &FaultPeriod::node) == 0)
+      return members.size();
+  }
+  return 0;
 }
 
 void measure_leaders(const RunContext& run, const Service& service, MetricValues& values) {
@@ -102,18 +95,18 @@ void measure_leaders(const RunContext& run, const Service& service, MetricValues
   }
   std::uint64_t elections = 0;
   for (const Tenure& each : run.observer.leaders().tenures()) {
-    elections += service.has_node(each.node);
+    elections += service.has_node(each.node) && !each.is_renewal;
     run.outcome.has_serving_leader |= service.gets_requests(each.node);
   }
   values.set(service_metric("elections"), elections);
+  run.outcome.spared_leader_among = spared_leader_among(run, service);
 }
 
-// Says why the run's value of the metric is only a lower bound; empty if it is exact.
-std::string_view why_unfinished(const RunOutcome& outcome, std::string_view metric) {
-  if (metric == "failover_time" && outcome.ends_in_failover) return "the run ends without a leader";
-  const bool is_down = (metric == "longest_outage" && outcome.ends_in_outage) ||
-                       (metric == "write_outage" && outcome.ends_in_write_outage);
-  return is_down ? "the run ends in an outage" : "";
+// Whether the final value of the metric is only a lower bound.
+bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
+  const auto period = std::ranges::find(outcome.final_periods, metric, &FinalPeriod::metric);
+  if (period != outcome.final_periods.end()) return !period->has_ended;
+  return metric == "failover_time" && outcome.ends_in_failover;
 }
 
 std::string missed_bound(const RunOutcome& outcome, const Requirement& required) {
@@ -121,9 +114,14 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
   const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(metric);
   const std::optional<std::uint64_t> shown = metrics_of(outcome).value(metric);
   std::string value = got ? "is " + metric_words(metric.unit, *got) : "has no value in this run";
-  if (const std::string_view why = why_unfinished(outcome, metric.name); !why.empty()) {
-    value += formatted(" and {}", why);
-  } else if (got && outcome.open > 0 && got != shown) {
+  if (got && is_unfinished(outcome, metric.name)) {
+    value = formatted("is at least {}, as the run ends {}", metric_words(metric.unit, *got),
+                      metric.name == "failover_time" ? "without a leader" : "in an outage");
+  } else if (got && got != shown && metric.name == "lost_writes") {
+    value += " with the discarded writes that no read missed";
+  } else if (got && got != shown && !metric.is_pooled) {
+    value += " with its part after the end of the run";
+  } else if (got && got != shown && outcome.open > 0) {
     value += " with the requests that were open at the end";
   } else if (metric.name == "longest_outage" && got && outcome.outage->is_first) {
     value += " before the first answer (see workload.start)";
@@ -133,20 +131,25 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
 
 }  // namespace
 
-MetricValues measure_service(const RunContext& run) {
+MetricValues measure_service(const RunContext& run, bool follows_aftermath) {
   RunOutcome& outcome = run.outcome;
   outcome.measured_until = run.world.now();
   outcome.throughput = run.observer.metrics().throughput(run.world.now());
   const Service service(run);
   MetricValues values;
-  measure_requests(run, values);
+  Aftermath aftermath =
+      follows_aftermath ? follow_aftermath(run, service) : presumed_aftermath(run);
+  measure_requests(run, aftermath, values);
+  outcome.final_latencies = std::move(aftermath.latencies);
+  outcome.final_failures = std::move(aftermath.failures);
+  outcome.final_periods = std::move(aftermath.periods);
   measure_leaders(run, service, values);
   std::uint64_t messages = 0;
   for (NodeId node{1}; node.value <= run.world.node_count(); node = node.next()) {
     if (service.has_node(node)) messages += run.world.sent(node);
   }
   values.set(service_metric("messages_per_operation"), messages, outcome.throughput.ok);
-  if (run.options.recorder != nullptr) observe_outages(run, service);
+  if (run.options.recorder != nullptr) observe_outages(run, service, values);
   note_idle_faults(run);
   return values;
 }
@@ -172,15 +175,24 @@ void report_metrics(const RunContext& run, const MetricValues& of_service) {
 }
 
 RunMetrics metrics_of(const RunOutcome& outcome) {
-  return {{outcome.latencies, outcome.failures, outcome.throughput}, outcome.metrics};
+  return {{outcome.latencies, outcome.failures, outcome.throughput},
+          outcome.metrics,
+          outcome.spared_leader_among};
 }
 
 RunMetrics final_metrics_of(const RunOutcome& outcome) {
-  RunMetrics metrics{{outcome.final_latencies, outcome.final_failures, outcome.throughput}, {}};
-  for (const auto& [info, value] : outcome.metrics.all()) {
-    const bool is_availability = info.name == "availability";
-    metrics.others.set(info, is_availability ? outcome.final_availability.value_or(value) : value,
-                       scale_of(info.unit));
+  RunMetrics metrics{{outcome.final_latencies, outcome.final_failures, outcome.throughput},
+                     {},
+                     outcome.spared_leader_among};
+  const MetricValue* discarded = outcome.metrics.find(discarded_writes.name);
+  for (auto [info, value] : outcome.metrics.all()) {
+    for (const FinalPeriod& each : outcome.final_periods) {
+      if (each.metric == info.name)
+        value = std::max(value, static_cast<std::uint64_t>(each.length.ns));
+    }
+    if (info.name == "lost_writes" && discarded != nullptr)
+      value = std::max(value, discarded->value);
+    metrics.others.set(info, value, scale_of(info.unit));
   }
   return metrics;
 }
@@ -188,31 +200,10 @@ RunMetrics final_metrics_of(const RunOutcome& outcome) {
 bool meets(const RunOutcome& outcome, const Requirement& required) {
   const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(required.metric);
   const std::string& name = required.metric.name;
-  if (!required.sign().starts_with('>') && !why_unfinished(outcome, name).empty()) return false;
+  if (!required.sign().starts_with('>') && is_unfinished(outcome, name)) return false;
   if (name == "failover_time" && !got && required.sign().starts_with('<'))
     return outcome.has_serving_leader && !outcome.ends_in_outage;
   return got && required.is_met_by(*got);
-}
-
-void await_open_operations(World world, FaultInjector injector, const HistoryRecorder& history,
-                           AvailabilityTally availability, RunOutcome& outcome) {
-  LateEnds late(history, availability, outcome);
-  history.for_each_open([&](const ClientOperation& op) { late.open[op.request] = op.invoked; });
-  outcome.final_latencies = history.latencies();
-  outcome.final_failures = history.failures(Time{});
-  world.observe(&late);
-  history.for_each_open([&](const ClientOperation& op) {
-    while (world.is_paused(op.client)) world.resume(op.client);
-  });
-  for (std::uint64_t left = world.counters().events + 100'000; left > 0 && !late.open.empty();
-       --left) {
-    if (world.step(injector.next_at())) continue;
-    if (injector.next_at() == Time::max()) break;
-    world.advance(injector.next_at());
-    injector.act(world);
-  }
-  while (!late.open.empty()) late.end(late.open.begin()->first, Completion::info, world.now());
-  outcome.final_availability = availability.value();
 }
 
 void judge_bounds(const Scenario& scenario, RunOutcome& outcome) {

@@ -8,8 +8,8 @@ namespace ballast {
 
 // Measures the service_metrics as far as the run has come. Call this at the end of the duration,
 // before a check heals the faults. Also observes the outages of a recorded run, and notes idle
-// faults.
-MetricValues measure_service(const RunContext& run);
+// faults. With `follows_aftermath` (see aftermath.h), it sets the final histograms too.
+MetricValues measure_service(const RunContext& run, bool follows_aftermath);
 // Sets RunOutcome::metrics from the meters and from measure_service().
 void report_metrics(const RunContext& run, const MetricValues& of_service);
 
@@ -17,15 +17,9 @@ RunMetrics metrics_of(const RunOutcome& outcome);
 // The metrics to which the bounds of `expect` apply; see RunOutcome::final_latencies.
 RunMetrics final_metrics_of(const RunOutcome& outcome);
 // Judges the final metrics. A run without a value misses the requirement, with one exception: a run
-// that has kept its leader meets any limit on failover_time. A failover or an outage that the end
-// of the run has cut off meets no upper bound.
+// that has kept its leader meets any limit on failover_time. A failover or an outage that does not
+// end meets no upper bound.
 bool meets(const RunOutcome& outcome, const Requirement& required);
-
-// Continues a copy of the run until its open operations have ended, and sets the final
-// histograms and availability. An operation counts as failed if it outlasts as many events again as
-// the run had.
-void await_open_operations(World world, FaultInjector injector, const HistoryRecorder& history,
-                           AvailabilityTally availability, RunOutcome& outcome);
 
 // Fills in RunOutcome::missed, or adds a note on why the bounds of `expect` do not apply.
 void judge_bounds(const Scenario& scenario, RunOutcome& outcome);

@@ -139,16 +139,14 @@ class CauseSearch {
 
 void find_causes(const Scenario& scenario, RunOutcome& outcome, const volatile int* interrupted) {
   if (scenario.has_random_faults || !outcome.violations.empty()) return;
-  const bool is_cheap = outcome.counters.events <= max_repeated_events &&
-                        std::ranges::none_of(scenario.groups, [](const NodeGroup& each) {
-                          return each.program.has_value();
-                        });
+  const bool is_cheap = outcome.counters.events <= max_repeated_events && !scenario.has_programs();
   for (OutageReport& report : outcome.outages) {
     CauseSearch search(scenario, outcome, report, interrupted);
     if (is_cheap && search.suspects() <= max_tested_faults) {
       search.run();
     } else {
-      report.is_finding |= search.suspects() > 0 && report.requests.kind == RequestSet::Kind::all;
+      report.is_finding |=
+          !report.observations.empty() && report.requests.kind == RequestSet::Kind::all;
     }
   }
 }

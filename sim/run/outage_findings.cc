@@ -102,12 +102,21 @@ std::string period_words(const Period& period, Time end_of_run) {
                    period.to == end_of_run ? "the end of the run" : to_brief_text(period.to));
 }
 
+// An outage that lasts to the end also has the failures that await its open requests.
+bool has_failures(const OutageReport& report, const RunContext& run) {
+  if (report.outage.failures > 0) return true;
+  if (!report.outage.is_final) return false;
+  const AvailabilityTally& open = run.outcome.open_requests;
+  return report.requests.kind == RequestSet::Kind::all ? run.outcome.ends_in_outage
+                                                       : open.good < open.all;
+}
+
 // Adds what happened in the service during the outage, each with its own times.
 void observe(const RunContext& run, const Service& service, OutageReport& report) {
   const Outage& outage = report.outage;
   const Time now = run.world.now();
   const auto is_during = [&](const Period& period) { return period.overlap(outage) > Duration{}; };
-  report.is_finding = report.has_failures = has_failures(outage, run.observer.history());
+  report.is_finding = report.has_failures = has_failures(report, run);
 
   std::vector<std::string> leaderless;
   for (const Failover& each : service.failovers()) {
@@ -151,7 +160,7 @@ std::string others_words(const OutageReport& report) {
   return formatted("{}; {} had an outage too", words, counted(report.further_sets, noun));
 }
 
-std::string impact_of(const RunContext& run) {
+std::string impact_of(const RunContext& run, const MetricValues& metrics) {
   const RunOutcome& outcome = run.outcome;
   if (outcome.ends_in_outage) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
@@ -163,9 +172,9 @@ std::string impact_of(const RunContext& run) {
     if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
       return outage_words(run.scenario, each) + others_words(each);
   }
-  const std::optional<std::uint64_t> share = outcome.final_availability;
-  if (!share || share == scale_of(MetricUnit::share)) return {};
-  return "availability is " + metric_words(MetricUnit::share, *share);
+  const MetricValue* share = metrics.find("availability");
+  if (share == nullptr || share->value == scale_of(MetricUnit::share)) return {};
+  return "availability is " + metric_words(MetricUnit::share, share->value);
 }
 
 std::string finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
@@ -175,6 +184,7 @@ std::string finding_on(const Scenario& scenario, const OutageReport& report, Tim
       outage.pause == Duration{} ? ""
                                  : formatted(" (less {} without requests)", rounded(outage.pause)),
       others_words(report));
+  if (outage.is_final && outage.to < end_of_run) text += ", and none was sent after that";
   text.replace(0, 1, upper(text.substr(0, 1)));
   std::vector<std::string> causes;
   for (const OutageCause& each : report.causes)
@@ -186,11 +196,7 @@ std::string finding_on(const Scenario& scenario, const OutageReport& report, Tim
 
 }  // namespace
 
-bool has_failures(const Outage& outage, const HistoryRecorder& history) {
-  return outage.failures > 0 || (outage.is_final && outage.downtime() > history.latencies().max());
-}
-
-void observe_outages(const RunContext& run, const Service& service) {
+void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics) {
   ClientMetrics& clients = run.observer.metrics();
   const Time now = run.world.now();
   std::vector<OutageReport>& reports = run.outcome.outages;
@@ -204,7 +210,7 @@ void observe_outages(const RunContext& run, const Service& service) {
   if (run.outcome.ends_in_outage) add(clients.outages().ongoing(now));
   if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
   for (OutageReport& each : reports) observe(run, service, each);
-  run.outcome.impact = impact_of(run);
+  run.outcome.impact = impact_of(run, metrics);
 }
 
 void tell_outages(const Scenario& scenario, RunOutcome& outcome) {
@@ -213,6 +219,12 @@ void tell_outages(const Scenario& scenario, RunOutcome& outcome) {
   for (const OutageReport& each : outcome.outages)
     findings.push_back(finding_on(scenario, each, outcome.measured_until));
   outcome.findings.insert(outcome.findings.begin(), findings.begin(), findings.end());
+  if (!std::ranges::all_of(outcome.outages, &OutageReport::has_failures) &&
+      has_bound_on("availability", scenario) && !scenario.workload->latency_limit) {
+    outcome.notes.emplace_back(
+        "requests that waited through an outage count as good in the availability; set "
+        "workload.latency_limit to count them as bad");
+  }
 }
 
 // A few losses in a row are no news.

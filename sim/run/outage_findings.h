@@ -5,12 +5,9 @@
 
 namespace ballast {
 
-// Whether a request has failed in the outage, or it goes on for longer than any success took.
-bool has_failures(const Outage& outage, const HistoryRecorder& history);
-
 // Sets RunOutcome::impact, and puts into RunOutcome::outages those that may be findings: the
 // longest, the final and the worst partial one. Call this at the end of the duration.
-void observe_outages(const RunContext& run, const Service& service);
+void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics);
 // Keeps the outages that are findings, and puts a sentence on each before the other findings.
 void tell_outages(const Scenario& scenario, RunOutcome& outcome);
 

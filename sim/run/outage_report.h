@@ -42,4 +42,11 @@ struct OutageReport {
   std::vector<OutageCause> causes = {};
 };
 
+// An outage or a failover that was under way at the end of the run, as far as it was followed.
+struct FinalPeriod {
+  std::string_view metric;  // This has static storage.
+  Duration length = {};
+  bool has_ended = true;
+};
+
 }  // namespace ballast

@@ -40,6 +40,12 @@ std::string to_text(const RequestSet& set, const Scenario& scenario) {
   return operation == Operation::read ? "reads" : formatted("{} operations", name_of(operation));
 }
 
+PartialOutages::PartialOutages(const Scenario& scenario) : classes_(scenario) {
+  const std::optional<Workload>& workload = scenario.workload;
+  if (workload && !workload->script && std::holds_alternative<Closed>(workload->arrivals))
+    closed_loop_clients_ = workload->clients;
+}
+
 void PartialOutages::record(const HistoryLine& line, const Outage* of_service) {
   if (of_service != nullptr) note_outage_of_service(*of_service);
   const Counts after{counts_.begun + line.invocation,
@@ -48,7 +54,7 @@ void PartialOutages::record(const HistoryLine& line, const Outage* of_service) {
     Watch& watch = watches_[set];
     if (!watch.outages.ongoing(line.at())) watch.before = counts_;
     if (const Outage* ended = watch.outages.record(line.what(), line.at())) {
-      consider(*ended, counts_, watch);
+      consider(set, *ended, counts_, watch);
       watch.before = after;
     } else if (line.what() == RequestEvent::failed) {
       watch.at_last_failure = after;
@@ -64,16 +70,21 @@ void PartialOutages::note_outage_of_service(const Outage& outage) {
 }
 
 bool PartialOutages::is_significant(const Candidate& candidate) const {
-  const auto [begun, succeeded] = candidate.meanwhile;
-  const std::uint64_t streak = candidate.outage.requests;
+  const std::uint64_t begun = candidate.meanwhile.begun + candidate.unsent;
+  const std::uint64_t succeeded = candidate.meanwhile.succeeded;
+  const std::uint64_t streak = candidate.outage.requests + candidate.unsent;
   const std::uint64_t unserved = std::max(streak, begun - std::min(begun, succeeded));
   return is_streak_significant(streak, unserved, begun, counts_.begun);
 }
 
-void PartialOutages::consider(const Outage& outage, const Counts& at_end, Watch& watch) const {
-  const Candidate candidate{
+void PartialOutages::consider(const RequestSet& set, const Outage& outage, const Counts& at_end,
+                              Watch& watch) const {
+  Candidate candidate{
       outage, {at_end.begun - watch.before.begun, at_end.succeeded - watch.before.succeeded}};
   if (candidate.meanwhile.succeeded == 0) return;
+  if (set.kind == RequestSet::Kind::client && closed_loop_clients_ > 1 &&
+      outage.pause == Duration{})
+    candidate.unsent = candidate.meanwhile.succeeded / (closed_loop_clients_ - 1);
   if (watch.worst && candidate.rank() <= watch.worst->rank()) return;
   const auto total = std::ranges::upper_bound(longest_of_service_, outage.from, {}, &Outage::to);
   if (total != longest_of_service_.end() && total->overlap(outage) > outage.downtime() / 2) return;
@@ -86,7 +97,7 @@ std::optional<OutageReport> PartialOutages::worst(Time now,
   std::vector<std::pair<RequestSet, Candidate>> found;
   for (auto& [set, watch] : watches_) {
     if (const std::optional<Outage> ongoing = watch.outages.ongoing(now))
-      consider(*ongoing, ongoing->to == now ? counts_ : watch.at_last_failure, watch);
+      consider(set, *ongoing, ongoing->to == now ? counts_ : watch.at_last_failure, watch);
     // The test has become stricter with each request since the outage.
     if (watch.worst && is_significant(*watch.worst)) found.emplace_back(set, *watch.worst);
   }

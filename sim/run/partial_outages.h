@@ -27,7 +27,7 @@ std::string to_text(const RequestSet& set, const Scenario& scenario);
 
 class PartialOutages {
  public:
-  explicit PartialOutages(const Scenario& scenario) : classes_(scenario) {}
+  explicit PartialOutages(const Scenario& scenario);
 
   // `of_service` is the outage of the whole service that this line ends, or null.
   void record(const HistoryLine& line, const Outage* of_service);
@@ -45,8 +45,9 @@ class PartialOutages {
   struct Candidate {
     Outage outage;
     Counts meanwhile;
+    std::uint64_t unsent = 0;  // The requests that a hanging client of a closed loop did not send.
 
-    auto rank() const { return std::pair(outage.failures > 0, outage.requests); }
+    auto rank() const { return std::pair(outage.failures > 0, outage.requests + unsent); }
   };
   struct Watch {
     OutageTracker outages;
@@ -56,10 +57,12 @@ class PartialOutages {
   };
 
   void note_outage_of_service(const Outage& outage);
-  void consider(const Outage& outage, const Counts& at_end, Watch& watch) const;
+  void consider(const RequestSet& set, const Outage& outage, const Counts& at_end,
+                Watch& watch) const;
   bool is_significant(const Candidate& candidate) const;
 
   RequestClasses classes_;
+  std::uint32_t closed_loop_clients_ = 0;
   std::map<RequestSet, Watch> watches_;
   Counts counts_;
   // The outages of the whole service that no later one exceeds, in the order of time. The first

@@ -10,6 +10,7 @@
 #include "sim/fault/injector.h"
 #include "sim/kernel/world.h"
 #include "sim/load/history.h"
+#include "sim/measure/availability.h"
 #include "sim/measure/histogram.h"
 #include "sim/measure/metric.h"
 #include "sim/measure/outages.h"
@@ -108,14 +109,15 @@ struct RunOutcome {
   // For the bounds of `expect`: the same two for the operations of the duration, as they end.
   Histogram final_latencies;
   Histogram final_failures;
-  std::optional<std::uint64_t> final_availability;
+  std::vector<FinalPeriod> final_periods;  // These too are for the bounds; see aftermath.h.
+  AvailabilityTally open_requests;  // What the requests that were open add to the availability.
+  std::uint32_t spared_leader_among = 0;  // See RunMetrics.
   Time measured_until;  // The service_metrics end here, before a check heals the faults.
   Histogram failovers;  // the complete ones; see leader_timeline.h
   bool has_serving_leader = false;  // A group that gets the requests has had a leader.
-  // The run has ended before these did, so their metrics are only lower bounds.
   bool ends_in_failover = false;
-  bool ends_in_outage = false;
-  bool ends_in_write_outage = false;
+  bool ends_in_outage =
+      false;  // The service is down at the end; a request that waits is not enough.
   std::optional<Outage> outage;       // the longest
   std::vector<OutageReport> outages;  // The findings of a recorded run.
   // What the clients of a recorded run have suffered, for its headline: "unavailable from 10.0 s
@@ -202,6 +204,7 @@ struct RunOptions {
   std::optional<std::pair<RequestId, EventId>> deduplicated = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
   bool seeks_causes = false;
+  bool follows_open_requests = true;  // See aftermath.h. Bounds have them followed in any case.
 };
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
 

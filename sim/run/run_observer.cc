@@ -5,7 +5,6 @@
 
 #include "sim/run/core.h"
 #include "sim/run/faults.h"
-#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -30,13 +29,14 @@ Duration least_wait(const Scenario& scenario) {
                                                                : Duration{};
 }
 
-// The history also serves the metric lost_writes, which matters most where a store promises
-// nothing.
+// The history also serves the metric lost_writes, which matters most where a store may discard
+// writes.
 bool needs_history(const Scenario& scenario) {
   if (scenario.check.linearizable) return true;
   if (!scenario.workload) return false;
+  const std::vector<MetricInfo> metered = meter_metrics(scenario.node_groups());
   return has_bound_on("lost_writes", scenario) ||
-         std::ranges::count(stores_of(scenario), "", &Store::promise) > 0;
+         std::ranges::count(metered, discarded_writes.name, &MetricInfo::name) > 0;
 }
 
 std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions& options) {
@@ -225,6 +225,8 @@ void RunObserver::compare_accounts(const World& world) {
 void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
   metrics_.record(line);
+  injector_.leaders().set_unserved_since(
+      std::min(metrics_.outages().down_since(), metrics_.write_outages().down_since()));
   for (OperationListener* listener : listeners_) listener->on_operation(line);
 }
 

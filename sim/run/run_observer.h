@@ -80,10 +80,12 @@ class RunObserver final : public Observer {
   RequestDeliveries& deliveries() { return deliveries_; }                // likewise
   DecidedLog& log() { return log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
+  // Returns a feed for a copy of that timeline. It must not outlive this object.
+  LeaderFeed feed_for(LeaderTimeline& copy) const { return leader_feed_.redirected(copy); }
   // The index into Scenario::groups; that of the clients comes after those.
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   const std::vector<Voters>& voters() const { return voters_; }  // by group
-  std::uint64_t elections() const { return leaders().tenures().size(); }
+  std::uint64_t elections() const { return leaders().elections(); }
   std::uint64_t decisions() const;
   std::uint64_t decisions(std::size_t group) const { return decided_[group]; }
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }

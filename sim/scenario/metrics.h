@@ -33,20 +33,21 @@ inline constexpr MetricInfo request_metrics[] = {
 inline constexpr MetricInfo service_metrics[] = {
     {"longest_outage", MetricUnit::duration,
      "The longest downtime: a period in which requests waited or failed, and none succeeded. A "
-     "pause of all clients after its last failure does not count."},
+     "pause of all clients after its last failure, or after the crash of a client, does not "
+     "count."},
     {"write_outage", MetricUnit::duration,
      "The same as longest_outage, for the operations that change data."},
     {"availability",
      MetricUnit::share,
      "The share of requests that succeeded, within workload.latency_limit if that is given. In a "
      "closed loop, a request weighs as much as its duration and the mean think time. Requests that "
-     "end because their own client crashed do not count.",
+     "end because their own client crashed do not count, and open ones count as they would end.",
      {},
      /*higher_is_better=*/true},
     {"failover_time", MetricUnit::duration,
      "The longest time for which a group had no working leader, after it had had one. A leader is "
-     "lost when it crashes, freezes, is isolated or steps down, or else when its successor stands "
-     "for election."},
+     "lost when it crashes, freezes or cannot reach a quorum. One that steps down or is replaced "
+     "was lost when the clients' ongoing outage began, or at the latest when its successor stood."},
     {"elections", MetricUnit::count,
      "How often a node became the leader, the first time included. A node shows that by the fact "
      "elected, by its role, or in its log."},

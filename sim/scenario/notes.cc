@@ -565,6 +565,7 @@ namespace {
 // Where reads may be stale, a history cannot tell whether an overwritten value was lost.
 std::string inexact_losses(const Scenario& s) {
   if (!s.workload || !has_bound_on("lost_writes", s)) return {};
+  if (find_metric(discarded_writes.name, metrics_for(s))) return {};
   const bool reads_are_fresh = s.check.linearizable && !s.check.linearizable->as_promised;
   if (reads_are_fresh || (s.workload->write_once && s.workload->final_reads)) return {};
   return "lost_writes misses a write that nobody reads in time, and may count a stale read; it is "

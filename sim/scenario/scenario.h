@@ -457,6 +457,10 @@ struct Scenario {
   // Nodes are numbered group after group in the order of the file, then the clients.
   std::uint32_t server_count() const;
   std::uint32_t client_count() const { return workload ? workload->clients : 0; }
+  bool has_programs() const {
+    return std::ranges::any_of(groups,
+                               [](const NodeGroup& each) { return each.program.has_value(); });
+  }
   const CpuSpec& cpu_of(const NodeGroup& group) const { return group.cpu ? *group.cpu : cpu; }
   const NicSpec& nic_of(const NodeGroup& group) const { return group.nic ? *group.nic : nic; }
   const DiskSpec& disk_of(const NodeGroup& group) const { return group.disk ? *group.disk : disk; }

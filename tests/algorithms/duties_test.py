@@ -41,7 +41,7 @@ class Bounds(simulator.Case):
     def test_a_missed_bound_is_exit_code_3(self):
         self.play(REPLICAS, 0, "HELD, as expected",
                   expect={"lost_writes": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
-        self.play(REPLICAS, 3, "MISSED lost_writes is 0, but the scenario expects >0",
+        self.play(REPLICAS, 3, "MISSED", "lost_writes is 0, but the scenario expects >0",
                   expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
         self.assertFalse(self.summary()["as_expected"])
         self.command("run out/scenario.resolved.json --out again", 3, "MISSED", "write_outage is")

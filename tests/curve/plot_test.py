@@ -321,7 +321,7 @@ class Numbers(unittest.TestCase):
                     for k in (1, 2)]
             return data.Series("", [], [], runs=runs, cell=row, failed=failed, values={
                 "workload.arrivals.poisson": load, "policy": "a"},
-                metrics={"p99": data.Metric(p99 / 1e9, 0, "duration")})
+                metrics={"p99": data.Metric.exact(p99 / 1e9, "duration")})
 
         cells = [cell("90/s", 0.0, 4 * 10**6), cell("100/s", 0.162, 5 * 10**9)]
         results = data.Results("", "", "", cells, ["workload.arrivals.poisson", "policy"], True)

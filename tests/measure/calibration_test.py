@@ -24,12 +24,14 @@ POOL = {"lb": {"algorithm": "balancer", "members": ["web"], "config": {"policy":
         "web": {"count": 4, "algorithm": "endpoint",
                 "config": {"service": {"exponential": "20ms"}}}}
 # In each of these it makes no difference whether n2 or n3 crashes. In the first two, a third of the
-# runs thereby lose their leader.
+# runs thereby lose their leader. With seven nodes, it often happens in none of the ten runs.
 SYSTEMS = {
     "failover": {"nodes": {"db": RAFT}, "workload": {
         "start": "3s", "arrivals": {"poisson": "10/s"}}},
     "closed loop": {"nodes": {"db": RAFT}, "workload": {
         "start": "3s", "timeout": "500ms", "arrivals": {"closed": {"think": "50ms"}}}},
+    "rare failover": {"nodes": {"db": RAFT | {"count": 7}}, "workload": {
+        "start": "3s", "arrivals": {"poisson": "10/s"}}},
     "pool": {"nodes": POOL, "workload": {"timeout": "1s", "arrivals": {"poisson": "100/s"}}}}
 
 
@@ -72,5 +74,5 @@ def test_equal_systems_seldom_get_a_winner_and_intervals_cover(name):
     for key, hits in covered.items():
         print(f"  {key}: {sum(hits)} of {len(hits)} intervals cover")
     assert not exceeds(winners, TRIALS, 0.05)
-    assert all(len(covered[key]) == TRIALS for key in ("mean_ns", "p99_ns", "longest_outage_ns"))
+    assert all(len(covered[key]) > TRIALS / 2 for key in ("mean_ns", "p99_ns", "longest_outage_ns"))
     assert not [key for key, hits in covered.items() if exceeds(hits.count(False), len(hits), 0.1)]

@@ -3,7 +3,6 @@
 Nothing here shares code with Ballast. Where that follows events one by one, this looks at whole
 lists, so that the two are unlikely to share a mistake.
 """
-import bisect
 import collections
 import dataclasses
 import json
@@ -69,40 +68,53 @@ def latency_metrics(requests, timeout):
     return metrics
 
 
-def availability(requests, workload):
+def availability(requests, endings, workload):
+    """`endings` are the same requests in a longer run, in which all of them end."""
     limit = nanoseconds(workload["latency_limit"]) if workload["latency_limit"] else math.inf
-    overdue = min(limit, slowest_success(requests))
     closed = workload["arrivals"].get("closed")
-    counted = [each for each in requests if each.outcome in ("ok", "failed")
-               or (each.outcome == "open" and each.duration > overdue)]
-    good = [each for each in counted if each.outcome == "ok" and each.duration <= limit]
+    good = counted = 0
+    for request, ending in zip(requests, endings):
+        weight = request.duration + nanoseconds(closed["think"]) if closed else 1
+        counted += weight * (ending.outcome != "abandoned")
+        good += weight * (ending.outcome == "ok" and ending.duration <= limit)
+    return good / counted
 
-    def weight(some):
-        return sum(each.duration + nanoseconds(closed["think"]) if closed else 1 for each in some)
-    return weight(good) / weight(counted)
+
+def outage_before(moment, requests):
+    """Returns the downtime since the last success before the moment, and its last request to end.
+
+    The requests of that time overlap in busy periods. The pause between two of those counts if the
+    first ends with a failure and the second has one.
+    """
+    since = max((each.end for each in requests if each.outcome == "ok" and each.end < moment),
+                default=-1)
+    periods, busy_until = [], -1
+    for each in requests:
+        if each.end > since and each.start < moment:
+            if each.start >= busy_until:
+                periods.append([])
+            periods[-1].append(each)
+            busy_until = max(busy_until, each.end)
+    downtime, last = 0, None
+    for period in periods:
+        fails = any(each.outcome == "failed" and each.end <= moment for each in period)
+        goes_on = fails and last and last.outcome == "failed"
+        start = last.end if goes_on else max(since, period[0].start)
+        last = max(period, key=lambda each: each.end)
+        downtime += min(last.end, moment) - start
+    return downtime, last
 
 
 def longest_outage(requests, end):
-    """Looks at each stretch between two successes. A client's crash that leaves no request open
-    ends a stretch too."""
-    def leaves_none_open(request):
-        return not any(each.start <= request.end < each.end for each in requests)
-    borders = sorted({0, end, *(each.end for each in requests if each.outcome == "ok"
-                                or (each.outcome == "abandoned" and leaves_none_open(each)))})
-    stretches = collections.defaultdict(list)
-    for each in requests:
-        first = bisect.bisect_right(borders, each.start)
-        last = bisect.bisect_left(borders, each.end)
-        for place in range(first, last + 1):
-            stretches[borders[place - 1], borders[place]].append(each)
-    longest = 0
-    for (before, after), inside in stretches.items():
-        start = max(before, min(each.start for each in inside))
-        last_failure = max((each.end for each in inside
-                            if each.outcome == "failed" and each.end <= after), default=start)
-        asked_again = min((each.start for each in inside if each.end > last_failure), default=after)
-        longest = max(longest, after - start - max(0, asked_again - last_failure))
-    return longest
+    ends = [end, *(each.end for each in requests if each.outcome == "ok")]
+    return max(outage_before(moment, requests)[0] for moment in ends)
+
+
+def down_since(moment, requests):
+    downtime, last = outage_before(moment, requests)
+    if not last or (last.outcome == "abandoned" and last.end <= moment):
+        return moment
+    return min(last.end, moment) - downtime
 
 
 def lost_writes(requests):
@@ -146,6 +158,7 @@ class Leaders:
         self.members = self.servers[:nodes["db"]["count"]]
         self.has_quorums = nodes["db"]["algorithm"] in everyday.CONSENSUS
         self.terms, self.latest_term, self.candidacies = {}, 0, {}
+        self.down, self.elections = set(), 0
         self.frozen, self.dead_links = collections.Counter(), collections.Counter()
 
     def works(self, node):
@@ -155,7 +168,9 @@ class Leaders:
         if self.frozen[node] or self.terms[node] < self.latest_term:
             return False
         if self.has_quorums:
-            return 2 * len(reached(self.members)) > len(self.members)
+            running = [each for each in self.members
+                       if each not in self.down and not self.frozen[each]]
+            return 2 * len(reached(running)) > len(self.members)
         return len(reached(self.servers)) > 1
 
     def follow(self, record):
@@ -170,6 +185,9 @@ class Leaders:
             self.terms.pop(node, None)
         if what == "crashed":
             del self.frozen[node]
+            self.down.add(node)
+        if what == "booted":
+            self.down.discard(node)
         self.frozen[node] += (what == "paused") - (what == "resumed")
         if what in ("cut", "healed") or fields.get("rate") == "1":
             for block in record["links"]:
@@ -177,22 +195,40 @@ class Leaders:
                                         for a in expanded(block["from"])
                                         for b in expanded(block["to"])})
 
-    def failovers(self, trace, end):
-        leader, since = None, None
+    def failovers(self, trace, end, request_sets):
+        """Yields their starts and ends, and counts the elections on the way."""
+        leader, last_leader, since = None, None, None
         for record in trace:
             if record["what"] in ("sent", "received", "dropped"):
                 continue
+            node, fact, now = record["node"], record.get("name"), record["time"]
+            if fact == "elected":
+                self.elections += (node != last_leader or node not in self.terms
+                                   or (node, record["fields"]["term"]) in self.candidacies)
             self.follow(record)
-            working, now = next(filter(self.works, self.terms), None), record["time"]
+            working = next(filter(self.works, self.terms), None)
             if working == leader:
                 continue
-            if working and leader:
-                yield now - max(since, self.candidacies.get((working, self.terms[working]), now))
-            elif working and since is not None:
-                yield now - since
-            leader, since = working, now
+            if leader and fact in ("elected", "stepped_down"):
+                stood = self.candidacies.get((node, self.terms.get(node)), now)
+                since = max(since, min(stood, *(down_since(now, each) for each in request_sets)))
+            elif leader:
+                since = now
+            if working:
+                if last_leader:
+                    yield since, now
+                last_leader, since = working, now
+            leader = working
         if since is not None and not leader:
-            yield end - since
+            yield since, end
+
+
+def longest_stretch(periods):
+    """Periods that touch each other count as one. Returns None if there are none."""
+    starts = {}  # by the end
+    for start, end in periods:
+        starts[end] = starts.get(start, start)
+    return max((end - start for end, start in starts.items()), default=None)
 
 
 @pytest.mark.parametrize("number", everyday.NUMBERS)
@@ -206,14 +242,19 @@ def test_each_metric_follows_from_the_result_files(number):
     successes = sum(each.outcome == "ok" for each in requests)
     writes = [each for each in requests if each.call["f"] not in ("read", "work")]
     messages = sum(each["what"] == "sent" for each in trace)
+    leaders = Leaders(scenario["nodes"])
+    failovers = list(leaders.failovers(trace, end, [requests, writes]))
+    longer = everyday.run(scenario | {"duration": f"{end + nanoseconds(workload['timeout'])}ns"},
+                          trace="facts")
+    endings = read_requests(trace, longer["time"])
     expected = latency_metrics(requests, nanoseconds(workload["timeout"])) | {
         "throughput": pytest.approx(1e9 * successes / (end - nanoseconds(workload["start"])),
                                     abs=1e-3),
-        "availability": pytest.approx(availability(requests, workload), abs=1e-6),
+        "availability": pytest.approx(availability(requests, endings, workload), abs=1e-6),
         "longest_outage_ns": longest_outage(requests, end),
         "write_outage_ns": longest_outage(writes, end) if writes else None,
-        "failover_time_ns": max(Leaders(scenario["nodes"]).failovers(trace, end), default=None),
-        "elections": sum(each.get("name") == "elected" for each in trace),
+        "failover_time_ns": longest_stretch(failovers),
+        "elections": leaders.elections,
         "lost_writes": lost_writes(requests) if writes else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
     assert {name: summary["metrics"].get(name) for name in expected} == expected

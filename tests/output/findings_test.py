@@ -155,8 +155,8 @@ class Findings(Case):
         workload = shipped("replication/failover")["workload"]
         self.tell("replication/failover", duration="8s",
                   workload=workload | {"write_once": True, "final_reads": {"at": "4s"}})
-        lost, = self.find(r"discarded (\d+) acknowledged writes")
-        self.assertEqual(self.summary()["metrics"]["lost_writes"], int(lost))
+        metrics = self.summary()["metrics"]
+        self.assertTrue(metrics["lost_writes"] == metrics["discarded_writes"] > 0)
 
     def test_a_run_that_is_cut_short_still_tells(self):
         self.tell("locks/chubby", 2, "--until 1s", expect=None)

@@ -193,6 +193,40 @@ class Outages(Case):
                             expect={"longest_outage": "<90m"})
             self.assertEqual(told["headline"].startswith("HELD"), code == 0)
 
+    def test_what_is_under_way_at_the_end_is_followed_until_it_ends(self):
+        for metric in "failover_time", "longest_outage", "write_outage":
+            for fault, bound, code in [("leader", "<2s", 0), ("leader", "<100ms", 3),
+                                       ("db", "<2s", 3), ("db", "<9h", 3)]:
+                self.ask(STORE, code=code, faults=[{"at": "7950ms", "crash": fault}],
+                         expect={metric: bound})
+
+    def test_an_earlier_long_wait_does_not_hide_that_the_service_is_down(self):
+        scenario = pool({"app": (1, "1ms")}, 100, probe_interval="0s", timeout="9s")
+        told = self.ask(scenario, "--set workload.timeout=5s", faults=[
+            {"at": "1s", "pause": "app", "for": "4s"}, {"at": "7s", "pause": "app"}])
+        self.assertIn("final_outage", told)
+        self.assertAlmostEqual(told["metrics"]["availability"], 0.7, delta=0.06)
+
+    def test_a_healthy_service_whose_last_request_is_its_slowest_is_not_down(self):
+        self.ask(pool({"app": (3, "200ms")}, 2, timeout="9s"), "--seeds 1..500 --profile none",
+                 "sweep", expect={"longest_outage": "<5s", "availability": "100%"})
+
+    def test_a_failover_includes_the_time_until_a_hanging_disk_is_noticed(self):
+        told = self.ask(STORE, faults=[{"at": "3s", "disk_stall": "leader"}])
+        self.assertAlmostEqual(told["metrics"]["failover_time_ns"], self.next_election(),
+                               delta=60 * MS)
+
+    def test_a_client_of_a_closed_loop_that_hangs_has_an_outage(self):
+        workload = STORE["workload"] | {"timeout": "9s", "arrivals": {"closed": {"think": "20ms"}}}
+        told = self.ask(STORE, workload=workload,
+                        faults=[{"at": "2s", "isolate": "c1", "for": "4s"}])
+        self.assertEqual(told["outages"][-1]["of"], "requests of c1")
+
+    def test_a_lost_write_that_nobody_reads_still_misses_the_bound(self):
+        told = self.ask(simulator.shipped("replication/failover"), "--set workload.keys=1000000",
+                        code=3, expect={"lost_writes": 0})
+        self.assertEqual(told["metrics"]["lost_writes"], 0)
+
     def test_a_fault_that_met_no_request_tested_nothing(self):
         early = {"at": "100ms", "crash": 1, "for": "200ms"}
         self.assertIn("no fault met a request", self.ask(STORE, faults=[early])["headline"])

@@ -91,9 +91,10 @@ class Transport(Case):
         self.assertLess(max(self.failures(), default=0), 2)
 
     def test_only_a_backoff_is_called_one(self):
-        raft = {"nodes": {"s": RAFT}, "duration": "30s", "network": TCP, "workload": LOAD}
+        raft = {"nodes": {"s": RAFT | {"count": 2}}, "duration": "40s", "network": TCP,
+                "workload": LOAD}
         self.play(raft, 0, "TCP was backing off until", "TCP held up",
-                  faults=[{"at": "2s", "partition": [1, 2, 3], "for": "15s"}])
+                  faults=[{"at": "2s", "partition": [1, 2], "for": "15s"}])
         self.assertNotIn("TCP held up", self.play(pool(), 0, faults=[
             {"at": "1s", "loss": "3%", "for": "1s"}, {"at": "4s", "clog": {}, "for": "3s"}]))
 

@@ -140,11 +140,11 @@ class UncleanElectionMeter final : public Meter {
 
 const RegisterMeter<UncleanElectionMeter> unclean_meter({"replica"}, {metric::unclean_elections});
 
-// The metric lost_writes takes the clients' point of view, and misses a write that was overwritten
-// before anybody read it. This narrator looks inside the store, and warns of such writes.
-class LossNarrator final : public Narrator {
+// Counts the acknowledged writes that the last primary lacks, or that lost to the timestamp of an
+// earlier write.
+class DiscardMeter final : public Meter {
  public:
-  explicit LossNarrator(std::span<const Group> groups) : stores_(groups) {}
+  explicit DiscardMeter(std::span<const Group> groups) : stores_(groups) {}
 
   void subscribe(Subscriptions& to) override {
     logs_ = to.tracker<NodeLogs>();
@@ -167,7 +167,7 @@ class LossNarrator final : public Narrator {
   void on(const VersionDropped& old, const StatedFact&) { keeps_siblings_ = old.by_vector_clock; }
 
   // A retried write may be in the log several times, and is lost only if no copy is left.
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void report(MetricValues& out, Time) override {
     std::set<RequestId> lost;
     if (!keeps_siblings_) lost = outdated_;
     for (const Store& store : stores_) {
@@ -181,11 +181,7 @@ class LossNarrator final : public Narrator {
         if (is_kept(write)) lost.erase(write.request);
       }
     }
-    if (lost.empty()) return;
-    findings.emplace_back(
-        "The store discarded {}. The metric lost_writes counts those that a read missed, which are "
-        "all with the workload's write_once and final_reads",
-        counted(lost.size(), "acknowledged write"));
+    out.set(discarded_writes, lost.size());
   }
 
  private:
@@ -202,7 +198,7 @@ class LossNarrator final : public Narrator {
   bool keeps_siblings_ = false;
 };
 
-const RegisterNarrator<LossNarrator> loss_narrator("losses", {"replica", "quorum_store"});
+const RegisterMeter<DiscardMeter> discard_meter({"replica", "quorum_store"}, {discarded_writes});
 
 }  // namespace
 }  // namespace ballast::replication

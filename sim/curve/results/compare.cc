@@ -156,8 +156,8 @@ class ComparisonReport {
         compared.differences.empty() ? 0 : compared.differences[0].estimate.runs;
     const std::uint64_t needed = seeds_needed(names_.size(), all_.test_confidence);
     if (seeds >= needed) return {};
-    return formatted(
-        "No lead could be with fewer than {} seeds that have a value; give more --seeds.", needed);
+    return formatted("A significant lead needs {} seeds that have a value; give more --seeds.",
+                     needed);
   }
 
   std::string failed_text(std::size_t variant) const {

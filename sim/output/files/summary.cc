@@ -242,6 +242,9 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   }
   write_metrics(w, scenario, outcome);
   w.member("measured_until", outcome.measured_until.ns);
+  w.key("open_requests").begin_object();
+  w.member("good", static_cast<std::uint64_t>(outcome.open_requests.good));
+  w.member("all", static_cast<std::uint64_t>(outcome.open_requests.all)).end_object();
   write_outages(w, scenario, outcome);
   write_faults(w, outcome);
   w.key("coverage").begin_object();

@@ -183,11 +183,11 @@ TEST_CASE("an operator moves the primary within the in-sync set, and loses nothi
       R"({"at": "2s", "administer": {"nodes": 1, "command": "transfer_leadership", "node": 3}})";
   const RunOutcome moved =
       held("in_sync_replicas", {"faults=[" + move + R"(, {"at": "3s", "crash": 1}])"});
-  CHECK(moved.elections == 3);  // n1, n3, and n3 again without n1
+  CHECK(moved.elections == 2);  // n1 and n3; the later view without n1 only renews the term.
   CHECK(metric(moved, "lost_writes") == 0);
   CHECK(metric(held("in_sync_replicas", {"faults=[" + move + "]"}), "write_outage") < 150);
   const std::string n3_is_out = R"(faults=[{"at": "1s", "crash": 3}, )" + move + "]";
-  CHECK(held("in_sync_replicas", {n3_is_out}).elections == 2);
+  CHECK(held("in_sync_replicas", {n3_is_out}).elections == 1);
 }
 
 namespace {

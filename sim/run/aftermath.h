@@ -1,0 +1,29 @@
+// Finds out how the things end that are under way at the end of a run's duration.
+//
+// A history cannot tell a request that is about to be answered from one that never will be, nor a
+// short failover from an endless one. So a copy of the run goes on, under the scenario's own
+// faults.
+#pragma once
+
+#include <optional>
+
+#include "sim/run/service.h"
+
+namespace ballast {
+
+struct Aftermath {
+  // The operations of the duration, with the open ones as they end.
+  Histogram latencies;
+  Histogram failures;
+  AvailabilityTally open_requests;  // This has the open ones alone.
+  // Whether a request fails in the outage that was under way, before any succeeds.
+  bool outage_has_failures = false;
+  std::vector<FinalPeriod> periods;
+};
+
+// Follows the open requests until they end. If `expect` has a bound on an outage or a failover that
+// is under way, follows that until it ends or exceeds the bound. It gives up after as many events
+// again as the run had, and 100,000 more; a request that is still open then counts as failed.
+Aftermath follow_aftermath(const RunContext& run, const Service& service);
+
+}  // namespace ballast
