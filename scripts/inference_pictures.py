@@ -20,6 +20,7 @@ import data  # noqa: E402
 import inference  # noqa: E402
 import metrics  # noqa: E402
 import models  # noqa: E402
+import numpy as np  # noqa: E402
 import style  # noqa: E402
 
 ROUTERS = ("production_stack_loadaware,tensorrt_llm,llm_d,session_affinity,sglang_cache_aware,"
@@ -28,6 +29,11 @@ LONG = "--set=duration=8m"  # an overload takes minutes to show
 INCIDENTS = ("load_counted_late", "emptiest_cache", "affinity_dropped")
 ANSWER = 200  # tokens, in formula.json
 FULL_LOAD = models.BATCH / models.step_seconds(models.BATCH)  # tokens/s
+
+
+def bars(means):
+    """The distances to both ends of each interval, as errorbar() takes them."""
+    return np.transpose([each.reach(top=each.value) for each in means])
 
 
 def scenario(name):
@@ -46,8 +52,8 @@ class Pictures:
         results.heading = heading
         return results
 
-    def sweep(self, *words, seeds=6, heading=""):
-        return self.ballast("sweep", *words, "--profile=none", f"--seeds=1..{seeds}",
+    def sweep(self, *words, heading=""):
+        return self.ballast("sweep", *words, "--profile=none", "--seeds=1..6",
                             heading=heading)
 
     def routers(self):
@@ -58,7 +64,7 @@ class Pictures:
     def headroom(self):
         return metrics.of_sweep(self.sweep(
             "eight_gpus", LONG, "--vary=nodes.router.config.policy=" + ROUTERS,
-            "--vary=workload.arrivals.poisson=20/s:120/s:20/s", seeds=4,
+            "--vary=workload.arrivals.poisson=20/s:120/s:20/s",
             heading="How much load each router carries"), ["within_objective", "goodput"])
 
     def capacity(self):
@@ -91,10 +97,9 @@ class Pictures:
                                 "--vary=workload.arrivals.poisson=" + rates).series
             means = [s.metrics["request_mean"] for s in series]
             look |= {"color": style.COLOURS[gpus > 1], "capsize": 2}
-            times.errorbar(loads, [m.value for m in means], [m.half for m in means], label=label,
-                           **look)
+            times.errorbar(loads, [m.value for m in means], bars(means), label=label, **look)
             errors.errorbar(loads, [m.value / formula(x) - 1 for m, x in zip(means, loads)],
-                            [m.half / m.value for m in means], **look)
+                            bars(means) / [m.value for m in means], **look)
             cells += series
         times.set(title="mean time of a request", xlabel="load", ylim=(0, None))
         times.yaxis.set_major_formatter(lambda v, _: f"{v:g} s")
@@ -115,7 +120,7 @@ class Pictures:
         ax.plot(dense, [models.che_hit_rate(keys, exponent, size) * 16 / 17 for size in dense],
                 color="#555555", label="Che's approximation")
         rates = [s.metrics["cache_hit_rate"] for s in series]
-        ax.errorbar(sizes, [m.value for m in rates], [m.half for m in rates], fmt="o",
+        ax.errorbar(sizes, [m.value for m in rates], bars(rates), fmt="o",
                     color=style.COLOURS[0], label="1 GPU")
         ax.set(title="cache hit rate", xlabel=f"system prompts that fit, of {keys:,}", ylim=(0, 1))
         return series

@@ -14,8 +14,7 @@ namespace {
 std::optional<std::int64_t> value_written(const ClientOperation& op) {
   if (op.outcome == Completion::fail) return std::nullopt;
   if (op.operation == Operation::write) return op.value;
-  if (op.succeeded() && op.result == 0) return std::nullopt;  // it was refused
-  if (op.operation == Operation::cas) return op.value;
+  if (op.operation == Operation::cas && (!op.succeeded() || op.result != 0)) return op.value;
   if (op.operation == Operation::delete_) return 0;
   return std::nullopt;
 }
@@ -61,6 +60,9 @@ std::uint64_t lost_of_key(std::span<const ClientOperation* const> operations) {
       std::ranges::count_if(operations, [&](const ClientOperation* op) {
         const std::optional<std::int64_t> value = value_written(*op);
         if (!value || !op->succeeded()) return false;
+        // A delete that found nothing may still remove a concurrent write, but has promised
+        // nothing.
+        if (op->operation == Operation::delete_ && op->result == 0) return false;
         const auto later = std::ranges::upper_bound(
             reads, std::max(op->returned, seen(*value).last_read), {}, &ClientOperation::invoked);
         return oldest[static_cast<std::size_t>(later - reads.begin())] < op->invoked;

@@ -235,6 +235,8 @@ class CurveMeasurer {
 
   void add_run(CurvePoint& point, const LoadRun& run, std::uint64_t place) const {
     point.add(run);
+    point.is_unfinished |= options_.objective &&
+                           std::ranges::count(run.unfinished, options_.objective->metric.name) > 0;
     point.totals.add(options_.metrics, run.metrics, place);
     for (std::size_t r = 0; r < resource_count; ++r) {
       const std::uint64_t sum = point.busiest[r].share + run.busiest[r].share;
@@ -338,7 +340,8 @@ const CurvePoint* CurveLine::within(const CurveOptions& options) const {
   const CurvePoint* last = nullptr;
   for (const CurvePoint& point : points) {
     const auto value = point.value(options.metrics, options.objective->metric.name);
-    const bool is_met = value && !point.is_overloaded && options.objective->is_met_by(*value);
+    const bool is_met = value && !point.is_overloaded && !point.is_unfinished &&
+                        options.objective->is_met_by(*value);
     if (!is_met && last != nullptr) break;
     if (is_met) last = &point;
   }

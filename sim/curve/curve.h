@@ -24,6 +24,8 @@ struct CurvePoint : RequestCounts {
 
   // Such a point has a goodput, but no steady latency.
   bool is_overloaded = false;
+  // A run has ended during the outage or the failover that the objective bounds.
+  bool is_unfinished = false;
 
   // Over all seeds, on the scale of MetricValue::value; nothing if no run has the metric.
   std::optional<std::uint64_t> value(std::span<const Metric> metrics, std::string_view name) const;

@@ -288,7 +288,9 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   measured.metrics.requests = {window.answered,
                                capped(window.failed, outcome.ended - Time{}),
                                {measured.ok, static_cast<std::uint64_t>(length.ns)}};
-  measured.metrics.others = outcome.metrics;
+  measured.metrics.others = final_metrics_of(outcome).others;
+  if (outcome.ends_in_outage) measured.unfinished = {"longest_outage", "write_outage"};
+  if (outcome.ends_in_failover) measured.unfinished.emplace_back("failover_time");
   measured.busiest = busiest_of(s, window.usage, length);
   return measured;
 }

@@ -79,7 +79,11 @@ class LeaderTimeline {
   // The election time of the leader of the highest term; Time::max() if it has left office.
   Time in_office_since() const;
   bool states_elections(std::size_t group) const { return groups_[group].states_elections; }
-  // Those that are under way come last, and end at `now`.
+  bool has_campaigned(NodeId id) const {
+    const Node* node = nodes_.find(id);
+    return node != nullptr && node->candidacy != Term{};
+  }
+  // Those that are under way end at `now`.
   std::vector<Failover> failovers(Time now) const;
 
   // --- The time until all followers know a new leader ---

@@ -192,8 +192,11 @@ struct Workload {
   // Whether the clients go on to ever new keys.
   bool has_fresh_keys() const { return write_once || operations.append > 0; }
   // Whether the requests come to an end of their own.
-  bool is_finite() const {
-    return script || stop || std::holds_alternative<Replay>(arrivals) || jobs.recorded_count() > 0;
+  bool is_finite() const { return may_be_over(Time::max()); }
+  // Whether the last request may have been sent by this time.
+  bool may_be_over(Time at) const {
+    return script || (stop && *stop <= at - Time{}) || std::holds_alternative<Replay>(arrivals) ||
+           jobs.recorded_count() > 0;
   }
   std::string problem() const;
   static constexpr std::string_view name = "workload";

@@ -8,6 +8,12 @@
 namespace ballast {
 namespace {
 
+// The events that the copy may take beyond as many as the run had. A bound is worth about a second.
+std::uint64_t spare_events(const Scenario& scenario) {
+  const bool has_bounds = scenario.expect && !scenario.expect->bounds.empty();
+  return has_bounds && !scenario.has_programs() ? 2'000'000 : 100'000;
+}
+
 // Follows the outage that is under way, and ignores later ones.
 class LastOutage {
  public:
@@ -38,7 +44,7 @@ class Continuation final : public Observer {
         leader_feed_(run.observer.feed_for(injector_.leaders())),
         outage_(run.observer.metrics().outages(), end_),
         write_outage_(run.observer.metrics().write_outages(), end_),
-        events_left_(world_.counters().events + 100'000) {
+        events_left_(world_.counters().events + spare_events(run.scenario)) {
     const HistoryRecorder& history = run.observer.history();
     const AvailabilityTally& tally = run.observer.metrics().availability();
     found_.latencies = history.latencies();
@@ -60,6 +66,12 @@ class Continuation final : public Observer {
     found_.outage_has_failures = outage_.until(world_.now()).failures > 0;
     if (run_.scenario.expect) {
       for (const Requirement& each : run_.scenario.expect->bounds) follow_period(each);
+    }
+    if (events_left_ == 0) {
+      run_.outcome.notes.push_back(formatted(
+          "what was under way at the end of the run still was at {}, and counts as never ending; a "
+          "longer duration can tell",
+          to_brief_text(world_.now())));
     }
     return std::move(found_);
   }
@@ -152,8 +164,8 @@ class Continuation final : public Observer {
   FinalPeriod period_of_outage(std::string_view metric, const LastOutage& last) const {
     const Outage outage = last.until(world_.now());
     const bool has_ended =
-        !outage.is_final ||
-        (open_.empty() && (outage.failures == 0 || run_.scenario.workload->is_finite()));
+        !outage.is_final || (open_.empty() && (outage.failures == 0 ||
+                                               run_.scenario.workload->may_be_over(world_.now())));
     return {metric, outage.downtime(), has_ended};
   }
 

@@ -22,8 +22,8 @@ struct Aftermath {
 };
 
 // Follows the open requests until they end. If `expect` has a bound on an outage or a failover that
-// is under way, follows that until it ends or exceeds the bound. It gives up after as many events
-// again as the run had, and 100,000 more; a request that is still open then counts as failed.
+// is under way, follows that until it ends or exceeds the bound. If that takes too many events, it
+// adds a note, and a request that is still open counts as failed.
 Aftermath follow_aftermath(const RunContext& run, const Service& service);
 
 }  // namespace ballast

@@ -62,9 +62,9 @@ void LeaderFeed::look_at_role(NodeId node, const World& world) {
   is_reach_stale_ |= timeline_.see(node, shown, world.now(), world.last_event());
 }
 
-// A leader is isolated if the running nodes that it can talk to are no quorum of its group. If the
-// group needs all its nodes, or states no elections and so may need no quorum, then the leader is
-// isolated only if it is cut off from all servers.
+// A leader is isolated if the running nodes that it can talk to are no quorum of its group. But one
+// that others appoint, such as a primary, may need no quorum. It is isolated only if it is cut off
+// from all servers.
 bool LeaderFeed::is_isolated(NodeId leader, const World& world) const {
   const Network& network = world.network();
   const auto is_cut_off = [&](NodeId other) {
@@ -73,7 +73,10 @@ bool LeaderFeed::is_isolated(NodeId leader, const World& world) const {
   };
   const std::size_t group = group_of_[leader.value];
   const Voters& voters = voters_[group];
-  if (timeline_.states_elections(group) && voters.fewest() < voters.members().size()) {
+  const bool needs_quorum =
+      timeline_.has_campaigned(leader) ||
+      (timeline_.states_elections(group) && voters.fewest() < voters.members().size());
+  if (needs_quorum) {
     std::vector<NodeId> reached = voters.members();
     const std::size_t missing = std::erase_if(reached, [&](NodeId other) {
       return !world.is_up(other) || world.is_paused(other) || is_cut_off(other);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/rounded.h"
 #include "sim/check/lost_writes.h"
 #include "sim/run/aftermath.h"
 #include "sim/run/outage_findings.h"
@@ -44,7 +45,8 @@ bool is_down_at_end(const RunContext& run) {
   const OutageTracker& outages = run.observer.metrics().outages();
   const Time now = run.world.now();
   const Outage last = *outages.ongoing(now);
-  if (run.scenario.workload->is_finite() && last.to < now) return false;  // Nobody asks any more.
+  if (run.scenario.workload->may_be_over(now) && last.to < now)
+    return false;  // Nobody asks any more.
   const std::uint64_t asked = history.invoked();
   return outages.longest(now)->is_final ||
          is_streak_significant(last.requests, asked - history.ended(Completion::ok), asked, asked);
@@ -109,6 +111,16 @@ bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
   return metric == "failover_time" && outcome.ends_in_failover;
 }
 
+// A leader that hangs and is never replaced has no failover. So without one, a limit on
+// failover_time is met only if the clients have seen no failures for longer than that, or for good.
+bool has_kept_working_leader(const RunOutcome& outcome, const Requirement& limit) {
+  if (!outcome.has_serving_leader || outcome.ends_in_outage) return false;
+  const std::optional<Outage>& outage = outcome.outage;
+  if (!outage || outage->failures == 0) return true;
+  return !outage->is_final &&
+         (outage->is_first || limit.is_met_by(static_cast<std::uint64_t>(outage->downtime().ns)));
+}
+
 std::string missed_bound(const RunOutcome& outcome, const Requirement& required) {
   const Metric& metric = required.metric;
   const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(metric);
@@ -117,6 +129,10 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
   if (got && is_unfinished(outcome, metric.name)) {
     value = formatted("is at least {}, as the run ends {}", metric_words(metric.unit, *got),
                       metric.name == "failover_time" ? "without a leader" : "in an outage");
+  } else if (!got && metric.name == "failover_time" && outcome.has_serving_leader &&
+             outcome.outage) {
+    value +=
+        formatted(", although no request succeeded for {}", rounded(outcome.outage->downtime()));
   } else if (got && got != shown && metric.name == "lost_writes") {
     value += " with the discarded writes that no read missed";
   } else if (got && got != shown && !metric.is_pooled) {
@@ -202,7 +218,7 @@ bool meets(const RunOutcome& outcome, const Requirement& required) {
   const std::string& name = required.metric.name;
   if (!required.sign().starts_with('>') && is_unfinished(outcome, name)) return false;
   if (name == "failover_time" && !got && required.sign().starts_with('<'))
-    return outcome.has_serving_leader && !outcome.ends_in_outage;
+    return has_kept_working_leader(outcome, required);
   return got && required.is_met_by(*got);
 }
 

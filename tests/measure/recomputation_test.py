@@ -123,7 +123,8 @@ def lost_writes(requests):
     changes, reads = collections.defaultdict(list), collections.defaultdict(list)
     for each in requests:
         answer = each.answer or {}
-        may_have_effect = answer.get("type") != "fail" and answer.get("applied", True)
+        may_have_effect = answer.get("type") != "fail" and (
+            answer.get("applied", True) or each.call["f"] == "delete")
         if each.call["f"] != "read" and may_have_effect:
             changes[each.call["key"], written(each)].append(each)
         elif each.call["f"] == "read" and each.outcome == "ok":
@@ -139,7 +140,8 @@ def lost_writes(requests):
         seen = [read.start for read in of_key if read.answer["value"] == written(write)]
         last_seen = max([write.end, *seen])
         return any(read.start > last_seen and misses(read, write) for read in of_key)
-    return sum(each.outcome == "ok" and is_lost(each) for some in changes.values() for each in some)
+    return sum(each.outcome == "ok" and each.answer.get("applied", True) and is_lost(each)
+               for some in changes.values() for each in some)
 
 
 def expanded(names):
@@ -258,3 +260,5 @@ def test_each_metric_follows_from_the_result_files(number):
         "lost_writes": lost_writes(requests) if writes else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
     assert {name: summary["metrics"].get(name) for name in expected} == expected
+    if not scenario["faults"]:
+        assert not expected["lost_writes"]

@@ -200,6 +200,21 @@ class Outages(Case):
                 self.ask(STORE, code=code, faults=[{"at": "7950ms", "crash": fault}],
                          expect={metric: bound})
 
+    def test_a_workload_that_stops_later_does_not_end_the_outage(self):
+        self.ask(pool({"app": (1, "1ms")}, 5), "--set workload.stop=1h", code=3,
+                 faults=[{"at": "9s", "crash": {"nodes": "app", "refuse": True}}],
+                 expect={"longest_outage": "<8s"})
+
+    def test_a_leader_without_a_quorum_is_lost(self):
+        for count in 2, 3:
+            faults = [{"at": "3s", "crash": "follower", "for": "2s"}] * (count - 1)
+            told = self.ask(store("raft", count), faults=faults)
+            self.assertGreaterEqual(told["metrics"]["failover_time_ns"], 2000 * MS)
+
+    def test_deletes_that_find_nothing_lose_no_writes(self):
+        self.ask(store("quorum_store", 3), "--seeds 1..10 --profile none", "sweep",
+                 expect={"lost_writes": 0})
+
     def test_an_earlier_long_wait_does_not_hide_that_the_service_is_down(self):
         scenario = pool({"app": (1, "1ms")}, 100, probe_interval="0s", timeout="9s")
         told = self.ask(scenario, "--set workload.timeout=5s", faults=[

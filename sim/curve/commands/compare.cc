@@ -153,7 +153,11 @@ ExitCode execute_compare(const Arguments& arguments) {
   const std::vector<Scenario> variants = load_values(arguments, axis);
   const Scenario& base = variants.front();
   std::vector<Metric> metrics = metrics_for_all(variants);
-  const std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), metrics);
+  std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), metrics);
+  // The losses that no read has shown must not go unmentioned.
+  if (const auto discarded = find_metric(discarded_writes.name, metrics);
+      discarded && find_metric("lost_writes", asked))
+    add_metrics(asked, std::vector{*discarded});
   add_metrics(metrics, asked);
   const bool plot = arguments.has("--plot");
   std::string out = arguments.text("--out");

@@ -143,6 +143,12 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     table.rows.push_back(std::move(row));
   }
   table.add_caveats_of_cells();
+  const auto is_required = [&](const char* name) {
+    return index_of(metrics, name) < metrics.size();
+  };
+  if (is_required("longest_outage") || is_required("write_outage") || is_required("failover_time"))
+    table.footnotes.emplace_back(
+        "an outage or a failover that outlasts its run is measured only until it misses the bound");
   return table;
 }
 

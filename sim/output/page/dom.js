@@ -33,8 +33,11 @@ export function bar(share, classes = "", full = 90) {
 }
 
 // Takes the summary of a run or a sweep. Only a violation comes before a missed bound.
-export function badge({ verdict, missed }) {
-  const word = missed && verdict !== "violated" ? "missed" : verdict;
+export const verdictWord = ({ verdict, missed }) =>
+  (missed && verdict !== "violated" ? "missed" : verdict);
+
+export function badge(summary) {
+  const word = verdictWord(summary);
   return element(`span.badge.${word}`, word.toUpperCase());
 }
 

@@ -1,6 +1,6 @@
 // Builds the page from the data in it, and keeps the address at the moment that it shows.
 import { closeMenus, pressKey } from "./controls.js";
-import { button, element } from "./dom.js";
+import { button, element, verdictWord } from "./dom.js";
 import { readMoment, writeMoments } from "./moment.js";
 import { resultPanel } from "./result.js";
 import { Run } from "./run.js";
@@ -38,7 +38,7 @@ function showRuns({ runs: packed, program, divergence }) {
     view.draw();
   };
   const tabs = views.map((view, i) => button("", () => show(view), ["Full run", "Shrunk run"][i]));
-  document.title = `${runs[0].summary.verdict}: ${runs[0].summary.scenario}`;
+  document.title = `${verdictWord(runs[0].summary)}: ${runs[0].summary.scenario}`;
   document.body.append(element("main",
     views.length > 1 && element("nav.runs", [...tabs].reverse()), views.map((view) => view.root)));
 
@@ -63,6 +63,6 @@ function showRuns({ runs: packed, program, divergence }) {
 export function showPage() {
   const data = parseJson(document.getElementById("data").textContent);
   if (data.runs) return showRuns(data);
-  document.title = data.result?.scenario ?? `${data.sweep.verdict}: ${data.sweep.claim}`;
+  document.title = data.result?.scenario ?? `${verdictWord(data.sweep)}: ${data.sweep.claim}`;
   document.body.append(element("main", data.result ? resultPanel(data) : sweepPanel(data)));
 }
