@@ -121,7 +121,9 @@ Sentence elections_of_group(const std::vector<Tenure>& all) {
 std::vector<Sentence> election_findings(const LeaderTimeline& leaders) {
   constexpr std::size_t max_groups = 3;
   std::map<std::size_t, std::vector<Tenure>> by_group;
-  for (const Tenure& each : leaders.tenures()) by_group[each.group].push_back(each);
+  for (const Tenure& each : leaders.tenures()) {
+    if (!each.is_renewal) by_group[each.group].push_back(each);
+  }
   std::vector<Sentence> findings;
   for (const auto& [group, all] : by_group) {
     if (findings.size() < max_groups) findings.push_back(elections_of_group(all));
