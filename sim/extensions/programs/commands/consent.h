@@ -29,7 +29,7 @@ class UserConsent final : public external::Consent {
   ProgramUse use_ = ProgramUse::asks;
   bool allows_all_ = false;
   std::vector<std::string> allowed_;  // lines, as in the file of allowed programs
-  std::vector<std::string> refused_;  // for each launch, all its lines
+  std::vector<std::string> refused_;  // Each element holds all lines of one refused launch.
 };
 
 // Allows a command in a folder from now on, in the user's configuration. Warns if that fails.

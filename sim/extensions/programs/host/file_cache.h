@@ -17,7 +17,7 @@ namespace ballast::external {
 // What stat() says about a file or a folder. These values are no part of the journal: they outlast
 // every crash, as if the file system wrote them at once.
 struct FileAttributes {
-  std::uint64_t file = 0;  // its number
+  std::uint64_t file = 0;  // This is the same number as in FileChange.
   std::uint32_t mode = 0;  // with the bits of its type
   // In nanoseconds on the program's wall clock: the last change of the content, and of anything.
   std::int64_t modified = 0;
@@ -110,9 +110,11 @@ class FileCache {
   std::map<std::int64_t, std::uint64_t> numbers_;  // by inode
   std::map<std::string, std::uint64_t> entries_;
   std::int64_t wall_ = 0;
-  std::map<std::uint64_t, FileAttributes> attributes_;  // by number
-  std::map<std::int64_t, std::uint64_t> unlinked_;      // the numbers of removed files, by inode
-  std::map<std::uint64_t, std::string> unopened_;       // the keys of installed files, by number
+  std::map<std::uint64_t, FileAttributes> attributes_;  // The key is the number of the file.
+  // Maps the inode of a removed file to its number, because the file may still be open.
+  std::map<std::int64_t, std::uint64_t> unlinked_;
+  // Maps the number of each installed file that nobody has opened to its key in the scenario.
+  std::map<std::uint64_t, std::string> unopened_;
   std::vector<std::string> opened_;
   // The host does not see a store into mapped memory, so such files are compared with a copy.
   std::map<std::uint64_t, std::string> mapped_;
