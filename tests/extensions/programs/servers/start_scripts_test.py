@@ -126,9 +126,11 @@ class Starts(ServerCase):
     def test_a_kill_and_a_power_loss_end_all_processes(self):
         ticks = f"setsid sh -c 'while sleep 0.4; do echo tick; done' & {READY}"
         for refuse in True, False:
-            crash = {"at": "1s", "crash": {"nodes": 1, "refuse": refuse}}
+            crash = {"at": "1s", "crash": {"nodes": 1, "refuse": refuse}, "for": "100ms"}
             self.play(script(ticks), 2, faults=[crash])
-            self.assertEqual(self.log(1).count("tick"), 2)
+            # A loop that had outlived the crash would add its ticks to those of the second start.
+            starts = self.log(1).split("READY")[1:]
+            self.assertEqual([each.count("tick") for each in starts], [2, 4])
 
     def test_files_have_virtual_times(self):
         self.play(script("[ -e f ] || { sleep 1; echo >f; sleep 1; chmod 600 f; sync; }\n"
