@@ -11,7 +11,7 @@ import time
 import pytest
 
 from commands import SMALL, Case
-from simulator import BALLAST, ROOT
+from simulator import BALLAST, ROOT, wait_for_file
 
 
 class ExitCodes(Case):
@@ -230,9 +230,9 @@ class Replay(Case):
 class Interruption(Case):
     def test_an_interrupted_run_leaves_a_valid_result(self):
         process = subprocess.Popen([BALLAST, "run", self.small, "--set", "duration=10h", "--trace",
-                                    "none", "--out", "out"], cwd=self.folder,
+                                    "facts", "--out", "out"], cwd=self.folder,
                                    stdout=subprocess.DEVNULL)
-        time.sleep(1)
+        wait_for_file(process, "out.tmp-*/history.jsonl")
         process.send_signal(signal.SIGINT)
         self.assertEqual(process.wait(timeout=60), 130)
         summary = self.read("out/summary.json")

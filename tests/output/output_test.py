@@ -7,13 +7,12 @@ import resource
 import shutil
 import signal
 import subprocess
-import time
 import xml.etree.ElementTree
 
 import pytest
 
 from commands import SMALL, OutputCase
-from simulator import BALLAST
+from simulator import BALLAST, wait_for_file
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -222,20 +221,18 @@ class FullDisk(OutputCase):
 
 
 class Leftovers(OutputCase):
-    long = ("run", "small.json", "--out", "out", "--set", "duration=3600s", "--no-check")
+    long = ("run", "small.json", "--out", "out", "--set", "duration=10h", "--no-check")
 
     def start(self):
+        """Returns a run and its temporary folder. The run is frozen, so that it cannot end."""
+        known = set(self.folder.glob("out.tmp-*/history.jsonl"))
         process = subprocess.Popen([BALLAST, *self.long], cwd=self.folder,
                                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
-        known = set(self.folder.glob("out.tmp-*/history.jsonl"))
-        for _ in range(600):
-            new = set(self.folder.glob("out.tmp-*/history.jsonl")) - known
-            if new:
-                return process, new.pop().parent
-            time.sleep(0.05)
-        return self.fail("nothing was written")
+        history = wait_for_file(process, "out.tmp-*/history.jsonl", other_than=known)
+        process.send_signal(signal.SIGSTOP)
+        return process, history.parent
 
     def test_only_leftovers_of_dead_processes_are_removed(self):
         dead, left = self.start()

@@ -9,6 +9,7 @@ import platform
 import re
 import shlex
 import subprocess
+import time
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -48,6 +49,19 @@ def call(*words, code=0, env=None, **options):
 def ballast(*words, **options):
     """Runs the simulator under test as call() does."""
     return call(BALLAST, *words, **options)
+
+
+def wait_for_file(process, pattern, other_than=()):
+    """Returns a path under the working directory that matches, once the process has created it.
+
+    Tests wait in this way, and not for a fixed time, because a busy machine may delay either side.
+    """
+    while process.poll() is None:
+        for path in pathlib.Path.cwd().glob(pattern):
+            if path not in other_than:
+                return path
+        time.sleep(0.01)
+    raise AssertionError(f"exit code {process.returncode} before {pattern} appeared")
 
 
 def one_line(done):

@@ -14,7 +14,7 @@ import pytest
 
 import commands
 from commands import Case
-from simulator import BALLAST, ROOT
+from simulator import BALLAST, ROOT, wait_for_file
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -452,7 +452,7 @@ class Interruption(SweepCase):
     def test_the_files_of_a_running_process_are_left_alone(self):
         sweep = ("sweep", self.small, "--seeds", "1..10000000", "--out", "out")
         process = self.start(*sweep)
-        time.sleep(1.5)
+        wait_for_file(process, "out.tmp-*/runs.csv")
         on = self.ballast(*sweep, "--resume", "--for", "200ms")
         self.assertIn("no checkpoint found", on.stderr)
         self.assertIsNone(process.poll())
