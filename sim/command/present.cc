@@ -103,16 +103,14 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
       {"latency", formatted("p50 {}, p99 {}, p999 {}, max {}", rounded(latency.p50),
                             rounded(latency.p99), rounded(latency.p999), rounded(latency.max))});
   if (latency.failed == 0) return;
-  lines.push_back(
-      {"latency",
-       Time{} + requests.failed.min() < outcome.ended
-           ? std::string(failures_count)
-           : "a request that failed counts as the length of the run, which is below its timeout"});
+  lines.push_back({"latency", std::string(failures_count)});
   lines.push_back({"latency", p99_of_successes(requests)});
-  if (const std::uint64_t ended = outcome.fail + outcome.info; latency.failed > ended) {
-    lines.push_back({"latency", formatted("the failures include {} older than the slowest answer",
-                                          counted(latency.failed - ended, "open request"))});
-  }
+  if (outcome.open_failures == 0) return;
+  lines.push_back({"latency", formatted("the failures include {} still open at {}, which {}",
+                                        counted(outcome.open_failures, "request"),
+                                        to_brief_text(outcome.measured_until),
+                                        outcome.are_open_failures_presumed ? "may never be answered"
+                                                                           : "would fail later")});
 }
 
 // Leaves out a zero and a full availability, unless the user has asked for that metric.

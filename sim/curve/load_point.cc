@@ -285,9 +285,8 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   measured.ok = window.answered.count();
   measured.failed = window.failed.count();
   for (const Usage& used : window.usage) measured.refused += used.refused;
-  measured.metrics.requests = {window.answered,
-                               capped(window.failed, outcome.ended - Time{}),
-                               {measured.ok, static_cast<std::uint64_t>(length.ns)}};
+  measured.metrics.requests = {
+      window.answered, window.failed, {measured.ok, static_cast<std::uint64_t>(length.ns)}};
   measured.metrics.others = final_metrics_of(outcome).others;
   if (outcome.ends_in_outage) measured.unfinished = {"longest_outage", "write_outage"};
   if (outcome.ends_in_failover) measured.unfinished.emplace_back("failover_time");

@@ -101,15 +101,6 @@ std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
   return cut_short;
 }
 
-Histogram HistoryRecorder::failures(Time end) const {
-  Histogram all = failures_;
-  for_each_open([&](const ClientOperation& op) {
-    const Duration waited = end - op.invoked;
-    if (waited > latencies_.max()) all.record(counted(Completion::info, waited));
-  });
-  return all;
-}
-
 Wide HistoryRecorder::open_for(Time now) const {
   Wide sum = 0;
   for_each_open(

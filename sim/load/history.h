@@ -52,9 +52,8 @@ class HistoryRecorder {
   std::uint64_t open() const { return open_count_; }
   // The latencies of successful operations.
   const Histogram& latencies() const { return latencies_; }
-  // The latencies charged to failed operations; see measure/latency.h. An operation that is open at
-  // `end` counts as failed only if it has waited longer than any success took.
-  Histogram failures(Time end) const;
+  // The latencies charged to failed operations; see measure/latency.h.
+  const Histogram& failures() const { return failures_; }
   // Calls `visit` with each open operation.
   void for_each_open(const auto& visit) const {
     for (const auto& of_client : sessions_) {

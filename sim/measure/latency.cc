@@ -11,13 +11,6 @@ std::string abandoned_text(std::uint64_t requests) {
   return formatted("{} failed when the client itself crashed", counted(requests, "open request"));
 }
 
-Histogram capped(const Histogram& failed, Duration length) {
-  if (failed.min() <= length) return failed;
-  Histogram all;
-  while (all.count() < failed.count()) all.record(length);
-  return all;
-}
-
 Histogram all_requests(const Histogram& answered, const Histogram& failed) {
   Histogram all = answered;
   all.add(failed);

@@ -2,14 +2,14 @@
 // latencies and failure rates from here.
 //
 // Omitting unanswered requests would make a service that drops its slow requests look fast. Such a
-// request therefore counts as its timeout, or as its actual wait if that is longer. In a run
-// that is shorter than the timeout, it counts as the length of the run.
+// request therefore counts as its timeout, or as its actual wait if that is longer.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
+#include "sim/base/wide.h"
 #include "sim/measure/histogram.h"
 
 namespace ballast {
@@ -27,14 +27,10 @@ struct LatencySummary {
 
 // The note that accompanies any output with failed requests.
 inline constexpr std::string_view failures_count =
-    "a request that failed counts as at least its timeout in every latency, up to the length of "
-    "the run";
+    "a request that failed counts as at least its timeout in every latency";
 
 // Says that so many requests failed when their client crashed. Empty for 0.
 std::string abandoned_text(std::uint64_t requests);
-
-// The failed requests of a run of this length. If the timeout is longer, each counts as the length.
-Histogram capped(const Histogram& failed, Duration length);
 
 // Merges the latencies of successful and failed requests.
 Histogram all_requests(const Histogram& answered, const Histogram& failed);
@@ -43,7 +39,7 @@ LatencySummary latency_summary(const Histogram& answered, const Histogram& faile
 // Whether more than 1 % of the requests were open at the end. Every run ends with some open
 // requests, but with so many, the failed share and the latencies of the others may hide an
 // overload.
-inline bool is_backlog(std::uint64_t open, std::uint64_t invoked) { return open * 100 > invoked; }
+inline bool is_backlog(Wide open, Wide invoked) { return open * 100 > invoked; }
 
 // Formats a share for files: "0.162000000". With nine decimals, plots round to the same three
 // digits as tables. Empty if `whole` is 0.

@@ -3,15 +3,32 @@
 #include <algorithm>
 #include <map>
 
+#include "sim/measure/latency.h"
 #include "sim/run/faults.h"
 
 namespace ballast {
 namespace {
 
-// The events that the copy may take beyond as many as the run had. A bound is worth about a second.
+bool has_bounds(const Scenario& scenario) {
+  return scenario.expect && !scenario.expect->bounds.empty();
+}
+
+// The number of events that the copy may take beyond as many as the run had. This limits only the
+// cost: a note tells if the events did not suffice.
 std::uint64_t spare_events(const Scenario& scenario) {
-  const bool has_bounds = scenario.expect && !scenario.expect->bounds.empty();
-  return has_bounds && !scenario.has_programs() ? 2'000'000 : 100'000;
+  constexpr std::uint64_t usual = 100'000;
+  constexpr std::uint64_t for_bounds = 2'000'000;  // Built-in algorithms take about a second.
+  return has_bounds(scenario) && !scenario.has_programs() ? for_bounds : usual;
+}
+
+// An aftermath that has the ended requests, and none of the open ones yet.
+Aftermath without_open_requests(const RunContext& run) {
+  const AvailabilityTally& tally = run.observer.metrics().availability();
+  Aftermath aftermath;
+  aftermath.latencies = run.observer.history().latencies();
+  aftermath.failures = run.observer.history().failures();
+  aftermath.open_requests = {tally.latency_limit, tally.think_time};
+  return aftermath;
 }
 
 // Follows the outage that is under way, and ignores later ones.
@@ -44,12 +61,9 @@ class Continuation final : public Observer {
         leader_feed_(run.observer.feed_for(injector_.leaders())),
         outage_(run.observer.metrics().outages(), end_),
         write_outage_(run.observer.metrics().write_outages(), end_),
-        events_left_(world_.counters().events + spare_events(run.scenario)) {
+        events_left_(world_.counters().events + spare_events(run.scenario)),
+        found_(without_open_requests(run)) {
     const HistoryRecorder& history = run.observer.history();
-    const AvailabilityTally& tally = run.observer.metrics().availability();
-    found_.latencies = history.latencies();
-    found_.failures = history.failures(Time{});
-    found_.open_requests = {tally.latency_limit, tally.think_time};
     history.for_each_open([&](const ClientOperation& op) {
       awaited_[op.request] = op.invoked;
       open_[op.request] = op.operation;
@@ -62,16 +76,17 @@ class Continuation final : public Observer {
 
   Aftermath follow() {
     while (!awaited_.empty() && step()) continue;
-    while (!awaited_.empty()) end_request(awaited_.begin()->first, RequestEvent::failed);
+    if (!awaited_.empty()) give_up_on_requests();
     found_.outage_has_failures = outage_.until(world_.now()).failures > 0;
     if (run_.scenario.expect) {
       for (const Requirement& each : run_.scenario.expect->bounds) follow_period(each);
     }
     if (events_left_ == 0) {
       run_.outcome.notes.push_back(formatted(
-          "what was under way at the end of the run still was at {}, and counts as never ending; a "
-          "longer duration can tell",
-          to_brief_text(world_.now())));
+          "what was under way at the end of the run still was at {}, and {}",
+          to_brief_text(world_.now()),
+          has_bounds(run_.scenario) ? "counts as never ending"
+                                    : "the true latencies may be higher than those shown"));
     }
     return std::move(found_);
   }
@@ -104,6 +119,23 @@ class Continuation final : public Observer {
     return true;
   }
 
+  // A bound must not be met for lack of events. Without bounds, the requests that are still open
+  // are judged by their age, so that a long queue is not taken for failures.
+  void give_up_on_requests() {
+    found_.is_presumed = true;
+    while (!awaited_.empty()) {
+      const auto [request, invoked] = *awaited_.begin();
+      const Duration waited = world_.now() - invoked;
+      if (has_bounds(run_.scenario) || waited > found_.latencies.max()) {
+        end_request(request, RequestEvent::failed);
+        continue;
+      }
+      if (waited > found_.open_requests.latency_limit)
+        found_.open_requests.add(false, waited, end_ - invoked);
+      awaited_.erase(request);
+    }
+  }
+
   void hear(const Occurrence& seen) {
     if (run_.observer.group_of(seen.node) < run_.scenario.groups.size()) {
       injector_.leaders().hear(
@@ -133,6 +165,7 @@ class Continuation final : public Observer {
       found_.latencies.record(waited);
     } else {
       found_.failures.record(run_.observer.history().counted(Completion::info, waited));
+      found_.clients_of_open_failures.insert(request.client);
     }
     if (how != RequestEvent::abandoned)
       found_.open_requests.add(how == RequestEvent::succeeded, waited, end_ - invoked);
@@ -145,6 +178,12 @@ class Continuation final : public Observer {
     while (!period->has_ended && period->length <= bound && step())
       period = period_of(required.metric.name);
     found_.periods.push_back(*period);
+    if (period->outlasts_workload && period->length <= bound && !required.sign().starts_with('>')) {
+      run_.outcome.lack(formatted(
+          "{} cannot be judged: the last requests failed, and no later one shows whether the "
+          "service came back; let the workload go on for longer",
+          period->metric));
+    }
   }
 
   std::optional<FinalPeriod> period_of(std::string_view metric) const {
@@ -163,10 +202,12 @@ class Continuation final : public Observer {
   // An outage is also over if nobody waits, and nobody has failed or will ask again.
   FinalPeriod period_of_outage(std::string_view metric, const LastOutage& last) const {
     const Outage outage = last.until(world_.now());
+    const bool is_quiet = outage.is_final && open_.empty();
+    const bool outlasts_workload =
+        is_quiet && outage.failures > 0 && run_.scenario.workload->may_be_over(world_.now());
     const bool has_ended =
-        !outage.is_final || (open_.empty() && (outage.failures == 0 ||
-                                               run_.scenario.workload->may_be_over(world_.now())));
-    return {metric, outage.downtime(), has_ended};
+        !outage.is_final || outlasts_workload || (is_quiet && outage.failures == 0);
+    return {metric, outage.downtime(), has_ended, outlasts_workload};
   }
 
   const RunContext& run_;
@@ -179,14 +220,65 @@ class Continuation final : public Observer {
   LastOutage write_outage_;
   std::uint64_t events_left_;
   std::map<RequestId, Operation> open_;
-  std::map<RequestId, Time>
-      awaited_;  // Those of the duration, with the times of their invocations.
+  // The open requests of the duration, with the times of their invocations.
+  std::map<RequestId, Time> awaited_;
   Aftermath found_;
 };
 
+// Judges the open requests by their age. One counts as failed once it has waited longer than any
+// success took, and as bad once it exceeds the limit. Younger ones do not count.
+Aftermath presume_aftermath(const RunContext& run, bool was_stopped) {
+  const HistoryRecorder& history = run.observer.history();
+  const Duration slowest_success = history.latencies().max();
+  const Time now = run.world.now();
+  Aftermath presumed = without_open_requests(run);
+  presumed.is_presumed = true;
+  history.for_each_open([&](const ClientOperation& op) {
+    const Duration waited = now - op.invoked;
+    if (waited > std::min(presumed.open_requests.latency_limit, slowest_success))
+      presumed.open_requests.add(false, waited, waited);
+    // A request that a violation or a budget cut short does not count as failed.
+    if (waited > slowest_success && !was_stopped) {
+      presumed.failures.record(history.counted(Completion::info, waited));
+      presumed.clients_of_open_failures.insert(op.client);
+    }
+  });
+  if (const std::optional<Outage> last = run.observer.metrics().outages().ongoing(now))
+    presumed.outage_has_failures = last->failures > 0 || last->downtime() > slowest_success;
+  return presumed;
+}
+
+// Whether the open requests are no backlog, by number or by their weight in the availability, and
+// presume_aftermath() would accuse none of them.
+bool are_open_requests_negligible(const RunContext& run) {
+  const HistoryRecorder& history = run.observer.history();
+  const AvailabilityTally& ended = run.observer.metrics().availability();
+  AvailabilityTally open{ended.latency_limit, ended.think_time};
+  Duration longest_wait;
+  history.for_each_open([&](const ClientOperation& op) {
+    const Duration waited = run.world.now() - op.invoked;
+    open.add(false, waited, waited);
+    longest_wait = std::max(longest_wait, waited);
+  });
+  return longest_wait <= history.latencies().max() &&
+         !is_backlog(history.open(), history.invoked()) &&
+         !is_backlog(open.all, open.all + ended.all);
+}
+
+// The copy of a world needs as much memory again, and that of a program repeats all its steps.
+bool is_copy_worthwhile(const RunContext& run) {
+  if (run.scenario.has_random_faults) return false;
+  if (has_bounds(run.scenario)) return true;
+  if (run.observer.history().open() == 0 || !run.options.follows_open_requests) return false;
+  if (run.scenario.has_programs()) return !are_open_requests_negligible(run);
+  const std::uint64_t bytes_of_world = run.world.bytes_held() + run.world.bytes_of_nodes();
+  return (2 * bytes_of_world + run.observer.bytes_held()) >> 20 < run.scenario.budget.megabytes;
+}
+
 }  // namespace
 
-Aftermath follow_aftermath(const RunContext& run, const Service& service) {
+Aftermath find_aftermath(const RunContext& run, const Service& service, bool was_stopped) {
+  if (was_stopped || !is_copy_worthwhile(run)) return presume_aftermath(run, was_stopped);
   return Continuation(run, service).follow();
 }
 

@@ -5,7 +5,7 @@
 // faults.
 #pragma once
 
-#include <optional>
+#include <set>
 
 #include "sim/run/service.h"
 
@@ -15,15 +15,21 @@ struct Aftermath {
   // The operations of the duration, with the open ones as they end.
   Histogram latencies;
   Histogram failures;
+  std::set<NodeId> clients_of_open_failures;
   AvailabilityTally open_requests;  // This has the open ones alone.
   // Whether a request fails in the outage that was under way, before any succeeds.
   bool outage_has_failures = false;
   std::vector<FinalPeriod> periods;
+  bool is_presumed = false;
 };
 
 // Follows the open requests until they end. If `expect` has a bound on an outage or a failover that
 // is under way, follows that until it ends or exceeds the bound. If that takes too many events, it
-// adds a note, and a request that is still open counts as failed.
-Aftermath follow_aftermath(const RunContext& run, const Service& service);
+// adds a note. An outage that outlasts a finite workload makes a run with such a bound
+// inconclusive.
+//
+// The aftermath is only presumed where a copy is too expensive, and if a violation or a budget has
+// stopped the run (`was_stopped`).
+Aftermath find_aftermath(const RunContext& run, const Service& service, bool was_stopped);
 
 }  // namespace ballast

@@ -146,7 +146,7 @@ std::string votes_will_split(const Scenario& scenario) {
   Scenario trial = scenario;
   trial.end_at(all->last() * elections_tried);
   trial.statistics.reset();
-  return run(trial, {nullptr, false}).elections > 0 ? "" : doubt;
+  return run(trial, {.check = false, .follows_open_requests = false}).elections > 0 ? "" : doubt;
 }
 
 std::string why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {

@@ -16,7 +16,10 @@ struct FaultExperiment {
   // Runs one side of a pair, without checks. Any thread may call this.
   RunOutcome rerun(std::uint64_t pair, bool has_fault, Recorder& recorder,
                    const volatile int* interrupted) const {
-    RunOptions options{.recorder = &recorder, .check = false, .interrupted = interrupted};
+    RunOptions options{.recorder = &recorder,
+                       .check = false,
+                       .interrupted = interrupted,
+                       .follows_open_requests = false};
     if (pair > 0) options.reseed = Reseed{fork, mix(with.seed) + pair};
     return run(has_fault ? with : without, options);
   }

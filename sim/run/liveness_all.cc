@@ -36,10 +36,7 @@ std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time 
   baseline.statistics.reset();
   baseline.duration = to - Time{};
   AnswerCounter answers(from);
-  RunOptions options;
-  options.recorder = &answers;
-  options.check = false;
-  run(baseline, options);
+  run(baseline, {.recorder = &answers, .check = false, .follows_open_requests = false});
   return answers.count();
 }
 

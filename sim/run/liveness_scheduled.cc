@@ -43,7 +43,8 @@ class ProgressRecorder final : public Recorder {
 // Runs the scenario without checks, and judges its progress from `healed` on.
 bool misses_deadline(const Scenario& scenario, Time healed) {
   ProgressRecorder recorder(healed);
-  const Time ended = run(scenario, {&recorder, false}).ended;
+  const Time ended =
+      run(scenario, {.recorder = &recorder, .check = false, .follows_open_requests = false}).ended;
   const Time deadline = saturating_add(recorder.first().attempt, liveness_limit(scenario));
   return deadline < recorder.first().answer && deadline <= ended;
 }

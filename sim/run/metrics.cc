@@ -6,6 +6,7 @@
 #include "sim/check/lost_writes.h"
 #include "sim/run/aftermath.h"
 #include "sim/run/outage_findings.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 
@@ -15,27 +16,6 @@ const MetricInfo& service_metric(std::string_view name) {
   const auto found = std::ranges::find(service_metrics, name, &MetricInfo::name);
   SIM_ASSERT(found != std::end(service_metrics), "service_metrics lists each metric that is set");
   return *found;
-}
-
-// Stands in for follow_aftermath(). An open request counts as failed once it has waited longer than
-// any success took, and as bad once it exceeds the limit. Younger ones do not count.
-Aftermath presumed_aftermath(const RunContext& run) {
-  const HistoryRecorder& history = run.observer.history();
-  const ClientMetrics& clients = run.observer.metrics();
-  const Time now = run.world.now();
-  Aftermath presumed;
-  AvailabilityTally& tally = presumed.open_requests;
-  tally = {clients.availability().latency_limit, clients.availability().think_time};
-  history.for_each_open([&](const ClientOperation& op) {
-    const Duration waited = now - op.invoked;
-    if (waited > std::min(tally.latency_limit, history.latencies().max()))
-      tally.add(false, waited, waited);
-  });
-  if (const std::optional<Outage> last = clients.outages().ongoing(now)) {
-    presumed.outage_has_failures =
-        last->failures > 0 || last->downtime() > history.latencies().max();
-  }
-  return presumed;
 }
 
 // The last request of a lossy service may just have failed. So the service is down only if its
@@ -133,12 +113,8 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
              outcome.outage) {
     value +=
         formatted(", although no request succeeded for {}", rounded(outcome.outage->downtime()));
-  } else if (got && got != shown && metric.name == "lost_writes") {
-    value += " with the discarded writes that no read missed";
-  } else if (got && got != shown && !metric.is_pooled) {
+  } else if (got && got != shown) {
     value += " with its part after the end of the run";
-  } else if (got && got != shown && outcome.open > 0) {
-    value += " with the requests that were open at the end";
   } else if (metric.name == "longest_outage" && got && outcome.outage->is_first) {
     value += " before the first answer (see workload.start)";
   }
@@ -147,17 +123,19 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
 
 }  // namespace
 
-MetricValues measure_service(const RunContext& run, bool follows_aftermath) {
+MetricValues measure_service(const RunContext& run, bool was_stopped) {
   RunOutcome& outcome = run.outcome;
   outcome.measured_until = run.world.now();
   outcome.throughput = run.observer.metrics().throughput(run.world.now());
   const Service service(run);
   MetricValues values;
-  Aftermath aftermath =
-      follows_aftermath ? follow_aftermath(run, service) : presumed_aftermath(run);
+  Aftermath aftermath = find_aftermath(run, service, was_stopped);
   measure_requests(run, aftermath, values);
-  outcome.final_latencies = std::move(aftermath.latencies);
-  outcome.final_failures = std::move(aftermath.failures);
+  outcome.latencies = std::move(aftermath.latencies);
+  outcome.failures = std::move(aftermath.failures);
+  outcome.open_failures = outcome.failures.count() - run.observer.history().failures().count();
+  outcome.clients_of_open_failures = std::move(aftermath.clients_of_open_failures);
+  outcome.are_open_failures_presumed = aftermath.is_presumed;
   outcome.final_periods = std::move(aftermath.periods);
   measure_leaders(run, service, values);
   std::uint64_t messages = 0;
@@ -183,8 +161,9 @@ void report_metrics(const RunContext& run, const MetricValues& of_service) {
   };
   // Only reads, or the checks of a replicated log, can tell that no write is lost. A violation
   // stops the run before they do.
-  const bool was_watched = (run.scenario.check.linearizable && run.observer.decisions() > 0) ||
-                           (has(Operation::read) && !has(Operation::add));
+  const bool was_watched =
+      (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
+      (has(Operation::read) && !has(Operation::add));
   const std::uint64_t lost = has(Operation::read) ? count_lost_writes(history.kept()) : 0;
   if (lost > 0 || (was_watched && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);
@@ -197,17 +176,13 @@ RunMetrics metrics_of(const RunOutcome& outcome) {
 }
 
 RunMetrics final_metrics_of(const RunOutcome& outcome) {
-  RunMetrics metrics{{outcome.final_latencies, outcome.final_failures, outcome.throughput},
-                     {},
-                     outcome.spared_leader_among};
-  const MetricValue* discarded = outcome.metrics.find(discarded_writes.name);
+  RunMetrics metrics{
+      {outcome.latencies, outcome.failures, outcome.throughput}, {}, outcome.spared_leader_among};
   for (auto [info, value] : outcome.metrics.all()) {
     for (const FinalPeriod& each : outcome.final_periods) {
       if (each.metric == info.name)
         value = std::max(value, static_cast<std::uint64_t>(each.length.ns));
     }
-    if (info.name == "lost_writes" && discarded != nullptr)
-      value = std::max(value, discarded->value);
     metrics.others.set(info, value, scale_of(info.unit));
   }
   return metrics;

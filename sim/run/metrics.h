@@ -8,13 +8,13 @@ namespace ballast {
 
 // Measures the service_metrics as far as the run has come. Call this at the end of the duration,
 // before a check heals the faults. Also observes the outages of a recorded run, and notes idle
-// faults. With `follows_aftermath` (see aftermath.h), it sets the final histograms too.
-MetricValues measure_service(const RunContext& run, bool follows_aftermath);
+// faults. `was_stopped` says that a violation or a budget has ended the run.
+MetricValues measure_service(const RunContext& run, bool was_stopped);
 // Sets RunOutcome::metrics from the meters and from measure_service().
 void report_metrics(const RunContext& run, const MetricValues& of_service);
 
 RunMetrics metrics_of(const RunOutcome& outcome);
-// The metrics to which the bounds of `expect` apply; see RunOutcome::final_latencies.
+// The metrics to which the bounds of `expect` apply. The end of the run shortens none of them.
 RunMetrics final_metrics_of(const RunOutcome& outcome);
 // Judges the final metrics. A run without a value misses the requirement, with one exception: a run
 // that has kept its leader meets any limit on failover_time. A failover or an outage that does not

@@ -240,9 +240,7 @@ void tell_failing_clients(const RunContext& run) {
   RunOutcome& outcome = run.outcome;
   if (outcome.abandoned > 0) outcome.findings.push_back(abandoned_text(outcome.abandoned));
   std::set<NodeId> clients = run.observer.metrics().failing_clients();
-  run.observer.history().for_each_open([&](const ClientOperation& op) {
-    if (run.world.now() - op.invoked > outcome.latencies.max()) clients.insert(op.client);
-  });
+  clients.insert(outcome.clients_of_open_failures.begin(), outcome.clients_of_open_failures.end());
   if (outcome.failures.count() < 5 ||
       clients.size() > std::min(run.scenario.client_count() / 2, 4U))
     return;

@@ -47,6 +47,7 @@ struct FinalPeriod {
   std::string_view metric;  // This has static storage.
   Duration length = {};
   bool has_ended = true;
+  bool outlasts_workload = false;  // An outage has ended only because nobody asks any more.
 };
 
 }  // namespace ballast

@@ -5,7 +5,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
-#include "sim/measure/latency.h"
 #include "sim/run/elections.h"
 #include "sim/run/metrics.h"
 #include "sim/run/outage_causes.h"
@@ -50,8 +49,7 @@ class Runner final : public RunExtension {
     std::erase_if(event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     // Metrics and bounds are about the scenario, and not about what `liveness` heals afterwards.
-    has_aftermath_ = wants_aftermath();
-    service_metrics_ = measure_service(context(), has_aftermath_);
+    service_metrics_ = measure_service(context(), stopped_);
     if (!stopped_ && !ends_early_ && scenario_.length() < scenario_.duration) stop_at_until();
     const bool owes_progress = within_fault_model();
     for (const auto& check : checks_) {
@@ -79,18 +77,6 @@ class Runner final : public RunExtension {
   static constexpr std::uint64_t storm_events = 1 << 20;
 
   RunContext context() { return {scenario_, world_, injector_, observer_, outcome_, options_}; }
-
-  // Bounds always get the aftermath. Without them, it must not double the cost of the run: the copy
-  // of a world needs as much memory again, and that of a program repeats all its steps.
-  bool wants_aftermath() const {
-    if (stopped_ || scenario_.has_random_faults) return false;
-    if (scenario_.expect && !scenario_.expect->bounds.empty()) return true;
-    const HistoryRecorder& history = observer_.history();
-    if (history.open() == 0 || !options_.check || !options_.follows_open_requests) return false;
-    if (scenario_.has_programs()) return is_backlog(history.open(), history.invoked());
-    constexpr std::uint64_t max_copied_bytes = 32 << 20;
-    return world_.bytes_held() <= max_copied_bytes;
-  }
 
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
@@ -278,14 +264,6 @@ class Runner final : public RunExtension {
     observer_.report(outcome_);
     report_programs(scenario_, world_, outcome_);
     for (const auto& check : checks_) check->report();
-    // A request that a violation or a budget cut short does not count as failed.
-    const bool is_on_time = !stopped_ || world_.now() == until_;
-    outcome_.failures = observer_.history().failures(is_on_time ? world_.now() : Time{});
-    if (!has_aftermath_) {
-      outcome_.final_latencies = outcome_.latencies;
-      outcome_.final_failures = outcome_.failures;
-    }
-    outcome_.failures = capped(outcome_.failures, world_.now() - Time{});
     if (options_.recorder != nullptr) {
       tell_failing_clients(context());
       tell_backoff(context());
@@ -317,7 +295,6 @@ class Runner final : public RunExtension {
   std::uint64_t timers_before_ = 0;          // at the last look for a storm
   std::uint64_t reseed_at_;                  // a number of events
   bool stopped_ = false;                     // by a violation, or because the run is cut short
-  bool has_aftermath_ = false;               // see aftermath.h
   bool ends_early_ = false;                  // by precise statistics, or by duration_events
 };
 

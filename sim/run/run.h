@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -104,20 +105,23 @@ struct RunOutcome {
   std::uint64_t open = 0;       // when the run ended
   std::array<OperationTally, enumerators(Operation{}).size()> operations{};  // by kind
   Throughput throughput;
-  Histogram latencies;  // of operations that returned ok
-  Histogram failures;   // of the other operations; see sim/measure/latency.h
-  // For the bounds of `expect`: the same two for the operations of the duration, as they end.
-  Histogram final_latencies;
-  Histogram final_failures;
-  std::vector<FinalPeriod> final_periods;  // These too are for the bounds; see aftermath.h.
+  // The latencies of the requests of the duration that succeed, and those charged to the others
+  // (measure/latency.h). A request that is open at the end counts as it ends; see aftermath.h.
+  Histogram latencies;
+  Histogram failures;
+  std::uint64_t open_failures = 0;  // The number of `failures` that were still open at the end.
+  std::set<NodeId> clients_of_open_failures;
+  // Whether those requests are only presumed to fail, because no copy of the run has followed them.
+  bool are_open_failures_presumed = false;
+  std::vector<FinalPeriod> final_periods;  // These are for the bounds of `expect`.
   AvailabilityTally open_requests;  // What the requests that were open add to the availability.
   std::uint32_t spared_leader_among = 0;  // See RunMetrics.
   Time measured_until;  // The service_metrics end here, before a check heals the faults.
   Histogram failovers;  // the complete ones; see leader_timeline.h
   bool has_serving_leader = false;  // A group that gets the requests has had a leader.
   bool ends_in_failover = false;
-  bool ends_in_outage =
-      false;  // The service is down at the end; a request that waits is not enough.
+  // Whether the service is down at the end. A request that merely waits is not enough.
+  bool ends_in_outage = false;
   std::optional<Outage> outage;       // the longest
   std::vector<OutageReport> outages;  // The findings of a recorded run.
   // What the clients of a recorded run have suffered, for its headline: "unavailable from 10.0 s

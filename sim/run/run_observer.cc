@@ -5,6 +5,7 @@
 
 #include "sim/run/core.h"
 #include "sim/run/faults.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -29,14 +30,14 @@ Duration least_wait(const Scenario& scenario) {
                                                                : Duration{};
 }
 
-// The history also serves the metric lost_writes, which matters most where a store may discard
-// writes.
+// The history also serves the metric lost_writes, which matters most for a store that promises
+// no consistency, and whose history no check reads.
 bool needs_history(const Scenario& scenario) {
   if (scenario.check.linearizable) return true;
   if (!scenario.workload) return false;
-  const std::vector<MetricInfo> metered = meter_metrics(scenario.node_groups());
+  const auto promises_nothing = [](const Store& store) { return store.promise.empty(); };
   return has_bound_on("lost_writes", scenario) ||
-         std::ranges::count(metered, discarded_writes.name, &MetricInfo::name) > 0;
+         std::ranges::any_of(stores_of(scenario), promises_nothing);
 }
 
 std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions& options) {
@@ -297,7 +298,6 @@ void RunObserver::report(RunOutcome& outcome) const {
   outcome.info = history_.ended(Completion::info);
   outcome.abandoned = abandoned_;
   outcome.open = history_.open();
-  outcome.latencies = history_.latencies();
   outcome.elections = elections();
   outcome.leaders = leaders();
   outcome.candidacies = stated(facts<Campaigned>());

@@ -560,27 +560,28 @@ void find_notes(Scenario& scenario) {
     scenario.notes.push_back(note.setting + " " + note.predicate);
 }
 
-namespace {
-
 // Where reads may be stale, a history cannot tell whether an overwritten value was lost.
-std::string inexact_losses(const Scenario& s) {
-  if (!s.workload || !has_bound_on("lost_writes", s)) return {};
-  if (find_metric(discarded_writes.name, metrics_for(s))) return {};
-  const bool reads_are_fresh = s.check.linearizable && !s.check.linearizable->as_promised;
-  if (reads_are_fresh || (s.workload->write_once && s.workload->final_reads)) return {};
-  return "lost_writes misses a write that nobody reads in time, and may count a stale read; it is "
-         "exact with workload.write_once and workload.final_reads";
+bool may_miss_lost_writes(const Scenario& s) {
+  if (!s.workload || is_held_to_linearizability(s)) return false;
+  if (!s.workload->write_once || !s.workload->final_reads) return true;
+  const auto may_follow_reads = [&](const Fault& fault) {
+    return fault.every || fault.at >= s.workload->final_reads->at;
+  };
+  return std::ranges::any_of(s.faults, may_follow_reads);
 }
-
-}  // namespace
 
 std::vector<std::string> notes_of(const Scenario& scenario) {
   std::vector<std::string> all = scenario.notes;
   for (const std::string& each : scenario.caveats) all.push_back(visible(each));
-  for (const std::string& note :
-       {unplayed_requests(scenario), overload_warning(scenario), inexact_losses(scenario)}) {
+  for (const std::string& note : {unplayed_requests(scenario), overload_warning(scenario)}) {
     if (!note.empty()) all.push_back(note);
   }
+  const auto limits_losses = [](const Requirement& bound) {
+    return bound.metric.name == "lost_writes" && !bound.sign().starts_with('>');
+  };
+  if (scenario.expect && std::ranges::any_of(scenario.expect->bounds, limits_losses) &&
+      may_miss_lost_writes(scenario))
+    all.emplace_back(lost_writes_are_inexact);
   return all;
 }
 

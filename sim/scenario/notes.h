@@ -17,6 +17,12 @@ void find_notes(Scenario& scenario);
 // these two after a scenario is read.
 std::vector<std::string> notes_of(const Scenario& scenario);
 
+// Whether the scenario's history cannot show every lost write, and the note that says so.
+bool may_miss_lost_writes(const Scenario& scenario);
+inline constexpr std::string_view lost_writes_are_inexact =
+    "lost_writes misses a write that nobody reads in time, and may count a stale read; it is "
+    "exact with workload.write_once, and workload.final_reads after the faults";
+
 // The notes of several scenarios, such as the cells of a grid.
 struct LabelledNotes {
   std::string label;

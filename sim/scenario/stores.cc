@@ -49,6 +49,11 @@ std::vector<Store> stores_of(const Scenario& s) {
   return stores;
 }
 
+bool is_held_to_linearizability(const Scenario& scenario) {
+  const auto promises = [](const Store& store) { return store.promise == Linearizable::name; };
+  return scenario.check.linearizable && std::ranges::all_of(stores_of(scenario), promises);
+}
+
 std::optional<Linearizable> usual_linearizable(const Scenario& scenario) {
   const std::vector<Store> stores = stores_of(scenario);
   const auto promises = [](const Store& store) { return !store.promise.empty(); };

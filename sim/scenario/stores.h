@@ -19,6 +19,9 @@ struct Store {
 // Empty if the clients ask only for jobs. Refers to the scenario.
 std::vector<Store> stores_of(const Scenario& scenario);
 
+// Whether all stores promise linearizability, and the scenario checks it.
+bool is_held_to_linearizability(const Scenario& scenario);
+
 // The check of the history for a scenario that names no safety checks. Nothing if no model covers
 // the workload's operations, or if no store promises anything.
 std::optional<Linearizable> usual_linearizable(const Scenario& scenario);

@@ -70,7 +70,7 @@ Calm measure_calm(Scenario s, const Profile& profile) {
   s.check.liveness.reset();
   s.budget.events = std::min(s.budget.events, enough_events);
   FirstAnswer first;
-  const RunOutcome outcome = run(s, {&first});
+  const RunOutcome outcome = run(s, {.recorder = &first, .follows_open_requests = false});
   if (!outcome.violations.empty() || !first.at) return calm;
   const Ratio whole{static_cast<std::uint64_t>(s.duration.ns),
                     static_cast<std::uint64_t>(outcome.ended.ns) + 1};

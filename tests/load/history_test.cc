@@ -156,8 +156,8 @@ TEST_CASE("operations are counted, and those that were answered ok are timed") {
 TEST_CASE("an operation without an answer counts as at least its timeout") {
   Story story(false);
   story.history = HistoryRecorder(false, 5_ms);
-  const auto counted = [&](Duration later = {}) {
-    const Histogram failures = story.history.failures(story.at + later);
+  const auto counted = [&] {
+    const Histogram failures = story.history.failures();
     return std::pair{failures.count(), failures.max()};
   };
   story.invoke({c1, 0, 1}, Operation::read);
@@ -165,11 +165,6 @@ TEST_CASE("an operation without an answer counts as at least its timeout") {
   story.end({c1, 0, 1}, Completion::ok);  // after 2 ms
   story.end({c1, 1, 1}, Completion::fail);
   CHECK(counted() == std::pair<std::uint64_t, Duration>{1, 5_ms});
-  // An open operation counts only after it has waited longer than any answer took.
-  story.invoke({c1, 0, 2}, Operation::read);
-  CHECK(counted(2_ms).first == 1);
-  CHECK(counted(3_ms) == std::pair<std::uint64_t, Duration>{2, 5_ms});
-  CHECK(counted(9_ms) == std::pair<std::uint64_t, Duration>{2, 9_ms});
 }
 
 TEST_CASE("the operations that were kept come in the order of invocation, open ones among them") {

@@ -24,10 +24,6 @@ def causes(summary):
             for outage in summary["outages"] for cause in outage["causes"]]
 
 
-def fired(summary):
-    return sum(each["fired"] for each in summary["faults"])
-
-
 def answer(summary):
     return summary["verdict"], summary["metrics"], causes(summary)
 
@@ -46,11 +42,11 @@ def test_a_fault_in_an_unused_group_does_not_matter(number):
     assert answer(everyday.run(with_decoy)) == answer(everyday.run(scenario))
 
 
-def slowed(text, factor):
-    """Multiplies all times of a resolved scenario, and divides its rates."""
+def sped_up(text, factor):
+    """Divides all times of a resolved scenario, and multiplies its rates."""
     text = re.sub(f'"({everyday.DURATION})"',
-                  lambda time: f'"{everyday.nanoseconds(time[1]) * factor}ns"', text)
-    return json.loads(re.sub(r'"(\d+)/s"', rf'"\1/{factor}s"', text))
+                  lambda time: f'"{everyday.nanoseconds(time[1]) // factor}ns"', text)
+    return json.loads(re.sub(r'"(\d+)/s"', lambda rate: f'"{int(rate[1]) * factor}/s"', text))
 
 
 def test_the_unit_of_time_does_not_matter(number):
@@ -63,11 +59,12 @@ def test_the_unit_of_time_does_not_matter(number):
         if "loss" in fault:
             fault["loss"]["rate"] = "100%"
             scenario["network"]["loss"] = "10%"
-    factor = 10
-    usual = everyday.run(scenario)
-    slow = everyday.run(slowed(pathlib.Path("out/scenario.resolved.json").read_text(), factor))
-    if fired(slow) < fired(usual):
-        pytest.skip("a fault waits at most 5 s for a leader, and no scenario can scale that")
+    # A fault gives up after waiting 5 s for a leader. Both runs are shorter than that.
+    everyday.run(scenario)
+    resolved = pathlib.Path("out/scenario.resolved.json").read_text()
+    factor = 5
+    usual = everyday.run(sped_up(resolved, 2 * factor))
+    slow = everyday.run(sped_up(resolved, 2))
     # A percentile is the end of a bucket, and a random time is rounded to the nanosecond.
     scaled = {name: pytest.approx(value * factor, rel=1 / 100) if name.endswith("_ns")
               else pytest.approx(value / (factor if name in RATES else 1), abs=1e-3)

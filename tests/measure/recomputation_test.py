@@ -50,15 +50,9 @@ def read_requests(trace, end):
     return requests
 
 
-def slowest_success(requests):
-    return max((each.duration for each in requests if each.outcome == "ok"), default=0)
-
-
-def latency_metrics(requests, timeout):
-    slowest = slowest_success(requests)
-    good = [each.duration for each in requests if each.outcome == "ok"]
-    bad = [max(timeout, each.duration) for each in requests
-           if each.outcome != "ok" and (each.outcome != "open" or each.duration > slowest)]
+def latency_metrics(endings, timeout):
+    good = [each.duration for each in endings if each.outcome == "ok"]
+    bad = [max(timeout, each.duration) for each in endings if each.outcome != "ok"]
     latencies = sorted(good + bad)
     metrics = {"failed": pytest.approx(len(bad) / len(latencies), abs=1e-6),
                "mean_ns": sum(latencies) // len(latencies), "max_ns": latencies[-1]}
@@ -248,8 +242,8 @@ def test_each_metric_follows_from_the_result_files(number):
     failovers = list(leaders.failovers(trace, end, [requests, writes]))
     longer = everyday.run(scenario | {"duration": f"{end + nanoseconds(workload['timeout'])}ns"},
                           trace="facts")
-    endings = read_requests(trace, longer["time"])
-    expected = latency_metrics(requests, nanoseconds(workload["timeout"])) | {
+    endings = read_requests(trace, longer["time"])[:len(requests)]
+    expected = latency_metrics(endings, nanoseconds(workload["timeout"])) | {
         "throughput": pytest.approx(1e9 * successes / (end - nanoseconds(workload["start"])),
                                     abs=1e-3),
         "availability": pytest.approx(availability(requests, endings, workload), abs=1e-6),

@@ -151,13 +151,6 @@ class Findings(Case):
         self.assertIn("0 % failed", self.shown)
         self.assertNotIn("lost_writes", self.shown)
 
-    def test_lost_writes_are_all_that_the_store_has_discarded_if_none_is_overwritten(self):
-        workload = shipped("replication/failover")["workload"]
-        self.tell("replication/failover", duration="8s",
-                  workload=workload | {"write_once": True, "final_reads": {"at": "4s"}})
-        metrics = self.summary()["metrics"]
-        self.assertTrue(metrics["lost_writes"] == metrics["discarded_writes"] > 0)
-
     def test_a_run_that_is_cut_short_still_tells(self):
         self.tell("locks/chubby", 2, "--until 1s", expect=None)
         self.find("No client held a lock")

@@ -221,6 +221,7 @@ class Outages(Case):
             {"at": "1s", "pause": "app", "for": "4s"}, {"at": "7s", "pause": "app"}])
         self.assertIn("final_outage", told)
         self.assertAlmostEqual(told["metrics"]["availability"], 0.7, delta=0.06)
+        self.assertAlmostEqual(told["metrics"]["failed"], 0.3, delta=0.06)
 
     def test_a_healthy_service_whose_last_request_is_its_slowest_is_not_down(self):
         self.ask(pool({"app": (3, "200ms")}, 2, timeout="9s"), "--seeds 1..500 --profile none",
@@ -237,10 +238,38 @@ class Outages(Case):
                         faults=[{"at": "2s", "isolate": "c1", "for": "4s"}])
         self.assertEqual(told["outages"][-1]["of"], "requests of c1")
 
-    def test_a_lost_write_that_nobody_reads_still_misses_the_bound(self):
-        told = self.ask(simulator.shipped("replication/failover"), "--set workload.keys=1000000",
+    def test_a_bound_on_lost_writes_gets_a_note_unless_every_write_is_read(self):
+        scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
+        told = self.ask(scenario, "--set workload.keys=1000000")
+        self.assertIn("workload.final_reads", " ".join(told["notes"]))
+        told = self.ask(scenario, "--set write_once=true --set workload.final_reads.at=4s",
+                        code=3, duration="8s")
+        self.assertNotIn("workload.final_reads", " ".join(told["notes"]))
+
+    def test_an_outage_that_outlasts_the_workload_cannot_be_judged(self):
+        scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}
+        for arrivals in {"poisson": "100/s"}, {"closed": {"think": "10ms"}}:
+            scenario["workload"] |= {"stop": "3s", "timeout": "1s", "arrivals": arrivals}
+            self.ask(scenario, code=2, faults=[{"at": "2s", "crash": "lb"}])
+            self.ask(scenario, faults=[{"at": "1s", "crash": "lb", "for": "500ms"}])
+
+    def test_a_queue_that_is_too_long_to_follow_is_not_taken_for_failures(self):
+        nodes = {"app": {"algorithm": "endpoint", "config": {"service": "10ms"}}}
+        told = self.ask({"duration": "10s", "nodes": nodes},
+                        workload={"arrivals": {"poisson": "2000/s"}, "timeout": "1h"})
+        self.assertLess(told["metrics"]["failed"], 0.01)
+
+    def test_a_lossy_store_that_nobody_reads_meets_no_bound_on_lost_writes(self):
+        told = self.ask(simulator.shipped("replication/unclean_election"),
+                        """--set 'workload.operations={"write": 1}'""",
                         code=3, expect={"lost_writes": 0})
-        self.assertEqual(told["metrics"]["lost_writes"], 0)
+        self.assertNotIn("lost_writes", told["metrics"])
+
+    def test_a_lossy_service_whose_last_request_fails_is_not_down(self):
+        scenario = pool({"app": (1, "1ms")}, 100) | {"network": {"loss": "5%"}}
+        scenario["workload"] |= {"stop": "3s", "timeout": "1s", "retry_after": "1s"}
+        self.ask(scenario, "--seeds 1..100 --profile none", "sweep",
+                 expect={"longest_outage": "<4s"})
 
     def test_a_fault_that_met_no_request_tested_nothing(self):
         early = {"at": "100ms", "crash": 1, "for": "200ms"}

@@ -195,7 +195,8 @@ class Bounds(Case):
 
     def test_open_requests_count_as_they_end(self):
         for bound in ({"failed": 0}, {"p99": "<10s"}):
-            self.play(self.DEAD, 3, "open at the end, but", expect=bound)
+            self.play(self.DEAD, 3, expect=bound)
+            self.assertGreater(self.summary()["metrics"]["failed"], 0)
             self.play(self.DEAD, 0, expect=bound, options="--set faults.1.for=2s")
 
     def test_neither_a_paused_client_nor_a_healing_hides_open_requests(self):

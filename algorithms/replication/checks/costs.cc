@@ -1,8 +1,7 @@
-// Measures what a replication scheme costs, and what it loses.
+// Measures what a replication scheme costs.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "algorithms/replication/checks/preceding_writes.h"
@@ -10,7 +9,6 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/protocol/checking/meter.h"
-#include "sim/protocol/checking/node_logs.h"
 
 namespace ballast::replication {
 namespace {
@@ -139,66 +137,6 @@ class UncleanElectionMeter final : public Meter {
 };
 
 const RegisterMeter<UncleanElectionMeter> unclean_meter({"replica"}, {metric::unclean_elections});
-
-// Counts the acknowledged writes that the last primary lacks, or that lost to the timestamp of an
-// earlier write.
-class DiscardMeter final : public Meter {
- public:
-  explicit DiscardMeter(std::span<const Group> groups) : stores_(groups) {}
-
-  void subscribe(Subscriptions& to) override {
-    logs_ = to.tracker<NodeLogs>();
-    writes_ = to.tracker<PrecedingWrites>();
-    to.subscribe<Elected, WriteAcknowledged, QuorumWritten, VersionDropped>(this);
-  }
-
-  void on(const Elected& elected, const StatedFact& heard) {
-    Store& store = stores_.of(heard.node);
-    if (elected.term < store.epoch || !store.has(heard.node)) return;
-    store.epoch = elected.term;
-    store.primary = heard.node;
-  }
-  void on(const WriteAcknowledged& write, const StatedFact& heard) {
-    stores_.of(heard.node).acknowledged.push_back(write);
-  }
-  void on(const QuorumWritten& write, const StatedFact&) {
-    if (write.version < writes_->before(write.request).version) outdated_.insert(write.request);
-  }
-  void on(const VersionDropped& old, const StatedFact&) { keeps_siblings_ = old.by_vector_clock; }
-
-  // A retried write may be in the log several times, and is lost only if no copy is left.
-  void report(MetricValues& out, Time) override {
-    std::set<RequestId> lost;
-    if (!keeps_siblings_) lost = outdated_;
-    for (const Store& store : stores_) {
-      const auto is_kept = [&](const WriteAcknowledged& write) {
-        return logs_->stated_term(store.primary, write.index) == write.written_in;
-      };
-      for (const WriteAcknowledged& write : store.acknowledged) {
-        if (!is_kept(write)) lost.insert(write.request);
-      }
-      for (const WriteAcknowledged& write : store.acknowledged) {
-        if (is_kept(write)) lost.erase(write.request);
-      }
-    }
-    out.set(discarded_writes, lost.size());
-  }
-
- private:
-  struct Store : ReplicaGroup {
-    Term epoch;
-    NodeId primary;
-    std::vector<WriteAcknowledged> acknowledged;
-  };
-
-  Stores<Store> stores_;
-  NodeLogs* logs_ = nullptr;
-  const PrecedingWrites* writes_ = nullptr;
-  std::set<RequestId> outdated_;
-  bool keeps_siblings_ = false;
-};
-
-const RegisterMeter<DiscardMeter> discard_meter({"replica", "quorum_store"}, {discarded_writes});
 
 }  // namespace
 }  // namespace ballast::replication

@@ -153,11 +153,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   const std::vector<Scenario> variants = load_values(arguments, axis);
   const Scenario& base = variants.front();
   std::vector<Metric> metrics = metrics_for_all(variants);
-  std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), metrics);
-  // The losses that no read has shown must not go unmentioned.
-  if (const auto discarded = find_metric(discarded_writes.name, metrics);
-      discarded && find_metric("lost_writes", asked))
-    add_metrics(asked, std::vector{*discarded});
+  const std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), metrics);
   add_metrics(metrics, asked);
   const bool plot = arguments.has("--plot");
   std::string out = arguments.text("--out");
@@ -188,6 +184,9 @@ ExitCode execute_compare(const Arguments& arguments) {
   note_reordering(variants, axis, metrics, trials, result);
   if (*interrupted() != 0) return ExitCode::interrupted;
   ExitCode code = warn_of_runs(variants, axis, seeds, compared, result);
+  if (find_metric("lost_writes", asked) && std::ranges::any_of(variants, may_miss_lost_writes) &&
+      std::ranges::count(result.notes, lost_writes_are_inexact) == 0)
+    result.notes.emplace_back(lost_writes_are_inexact);
   if (directory) {
     directory->write("summary.json", result_json(result));
     directory->write("compare.csv", table_csv(result.tables.front()));

@@ -300,7 +300,8 @@ ResultTable line_table(const Curves& curves) {
   return table;
 }
 
-// Whether the goodput at the heaviest load differs between the seeds by over a seventh.
+// Whether the goodput at the heaviest load differs between the seeds by over a seventh. This only
+// decides on a note. It stands in for an interval, for which a curve usually has too few seeds.
 bool seeds_disagree(const CurveLine& line, std::span<const Metric> metrics) {
   if (!line.is_saturated || line.points.empty()) return false;
   const CurvePoint& heaviest = line.points.back();

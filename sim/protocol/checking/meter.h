@@ -49,13 +49,6 @@ struct MetricInfo {
   bool higher_is_better = false;  // `compare` names the winner by this
 };
 
-// The general metric lost_writes has only the losses that clients saw. A meter that looks inside a
-// store can report this metric, so that an unseen loss misses a bound on lost_writes too.
-inline constexpr MetricInfo discarded_writes{
-    "discarded_writes", MetricUnit::count,
-    "Acknowledged writes that the store has dropped, whether or not a read missed them. A bound on "
-    "lost_writes applies to these too."};
-
 struct MetricValue {
   // The largest value. It exceeds every duration, and every bound that a scenario can give.
   static constexpr std::uint64_t most = ~std::uint64_t{0} >> 1;
