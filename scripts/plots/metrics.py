@@ -73,8 +73,7 @@ def footnote(fig, results, *more):
         sentences.append("A failed request counts as at least its timeout in the latency.")
     unfinished = max(s.unfinished for s in results.series)
     if unfinished:
-        sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end; "
-                         "those older than the slowest answer count as failed.")
+        sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end.")
     if results.warning:
         sentences.append("WARNING: " + results.warning)
     fig.supxlabel(textwrap.fill(" ".join(sentences), int(fig.get_figwidth() * 16)), x=0.01,
