@@ -42,11 +42,19 @@ def test_a_fault_in_an_unused_group_does_not_matter(number):
     assert answer(everyday.run(with_decoy)) == answer(everyday.run(scenario))
 
 
-def sped_up(text, factor):
-    """Divides all times of a resolved scenario, and multiplies its rates."""
+def first_late_fault(scenario):
+    """Runs the scenario, and returns the first fault that has not fired at its time, or None."""
+    times = {everyday.nanoseconds(each["fault"]["at"])
+             for each in everyday.run(scenario)["faults"] if each["fired"]}
+    return next((each for each in scenario["faults"]
+                 if everyday.nanoseconds(each["at"]) not in times), None)
+
+
+def slowed(text, factor):
+    """Multiplies all times of a resolved scenario, and divides its rates."""
     text = re.sub(f'"({everyday.DURATION})"',
-                  lambda time: f'"{everyday.nanoseconds(time[1]) // factor}ns"', text)
-    return json.loads(re.sub(r'"(\d+)/s"', lambda rate: f'"{int(rate[1]) * factor}/s"', text))
+                  lambda time: f'"{everyday.nanoseconds(time[1]) * factor}ns"', text)
+    return json.loads(re.sub(r'"(\d+)/s"', rf'"\1/{factor}s"', text))
 
 
 def test_the_unit_of_time_does_not_matter(number):
@@ -59,12 +67,15 @@ def test_the_unit_of_time_does_not_matter(number):
         if "loss" in fault:
             fault["loss"]["rate"] = "100%"
             scenario["network"]["loss"] = "10%"
-    # A fault gives up after waiting 5 s for a leader. Both runs are shorter than that.
-    everyday.run(scenario)
+    # A fault gives up after waiting 5 s for a leader, so only those stay that need not wait.
+    while late := first_late_fault(scenario):
+        scenario["faults"].remove(late)
+    # Both runs are slowed down. Otherwise rounding to the nanosecond would swap two events in
+    # a few scenarios, and the runs would part ways.
     resolved = pathlib.Path("out/scenario.resolved.json").read_text()
-    factor = 5
-    usual = everyday.run(sped_up(resolved, 2 * factor))
-    slow = everyday.run(sped_up(resolved, 2))
+    factor = 10
+    usual = everyday.run(slowed(resolved, 10))
+    slow = everyday.run(slowed(resolved, 10 * factor))
     # A percentile is the end of a bucket, and a random time is rounded to the nanosecond.
     scaled = {name: pytest.approx(value * factor, rel=1 / 100) if name.endswith("_ns")
               else pytest.approx(value / (factor if name in RATES else 1), abs=1e-3)
