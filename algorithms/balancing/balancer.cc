@@ -200,7 +200,7 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
   Attempt* attempt = attempt_at(*pending, from);
   const auto is_there = [&](const Attempt& each) { return members_[each.endpoint].node == from; };
   const bool may_stand_in =
-      attempt == nullptr && (config_.is_other_member(from) || !find_member(from));
+      attempt == nullptr && (config_.needs_sidecar(from) || !find_member(from));
   if (may_stand_in && find_attempt(*pending, is_there) == nullptr) {
     attempt = find_attempt(*pending, [](const Attempt& each) { return each.is_out(); });
   }
@@ -381,7 +381,7 @@ bool Balancer::has_outstanding_attempt(PendingRequest& pending) {
 // Direct routing: the endpoint answers the client, and the balancer never learns the outcome.
 void Balancer::forward(PendingRequest& pending, Step<Balancer>& step) {
   excluded_.clear();
-  if (config_.falls_back()) exclude(pending, false);
+  if (config_.falls_back_to_backups()) exclude(pending, false);
   const std::uint32_t picked = pick(pending, pending.request, step);
   step.observe(Routed{pending.ticket, pending.request.id, members_[picked].node});
   step.forward(members_[picked].node, pending.request);

@@ -31,7 +31,8 @@ void Balancer::on_start(Step<Balancer>& step) {
   // changes the weights, if reselection uses up a turn without a request, or if a request waits for
   // its retry at no endpoint. The same holds wherever the policy is not asked, or not free.
   const bool is_unchecked = config_.hedge || config_.slow_start || config_.limits_connections() ||
-                            config_.connections || config_.max_fails > 0 || config_.falls_back() ||
+                            config_.connections || config_.max_fails > 0 ||
+                            config_.falls_back_to_backups() ||
                             (config_.retries > 0 && (config_.reselections > 0 || config_.backoff ||
                                                      config_.retry_to != balancing::RetryTo::any));
   step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
@@ -157,7 +158,7 @@ bool Balancer::is_available(std::size_t i) const { return !is_off(i) && health_.
 // unless exclude() decides that for each request.
 std::size_t Balancer::members_in_use() const {
   const std::size_t regular = members_.size() - config_.backups;
-  if (config_.backups == 0 || config_.falls_back()) return members_.size();
+  if (config_.backups == 0 || config_.falls_back_to_backups()) return members_.size();
   std::size_t first = 0;
   while (first < members_.size() && !is_available(first)) ++first;
   if (first < regular || first == members_.size()) return regular;

@@ -20,7 +20,7 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   if (config_.connections && use_connection(pending, step)) return;
   const bool has_limits = config_.limits_connections();
   excluded_.clear();
-  if (has_limits || config_.falls_back() ||
+  if (has_limits || config_.falls_back_to_backups() ||
       (pending.picks > 0 && config_.retry_to != RetryTo::any)) {
     if (!exclude(pending, false)) return end(pending, Ending::rejected, step);
     const bool waits_for_own = policy_->hashes() && config_.queue_timeout != Duration{};
@@ -117,7 +117,8 @@ bool Balancer::exclude(const PendingRequest& pending, bool full_ones) {
   excluded_.assign(members_.size(), 0);
   const bool avoids_last = config_.retry_to == RetryTo::redispatch && candidates_.size() > 1 &&
                            pending.latest != no_attempt;
-  const std::size_t regular = members_.size() - (config_.falls_back() ? config_.backups : 0);
+  const std::size_t regular =
+      members_.size() - (config_.falls_back_to_backups() ? config_.backups : 0);
   const bool may_repeat = members_.size() == 1 && pending.picks <= pending.spare;
   bool any_left = false;
   bool any_regular = false;

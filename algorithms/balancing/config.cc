@@ -14,6 +14,13 @@
 namespace ballast::balancing {
 namespace {
 
+// A lower cap makes sweeps shorter, but gives a balancer less time to recover from a fault.
+constexpr Duration max_product_inactivity_timeout = 10_s;
+// The other intervals and timeouts of probes have the same lower limit.
+constexpr Duration min_probe_interval = 1_us;
+// The summary is a single line, which a longer list would make hard to read.
+constexpr std::size_t max_listed_ring_shares = 20;
+
 void note_weights(const BalancerConfig& config, const Notes& notes) {
   const Weighing weighing = make_policy(config.policy)->weighing();
   if (weighing == Weighing::current) return;
@@ -64,12 +71,14 @@ void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
     notes.unused({"min_endpoints"}, "deviations and failure_share are 0");
 }
 
-// Such a balancer fails most requests, and nothing else in the output would name the cause.
+// A timeout below the service time fails most requests, and nothing else in the output would
+// name the cause.
 void note_short_timeout(const BalancerConfig& config, const Peers& peers, const Notes& notes) {
   if (config.mode == Mode::direct) return;
-  const std::string is = "is " + to_text(config.timeout);
+  const std::string timeout_is = "is " + to_text(config.timeout);
   if (peers.job_model == InferenceWorkload::name && config.timeout == BalancerConfig{}.timeout) {
-    return notes.add("timeout", is + " for a whole answer; a language model often needs longer");
+    return notes.add("timeout",
+                     timeout_is + " for a whole answer; a language model often needs longer");
   }
   std::optional<Duration> fastest;
   for (const PeerGroup& group : peers.groups) {
@@ -79,11 +88,11 @@ void note_short_timeout(const BalancerConfig& config, const Peers& peers, const 
     fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
   }
   if (fastest > config.timeout)
-    notes.add("timeout", is + ", less than the mean service time of every endpoint");
+    notes.add("timeout", timeout_is + ", less than the mean service time of every endpoint");
 }
 
-// The first option in use that depends on the outcome of requests; empty if there is none.
-std::string_view option_of_proxies(const BalancerConfig& config) {
+// Returns the first option in use that depends on the outcome of requests, or an empty string.
+std::string_view first_proxy_only_option(const BalancerConfig& config) {
   const std::pair<std::string_view, bool> options[] = {
       {"retries", config.retries > 0},
       {"hedge", config.hedge.has_value()},
@@ -120,19 +129,20 @@ void note_inputs(const BalancerConfig& config, const Notes& notes) {
   }
 }
 
-// The members of the group's first node, other than itself.
+// Returns the members of the group's first balancer, without that balancer itself.
 std::vector<NodeId> endpoints_of(const Peers& peers) {
   std::vector<NodeId> endpoints = peers.members();
   std::erase(endpoints, peers.own().nodes.front());
   return endpoints;
 }
 
-// The endpoints at the start of a run. They refer to the texts of `config`.
+// Returns the endpoints as they are at the start of a run. Their addresses point into `config`.
 std::vector<Host> hosts_of(const BalancerConfig& config, const Peers& peers) {
   std::vector<Host> hosts;
   for (const NodeId node : endpoints_of(peers)) {
     const std::size_t i = hosts.size();
-    hosts.push_back({node, config.weights.empty() ? 1 : config.weights[i], true});
+    hosts.push_back(
+        {.node = node, .weight = config.weights.empty() ? 1 : config.weights[i], .up = true});
     if (!config.addresses.empty()) hosts[i].address = config.addresses[i];
   }
   for (Host& host : hosts) host.up = std::ranges::count(config.disabled, host.node) == 0;
@@ -140,8 +150,9 @@ std::vector<Host> hosts_of(const BalancerConfig& config, const Peers& peers) {
   return hosts;
 }
 
-// A hash draws nothing while every endpoint is idle.
-struct NoChance {
+// Replaces the random generator outside a run. A hash policy needs no random numbers while every
+// endpoint is idle.
+struct NoRandomness {
   static std::uint64_t choose(std::uint64_t) { return 0; }
 };
 
@@ -163,6 +174,7 @@ std::string_view BalancerConfig::hashed_bytes(const std::string* key_name, std::
   }
   if (key_form == KeyForm::binary) return buffer = KeyBytes(number).view();
   if (key_form != KeyForm::address) return buffer = std::to_string(number);
+  // A numeric key stands for an IPv4 address in 10.0.0.0/8.
   return buffer = {10, static_cast<char>(number >> 16), static_cast<char>(number >> 8),
                    static_cast<char>(number)};
 }
@@ -172,11 +184,12 @@ Traits BalancerConfig::traits() const {
                 .longest_round_trip = timeout,
                 .forwarding = mode == Mode::direct ? Forwarding::direct : Forwarding::proxy,
                 .repeats_requests = retries > 0 || hedge};
-  // An autoscaler needs an interval and a start-up to replace an endpoint. Ten timeouts allow for
-  // that.
+  // An autoscaler needs an interval and a start-up to replace an endpoint. That must fit into the
+  // quiet period after random faults, which lasts ten inactivity timeouts.
   if (autoscale) {
-    traits.inactivity_timeout =
-        std::max(timeout, autoscale->interval / 10 + autoscale->startup_time / 10);
+    constexpr std::int64_t quiet_timeouts = 10;
+    traits.inactivity_timeout = std::max(
+        timeout, autoscale->interval / quiet_timeouts + autoscale->startup_time / quiet_timeouts);
   }
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
   traits.uses_tcp = product || probe_type == ProbeType::connect || connect_timeout > Duration{} ||
@@ -184,17 +197,19 @@ Traits BalancerConfig::traits() const {
   // A high threshold means panic even while most members are up.
   traits.ignores_health = probe_type == ProbeType::connect || probe_interval == Duration{} ||
                           Ratio{1, 2} < panic_threshold;
-  // HAProxy and nginx have no timeout for a whole request.
+  // HAProxy and nginx have no timeout for a whole request, so `timeout` may be hours. Random faults
+  // and the wait for progress scale with the inactivity timeout, so it needs a cap.
   if (retry_to != RetryTo::any && !autoscale) {
-    traits.inactivity_timeout = std::min(traits.longest_round_trip, Duration{10 * second_ns});
+    traits.inactivity_timeout = std::min(traits.longest_round_trip, max_product_inactivity_timeout);
     traits.holds_places = traits.longest_round_trip > traits.inactivity_timeout &&
                           (limits_connections() || max_in_flight > 0 || limiter || breaker);
   }
-  const Wide probes = probes_in_rounds()
-                          ? static_cast<Wide>(probe_interval.ns) * probe_failures
-                          : static_cast<Wide>(probe_timeout.value_or(probe_interval).ns);
-  if (probes > 0 && probes < static_cast<Wide>(traits.longest_round_trip.ns)) {
-    traits.longest_round_trip = {static_cast<std::int64_t>(probes)};
+  const Wide probe_deadline_ns = probes_in_rounds()
+                                     ? static_cast<Wide>(probe_interval.ns) * probe_failures
+                                     : static_cast<Wide>(probe_timeout.value_or(probe_interval).ns);
+  if (probe_deadline_ns > 0 &&
+      probe_deadline_ns < static_cast<Wide>(traits.longest_round_trip.ns)) {
+    traits.longest_round_trip = {static_cast<std::int64_t>(probe_deadline_ns)};
   }
   for (const Duration handshake : {connect_timeout, probe_connect_timeout.value_or(Duration{})}) {
     if (handshake.ns > 0)
@@ -204,7 +219,7 @@ Traits BalancerConfig::traits() const {
 }
 
 std::string BalancerConfig::problem() const {
-  if (probe_interval > Duration{} && probe_interval < Duration{1'000})
+  if (probe_interval > Duration{} && probe_interval < min_probe_interval)
     return "probe_interval must be at least 1us, or 0s for no probes";
   if (probes_in_rounds() && (observe || probe_type == ProbeType::connect))
     return "observe and the probe_type connect need the probe_schedule after_each";
@@ -220,24 +235,24 @@ std::string BalancerConfig::problem() const {
 }
 
 std::string BalancerConfig::validate(const Peers& peers) const {
-  if (const std::string_view option = option_of_proxies(*this);
+  if (const std::string_view option = first_proxy_only_option(*this);
       mode == Mode::direct && !option.empty()) {
     return std::string(option) +
            " needs the mode proxy: in the mode direct the balancer sees no answers";
   }
   const std::size_t endpoints = endpoints_of(peers).size();
   if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";
-  const std::string idles = autoscale          ? "autoscale"
-                            : backups > 0      ? "backups"
-                            : disabled.empty() ? ""
-                                               : "disabled";
+  const std::string disabling_option = autoscale          ? "autoscale"
+                                       : backups > 0      ? "backups"
+                                       : disabled.empty() ? ""
+                                                          : "disabled";
   for (const PeerGroup& group : peers.groups) {
     if (!group.is_member || &group == &peers.own()) continue;
     if (probe_type >= ProbeType::primary &&
         group.algorithm->has_messages_of(*peers.own().algorithm))
       return "probe_type asks for a role, but the nodes of " + in_quotes(group.name) + " have none";
-    if (idles.empty() || group.serves(Operation::work)) continue;
-    return idles +
+    if (disabling_option.empty() || group.serves(Operation::work)) continue;
+    return disabling_option +
            " needs members that serve jobs, each on its own; it could switch off the node of " +
            in_quotes(group.name) + " that has the data or leads";
   }
@@ -245,14 +260,14 @@ std::string BalancerConfig::validate(const Peers& peers) const {
     return "weights has " + std::to_string(weights.size()) + " weights for " +
            std::to_string(endpoints) + " endpoints";
   }
-  const auto misfit = [&](const char* option, std::size_t count) {
+  const auto wrong_count = [&](const char* option, std::size_t count) {
     return std::string(option) + " has " + std::to_string(count) + " values for " +
            std::to_string(endpoints) + " endpoints";
   };
   if (!addresses.empty() && addresses.size() != endpoints)
-    return misfit("addresses", addresses.size());
+    return wrong_count("addresses", addresses.size());
   if (max_connections.size() > 1 && max_connections.size() != endpoints)
-    return misfit("max_connections", max_connections.size());
+    return wrong_count("max_connections", max_connections.size());
   if (backups >= endpoints) return "backups must leave at least one other endpoint";
   if (backups > 0 && autoscale) return "backups cannot be combined with autoscale";
   if (!disabled.empty() && autoscale) return "disabled cannot be combined with autoscale";
@@ -270,10 +285,10 @@ std::string BalancerConfig::validate(const Peers& peers) const {
 std::string BalancerConfig::connect(const Peers& peers) {
   prompts = prompts_of(peers);
   key_names = peers.key_names;
-  other_members.clear();
+  sidecar_members.clear();
   for (const PeerGroup& group : peers.groups) {
     if (!group.is_member || group.algorithm->has_messages_of(*peers.own().algorithm)) continue;
-    other_members.insert(other_members.end(), group.nodes.begin(), group.nodes.end());
+    sidecar_members.insert(sidecar_members.end(), group.nodes.begin(), group.nodes.end());
   }
   return {};
 }
@@ -281,11 +296,14 @@ std::string BalancerConfig::connect(const Peers& peers) {
 bool BalancerConfig::can_reach(std::size_t goal) const {
   switch (static_cast<BalancerGoal>(goal)) {
     case BalancerGoal::nobody_up:
-      return panic_threshold.is_zero();  // in a panic, all endpoints count as up
+      // In panic mode, all endpoints count as up.
+      return panic_threshold.is_zero();
     case BalancerGoal::endpoint_ejected:
     case BalancerGoal::endpoint_returned:
       return probe_interval > Duration{};
-    case BalancerGoal::request_lost:  // a random kill seldom meets a request
+    case BalancerGoal::request_lost:
+      // A random kill seldom hits an endpoint while it has a request, so kills alone do not reach
+      // this goal reliably.
       return mode == Mode::proxy && on_marked_down == OnMarkedDown::end_requests &&
              probe_interval > Duration{};
     case BalancerGoal::request_retried:
@@ -300,17 +318,19 @@ std::string BalancerConfig::summary(const Peers& peers) const {
   const std::vector<Host> hosts = hosts_of(*this, peers);
   const std::vector<std::uint64_t> shares = make_policy(policy)->ring_shares(hosts);
   if (shares.empty()) return {};
-  const auto owns = [&](std::size_t i) {
+  // Shares are in millionths, and are rounded to tenths of a per cent.
+  const auto share_text = [&](std::size_t i) {
     return to_text(hosts[i].node) + " " +
            fixed_point(static_cast<std::int64_t>((shares[i] + 500) / 1'000), 1) + " %";
   };
-  if (shares.size() > 20) {
+  if (shares.size() > max_listed_ring_shares) {
     const auto [least, most] = std::minmax_element(shares.begin(), shares.end());
-    return "shares of the ring: from " + owns(static_cast<std::size_t>(least - shares.begin())) +
-           " to " + owns(static_cast<std::size_t>(most - shares.begin()));
+    return "shares of the ring: from " +
+           share_text(static_cast<std::size_t>(least - shares.begin())) + " to " +
+           share_text(static_cast<std::size_t>(most - shares.begin()));
   }
   std::string text = "shares of the ring: ";
-  for (std::size_t i = 0; i < shares.size(); ++i) text += (i == 0 ? "" : ", ") + owns(i);
+  for (std::size_t i = 0; i < shares.size(); ++i) text += (i == 0 ? "" : ", ") + share_text(i);
   return text;
 }
 
@@ -328,11 +348,11 @@ KeyMap BalancerConfig::route(const Peers& peers, std::span<const std::string> ke
     map.servers.push_back({host.node, std::string(host.address)});
   }
   if (up.empty()) return {{}, {}, "no endpoint is left, apart from backups"};
-  NoChance chance;
+  NoRandomness no_randomness;
   std::string buffer;
-  picker->changed(Change(hosts, up, peers.own().nodes.front(), chance));
+  picker->changed(Change(hosts, up, peers.own().nodes.front(), no_randomness));
   for (const std::string& key : keys) {
-    Pick pick(up, chance);
+    Pick pick(up, no_randomness);
     const auto [end, error] = std::from_chars(key.data(), key.data() + key.size(), pick.key);
     const bool is_number = error == std::errc{} && end == key.data() + key.size();
     pick.key_text = hashed_bytes(is_number && !peers.key_names ? nullptr : &key, pick.key, buffer);
@@ -346,7 +366,7 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   note_weights(*this, notes);
   note_retries(*this, notes);
   note_health(*this, notes);
-  note_unused_rules(*this, notes);
+  note_unused_product_options(*this, notes);
   if (!limits_connections())
     notes.unused({"max_pending", "max_queue"}, "no request waits without max_connections");
   if (limits_connections() && !queues_at_endpoints() && !make_policy(policy)->hashes())
@@ -354,7 +374,7 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   note_inputs(*this, notes);
   note_short_timeout(*this, peers, notes);
   if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
-  if (other_members.size() == endpoints_of(peers).size()) {
+  if (sidecar_members.size() == endpoints_of(peers).size()) {
     notes.unused({"cancel"},
                  "only an endpoint, an inference server or a balancer can cancel a request");
   }

@@ -23,7 +23,8 @@
 
 namespace ballast::balancing {
 
-using BalancerBug = MutantOption<struct BalancerBugTag>;  // names a class of mutants.cc
+// Selects one of the mutants in mutants.cc.
+using BalancerBug = MutantOption<struct BalancerBugTag>;
 
 BALLAST_ENUM(Mode, proxy, direct);
 BALLAST_ENUM(HashOn, key, client);
@@ -40,9 +41,9 @@ constexpr auto enumerators(Product) {
 struct BalancerConfig : AlgorithmConfig {
   PolicyChoice policy{"round_robin"};
   std::vector<std::uint64_t> weights;
-  Duration timeout{1'000'000'000};
+  Duration timeout = 1_s;
   std::uint32_t retries = 0;
-  Duration probe_interval{100'000'000};
+  Duration probe_interval = 100_ms;
   std::uint64_t probe_failures = 3;
   BalancerBug bug = {};
   std::optional<BackOff> backoff;
@@ -63,7 +64,8 @@ struct BalancerConfig : AlgorithmConfig {
   std::optional<AutoscaleOptions> autoscale;
   Mode mode = Mode::proxy;
   HashOn hash_on = HashOn::key;
-  std::optional<Product> like;  // only while the options are read; see products.cc
+  // read() applies the defaults of this product and then clears the field; see products.cc.
+  std::optional<Product> like;
   std::vector<std::string> addresses;
   KeyForm key_form = KeyForm::binary;
   std::uint32_t backups = 0;
@@ -78,7 +80,7 @@ struct BalancerConfig : AlgorithmConfig {
   std::optional<Duration> probe_down_interval;
   OnMarkedDown on_marked_down = OnMarkedDown::leave_requests;
   std::uint32_t max_fails = 0;
-  Duration fail_timeout{10 * second_ns};
+  Duration fail_timeout = 10_s;
   Duration connect_timeout;
   std::vector<RetryOn> retry_on{RetryOn::connect, RetryOn::reset, RetryOn::timeout,
                                 RetryOn::status};
@@ -96,7 +98,8 @@ struct BalancerConfig : AlgorithmConfig {
   std::uint32_t max_queue = 0;
   std::uint32_t total_connections = 0;
   std::optional<std::uint32_t> max_pending;
-  std::optional<Product> product;  // of `like`
+  // Remembers the value of `like` after read() has cleared it.
+  std::optional<Product> product;
 
   bool limits_connections() const { return !max_connections.empty() || total_connections > 0; }
   // HAProxy's leastconn fills the queues of the endpoints before its own.
@@ -104,22 +107,27 @@ struct BalancerConfig : AlgorithmConfig {
     return max_queue > 0 && (policy.text == "leastconn" || policy.text == "least_connections");
   }
   bool retries_on(RetryOn failure) const;
-  // As in nginx: whether a request goes to the backups once it has found no other endpoint.
-  bool falls_back() const { return backups > 0 && all_backups && retry_to == RetryTo::untried; }
-  // The bytes that a hash reads of a key with this name, or else of this number. The result may
-  // refer to `buffer`.
+  // Returns whether a request goes to the backups when all regular endpoints are full or have
+  // failed it, even though they are up. nginx does this.
+  bool falls_back_to_backups() const {
+    return backups > 0 && all_backups && retry_to == RetryTo::untried;
+  }
+  // Returns the bytes that a hash policy reads, in the form that `key_form` selects. The key is
+  // `key_name`, or `number` if that is null. The result may refer to `buffer`.
   std::string_view hashed_bytes(const std::string* key_name, std::uint64_t number,
                                 std::string& buffer) const;
   bool probes_in_rounds() const {
     return probe_interval > Duration{} && probe_schedule == ProbeSchedule::rounds;
   }
 
-  // Set by connect().
+  // connect() derives the next three fields from the rest of the scenario.
   std::shared_ptr<const std::vector<std::string>> key_names;
   SharedPrompts prompts;
-  std::vector<NodeId> other_members;  // those that do not know the messages of balancers; ascending
-  bool is_other_member(NodeId node) const {
-    return std::binary_search(other_members.begin(), other_members.end(), node);
+  // These members, such as Raft servers, do not understand the balancer's messages. A sidecar
+  // answers probes for them (responder.cc). The list is sorted.
+  std::vector<NodeId> sidecar_members;
+  bool needs_sidecar(NodeId node) const {
+    return std::binary_search(sidecar_members.begin(), sidecar_members.end(), node);
   }
 
   Traits traits() const override;
@@ -130,7 +138,7 @@ struct BalancerConfig : AlgorithmConfig {
   KeyMap route(const Peers& peers, std::span<const std::string> keys,
                std::span<const NodeId> down) const override;
   bool can_reach(std::size_t goal) const override;
-  std::unique_ptr<Process> sidecar(NodeId server) const override;  // responder.cc
+  std::unique_ptr<Process> sidecar(NodeId server) const override;
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "balancer";
@@ -362,9 +370,10 @@ struct BalancerConfig : AlgorithmConfig {
             "HAProxy's mode tcp or gRPC, and counts connections as load; null: for each request.")
           .under("Connections")};
 };
-// Notes the options, among those that `like` sets, that have no effect.
-void note_unused_rules(const BalancerConfig& config, const Notes& notes);
-// Also applies `like`.
+// Adds a note for each option that has no effect, among those that `like` can set.
+void note_unused_product_options(const BalancerConfig& config, const Notes& notes);
+// Reads the options and fills in the defaults that `like` selects. Returns false, with an error in
+// `r`, if an option is invalid or conflicts with another.
 bool read(const Value& v, BalancerConfig& out, Reader& r, const Limits& limits = {});
 
 }  // namespace ballast::balancing

@@ -77,8 +77,8 @@ struct DrainOptions {
 BALLAST_ENUM(ReportWhen, with_answers, periodic, idle);
 struct ReportOptions {
   ReportWhen when = ReportWhen::with_answers;
-  Duration interval{1'000'000'000};
-  Duration window{1'000'000'000};
+  Duration interval = 1_s;
+  Duration window = 1_s;
   void notes(Notes notes) const;
   static constexpr std::string_view name = "reports";
   static constexpr auto fields =
@@ -106,7 +106,7 @@ struct KindOptions {
 };
 
 struct SharedResourceOptions {
-  Distribution hold_time = Distribution::constant({1'000'000});
+  Distribution hold_time = Distribution::constant(1_ms);
   std::uint32_t concurrency = 1;
   static constexpr std::string_view name = "shared_resource";
   static constexpr auto fields =
@@ -121,7 +121,7 @@ struct SharedResourceOptions {
 };
 
 struct EndpointConfig : AlgorithmConfig {
-  Distribution service = Distribution::exponential({10'000'000});
+  Distribution service = Distribution::exponential(10_ms);
   Ratio speed{1, 1};
   std::uint32_t concurrency = 1;
   std::uint64_t queue_limit = 1'000'000;

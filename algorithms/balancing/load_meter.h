@@ -9,6 +9,8 @@
 
 namespace ballast::balancing {
 
+using namespace literals;
+
 class LoadMeter {
  public:
   LoadMeter() = default;
@@ -36,7 +38,7 @@ class LoadMeter {
   void move_to(Time now);
   Duration latency_at(std::uint64_t in_flight) const;
 
-  Duration window_{1'000'000'000};
+  Duration window_ = 1_s;
   std::uint32_t capacity_ = 1;
   std::uint64_t servers_ = 0;
   Time begun_;

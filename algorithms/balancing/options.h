@@ -12,6 +12,8 @@
 
 namespace ballast::balancing {
 
+using namespace literals;
+
 inline constexpr std::int64_t second_ns = 1'000'000'000;
 
 // --- Retries ------------------------------------------------------------------------------------
@@ -21,9 +23,9 @@ inline constexpr std::int64_t second_ns = 1'000'000'000;
 //   proportional  from 0.8 to 1.2 of it        equal   from a half of it to all of it
 BALLAST_ENUM(Jitter, none, full, equal, proportional);
 struct BackOff {
-  Duration base{25'000'000};
+  Duration base = 25_ms;
   std::uint32_t multiplier = 2;
-  Duration max{250'000'000};
+  Duration max = 250_ms;
   Jitter jitter = Jitter::full;
   static constexpr std::string_view name = "backoff";
   static constexpr auto fields = Fields{
@@ -38,7 +40,8 @@ struct BackOff {
 };
 
 namespace budget {
-struct Throttle {  // gRPC proposal A6
+// This budget follows the retry throttling of gRPC's proposal A6.
+struct Throttle {
   std::uint32_t max_tokens = 10;
   Ratio token_ratio{1, 10};
   static constexpr std::string_view name = "throttle";
@@ -51,7 +54,8 @@ struct Throttle {  // gRPC proposal A6
       field("token_ratio", &Throttle::token_ratio, "The tokens that a success earns.")
           .at_most(1'000'000)};
 };
-struct Share {  // Envoy's retry_budget
+// This budget follows Envoy's retry_budget.
+struct Share {
   Ratio percent{1, 5};
   std::uint32_t min_concurrency = 3;
   static constexpr std::string_view name = "share";
@@ -62,10 +66,11 @@ struct Share {  // Envoy's retry_budget
              field("min_concurrency", &Share::min_concurrency,
                    "The number of retries that is always allowed.")};
 };
-struct Leaky {  // Finagle's RetryBudget
+// This budget follows Finagle's RetryBudget.
+struct Leaky {
   Ratio percent{1, 5};
   std::uint32_t min_per_second = 10;
-  Duration ttl{10 * second_ns};
+  Duration ttl = 10_s;
   static constexpr std::string_view name = "leaky";
   static constexpr std::string_view doc =
       "Each request earns part of a retry, which expires; a reserve refills every second.";
@@ -75,7 +80,8 @@ struct Leaky {  // Finagle's RetryBudget
                    "Retries per second that are always allowed."),
              field("ttl", &Leaky::ttl, "How long earned retries stay usable.").at_least(second_ns)};
 };
-struct Tokens {  // M. Brooker, 2022-02-28
+// This budget follows the token bucket of M. Brooker (2022-02-28).
+struct Tokens {
   Ratio per_request{1, 10};
   std::uint32_t cap = 5;
   static constexpr std::string_view name = "tokens";
@@ -88,7 +94,7 @@ struct Tokens {  // M. Brooker, 2022-02-28
 using BudgetOptions = std::variant<budget::Throttle, budget::Share, budget::Leaky, budget::Tokens>;
 
 struct HedgeOptions {
-  Duration delay{10'000'000};
+  Duration delay = 10_ms;
   std::uint32_t max_attempts = 2;
   bool cancel = true;
   static constexpr std::string_view name = "hedge";
@@ -105,14 +111,15 @@ struct HedgeOptions {
 };
 
 // The failures of an attempt:
-//   connect          either of the last two
+//   connect          either refused or connect_timeout
 //   reset            the endpoint was killed or marked down while it had the request
 //   timeout          per_try_timeout passed
 //   status           the endpoint answered with an error, such as 503
 //   refused          the endpoint's machine refused the connection
-//   connect_timeout  that option's time passed
+//   connect_timeout  the TCP handshake took longer than connect_timeout
 BALLAST_ENUM(RetryOn, connect, reset, timeout, status, refused, connect_timeout);
-// Whether the endpoint may have got the request.
+// Returns whether the endpoint may have received the request, so that a retry could
+// execute it twice.
 constexpr bool was_sent(RetryOn failure) {
   return failure >= RetryOn::reset && failure <= RetryOn::status;
 }
@@ -137,7 +144,7 @@ struct ConnectionOptions {
 // --- Admission ----------------------------------------------------------------------------------
 
 struct RateLimitOptions {
-  Rate rate{100, {second_ns}};
+  Rate rate{100, 1_s};
   std::uint64_t burst = 1;
   static constexpr std::string_view name = "rate_limit";
   static constexpr auto fields =
@@ -156,7 +163,7 @@ struct BreakerOptions {
   Ratio failure_rate{1, 2};
   std::uint32_t window = 100;
   std::uint32_t min_calls = 100;
-  Duration open{60 * second_ns};
+  Duration open = 60_s;
   std::uint32_t half_open_calls = 10;
   static constexpr std::string_view name = "breaker";
   static constexpr auto fields = Fields{
@@ -179,7 +186,7 @@ struct BreakerOptions {
 
 struct ThrottleOptions {
   Ratio k{2, 1};
-  Duration window{120 * second_ns};
+  Duration window = 120_s;
   static constexpr std::string_view name = "throttle";
   static constexpr auto fields = Fields{
       field("k", &ThrottleOptions::k,
@@ -196,7 +203,7 @@ struct Aimd {
   std::uint32_t min = 20;
   std::uint32_t max = 200;
   Ratio backoff{9, 10};
-  Duration timeout{5 * second_ns};
+  Duration timeout = 5_s;
   static constexpr std::string_view name = "aimd";
   static constexpr std::string_view doc =
       "A success raises the limit by one if at least half is in use; a failure cuts it.";
@@ -285,9 +292,9 @@ BALLAST_ENUM(EjectionRule, below_share, within_share, one_at_least);
 
 struct OutlierOptions {
   std::uint32_t consecutive = 5;
-  Duration interval{10 * second_ns};
-  Duration base_ejection{30 * second_ns};
-  Duration max_ejection{300 * second_ns};
+  Duration interval = 10_s;
+  Duration base_ejection = 30_s;
+  Duration max_ejection = 300_s;
   Ratio max_share{1, 10};
   EjectionRule rule = EjectionRule::below_share;
   std::uint32_t min_endpoints = 5;
@@ -331,7 +338,7 @@ struct OutlierOptions {
 };
 
 struct SlowStartOptions {
-  Duration window{30 * second_ns};
+  Duration window = 30_s;
   Ratio aggression{1, 1};
   Ratio min_weight{1, 10};
   bool at_start = false;
@@ -358,9 +365,9 @@ struct AutoscaleOptions {
   std::uint32_t min = 1;
   std::uint32_t initial = 1;
   Ratio target{1, 1};
-  Duration interval{15 * second_ns};
-  Duration startup_time{30 * second_ns};
-  Duration stabilization_window{300 * second_ns};
+  Duration interval = 15_s;
+  Duration startup_time = 30_s;
+  Duration stabilization_window = 300_s;
   Ratio tolerance{1, 10};
   static constexpr std::string_view name = "autoscale";
   static constexpr auto fields = Fields{

@@ -1,5 +1,5 @@
 // The option `like`: the defaults of HAProxy, nginx and Envoy. scenarios/guide/proxies.md lists
-// them, and a test holds the first two to the real programs.
+// them, and a test compares those of HAProxy and nginx with the real programs.
 #include <algorithm>
 
 #include "algorithms/balancing/balancer.h"
@@ -7,9 +7,7 @@
 namespace ballast::balancing {
 namespace {
 
-constexpr Duration second{second_ns};
-
-void take_defaults(Product product, BalancerConfig& config) {
+void apply_product_defaults(Product product, BalancerConfig& config) {
   config.product = product;
   config.probe_interval = {};
   config.probe_schedule = ProbeSchedule::after_each;
@@ -29,18 +27,19 @@ void take_defaults(Product product, BalancerConfig& config) {
     case Product::nginx:
       config.policy = {"smooth_weighted_round_robin"};
       config.max_fails = 1;
-      config.keepalive_timeout = second * 60;
+      config.keepalive_timeout = 60_s;
+      // nginx has no limit but the number of servers. The option accepts no higher value.
       config.retries = 1'000;
       config.retry_on = {RetryOn::connect, RetryOn::reset, RetryOn::timeout};
       config.retry_to = RetryTo::untried;
-      config.per_try_timeout = config.connect_timeout = second * 60;
+      config.per_try_timeout = config.connect_timeout = 60_s;
       config.queue_timeout = Duration{};
       config.all_backups = true;
       return;
     case Product::envoy:
       config.policy = {"edf_weighted_round_robin"};
-      config.timeout = second * 15;
-      config.connect_timeout = second * 5;
+      config.timeout = 15_s;
+      config.connect_timeout = 5_s;
       config.panic_threshold = {1, 2};
       config.max_in_flight = config.keepalive = 1'024;
       config.all_backups = true;
@@ -48,7 +47,7 @@ void take_defaults(Product product, BalancerConfig& config) {
   }
 }
 
-// Gives the policy `name` its first option.
+// Selects the policy as if the scenario said {"policy": {name: option}}.
 void set_policy(const std::string& name, Value option, BalancerConfig& config, Reader& r) {
   Value policy{Value::Kind::object};
   option.key = name;
@@ -58,52 +57,57 @@ void set_policy(const std::string& name, Value option, BalancerConfig& config, R
 
 // Sets the options whose defaults follow from others, unless `given` has them.
 void derive_defaults(Product product, const Value& given, BalancerConfig& config, Reader& r) {
-  const auto lacks = [&](std::string_view key) { return given.find(key) == nullptr; };
+  const auto is_unset = [&](std::string_view key) { return given.find(key) == nullptr; };
   const bool has_connect_timeout = config.connect_timeout > Duration{};
-  const bool limits_probes = has_connect_timeout && config.probe_timeout &&
-                             config.probe_interval > Duration{} && lacks("probe_connect_timeout");
+  const bool derives_probe_connect_timeout = has_connect_timeout && config.probe_timeout &&
+                                             config.probe_interval > Duration{} &&
+                                             is_unset("probe_connect_timeout");
   if (product == Product::envoy) {
-    if (config.retries > 0 && lacks("backoff")) config.backoff.emplace();
-    if (limits_probes)
+    if (config.retries > 0 && is_unset("backoff")) config.backoff.emplace();
+    if (derives_probe_connect_timeout)
       config.probe_connect_timeout = std::min(config.connect_timeout, *config.probe_timeout);
     return;
   }
-  const std::string policy = lacks("policy") ? "" : given.find("policy")->text;
+  const std::string policy = is_unset("policy") ? "" : given.find("policy")->text;
   if (policy == "random")
     config.policy = {product == Product::nginx ? "weighted_random" : "random_draws"};
   if (product != Product::nginx) {
-    if (lacks("turnaround"))
-      config.turnaround = has_connect_timeout ? std::min(second, config.connect_timeout) : second;
-    if (lacks("queue_timeout") && has_connect_timeout)
+    if (is_unset("turnaround"))
+      config.turnaround = has_connect_timeout ? std::min(1_s, config.connect_timeout) : 1_s;
+    if (is_unset("queue_timeout") && has_connect_timeout)
       config.queue_timeout = config.connect_timeout;
-    if (limits_probes)
+    if (derives_probe_connect_timeout)
       config.probe_connect_timeout = std::min(config.connect_timeout, config.probe_interval);
     if (policy == "random" && product != Product::haproxy_3_4)
       set_policy("random_draws",
                  {.kind = Value::Kind::object,
                   .children = {{.kind = Value::Kind::boolean, .key = "by_rate"}}},
                  config, r);
-    // Only max_connections fills a server. Since 3.2, ties of leastconn go at random.
+    // In HAProxy only max_connections fills a server, so the policy's own limit is set
+    // out of reach.
     if (policy == "first") set_policy(policy, {Value::Kind::number, false, "1000000"}, config, r);
+    // Since HAProxy 3.2, leastconn breaks ties at random.
     if (policy == "leastconn" && product == Product::haproxy_3_4)
       set_policy("least_connections", {Value::Kind::string, false, "haproxy"}, config, r);
   }
-  // Neither product limits a whole request, so the timeout must not end one early.
-  if (!lacks("timeout")) return;
-  constexpr Duration most = second * 3'600;
-  const Duration answer = config.per_try_timeout > Duration{} ? config.per_try_timeout : most;
+  // Neither HAProxy nor nginx limits a whole request, so the timeout must cover all attempts.
+  if (!is_unset("timeout")) return;
+  // An hour stands for a wait without a limit, and keeps the timeout from overflowing.
+  constexpr Duration max_wait = 3'600_s;
+  const Duration answer = config.per_try_timeout > Duration{} ? config.per_try_timeout : max_wait;
   const Duration queue =
-      !config.limits_connections() ? Duration{} : config.queue_timeout.value_or(most);
+      !config.limits_connections() ? Duration{} : config.queue_timeout.value_or(max_wait);
   Duration attempt;
   for (const Duration part : {answer, queue, config.connect_timeout, config.turnaround}) {
-    attempt += std::min(part, most);
+    attempt += std::min(part, max_wait);
   }
   config.timeout = attempt * (config.retries + 1);
 }
 
-// Visits the options, among those that `like` sets, that the others leave without effect.
+// Calls visit(name, member, reason) for each option that `like` can set and that has no effect
+// in this configuration.
 template <class Visit>
-void each_unused_rule(const BalancerConfig& config, Visit visit) {
+void each_unused_product_option(const BalancerConfig& config, Visit visit) {
   using C = BalancerConfig;
   if (config.retries == 0 && config.max_fails == 0) visit("retry_on", &C::retry_on, "retries is 0");
   if (config.retries == 0 && config.backups == 0) visit("retry_to", &C::retry_to, "retries is 0");
@@ -129,23 +133,24 @@ void each_unused_rule(const BalancerConfig& config, Visit visit) {
 
 }  // namespace
 
-void note_unused_rules(const BalancerConfig& config, const Notes& notes) {
-  each_unused_rule(config, [&](std::string_view option, auto, std::string_view why) {
+void note_unused_product_options(const BalancerConfig& config, const Notes& notes) {
+  each_unused_product_option(config, [&](std::string_view option, auto, std::string_view why) {
     notes.unused({option}, why);
   });
   if (config.product == Product::envoy)
     notes.add("like", "follows Envoy's manual and source; no real Envoy has been run beside it");
 }
 
-// The options that `like` has set stand for themselves, so a written scenario needs no `like`.
+// The fields are read twice: first to find `like`, and then to override its defaults with the
+// user's values. `like` is then cleared, because the options now hold its defaults.
 bool read(const Value& v, BalancerConfig& out, Reader& r, const Limits&) {
   if (!read_fields(v, r, out, BalancerConfig::fields)) return false;
   if (const std::optional<Product> product = out.like) {
-    take_defaults(*product, out);
+    apply_product_defaults(*product, out);
     read_fields(v, r, out, BalancerConfig::fields);
     derive_defaults(*product, v, out, r);
     // Only the user's own options should get notes.
-    each_unused_rule(out, [&](std::string_view option, auto member, std::string_view) {
+    each_unused_product_option(out, [&](std::string_view option, auto member, std::string_view) {
       if (v.find(option) == nullptr) out.*member = BalancerConfig{}.*member;
     });
     out.like.reset();

@@ -75,7 +75,7 @@ class Responder : public Algorithm {
 }  // namespace
 
 std::unique_ptr<Process> BalancerConfig::sidecar(NodeId server) const {
-  if (!is_other_member(server)) return nullptr;
+  if (!needs_sidecar(server)) return nullptr;
   Responder::Config config;
   config.timeout = timeout;
   return make_sidecar<Responder>(config);

@@ -30,8 +30,8 @@ Limits count_limits(const Limits& given) {
   return {given.min < 0 ? 0 : given.min, CountDistribution::most};
 }
 
-bool read_count_law(std::string_view name, const Value& body, Distribution::Parameters& out,
-                    Reader& r, const Limits& limits) {
+bool read_count_distribution(std::string_view name, const Value& body,
+                             Distribution::Parameters& out, Reader& r, const Limits& limits) {
   if (name == "exponential") {
     std::int64_t mean = 0;
     if (!read(body, mean, r, {1, limits.max})) return false;
@@ -61,7 +61,8 @@ bool read_count_law(std::string_view name, const Value& body, Distribution::Para
 bool read(const Value& v, CountDistribution& out, Reader& r, const Limits& limits) {
   constexpr std::string_view expected =
       "a number such as 200 or a distribution such as {\"uniform\": [100, 300]}";
-  static constexpr std::string_view laws[] = {"uniform", "exponential", "lognormal", "recorded"};
+  static constexpr std::string_view distributions[] = {"uniform", "exponential", "lognormal",
+                                                       "recorded"};
   if (v.is(Value::Kind::number)) {
     std::int64_t count = 0;
     if (!read(v, count, r, count_limits(limits))) return false;
@@ -71,15 +72,16 @@ bool read(const Value& v, CountDistribution& out, Reader& r, const Limits& limit
   const std::optional<NamedBody> named = read_named(v, expected, r);
   if (!named) return false;
   if (named->body == nullptr) return r.wrong(v, expected);
-  for (const std::string_view name : laws) {
+  for (const std::string_view name : distributions) {
     if (name != named->name) continue;
     const Reader::Level level = r.enter(name);
     Distribution::Parameters parameters;
-    if (!read_count_law(name, *named->body, parameters, r, count_limits(limits))) return false;
+    if (!read_count_distribution(name, *named->body, parameters, r, count_limits(limits)))
+      return false;
     out.distribution = Distribution(std::move(parameters));
     return true;
   }
-  return r.unknown(named->name_at, named->name, laws);
+  return r.unknown(named->name_at, named->name, distributions);
 }
 
 void write_json(JsonWriter& w, const CountDistribution& v) {

@@ -89,8 +89,8 @@ TEST_CASE("hash tables of size zero, or too small, are errors") {
 }
 
 TEST_CASE("impossible service times are errors, and huge ones never finish") {
-  const auto service = [](const std::string& law) {
-    return Balanced{R"("policy": "random")", "\"service\": " + law};
+  const auto service = [](const std::string& distribution) {
+    return Balanced{R"("policy": "random")", "\"service\": " + distribution};
   };
   CHECK(complains(service(R"("-5ms")"), "expected a duration, not negative"));
   CHECK(complains(service(R"({"hyperexponential": {"mean": "10ms", "scv": 0.5}})"),

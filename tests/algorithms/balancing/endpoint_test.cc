@@ -54,7 +54,7 @@ TEST_CASE("an endpoint serves one request after the other, in order of arrival")
   CHECK(endpoint.take(4).timer(EndpointTimer::done)->min == 12_ms);
 }
 
-TEST_CASE("work is a quantile of the service law, and speed divides it") {
+TEST_CASE("work is a quantile of the service-time distribution, and speed divides it") {
   EndpointConfig config;
   config.service = Distribution::exponential(10_ms);
   for (const Ratio speed : {Ratio{1, 1}, Ratio{4, 1}, Ratio{2, 3}}) {

@@ -35,7 +35,7 @@ class BeforeStore : public Bench<Balancer> {
   static Config config(std::string_view options) {
     auto reading = read_text<Config>(options);
     REQUIRE(reading.problems == "");
-    reading.value.other_members = {n2, n3, n4};
+    reading.value.sidecar_members = {n2, n3, n4};
     return reading.value;
   }
 };

@@ -48,10 +48,10 @@ double closed_loop(unsigned n, double z) {
 }  // namespace
 
 TEST_CASE("processor sharing: 1 / (1 - rho) whatever the distribution of service") {
-  for (const auto& [name, law] :
+  for (const auto& [name, distribution] :
        {std::pair{"D", R"("1ms")"}, std::pair{"M", R"({"exponential": "1ms"})"},
         std::pair{"H2", R"({"hyperexponential": {"mean": "1ms", "scv": 4}})"}}) {
-    Queue q = endpoint_of(law, 500, sharing);
+    Queue q = endpoint_of(distribution, 500, sharing);
     q.requests = 200'000;
     check({std::string("M/") + name + "/1 processor sharing, rho .5", "insensitivity", q,
            LatencyStatistic::mean, 2.0});

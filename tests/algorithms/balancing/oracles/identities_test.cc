@@ -82,13 +82,13 @@ TEST_CASE("one seed has the same jobs under every policy") {
 TEST_CASE(
     "the least work of all queues is a central queue, to the nanosecond, whatever the "
     "distribution") {
-  for (const char* law :
+  for (const char* distribution :
        {R"({"exponential": "1ms"})", R"({"hyperexponential": {"mean": "1ms", "scv": 9}})"}) {
-    CAPTURE(law);
+    CAPTURE(distribution);
     Queue q;
-    q.service = law;
+    q.service = distribution;
     q.arrivals = R"({"poisson": "9000/s"})";
-    q.policy = std::string(R"({"least_work": {"choices": 10, "service": )") + law + "}}";
+    q.policy = std::string(R"({"least_work": {"choices": 10, "service": )") + distribution + "}}";
     q.endpoints = 10;
     const std::vector<std::int64_t> split = latencies(q);
     q.policy = "round_robin";
