@@ -17,10 +17,12 @@ using balancing::ProbeReply;
 using balancing::RetryOn;
 
 namespace {
-// Stale hints can form a cycle.
+// Servers with stale hints about the leader can redirect a request in a cycle. A higher limit
+// follows longer chains of hints, but wastes more round trips on a cycle.
 constexpr std::uint32_t max_redirects = 4;
 
-std::size_t counted_as(RetryOn failure) {
+// Returns the index of a failure in the arrays of Balancer::Counts.
+std::size_t failure_counter_index(RetryOn failure) {
   return static_cast<std::size_t>(failure > RetryOn::status ? RetryOn::connect : failure);
 }
 }  // namespace
@@ -33,7 +35,8 @@ Balancer::Balancer(const std::shared_ptr<const Config>& config)
       health_(config),
       retries_(config) {
   SIM_ASSERT(policy_, "the name of a policy is checked when it is read");
-  // Each step of a ramp is a change, which would disturb a policy that cannot follow it.
+  // Slow start calls Policy::changed() at each step of its ramp. That would only disturb a policy
+  // that does not read the current weights.
   if (policy_->weighing() != balancing::Weighing::current) config_.slow_start.reset();
   if (config_.rate_limit) rate_limit_.emplace(*config_.rate_limit);
   if (config_.breaker) breaker_.emplace(*config_.breaker);
@@ -44,24 +47,24 @@ Balancer::Balancer(const std::shared_ptr<const Config>& config)
 void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (const auto* reply = std::get_if<ProbeReply>(&message)) {
-    health_.answered(index_of(from), reply->round, false, step);
+    health_.answered(index_of(from), reply->round, /*draining=*/false, step);
   } else if (const auto* draining = std::get_if<Draining>(&message)) {
-    health_.answered(index_of(from), draining->round, true, step);
+    health_.answered(index_of(from), draining->round, /*draining=*/true, step);
   } else if (const auto* failed = std::get_if<balancing::ProbeFailed>(&message)) {
     health_.probe_failed(index_of(from), failed->round, step);
   } else if (const auto* report = std::get_if<LoadReport>(&message)) {
     policy_->reported(index_of(from), *report, now_);
   } else if (const auto* first = std::get_if<FirstToken>(&message)) {
-    stream(from, *first, step);
+    relay_first_token(from, *first, step);
   } else if (const auto* metrics = std::get_if<balancing::EngineReport>(&message)) {
     inference_.engines[index_of(from)] = {*metrics};
   } else {
-    serve_balancer(from, message, step);
+    answer_front_balancer(from, message, step);
   }
-  settle(step);
+  finish_step(step);
 }
 
-// Over datagrams all connections have the empty id, so a reset concerns all that the endpoint has.
+// Without TCP all connections have the empty id, so a reset ends every attempt at the endpoint.
 void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (find_member(error.peer) == nullptr) return;
@@ -70,24 +73,24 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
   Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, error.peer);
   if (attempt != nullptr && attempt->connection != error.connection) attempt = nullptr;
   const bool is_reset = error.failure == ConnectionFailure::reset;
-  if (is_reset || error.connection) forget(endpoint, error.connection, step);
+  if (is_reset || error.connection) forget_connection(endpoint, error.connection, step);
   if (is_reset && !error.connection) {
     lose_requests(endpoint, step);
   } else if (is_reset) {
-    while (const Users* users = users_.find(error.connection))
-      lose_attempts(pending_[users->attempts.front().value - first_.value], endpoint,
+    while (const ConnectionUsers* users = connection_users_.find(error.connection))
+      lose_attempts(pending_[users->attempts.front().value - first_ticket_.value], endpoint,
                     error.connection, step);
   } else if (attempt != nullptr) {
     const bool is_refused = error.failure == ConnectionFailure::refused;
     fail(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout, step);
   }
   if (!error.request.client) health_.connection_failed(endpoint, error.connection, step);
-  settle(step);
+  finish_step(step);
 }
 
-// Handles the messages of a balancer that has this one as a member. Without endpoints of its own,
-// this one asks for no new requests.
-void Balancer::serve_balancer(NodeId from, const Message& message, Step<Balancer>& step) {
+// Handles the messages of a balancer that has this one as a member. While none of its own endpoints
+// is up, this one answers probes with Draining, so that it gets no new requests.
+void Balancer::answer_front_balancer(NodeId from, const Message& message, Step<Balancer>& step) {
   if (const auto probe = probe_in(message)) {
     if (candidates_.empty() && probe->type != balancing::ProbeType::connect)
       return step.send(from, Draining{probe->round}, step.connection());
@@ -96,11 +99,11 @@ void Balancer::serve_balancer(NodeId from, const Message& message, Step<Balancer
     LoadReport report;
     report.in_flight = in_flight_;
     step.send(from, report);
-  } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
+  } else if (const auto* cancel = std::get_if<Cancel>(&message)) {
     for (std::size_t i = 0; i < pending_.size(); ++i) {
       PendingRequest& pending = pending_[i];
-      if (pending.ended || pending.path != ReturnPath{from, unwanted->ticket}) continue;
-      if (pending.request.id == unwanted->request) end(pending, Ending::cancelled, step);
+      if (pending.ended || pending.path != ReturnPath{from, cancel->ticket}) continue;
+      if (pending.request.id == cancel->request) end(pending, Ending::cancelled, step);
     }
   }
 }
@@ -113,16 +116,16 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       probe(step);
       break;
     case Timer::timeout:
-      expire(step);
+      expire_requests(step);
       break;
     case Timer::per_try:
       expire_attempt(attempts_[static_cast<std::uint32_t>(step.timer_key() - 1)], step);
       break;
     case Timer::retry:
-      retry(pending_[step.timer_key() - first_.value], step);
+      retry(pending_[step.timer_key() - first_ticket_.value], step);
       break;
     case Timer::hedge:
-      if (PendingRequest& pending = pending_[step.timer_key() - first_.value];
+      if (PendingRequest& pending = pending_[step.timer_key() - first_ticket_.value];
           has_outstanding_attempt(pending)) {
         send_hedge(pending, step);
       }
@@ -134,7 +137,7 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       scale(step);
       break;
     case Timer::started:
-      refresh(step);
+      refresh_members(step);
       break;
     case Timer::poll:
       poll(step);
@@ -146,16 +149,16 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       health_.update_skipped(endpoint, step);
       break;
   }
-  settle(step);
+  finish_step(step);
 }
 
 // --- Requests ------------------------------------------------------------------------------------
 
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   now_ = step.monotonic();
-  if (request.command.operation == Operation::administer && obeys(request, step)) return;
+  if (request.command.operation == Operation::administer && execute_command(request, step)) return;
   if (autoscaler_) autoscaler_->measure(in_flight_, now_);
-  const Ticket ticket{first_.value + pending_.size()};
+  const Ticket ticket{first_ticket_.value + pending_.size()};
   PendingRequest& pending = pending_.push();
   pending.ticket = ticket;
   pending.request = request;
@@ -167,10 +170,11 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   const bool all_down = candidates_.empty();
   if (all_down) step.reach(Goal::nobody_up);
   if (all_down || !admit(step)) {
-    pending.shed = true;
+    pending.is_rejected_on_arrival = true;
     end(pending, Ending::rejected, step);
   } else if (is_direct || !request.id.client) {
-    forward(pending, step);  // the operator waits for no answer
+    // A request without a client comes from the operator, who waits for no answer.
+    forward(pending, step);
   } else {
     retries_.budget().requested(now_);
     route(pending, step);
@@ -198,26 +202,28 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
   PendingRequest* pending = find(step.return_path().ticket, answer.request);
   if (pending == nullptr) return step.reach(Goal::late_answer_ignored);
   Attempt* attempt = attempt_at(*pending, from);
-  const auto is_there = [&](const Attempt& each) { return members_[each.endpoint].node == from; };
-  const bool may_stand_in =
+  const auto went_to_sender = [&](const Attempt& each) {
+    return members_[each.endpoint].node == from;
+  };
+  const bool may_answer_for_another =
       attempt == nullptr && (config_.needs_sidecar(from) || !find_member(from));
-  if (may_stand_in && find_attempt(*pending, is_there) == nullptr) {
-    attempt = find_attempt(*pending, [](const Attempt& each) { return each.is_out(); });
+  if (may_answer_for_another && find_attempt(*pending, went_to_sender) == nullptr) {
+    attempt = find_attempt(*pending, [](const Attempt& each) { return each.is_outstanding(); });
   }
   const Response& response = answer.response;
   // An abandoned attempt has lost its connection. But the server of a store answers once for all
   // copies of a request, so its success may be the answer to a later attempt.
   const bool succeeds = response.outcome == Outcome::ok;
-  if (attempt == nullptr && !(succeeds && may_stand_in)) {
+  if (attempt == nullptr && !(succeeds && may_answer_for_another)) {
     return step.reach(Goal::late_answer_ignored);
   }
   if (attempt != nullptr)
-    attempt->is_answered = is_there(*attempt) && attempt->connection == step.connection();
+    attempt->is_answered = went_to_sender(*attempt) && attempt->connection == step.connection();
   if (succeeds) {
     if (attempt != nullptr) {
       ++members_[attempt->endpoint].counts.successes;
       if (config_.observe) health_.observe(attempt->endpoint, {}, step);
-      finish_attempt(*attempt, /*good=*/true, /*cancelled=*/false, step);
+      finish_attempt(*attempt, AttemptEnd::succeeded, step);
     }
     retries_.budget().succeeded();
     pending->response = response;
@@ -228,51 +234,56 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
     pending->response.outcome = response.outcome;
     fail(*pending, *attempt, RetryOn::status, step);
   }
-  settle(step);
+  finish_step(step);
 }
 
 // A redirect is neither a failure nor a sample of the endpoint's speed. Following it uses up no
 // retry.
 void Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId from,
                                NodeId leader, Step<Balancer>& step) {
-  const std::optional<Detour> detour = detour_of(pending, attempt.endpoint, from, leader, step);
-  finish_attempt(attempt, /*good=*/false, /*cancelled=*/true, step);
-  if (!detour) {
+  const std::optional<RedirectTarget> target =
+      redirect_target(pending, attempt.endpoint, from, leader, step);
+  finish_attempt(attempt, AttemptEnd::cancelled, step);
+  if (!target) {
     pending.response.outcome = Outcome::redirect;
-    return try_again(pending, Ending::redirected, {}, step);
+    return retry_or_end(pending, Ending::redirected, {}, step);
   }
   ++pending.redirects;
-  const NodeId member = members_[detour->endpoint].node;
-  if (attempt_at(pending, member) != nullptr) return;  // a hedged copy is there already
+  const NodeId member = members_[target->endpoint].node;
+  // A hedged copy may be at that member already.
+  if (attempt_at(pending, member) != nullptr) return;
   step.observe(Routed{pending.ticket, pending.request.id, member, /*redirected=*/true});
-  send(pending, pending.request, detour->endpoint, detour->server, step);
+  send(pending, pending.request, target->endpoint, target->server, step);
 }
 
-// Where a request goes after `from` has redirected its attempt at the endpoint `asked`.
-std::optional<Balancer::Detour> Balancer::detour_of(const PendingRequest& pending,
-                                                    std::uint32_t asked, NodeId from, NodeId leader,
-                                                    Step<Balancer>& step) {
+// Returns where a request goes after `from` has redirected its attempt at the endpoint `asked`, or
+// nullopt if the balancer does not follow the redirect.
+std::optional<Balancer::RedirectTarget> Balancer::redirect_target(const PendingRequest& pending,
+                                                                  std::uint32_t asked, NodeId from,
+                                                                  NodeId leader,
+                                                                  Step<Balancer>& step) {
   if (pending.redirects == max_redirects) return std::nullopt;
   const Member& member = members_[asked];
   if (const Member* named = find_member(leader)) {
-    return named->up ? std::optional(Detour{index_of(leader), leader}) : std::nullopt;
+    return named->up ? std::optional(RedirectTarget{index_of(leader), leader}) : std::nullopt;
   }
-  // The store stands behind a direct balancer, which might pick the same follower for ever.
-  if (leader && !find_member(from) && member.up) return Detour{asked, leader};
+  // The store is behind a balancer in the mode `direct`, which might pick the same follower for
+  // ever. So the request bypasses that balancer.
+  if (leader && !find_member(from) && member.up) return RedirectTarget{asked, leader};
   // A spare or a removed node never learns of a leader, and a hash would pick it again. One more
   // member is asked, and no more, because during an election no member knows a leader.
   const std::size_t others = candidates_.size() - member.up;
   if (pending.redirects > 0 || others == 0) return std::nullopt;
-  std::size_t place = step.choose(others);
-  place += member.up && place >= member.place;
-  const std::uint32_t other = candidates_[place].endpoint;
-  return Detour{other, members_[other].node};
+  std::size_t index = step.choose(others);
+  index += member.up && index >= member.candidate_index;
+  const std::uint32_t other = candidates_[index].endpoint;
+  return RedirectTarget{other, members_[other].node};
 }
 
-void Balancer::stream(NodeId from, const FirstToken& message, Step<Balancer>& step) {
+void Balancer::relay_first_token(NodeId from, const FirstToken& message, Step<Balancer>& step) {
   PendingRequest* pending = find(message.ticket, message.request);
   Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, from);
-  if (attempt == nullptr || std::exchange(attempt->streaming, true)) return;
+  if (attempt == nullptr || std::exchange(attempt->has_first_token, true)) return;
   balancing::begin_reply(message.request, pending->path, step);
 }
 
@@ -284,7 +295,7 @@ void Balancer::set_timeout(Step<Balancer>& step) {
   step.set_timer(Timer::timeout, config_.timeout - (now_ - pending_.front().begun));
 }
 
-void Balancer::expire(Step<Balancer>& step) {
+void Balancer::expire_requests(Step<Balancer>& step) {
   timeout_is_set_ = false;
   for (std::size_t i = 0; i < pending_.size() && now_ - pending_[i].begun >= config_.timeout; ++i) {
     if (pending_[i].ended) continue;
@@ -295,11 +306,13 @@ void Balancer::expire(Step<Balancer>& step) {
   set_timeout(step);
 }
 
-// The request that an answer refers to; null if it has ended. Tickets repeat after a crash.
+// Returns the request that an answer refers to, or null if it has ended. Tickets repeat after a
+// crash, so the request id must match too.
 Balancer::PendingRequest* Balancer::find(Ticket ticket, RequestId request) {
-  const std::uint64_t place = ticket.value - first_.value;  // below first_ it wraps: too large
-  if (place >= pending_.size()) return nullptr;
-  PendingRequest& pending = pending_[place];
+  // For a ticket that has left the ring, the difference wraps around and is out of range.
+  const std::uint64_t index = ticket.value - first_ticket_.value;
+  if (index >= pending_.size()) return nullptr;
+  PendingRequest& pending = pending_[index];
   return pending.ended || pending.request.id != request ? nullptr : &pending;
 }
 
@@ -308,7 +321,7 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
   cancel_attempts(pending, ending, step);
   if (autoscaler_) autoscaler_->measure(in_flight_, now_);
   const bool good = ending == Ending::completed;
-  if (!pending.shed) {
+  if (!pending.is_rejected_on_arrival) {
     if (limiter_) limiter_->ended({good, now_ - pending.begun, in_flight_});
     if (breaker_)
       breaker_->ended(good || ending == Ending::cancelled || ending == Ending::redirected, now_);
@@ -322,9 +335,10 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
              pending.path);
 }
 
-// A job fails. Any other request passes on a redirect, which tells the client to try again, but not
-// its leader, whom the client cannot reach. Only a member can say that a write has failed, and
-// only after a single attempt: an earlier attempt, or another copy, may still take effect.
+// Returns what the client is told about a request that did not succeed. A job simply fails. For a
+// store, the balancer passes on the member's failure or redirect, but never the leader's id,
+// because the client cannot reach the leader. A write that was tried more than once has an unknown
+// outcome: an earlier attempt, or a hedged copy, may still take effect.
 Response Balancer::failure_of(const PendingRequest& pending, Ending ending) {
   const Operation operation = pending.request.command.operation;
   if (operation == Operation::work) return {Outcome::failed, 0, {}};
@@ -337,11 +351,12 @@ Response Balancer::failure_of(const PendingRequest& pending, Ending ending) {
 void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
   pending.ended = true;
   --in_flight_;
-  for (std::uint32_t slot = pending.latest; slot != no_attempt; slot = attempts_[slot].earlier) {
-    SIM_ASSERT(!attempts_[slot].is_out(), "a request outlives its attempts");
+  for (std::uint32_t slot = pending.last_attempt_slot; slot != no_attempt;
+       slot = attempts_[slot].previous_slot) {
+    SIM_ASSERT(!attempts_[slot].is_outstanding(), "a request outlives its attempts");
     attempts_.release(slot);
   }
-  pending.latest = no_attempt;
+  pending.last_attempt_slot = no_attempt;
   if (config_.hedge) step.cancel_timer({Timer::hedge, pending.ticket.value});
   if (config_.backoff || pending.is_queued || pending.bound_to != no_endpoint) {
     step.cancel_timer({Timer::retry, pending.ticket.value});
@@ -349,9 +364,10 @@ void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
   }
 }
 
-// Ends each step in which an endpoint may have got room.
-void Balancer::settle(Step<Balancer>& step) {
-  follow_health(step);
+// Runs at the end of each step that may have changed an endpoint's health or lowered its load, so
+// that no request stays queued while its endpoint has room.
+void Balancer::finish_step(Step<Balancer>& step) {
+  apply_health_changes(step);
   while (health_.take_marked_down()) lose_requests(no_endpoint, step);
   if (!queue_.empty()) serve_queue(step);
   drop_ended();
@@ -360,33 +376,35 @@ void Balancer::settle(Step<Balancer>& step) {
 void Balancer::drop_ended() {
   while (!pending_.empty() && pending_.front().ended) {
     pending_.pop();
-    first_ = first_.next();
+    first_ticket_ = first_ticket_.next();
   }
   SIM_ASSERT(in_flight_ <= pending_.size(), "each request in flight is pending");
 }
 
 // --- Attempts ------------------------------------------------------------------------------------
 
-// The outstanding attempt at this endpoint; null if there is none.
+// Returns the request's outstanding attempt at this endpoint, or null.
 Balancer::Attempt* Balancer::attempt_at(PendingRequest& pending, NodeId endpoint) {
   return find_attempt(pending, [&](const Attempt& attempt) {
-    return attempt.is_out() && members_[attempt.endpoint].node == endpoint;
+    return attempt.is_outstanding() && members_[attempt.endpoint].node == endpoint;
   });
 }
 
 bool Balancer::has_outstanding_attempt(PendingRequest& pending) {
-  return find_attempt(pending, [](const Attempt& attempt) { return attempt.is_out(); }) != nullptr;
+  return find_attempt(pending, [](const Attempt& attempt) { return attempt.is_outstanding(); }) !=
+         nullptr;
 }
 
 // Direct routing: the endpoint answers the client, and the balancer never learns the outcome.
 void Balancer::forward(PendingRequest& pending, Step<Balancer>& step) {
   excluded_.clear();
-  if (config_.falls_back_to_backups()) exclude(pending, false);
+  if (config_.falls_back_to_backups()) compute_exclusions(pending, FullEndpoints::allowed);
   const std::uint32_t picked = pick(pending, pending.request, step);
   step.observe(Routed{pending.ticket, pending.request.id, members_[picked].node});
   step.forward(members_[picked].node, pending.request);
   send_load_probes(step);
-  policy_->finished({picked, now_, {}, /*good=*/false, /*cancelled=*/true});
+  policy_->finished(
+      {.endpoint = picked, .now = now_, .latency = {}, .good = false, .cancelled = true});
   end(pending, Ending::forwarded, step);
 }
 
@@ -402,15 +420,16 @@ Request Balancer::copy_for_attempt(const PendingRequest& pending) const {
 void Balancer::send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
                     NodeId server, Step<Balancer>& step) {
   if (!config_.connections) ++load_of(endpoint);
-  ++outstanding_;
-  members_[endpoint].noticed = {members_[endpoint].queued, now_};
+  ++outstanding_attempts_;
+  members_[endpoint].queue_at_last_attempt = {members_[endpoint].queued, now_};
   const std::uint32_t slot = attempts_.acquire();
-  Attempt& attempt = attempts_[slot] = {.ticket = pending.ticket,
-                                        .sent = now_,
-                                        .slot = slot,
-                                        .earlier = std::exchange(pending.latest, slot),
-                                        .endpoint = endpoint,
-                                        .is_picked = !config_.connections};
+  Attempt& attempt =
+      attempts_[slot] = {.ticket = pending.ticket,
+                         .sent = now_,
+                         .slot = slot,
+                         .previous_slot = std::exchange(pending.last_attempt_slot, slot),
+                         .endpoint = endpoint,
+                         .is_picked_by_policy = !config_.connections};
   connect(pending, attempt, server, step);
   attempt.call = step.proxy(server, request, pending.ticket, attempt.connection);
   if (config_.per_try_timeout > Duration{}) {
@@ -424,7 +443,7 @@ void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
         balancing::time_left(config_.per_try_timeout, attempt.connection, attempt.sent, step);
     if (left > Duration{}) return step.set_timer({Timer::per_try, attempt.slot + 1}, left);
   }
-  PendingRequest& pending = pending_[attempt.ticket.value - first_.value];
+  PendingRequest& pending = pending_[attempt.ticket.value - first_ticket_.value];
   if (config_.cancel) {
     step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
   }
@@ -443,66 +462,70 @@ bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
 void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
                     Step<Balancer>& step) {
   const bool is_status = failure == RetryOn::status;
-  // nginx holds a status against the endpoint only if it goes on to the next.
-  attempt.counts_as_fail =
+  // nginx counts an error status towards max_fails only if it then tries the next endpoint.
+  attempt.counts_for_max_fails =
       !is_status || (config_.retry_to == balancing::RetryTo::untried
                          ? pending.picks < members_.size() &&
                                retries_.allows(pending.request, pending, failure, now_)
                          : config_.retries_on(failure));
   if (config_.connections && !is_status) close_connection(pending, attempt.endpoint, step);
-  ++members_[attempt.endpoint].counts.failed_attempts[counted_as(failure)];
+  ++members_[attempt.endpoint].counts.failed_attempts[failure_counter_index(failure)];
   if (config_.observe) health_.observe(attempt.endpoint, failure, step);
-  finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
+  finish_attempt(attempt, AttemptEnd::failed, step);
   retries_.budget().failed();
   const Ending ending = is_status                     ? Ending::rejected
                         : failure == RetryOn::timeout ? Ending::timed_out
                                                       : Ending::lost;
-  try_again(pending, ending, failure, step);
+  retry_or_end(pending, ending, failure, step);
 }
 
 // With hedging, the next copy is sent now, and other copies may succeed. Otherwise the request is
 // retried, or ends. A redirect is no failure, and may always be retried.
-void Balancer::try_again(PendingRequest& pending, Ending ending, std::optional<RetryOn> failure,
-                         Step<Balancer>& step) {
+void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optional<RetryOn> failure,
+                            Step<Balancer>& step) {
   // The endpoint may have executed a request that it did not answer.
   if (failure && failure != RetryOn::status) pending.response.outcome = Outcome::unknown;
   if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
-  const Attempt& last = attempts_[pending.latest];
-  const bool stays =
-      failure && retries_.stays(pending, {members_[last.endpoint].up, candidates_.size() == 1,
-                                          policy_->hashes()});
-  const bool is_hopeless =
-      (candidates_.empty() && !stays) ||
-      !retries_.allows(pending.request, pending, failure, now_) ||
-      (config_.retry_to == balancing::RetryTo::untried && !exclude(pending, false));
-  if (is_hopeless || !retries_.charge(pending, now_, in_flight_)) return end(pending, ending, step);
+  const Attempt& last = attempts_[pending.last_attempt_slot];
+  const bool stays = failure && retries_.stays(pending, {.is_up = members_[last.endpoint].up,
+                                                         .is_alone = candidates_.size() == 1,
+                                                         .is_hashed = policy_->hashes()});
+  const bool cannot_retry = (candidates_.empty() && !stays) ||
+                            !retries_.allows(pending.request, pending, failure, now_) ||
+                            (config_.retry_to == balancing::RetryTo::untried &&
+                             !compute_exclusions(pending, FullEndpoints::allowed));
+  if (cannot_retry || !retries_.charge(pending, now_, in_flight_))
+    return end(pending, ending, step);
   ++pending.retries;
   step.reach(Goal::request_retried);
-  if (failure) ++members_[last.endpoint].counts.retried_attempts[counted_as(*failure)];
+  if (failure) ++members_[last.endpoint].counts.retried_attempts[failure_counter_index(*failure)];
   pending.bound_to = stays ? last.endpoint : no_endpoint;
   if (!config_.backoff && !(stays && failure == RetryOn::refused)) return retry(pending, step);
-  // As in HAProxy, the request keeps its place, so a server that refuses does not look idle.
-  pending.holds_place = stays && !config_.connections;
-  if (pending.holds_place) ++load_of(pending.bound_to);
+  // As in HAProxy, the waiting request still counts as load. Otherwise a server that refuses
+  // connections would look idle, and attract more requests.
+  pending.counts_as_load = stays && !config_.connections;
+  if (pending.counts_as_load) ++load_of(pending.bound_to);
   step.set_timer({Timer::retry, pending.ticket.value},
                  config_.backoff ? retries_.backoff(pending.retries, step) : config_.turnaround);
 }
 
-// A wait is over. If no endpoint is left, the fate of the last attempt is no longer known.
+// Sends a retry that is due. Rejects the request instead if it has reached queue_timeout, or if no
+// endpoint is left. Its outcome is then unknown, because an earlier attempt may have taken effect.
 void Balancer::retry(PendingRequest& pending, Step<Balancer>& step) {
-  const std::uint32_t same = pending.bound_to;
+  const std::uint32_t bound_endpoint = pending.bound_to;
   const bool was_queued = pending.is_queued;
   stop_waiting(pending);
-  if (was_queued || (candidates_.empty() && same == no_endpoint)) {
-    if (same != no_endpoint) ++members_[same].counts.failed_attempts[counted_as(RetryOn::connect)];
+  if (was_queued || (candidates_.empty() && bound_endpoint == no_endpoint)) {
+    if (bound_endpoint != no_endpoint)
+      ++members_[bound_endpoint].counts.failed_attempts[failure_counter_index(RetryOn::connect)];
     pending.response.outcome = Outcome::unknown;
     end(pending, Ending::rejected, step);
-  } else if (same == no_endpoint) {
+  } else if (bound_endpoint == no_endpoint) {
     route(pending, step);
-  } else if (is_full(same)) {
-    enqueue(pending, same, step);
+  } else if (is_full(bound_endpoint)) {
+    enqueue(pending, bound_endpoint, step);
   } else {
-    send_unpicked(pending, same, step);
+    send_without_pick(pending, bound_endpoint, step);
   }
 }
 
@@ -510,25 +533,28 @@ void Balancer::retry(PendingRequest& pending, Step<Balancer>& step) {
 // superseded them, or the caller has cancelled the request.
 void Balancer::cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
   const bool superseded = ending == Ending::completed;
-  const bool tell = superseded ? config_.hedge && config_.hedge->cancel : config_.cancel;
+  const bool sends_cancel = superseded ? config_.hedge && config_.hedge->cancel : config_.cancel;
   each_attempt(pending, [&](Attempt& attempt) {
-    if (!attempt.is_out()) return;
-    finish_attempt(attempt, /*good=*/false, superseded || ending == Ending::cancelled, step);
-    if (tell)
+    if (!attempt.is_outstanding()) return;
+    const bool cancelled = superseded || ending == Ending::cancelled;
+    finish_attempt(attempt, cancelled ? AttemptEnd::cancelled : AttemptEnd::failed, step);
+    if (sends_cancel)
       step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
   });
 }
 
 void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
-  SIM_ASSERT(attempt.is_out(), "an attempt ends once");
-  --outstanding_;
+  SIM_ASSERT(attempt.is_outstanding(), "an attempt ends once");
+  --outstanding_attempts_;
   step.hang_up(std::exchange(attempt.call, {}));
   if (attempt.connection) disconnect(attempt, step);
   if (config_.per_try_timeout > Duration{}) step.cancel_timer({Timer::per_try, attempt.slot + 1});
 }
 
 // An attempt that has ended, for whatever reason, no longer counts as load.
-void Balancer::finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step) {
+void Balancer::finish_attempt(Attempt& attempt, AttemptEnd result, Step<Balancer>& step) {
+  const bool good = result == AttemptEnd::succeeded;
+  const bool cancelled = result == AttemptEnd::cancelled;
   hang_up(attempt, step);
   if (!config_.connections) {
     std::uint32_t& active = load_of(attempt.endpoint);
@@ -536,25 +562,30 @@ void Balancer::finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<
     --active;
   }
   const std::uint32_t max_fails = cancelled || members_.size() == 1 ? 0 : config_.max_fails;
-  const bool is_fail = !good && attempt.counts_as_fail;
-  if (attempt.is_picked) {
-    policy_->finished(
-        {attempt.endpoint, now_, now_ - attempt.sent, good, cancelled, is_fail ? max_fails : 0});
+  const bool is_fail = !good && attempt.counts_for_max_fails;
+  if (attempt.is_picked_by_policy) {
+    policy_->finished({.endpoint = attempt.endpoint,
+                       .now = now_,
+                       .latency = now_ - attempt.sent,
+                       .good = good,
+                       .cancelled = cancelled,
+                       .max_fails = is_fail ? max_fails : 0});
   }
   if (max_fails > 0) health_.count_outcome(attempt.endpoint, is_fail, step);
   if (!cancelled) health_.sample(attempt.endpoint, good, now_);
-  follow_health(step);
+  apply_health_changes(step);
 }
 
 // -------------------------------------------------------------------------------------------------
 
 Balancer::State Balancer::state() const {
   State state;
-  state.admitted = first_.value - 1 + pending_.size();
+  state.admitted = first_ticket_.value - 1 + pending_.size();
   state.in_flight = in_flight_;
   state.round = health_.round();
   for (const Member& member : members_) {
-    const std::uint32_t active = member.up ? candidates_[member.place].active : member.active;
+    const std::uint32_t active =
+        member.up ? candidates_[member.candidate_index].active : member.active;
     state.endpoints.push_back({member.node, member.up, active});
   }
   state.policy_digest = policy_->digest();

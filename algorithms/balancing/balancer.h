@@ -9,9 +9,9 @@
 //      +--> rejected   no endpoint is up, or admission control refuses it (admission.h)
 //      +--> forwarded  in the mode `direct`: the endpoint answers the client itself
 //
-// A slow or unreachable endpoint may still be working on a request that has ended. failure_of() has
-// what the client is then told. All attempts keep the client's request id, so a store that removes
-// duplicates executes a request once.
+// A slow or unreachable endpoint may still be working on a request that has ended. failure_of()
+// decides what the client is then told. All attempts keep the client's request id, so a store that
+// removes duplicates executes a request once.
 //
 // Every arriving request gets a ticket of its own, even if the network has duplicated it. A
 // balancer that crashes forgets its pending requests.
@@ -74,29 +74,42 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
     {"late_answer_ignored", "An endpoint answered a request that had ended or gone elsewhere."},
 }};
 
-//   probe    the next round of probes is due      sweep    of the outlier detector
-//   timeout  the oldest request may be overdue    scale    the autoscaler looks at the load
-//   per_try  by attempt: it has timed out         started  by endpoint: it has started up
-//   retry    by ticket: its wait is over          poll     of the inference servers
-//   hedge    by ticket: the next copy is due      check    by endpoint: its probe is due, or late
-//   skip     by endpoint: fail_timeout is over
+// The key of a timer says which request, attempt or endpoint it belongs to.
+//
+//   timer    key                 meaning
+//   probe                        The next round of probes, or the next step of slow start, is due.
+//   timeout                      The oldest request may be overdue.
+//   per_try  attempt's slot + 1  The attempt may have reached per_try_timeout.
+//   retry    ticket              The wait for a retry is over, or queue_timeout has passed.
+//   hedge    ticket              The next hedged copy is due.
+//   sweep                        The outlier detector compares the endpoints.
+//   scale                        The autoscaler looks at the load.
+//   started  endpoint + 1        An endpoint that the autoscaler added has started up.
+//   poll                         The inference servers are asked for their metrics.
+//   check    endpoint + 1        The endpoint's next probe is due, or its current one is late.
+//   skip     endpoint + 1        The endpoint's fail_timeout is over.
 BALLAST_ENUM(BalancerTimer, probe, timeout, per_try, retry, hedge, sweep, scale, started, poll,
              check, skip);
 
 struct EndpointView {
   NodeId node;
   bool up = true;
-  std::uint32_t active = 0;  // requests that were sent to it and have not ended
+  // Counts the requests that were sent to the endpoint and have not ended.
+  std::uint32_t active = 0;
   BALLAST_DESCRIBE(EndpointView, node, up, active);
 };
 struct BalancerState {
-  std::uint64_t admitted = 0;  // in this incarnation
+  // Counts the requests that have arrived since the balancer last started.
+  std::uint64_t admitted = 0;
   std::uint64_t in_flight = 0;
-  std::uint64_t round = 0;  // of probes
+  // Numbers the latest round of probes.
+  std::uint64_t round = 0;
   std::vector<EndpointView> endpoints;
-  std::uint64_t policy_digest = 0;  // of its state
-  std::uint64_t limit = 0;          // the concurrency limit, if there is a limiter
-  bool broken = false;              // the circuit breaker is not closed
+  std::uint64_t policy_digest = 0;
+  // Holds the adaptive concurrency limit, or 0 without a limiter.
+  std::uint64_t limit = 0;
+  // This is set while the circuit breaker is open or half open.
+  bool broken = false;
   BALLAST_DESCRIBE_AS("balancer", BalancerState, admitted, in_flight, round, endpoints,
                       policy_digest, limit, broken);
 };
@@ -150,65 +163,90 @@ class Balancer : public WithMutants<Balancer> {
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
 
  protected:
-  // These only serve metrics(). The arrays are by RetryOn, in which `connect` stands for both
-  // kinds.
+  // Only metrics() reads these counters. The arrays are indexed by the first four values of
+  // RetryOn; `refused` and `connect_timeout` both count as `connect`.
   struct Counts {
     std::uint64_t successes = 0;
     std::array<std::uint64_t, 4> failed_attempts = {};
     std::array<std::uint64_t, 4> retried_attempts = {};
   };
+  struct IdleConnection {
+    ConnectionId id;
+    Time since;
+  };
   struct Member {
     NodeId node;
-    bool up = false;        // offered to the policy
-    bool disabled = false;  // by the options or by a command
+    // The policy may pick only members that are up. That differs from being healthy: an unused
+    // backup is not up, and in panic mode an unhealthy member is.
+    bool up = false;
+    // The option `disabled` or the command `disable` has taken the member out of service.
+    bool disabled = false;
     std::uint64_t weight = 1;
-    std::size_t place = 0;     // index in candidates_, while it is up
-    std::uint32_t active = 0;  // its load, while it is not in candidates_
+    // While the member is up, its load is in candidates_[candidate_index], where the policy reads
+    // it. Otherwise `active` holds the load. load_of() returns the right one.
+    std::size_t candidate_index = 0;
+    std::uint32_t active = 0;
     Time up_since;
-    std::uint32_t queued = 0;                         // requests that wait for this endpoint
-    std::vector<std::pair<ConnectionId, Time>> idle;  // since when; see the option keepalive
-    std::pair<std::uint32_t, Time> noticed;           // `queued` at its last attempt
+    // Counts the queued requests that wait for this particular endpoint.
+    std::uint32_t queued = 0;
+    // The option keepalive keeps these open for later attempts. The oldest comes first.
+    std::vector<IdleConnection> idle_connections;
+    // Records `queued` and the time whenever an attempt is sent here; see shortest_queue().
+    std::pair<std::uint32_t, Time> queue_at_last_attempt;
     Counts counts;
   };
   static constexpr std::uint32_t no_endpoint = ~std::uint32_t{0};
   static constexpr std::uint32_t no_attempt = ~std::uint32_t{0};
-  // An attempt is kept until its request ends.
+  // An attempt is one copy of a request, sent to one endpoint. It is kept until the request ends,
+  // so that a retry can avoid the endpoints that were tried.
   struct Attempt {
     Ticket ticket;
     Time sent;
-    CallId call = {};  // while its answer is awaited
+    // The call is empty once the balancer has stopped waiting for the answer.
+    CallId call = {};
     ConnectionId connection = {};
-    std::uint32_t slot = 0;              // its own, in attempts_
-    std::uint32_t earlier = no_attempt;  // the slot of the request's attempt before it
-    std::uint32_t endpoint = 0;          // the index of the member
-    bool streaming = false;              // the first token has arrived
-    bool is_picked = true;               // the policy has picked it, and hears of its end
+    // Both are slots in attempts_. The attempts of a request form a linked list, newest first.
+    std::uint32_t slot = 0;
+    std::uint32_t previous_slot = no_attempt;
+    // Throughout the class, an endpoint is an index into members_.
+    std::uint32_t endpoint = 0;
+    bool has_first_token = false;
+    // The policy is told of the end of an attempt only if it picked the endpoint for that attempt.
+    bool is_picked_by_policy = true;
+    // The endpoint has answered on this attempt's connection, which can therefore be reused.
     bool is_answered = false;
     bool opens_connection = false;
-    bool was_idle = false;       // its connection
-    bool counts_as_fail = true;  // for max_fails, if it fails
-    bool is_out() const { return static_cast<bool>(call); }
+    bool reuses_idle_connection = false;
+    bool counts_for_max_fails = true;
+    bool is_outstanding() const { return static_cast<bool>(call); }
   };
   // A request in flight. An ended request stays in the ring until all older ones have ended.
   struct PendingRequest : balancing::Tries {
     Ticket ticket;
     Request request;
-    ReturnPath path;                            // to the balancer before this one, if any
-    Response response{Outcome::failed, 0, {}};  // the success, or else the latest outcome
-    std::uint32_t latest = no_attempt;          // the slot of its last attempt
+    // If another balancer has sent the request, the answer goes back through it.
+    ReturnPath path;
+    // Holds the successful response, or else the outcome of the latest failed attempt.
+    Response response{Outcome::failed, 0, {}};
+    std::uint32_t last_attempt_slot = no_attempt;
     std::uint32_t redirects = 0;
-    std::uint32_t bound_to = no_endpoint;  // while it waits
-    std::uint32_t connection = 0;          // among those of its client
+    // A request that waits in the queue, or for a retry, is meant for this endpoint. With
+    // no_endpoint, any endpoint will do.
+    std::uint32_t bound_to = no_endpoint;
+    // With the option `connections`, this selects one of the client's long-lived connections.
+    std::uint32_t client_connection = 0;
     bool is_queued = false;
-    bool holds_place = false;  // counts as load at bound_to
+    // A request that waits for a retry at the same endpoint still counts as load there.
+    bool counts_as_load = false;
     bool ended = false;
-    bool shed = false;  // rejected on arrival
+    bool is_rejected_on_arrival = false;
   };
 
   // Returns the latest attempt of a request that satisfies `matches`, or null.
   template <class Predicate>
   Attempt* find_attempt(const PendingRequest& pending, Predicate matches) {
-    for (std::uint32_t slot = pending.latest; slot != no_attempt; slot = attempts_[slot].earlier) {
+    for (std::uint32_t slot = pending.last_attempt_slot; slot != no_attempt;
+         slot = attempts_[slot].previous_slot) {
       if (matches(attempts_[slot])) return &attempts_[slot];
     }
     return nullptr;
@@ -221,28 +259,30 @@ class Balancer : public WithMutants<Balancer> {
     });
   }
 
-  // balancer.cc: requests.
-  void serve_balancer(NodeId from, const Message& message, Step<Balancer>& step);
+  // --- Requests (balancer.cc) ---
+  void answer_front_balancer(NodeId from, const Message& message, Step<Balancer>& step);
   bool admit(Step<Balancer>& step);
-  struct Detour {
-    std::uint32_t endpoint = 0;  // carries the load
-    NodeId server;               // gets the request: the endpoint, or a node behind it
+  // Says where a redirected request goes next. `server` receives it, and it counts as load at
+  // `endpoint`. They differ if the endpoint is itself a balancer, and the server is behind it.
+  struct RedirectTarget {
+    std::uint32_t endpoint = 0;
+    NodeId server;
   };
   void follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId from, NodeId leader,
                        Step<Balancer>& step);
-  std::optional<Detour> detour_of(const PendingRequest& pending, std::uint32_t asked, NodeId from,
-                                  NodeId leader, Step<Balancer>& step);
-  void stream(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
+  std::optional<RedirectTarget> redirect_target(const PendingRequest& pending, std::uint32_t asked,
+                                                NodeId from, NodeId leader, Step<Balancer>& step);
+  void relay_first_token(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
   void set_timeout(Step<Balancer>& step);
-  void expire(Step<Balancer>& step);
+  void expire_requests(Step<Balancer>& step);
   PendingRequest* find(Ticket ticket, RequestId request);
   void end(PendingRequest& pending, Ending ending, Step<Balancer>& step);
   static Response failure_of(const PendingRequest& pending, Ending ending);
   void release(PendingRequest& pending, Step<Balancer>& step);
   void drop_ended();
-  void settle(Step<Balancer>& step);
+  void finish_step(Step<Balancer>& step);
 
-  // balancer.cc: attempts.
+  // --- Attempts (balancer.cc) ---
   Attempt* attempt_at(PendingRequest& pending, NodeId endpoint);
   bool has_outstanding_attempt(PendingRequest& pending);
   void forward(PendingRequest& pending, Step<Balancer>& step);
@@ -253,27 +293,32 @@ class Balancer : public WithMutants<Balancer> {
   bool send_hedge(PendingRequest& pending, Step<Balancer>& step);
   void fail(PendingRequest& pending, Attempt& attempt, balancing::RetryOn failure,
             Step<Balancer>& step);
-  void try_again(PendingRequest& pending, Ending ending, std::optional<balancing::RetryOn> failure,
-                 Step<Balancer>& step);
+  void retry_or_end(PendingRequest& pending, Ending ending,
+                    std::optional<balancing::RetryOn> failure, Step<Balancer>& step);
   void retry(PendingRequest& pending, Step<Balancer>& step);
   void cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step);
   void hang_up(Attempt& attempt, Step<Balancer>& step);
-  virtual void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step);
+  // A cancelled attempt says nothing about the health of its endpoint.
+  enum class AttemptEnd : std::uint8_t { succeeded, failed, cancelled };
+  virtual void finish_attempt(Attempt& attempt, AttemptEnd result, Step<Balancer>& step);
 
-  // balancer_routing.cc: where an attempt may go.
+  // --- Picks, the queue and connections (balancer_routing.cc) ---
+  // With the option `connections`, all requests on a client's connection go to the same endpoint.
   struct Connection {
     std::uint32_t endpoint = 0;
     Time opened;
     ConnectionId id;
   };
-  using Connections = std::map<std::pair<NodeId, std::uint32_t>, Connection>;  // by client
-  struct Users {
+  // The key is the client and its PendingRequest::client_connection.
+  using Connections = std::map<std::pair<NodeId, std::uint32_t>, Connection>;
+  // A TCP connection stays open while an attempt or a client's long-lived connection uses it.
+  struct ConnectionUsers {
     std::vector<Ticket> attempts;
-    std::optional<Connections::key_type> client;  // of a long-lived connection
+    std::optional<Connections::key_type> client;
   };
   std::uint32_t& load_of(std::uint32_t endpoint) {
     Member& member = members_[endpoint];
-    return member.up ? candidates_[member.place].active : member.active;
+    return member.up ? candidates_[member.candidate_index].active : member.active;
   }
   void route(PendingRequest& pending, Step<Balancer>& step);
   void send_load_probes(Step<Balancer>& step);
@@ -281,8 +326,9 @@ class Balancer : public WithMutants<Balancer> {
   std::uint32_t pick(PendingRequest& pending, const Request& request, Step<Balancer>& step);
   bool is_full(std::uint32_t endpoint);
   bool has_tried(const PendingRequest& pending, std::uint32_t endpoint);
-  bool exclude(const PendingRequest& pending, bool full_ones);
-  void send_unpicked(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
+  enum class FullEndpoints : std::uint8_t { allowed, excluded };
+  bool compute_exclusions(const PendingRequest& pending, FullEndpoints full);
+  void send_without_pick(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
   std::uint32_t shortest_queue() const;
   void enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
   void stop_waiting(PendingRequest& pending);
@@ -295,29 +341,30 @@ class Balancer : public WithMutants<Balancer> {
   void close(Connections::iterator connection, Step<Balancer>& step);
   void connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
                Step<Balancer>& step);
-  void forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
+  void forget_connection(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
   void disconnect(const Attempt& attempt, Step<Balancer>& step);
 
-  // balancer_members.cc: the endpoints that get requests.
-  const Member* find_member(NodeId node) const;  // null for other nodes
+  // --- The set of usable endpoints (balancer_members.cc) ---
+  // Returns null if the node is not an endpoint of this balancer.
+  const Member* find_member(NodeId node) const;
   std::uint32_t index_of(NodeId node) const;
   void probe(Step<Balancer>& step);
   void poll(Step<Balancer>& step);
-  void follow_health(Step<Balancer>& step) {
-    if (health_.take_change()) refresh(step);
+  void apply_health_changes(Step<Balancer>& step) {
+    if (health_.take_change()) refresh_members(step);
   }
   void lose_requests(std::uint32_t killed, Step<Balancer>& step);
-  void lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
+  void lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId connection,
                      Step<Balancer>& step);
   virtual void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step);
   bool is_available(std::size_t i) const;
   std::size_t members_in_use() const;
-  void refresh(Step<Balancer>& step);
+  void refresh_members(Step<Balancer>& step);
   void renew_candidates(Step<Balancer>& step);
   std::uint64_t weight_of(Member& member);
   void scale(Step<Balancer>& step);
-  bool obeys(const Request& request, Step<Balancer>& step);
-  bool is_off(std::size_t i) const;
+  bool execute_command(const Request& request, Step<Balancer>& step);
+  bool is_switched_off(std::size_t i) const;
 
   explicit Balancer(const std::shared_ptr<const Config>& config);
 
@@ -325,12 +372,14 @@ class Balancer : public WithMutants<Balancer> {
   ClonePtr<balancing::Policy> policy_;
   balancing::Health health_;
   balancing::Retries retries_;
-  Time now_;  // the monotonic time of this step
+  // Each handler first reads the monotonic clock into this field.
+  Time now_;
 
-  // Requests in the order of their tickets, which is also the order of their deadlines.
+  // Requests are kept in the order of their tickets, which is also the order of their deadlines.
+  // Tickets are consecutive: if first_ticket_ is 7, the request with ticket 9 is pending_[2].
   Ring<PendingRequest> pending_;
   Slab<Attempt> attempts_;
-  Ticket first_{1};  // the ticket of pending_.front()
+  Ticket first_ticket_{1};
   std::uint64_t in_flight_ = 0;
   bool timeout_is_set_ = false;
   std::optional<balancing::TokenBucket> rate_limit_;
@@ -338,24 +387,32 @@ class Balancer : public WithMutants<Balancer> {
   std::optional<balancing::Throttle> throttle_;
   std::optional<balancing::Limiter> limiter_;
 
-  std::deque<Ticket> queue_;       // may still hold requests that have ended
-  std::uint64_t queued_ = 0;       // without those
-  std::uint64_t outstanding_ = 0;  // attempts
+  // A request that ends while it waits stays in queue_ until serve_queue() reaches it.
+  // queued_requests_ counts only those that still wait.
+  std::deque<Ticket> queue_;
+  std::uint64_t queued_requests_ = 0;
+  std::uint64_t outstanding_attempts_ = 0;
   Connections connections_;
-  HashMap<ConnectionId, Users> users_;     // of the TCP connections that are not idle
-  std::map<NodeId, std::uint32_t> turns_;  // by client: its requests so far
-  std::vector<std::uint8_t> excluded_;     // for the current pick
-  std::string key_text_;                   // likewise
+  // Idle connections have no entry here.
+  HashMap<ConnectionId, ConnectionUsers> connection_users_;
+  // Each client uses its long-lived connections in turn, by this count.
+  std::map<NodeId, std::uint32_t> requests_by_client_;
+  // These buffers back Pick::excluded and Pick::key_text, so that a pick need not allocate them.
+  std::vector<std::uint8_t> excluded_;
+  std::string key_text_;
 
   std::vector<Member> members_;
-  std::vector<balancing::Host> hosts_;            // the policy's view of the members
-  std::vector<balancing::Candidate> candidates_;  // the members that are up
-  std::vector<std::uint32_t> to_probe_;           // load probes that the last pick requested
-  bool ramping_ = false;                          // some endpoint is in slow start
+  // The policy sees all members as hosts, and those that are up as candidates.
+  std::vector<balancing::Host> hosts_;
+  std::vector<balancing::Candidate> candidates_;
+  // During a pick, the policy lists here the endpoints that it wants a LoadReport from.
+  std::vector<std::uint32_t> to_probe_;
+  bool any_in_slow_start_ = false;
   std::optional<balancing::Autoscaler> autoscaler_;
 
   balancing::InferenceView inference_;
-  Duration poll_interval_;  // 0: the policy reads no EngineReport
+  // The policy sets this through Change::poll(). At 0, the inference servers are not polled.
+  Duration poll_interval_;
 };
 
 }  // namespace ballast

@@ -10,8 +10,12 @@ namespace ballast {
 using Goal = balancing::BalancerGoal;
 
 namespace {
-// With slow start, all weights are scaled up so that fractions of a weight stay integers.
+// With slow start, all weights are scaled up so that fractions of a weight stay integers. A weight
+// of 1 then grows in steps of 1/256.
 constexpr std::uint64_t slow_start_scale = 256;
+// Without rounds of probes, slow start updates the weights this often. A shorter interval gives a
+// smoother ramp, but each update rebuilds the candidates and notifies the policy.
+constexpr Duration slow_start_update_interval{balancing::second_ns};
 }  // namespace
 
 void Balancer::on_start(Step<Balancer>& step) {
@@ -29,7 +33,8 @@ void Balancer::on_start(Step<Balancer>& step) {
   }
   // Checks cannot verify the policy's rule if a hedged request is at two endpoints, if slow start
   // changes the weights, if reselection uses up a turn without a request, or if a request waits for
-  // its retry at no endpoint. The same holds wherever the policy is not asked, or not free.
+  // its retry at no endpoint. The same holds if the balancer bypasses the policy, or excludes some
+  // endpoints from its pick.
   const bool is_unchecked = config_.hedge || config_.slow_start || config_.limits_connections() ||
                             config_.connections || config_.max_fails > 0 ||
                             config_.falls_back_to_backups() ||
@@ -42,14 +47,15 @@ void Balancer::on_start(Step<Balancer>& step) {
   const std::size_t in_use = members_in_use();
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    member.up = !is_off(i) && i < in_use;
+    member.up = !is_switched_off(i) && i < in_use;
     if (!config_.weights.empty()) member.weight = config_.weights[i];
     step.observe(WeightSet{member.node, member.weight});
     step.observe(HealthSet{member.node, member.up});
     hosts_.push_back({member.node, member.weight, member.up});
     const bool ramps = config_.slow_start && config_.slow_start->at_start;
+    // A negative time tells weight_of() that the member has its full weight from the start.
     member.up_since = ramps ? now_ : Time{} - Duration::max();
-    ramping_ = ramping_ || ramps;
+    any_in_slow_start_ = any_in_slow_start_ || ramps;
   }
   if (config_.outlier) {
     // Checks cannot verify the rule if a request has several attempts, because only its end is a
@@ -86,15 +92,15 @@ std::uint32_t Balancer::index_of(NodeId node) const {
 // Without rounds of probes, the timer only serves slow start.
 void Balancer::probe(Step<Balancer>& step) {
   if (!config_.probes_in_rounds()) {
-    if (ramping_) renew_candidates(step);
-    if (config_.slow_start) step.set_timer(Timer::probe, Duration{balancing::second_ns});
+    if (any_in_slow_start_) renew_candidates(step);
+    if (config_.slow_start) step.set_timer(Timer::probe, slow_start_update_interval);
     return;
   }
   health_.end_round(step);
   if (health_.take_marked_down()) {
-    follow_health(step);
+    apply_health_changes(step);
     lose_requests(no_endpoint, step);
-  } else if (ramping_) {
+  } else if (any_in_slow_start_) {
     renew_candidates(step);
   }
   step.broadcast(make_probe(health_.round(), config_.probe_type));
@@ -106,8 +112,8 @@ void Balancer::poll(Step<Balancer>& step) {
   step.set_timer(Timer::poll, poll_interval_);
 }
 
-// Ends the attempts at an endpoint that was killed, over datagrams. With no_endpoint, ends those at
-// the endpoints that are down, if the options ask for that.
+// Ends the attempts at the endpoint `killed`, in a network without TCP. With no_endpoint, ends
+// those at all endpoints that are marked down, if on_marked_down asks for that.
 void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step) {
   if (killed == no_endpoint && config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
     return;
@@ -116,24 +122,26 @@ void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step) {
   }
 }
 
-void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId only,
+// Ends the attempts of one request that use `connection` to the endpoint `killed`. With
+// no_endpoint, ends its attempts at all endpoints that are marked down.
+void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId connection,
                              Step<Balancer>& step) {
   using balancing::RetryTo;
-  if (killed == no_endpoint && pending.holds_place && health_.is_down(pending.bound_to))
+  if (killed == no_endpoint && pending.counts_as_load && health_.is_down(pending.bound_to))
     return end(pending, Ending::lost, step);
   bool lost = false;
   each_attempt(pending, [&](Attempt& attempt) {
     Member& member = members_[attempt.endpoint];
-    const bool is_hit = killed == no_endpoint
-                            ? health_.is_down(attempt.endpoint) && !member.up
-                            : attempt.endpoint == killed && attempt.connection == only;
-    if (!attempt.is_out() || !is_hit) return;
+    const bool is_affected = killed == no_endpoint
+                                 ? health_.is_down(attempt.endpoint) && !member.up
+                                 : attempt.endpoint == killed && attempt.connection == connection;
+    if (!attempt.is_outstanding() || !is_affected) return;
     ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
-    finish_attempt(attempt, /*good=*/false, /*cancelled=*/false, step);
+    finish_attempt(attempt, AttemptEnd::failed, step);
     if (config_.observe && killed != no_endpoint)
       health_.observe(killed, balancing::RetryOn::reset, step);
-    pending.spare +=
-        attempt.was_idle && config_.retry_to == RetryTo::untried && config_.retries > 0;
+    pending.spare += attempt.reuses_idle_connection && config_.retry_to == RetryTo::untried &&
+                     config_.retries > 0;
     pending.is_shut_down = killed == no_endpoint && (config_.retry_to == RetryTo::same ||
                                                      config_.retry_to == RetryTo::redispatch);
     lost = true;
@@ -146,16 +154,19 @@ void Balancer::on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) {
   step.reach(Goal::request_lost);
   retries_.budget().failed();
   if (!has_outstanding_attempt(pending))
-    try_again(pending, Ending::lost, balancing::RetryOn::reset, step);
+    retry_or_end(pending, Ending::lost, balancing::RetryOn::reset, step);
 }
 
 // --- Candidates ----------------------------------------------------------------------------------
 
-// Whether member i may receive new requests.
-bool Balancer::is_available(std::size_t i) const { return !is_off(i) && health_.is_healthy(i); }
+// Returns whether member i is fit for new requests, even if it is a backup that is not in use.
+bool Balancer::is_available(std::size_t i) const {
+  return !is_switched_off(i) && health_.is_healthy(i);
+}
 
-// The members before this one may get requests. Backups count only while no other is available,
-// unless exclude() decides that for each request.
+// Returns how many members, counted from the first, may get requests. The backups come last, and
+// count only while no regular member is available. If requests fall back to the backups one by one,
+// all members count, and compute_exclusions() decides.
 std::size_t Balancer::members_in_use() const {
   const std::size_t regular = members_.size() - config_.backups;
   if (config_.backups == 0 || config_.falls_back_to_backups()) return members_.size();
@@ -166,7 +177,7 @@ std::size_t Balancer::members_in_use() const {
 }
 
 // Recomputes which endpoints are up, states each change as a fact, and renews the candidates.
-void Balancer::refresh(Step<Balancer>& step) {
+void Balancer::refresh_members(Step<Balancer>& step) {
   std::uint64_t count = 0;
   for (std::size_t i = 0; i < members_.size(); ++i) count += is_available(i);
   const bool panic =
@@ -175,15 +186,15 @@ void Balancer::refresh(Step<Balancer>& step) {
   bool changed = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    const bool up = (panic && !is_off(i)) || (i < in_use && is_available(i));
+    const bool up = (panic && !is_switched_off(i)) || (i < in_use && is_available(i));
     if (up == member.up) continue;
     changed = true;
-    // The endpoint keeps its load. `place` still refers to the old candidates.
+    // The endpoint keeps its load. candidate_index still refers to the old candidates.
     if (!up) {
-      member.active = candidates_[member.place].active;
+      member.active = candidates_[member.candidate_index].active;
     } else if (config_.slow_start) {
       member.up_since = now_;
-      ramping_ = true;
+      any_in_slow_start_ = true;
     }
     member.up = hosts_[i].up = up;
     step.observe(HealthSet{member.node, up});
@@ -193,17 +204,19 @@ void Balancer::refresh(Step<Balancer>& step) {
 
 void Balancer::renew_candidates(Step<Balancer>& step) {
   std::vector<balancing::Candidate> renewed;
-  ramping_ = false;
+  any_in_slow_start_ = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
     if (!member.up) continue;
-    const bool stays = member.place < candidates_.size() && candidates_[member.place].endpoint == i;
-    const std::uint32_t active = stays ? candidates_[member.place].active : member.active;
-    member.place = renewed.size();
+    const bool was_candidate = member.candidate_index < candidates_.size() &&
+                               candidates_[member.candidate_index].endpoint == i;
+    const std::uint32_t active =
+        was_candidate ? candidates_[member.candidate_index].active : member.active;
+    member.candidate_index = renewed.size();
     renewed.push_back({static_cast<std::uint32_t>(i), active, weight_of(member)});
   }
   candidates_ = std::move(renewed);
-  // A copy of the balancer must not refer to the texts of the original.
+  // The addresses are views. A copy of the balancer must point them into its own config_.
   for (std::size_t i = 0; i < config_.addresses.size(); ++i)
     hosts_[i].address = config_.addresses[i];
   balancing::Change change(hosts_, candidates_, step.self(), step);
@@ -213,18 +226,22 @@ void Balancer::renew_candidates(Step<Balancer>& step) {
   policy_->changed(change);
 }
 
-// With slow start: weight * max(min_weight, (t / window)^(1 / aggression)), scaled.
+// Returns the weight that the policy sees. With slow start, a member that has been up for the time
+// t has slow_start_scale * weight * max(min_weight, (t / window)^(1 / aggression)).
 std::uint64_t Balancer::weight_of(Member& member) {
   if (!config_.slow_start) return member.weight;
   const balancing::SlowStartOptions& options = *config_.slow_start;
   const Duration up = member.up_since.ns < 0 ? options.window : now_ - member.up_since;
   const std::uint64_t full = member.weight * slow_start_scale;
   if (up >= options.window) return full;
-  ramping_ = true;
-  // -log2(t / window) in Q56, divided by the aggression. As in Envoy, t is at least one second.
-  const std::int64_t least = std::min(balancing::second_ns, options.window.ns);
-  const auto t = static_cast<std::uint64_t>(std::max(up.ns, least));
-  const auto share = static_cast<std::uint64_t>((static_cast<Wide>(t) << 63) /
+  any_in_slow_start_ = true;
+  // As in Envoy, t is at least one second.
+  const std::int64_t min_ramp_ns = std::min(balancing::second_ns, options.window.ns);
+  const auto ramp_ns = static_cast<std::uint64_t>(std::max(up.ns, min_ramp_ns));
+  // The power is computed as 2^(log2(t / window) / aggression). `share` has 63 fraction bits, so
+  // that it can hold 1. minus_log2() assumes 64, so its result is too large by 1. Logarithms have
+  // 56 fraction bits.
+  const auto share = static_cast<std::uint64_t>((static_cast<Wide>(ramp_ns) << 63) /
                                                 static_cast<std::uint64_t>(options.window.ns));
   const Wide bits = static_cast<Wide>(fixed::minus_log2(share) - (std::uint64_t{1} << 56)) *
                     options.aggression.denominator / options.aggression.numerator;
@@ -245,11 +262,11 @@ void Balancer::scale(Step<Balancer>& step) {
   for (std::uint64_t i = before; i < autoscaler_->in_use(); ++i) {
     step.set_timer({Timer::started, i + 1}, config_.autoscale->startup_time);
   }
-  refresh(step);
+  refresh_members(step);
   step.set_timer(Timer::scale, config_.autoscale->interval);
 }
 
-bool Balancer::is_off(std::size_t i) const {
+bool Balancer::is_switched_off(std::size_t i) const {
   return members_[i].disabled || (autoscaler_ && !autoscaler_->is_running(i, now_));
 }
 
@@ -257,16 +274,16 @@ bool Balancer::is_off(std::size_t i) const {
 
 // Returns whether the request was a command for this balancer, like HAProxy's "set server ... state
 // drain". Other commands go to a member.
-bool Balancer::obeys(const Request& request, Step<Balancer>& step) {
+bool Balancer::execute_command(const Request& request, Step<Balancer>& step) {
   const auto what = static_cast<Administration>(request.command.key);
   if (what != Administration::disable && what != Administration::enable) return false;
   const NodeId node{static_cast<std::uint32_t>(request.command.value)};
   if (find_member(node) == nullptr) return false;
   const std::uint32_t i = index_of(node);
   members_[i].disabled = what == Administration::disable;
-  refresh(step);
+  refresh_members(step);
   step.reply(request.id, {}, step.return_path());
-  settle(step);
+  finish_step(step);
   return true;
 }
 

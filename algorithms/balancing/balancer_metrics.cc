@@ -21,7 +21,8 @@ std::vector<NodeMetric> Balancer::metrics(std::span<const NodeId>) const {
     up += is_up;
     backups_up += is_up && i + config_.backups >= members_.size();
     add("endpoint_up", is_up);
-    add("endpoint_active_requests", member.up ? candidates_[member.place].active : member.active);
+    add("endpoint_active_requests",
+        member.up ? candidates_[member.candidate_index].active : member.active);
     add("endpoint_probe_failures_total", health_.missed_probes(i));
     add("endpoint_marked_down_total", health_.times_down(i));
     add("endpoint_attempts_total", counts.successes, "ok");
@@ -32,8 +33,9 @@ std::vector<NodeMetric> Balancer::metrics(std::span<const NodeId>) const {
       add("endpoint_failures_total", failed - std::min(retried, failed), results[k]);
     }
   }
-  all.insert(all.end(),
-             {{"endpoints_up", up}, {"backups_up", backups_up}, {"queued_requests", queued_}});
+  all.insert(
+      all.end(),
+      {{"endpoints_up", up}, {"backups_up", backups_up}, {"queued_requests", queued_requests_}});
   return all;
 }
 

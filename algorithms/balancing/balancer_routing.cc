@@ -10,8 +10,10 @@ namespace ballast {
 using balancing::RetryTo;
 
 namespace {
-// After so many picks of excluded endpoints, the balancer takes the first other one.
-constexpr std::size_t max_picks = 20;
+// A policy that ignores Pick::excluded might pick an excluded endpoint for ever. After this many
+// further picks, the balancer takes the first allowed candidate. nginx's hash policies also give up
+// after 20 tries.
+constexpr std::size_t max_repicks = 20;
 }  // namespace
 
 // Sends a first attempt, a retry or a hedged copy, or lets the request wait. As in HAProxy, a
@@ -22,9 +24,11 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   excluded_.clear();
   if (has_limits || config_.falls_back_to_backups() ||
       (pending.picks > 0 && config_.retry_to != RetryTo::any)) {
-    if (!exclude(pending, false)) return end(pending, Ending::rejected, step);
-    const bool waits_for_own = policy_->hashes() && config_.queue_timeout != Duration{};
-    if (has_limits && !waits_for_own && !exclude(pending, true)) {
+    if (!compute_exclusions(pending, FullEndpoints::allowed))
+      return end(pending, Ending::rejected, step);
+    const bool waits_for_hashed_endpoint = policy_->hashes() && config_.queue_timeout != Duration{};
+    if (has_limits && !waits_for_hashed_endpoint &&
+        !compute_exclusions(pending, FullEndpoints::excluded)) {
       return enqueue(pending, config_.queues_at_endpoints() ? shortest_queue() : no_endpoint, step);
     }
   }
@@ -32,14 +36,15 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   const std::uint32_t picked = pick(pending, request, step);
   if (has_limits && is_full(picked)) {
     --pending.picks;
-    policy_->finished({picked, now_, {}, /*good=*/false, /*cancelled=*/true});
+    policy_->finished(
+        {.endpoint = picked, .now = now_, .latency = {}, .good = false, .cancelled = true});
     return enqueue(pending, picked, step);
   }
   step.observe(Routed{pending.ticket, request.id, members_[picked].node});
   send(pending, request, picked, members_[picked].node, step);
   if (config_.connections) open_connection(pending, picked);
   if (config_.max_fails > 0) health_.note_trial(picked, step);
-  follow_health(step);
+  apply_health_changes(step);
   send_load_probes(step);
   if (config_.hedge && pending.picks < config_.hedge->max_attempts) {
     step.set_timer({Timer::hedge, pending.ticket.value}, config_.hedge->delay);
@@ -91,7 +96,7 @@ std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
   // Not every policy knows of exclusions.
   for (std::size_t i = 0; picked < excluded_.size() && excluded_[picked]; ++i) {
     ++pick.attempt;
-    picked = i < max_picks ? pick_endpoint(pick) : candidates_[i - max_picks].endpoint;
+    picked = i < max_repicks ? pick_endpoint(pick) : candidates_[i - max_repicks].endpoint;
   }
   ensure(picked < members_.size() && members_[picked].up, "a policy picks one of the candidates");
   if (config_.prompts) ++inference_.engines[picked].sent_since;
@@ -101,7 +106,8 @@ std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
 bool Balancer::is_full(std::uint32_t endpoint) {
   const std::vector<std::uint32_t>& limits = config_.max_connections;
   const std::uint32_t load = load_of(endpoint);
-  if (config_.total_connections > 0 && outstanding_ >= config_.total_connections && load > 0)
+  if (config_.total_connections > 0 && outstanding_attempts_ >= config_.total_connections &&
+      load > 0)
     return true;
   if (limits.empty()) return false;
   const std::uint32_t limit = limits[limits.size() == 1 ? 0 : endpoint];
@@ -112,49 +118,54 @@ bool Balancer::has_tried(const PendingRequest& pending, std::uint32_t endpoint) 
   return find_attempt(pending, [&](const Attempt& each) { return each.endpoint == endpoint; });
 }
 
-// Fills excluded_ for a pick. Returns false if that leaves no candidate.
-bool Balancer::exclude(const PendingRequest& pending, bool full_ones) {
+// Marks in excluded_ the candidates that the next pick must avoid: those that retry_to rules out,
+// the full ones if asked, and the backups while a regular endpoint is left. Returns false if that
+// leaves no candidate.
+bool Balancer::compute_exclusions(const PendingRequest& pending, FullEndpoints full) {
+  const bool avoids_full = full == FullEndpoints::excluded;
   excluded_.assign(members_.size(), 0);
   const bool avoids_last = config_.retry_to == RetryTo::redispatch && candidates_.size() > 1 &&
-                           pending.latest != no_attempt;
+                           pending.last_attempt_slot != no_attempt;
   const std::size_t regular =
       members_.size() - (config_.falls_back_to_backups() ? config_.backups : 0);
   const bool may_repeat = members_.size() == 1 && pending.picks <= pending.spare;
   bool any_left = false;
   bool any_regular = false;
   for (const balancing::Candidate& each : candidates_) {
-    const bool is_out =
-        (each.endpoint >= regular && any_regular) || (full_ones && is_full(each.endpoint)) ||
-        (avoids_last && attempts_[pending.latest].endpoint == each.endpoint) ||
+    const bool is_excluded =
+        (each.endpoint >= regular && any_regular) || (avoids_full && is_full(each.endpoint)) ||
+        (avoids_last && attempts_[pending.last_attempt_slot].endpoint == each.endpoint) ||
         (config_.retry_to == RetryTo::untried && !may_repeat && has_tried(pending, each.endpoint));
-    excluded_[each.endpoint] = is_out;
-    any_left |= !is_out;
-    any_regular |= !is_out && each.endpoint < regular;
+    excluded_[each.endpoint] = is_excluded;
+    any_left |= !is_excluded;
+    any_regular |= !is_excluded && each.endpoint < regular;
   }
   return any_left;
 }
 
 // Sends a request to an endpoint that the policy has not picked for this attempt.
-void Balancer::send_unpicked(PendingRequest& pending, std::uint32_t endpoint,
-                             Step<Balancer>& step) {
+void Balancer::send_without_pick(PendingRequest& pending, std::uint32_t endpoint,
+                                 Step<Balancer>& step) {
   const Request request = copy_for_attempt(pending);
   ++pending.picks;
   if (!members_[endpoint].up) step.observe(StayedBound{pending.ticket});
   step.observe(Routed{pending.ticket, request.id, members_[endpoint].node});
   send(pending, request, endpoint, members_[endpoint].node, step);
-  attempts_[pending.latest].is_picked = false;
+  attempts_[pending.last_attempt_slot].is_picked_by_policy = false;
 }
 
 // --- The queue -----------------------------------------------------------------------------------
 
-// HAProxy's leastconn notices the length of a queue only when its server takes a request, so a
-// frozen server's keeps looking short.
+// Returns the endpoint whose queue looks shortest, or no_endpoint if all queues are full. HAProxy's
+// leastconn notices the length of a queue only when its server takes a request, so the queue of a
+// frozen server keeps looking short.
 std::uint32_t Balancer::shortest_queue() const {
   std::uint32_t best = no_endpoint;
   for (const balancing::Candidate& each : candidates_) {
     const Member& member = members_[each.endpoint];
     if (member.queued < config_.max_queue &&
-        (best == no_endpoint || member.noticed < members_[best].noticed))
+        (best == no_endpoint ||
+         member.queue_at_last_attempt < members_[best].queue_at_last_attempt))
       best = each.endpoint;
   }
   return best;
@@ -163,10 +174,10 @@ std::uint32_t Balancer::shortest_queue() const {
 void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step) {
   const bool has_endpoint = endpoint != no_endpoint;
   if (config_.queue_timeout == Duration{} ||
-      (config_.max_pending && queued_ >= *config_.max_pending) ||
+      (config_.max_pending && queued_requests_ >= *config_.max_pending) ||
       (has_endpoint && config_.max_queue > 0 && members_[endpoint].queued >= config_.max_queue))
     return end(pending, Ending::rejected, step);
-  ++queued_;
+  ++queued_requests_;
   if (has_endpoint) ++members_[endpoint].queued;
   pending.is_queued = true;
   pending.bound_to = endpoint;
@@ -176,9 +187,9 @@ void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Bal
 }
 
 void Balancer::stop_waiting(PendingRequest& pending) {
-  if (std::exchange(pending.holds_place, false)) --load_of(pending.bound_to);
+  if (std::exchange(pending.counts_as_load, false)) --load_of(pending.bound_to);
   if (!std::exchange(pending.is_queued, false)) return;
-  --queued_;
+  --queued_requests_;
   if (pending.bound_to != no_endpoint) --members_[pending.bound_to].queued;
 }
 
@@ -191,26 +202,26 @@ bool Balancer::is_bound(const PendingRequest& pending) const {
 // An endpoint with room takes the oldest request that is not bound to another one.
 void Balancer::serve_queue(Step<Balancer>& step) {
   const auto has_room = [&](const balancing::Candidate& each) { return !is_full(each.endpoint); };
-  auto free = std::ranges::find_if(candidates_, has_room);
-  const bool waits_for_down =
+  auto with_room = std::ranges::find_if(candidates_, has_room);
+  const bool has_queue_at_down_endpoint =
       std::ranges::any_of(members_, [](const Member& each) { return !each.up && each.queued > 0; });
   for (auto at = queue_.begin(); at != queue_.end();) {
-    const std::uint64_t place = at->value - first_.value;
-    if (place >= pending_.size() || pending_[place].ended) {
+    const std::uint64_t index = at->value - first_ticket_.value;
+    if (index >= pending_.size() || pending_[index].ended) {
       at = queue_.erase(at);
       continue;
     }
-    if (free == candidates_.end() && !waits_for_down) return;
-    PendingRequest& pending = pending_[place];
-    if (is_bound(pending) ? is_full(pending.bound_to) : free == candidates_.end()) {
+    if (with_room == candidates_.end() && !has_queue_at_down_endpoint) return;
+    PendingRequest& pending = pending_[index];
+    if (is_bound(pending) ? is_full(pending.bound_to) : with_room == candidates_.end()) {
       ++at;
       continue;
     }
     at = queue_.erase(at);
     stop_waiting(pending);
     step.cancel_timer({Timer::retry, pending.ticket.value});
-    send_unpicked(pending, is_bound(pending) ? pending.bound_to : free->endpoint, step);
-    free = std::ranges::find_if(candidates_, has_room);
+    send_without_pick(pending, is_bound(pending) ? pending.bound_to : with_room->endpoint, step);
+    with_room = std::ranges::find_if(candidates_, has_room);
   }
 }
 
@@ -221,43 +232,46 @@ void Balancer::serve_queue(Step<Balancer>& step) {
 void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
                        Step<Balancer>& step) {
   Member& member = members_[attempt.endpoint];
-  const auto own = connections_.find({pending.request.id.client, pending.connection});
-  while (config_.keepalive_timeout && !member.idle.empty() &&
-         now_ - member.idle.front().second >= *config_.keepalive_timeout) {
-    step.close(member.idle.front().first);
-    member.idle.erase(member.idle.begin());
+  const auto long_lived = connections_.find({pending.request.id.client, pending.client_connection});
+  while (config_.keepalive_timeout && !member.idle_connections.empty() &&
+         now_ - member.idle_connections.front().since >= *config_.keepalive_timeout) {
+    step.close(member.idle_connections.front().id);
+    member.idle_connections.erase(member.idle_connections.begin());
   }
   if (server != member.node) {
     attempt.connection = step.connect(server);
-  } else if (own != connections_.end() && own->second.endpoint == attempt.endpoint) {
-    attempt.connection = own->second.id;
-  } else if (!member.idle.empty()) {
-    attempt.connection = member.idle.back().first;
-    member.idle.pop_back();
-    attempt.was_idle = true;
+  } else if (long_lived != connections_.end() && long_lived->second.endpoint == attempt.endpoint) {
+    attempt.connection = long_lived->second.id;
+  } else if (!member.idle_connections.empty()) {
+    attempt.connection = member.idle_connections.back().id;
+    member.idle_connections.pop_back();
+    attempt.reuses_idle_connection = true;
   } else {
     attempt.connection = step.connect(server, config_.connect_timeout);
     attempt.opens_connection = static_cast<bool>(attempt.connection);
   }
-  if (attempt.connection) users_[attempt.connection].attempts.push_back(attempt.ticket);
+  if (attempt.connection) connection_users_[attempt.connection].attempts.push_back(attempt.ticket);
 }
 
 // The last user of a connection closes it, or keeps it for later.
 void Balancer::disconnect(const Attempt& attempt, Step<Balancer>& step) {
-  Users& users = users_[attempt.connection];
+  ConnectionUsers& users = connection_users_[attempt.connection];
   users.attempts.erase(std::ranges::find(users.attempts, attempt.ticket));
   if (users.client || !users.attempts.empty()) return;
-  users_.take(attempt.connection);
-  auto& idle = members_[attempt.endpoint].idle;
+  connection_users_.take(attempt.connection);
+  auto& idle_connections = members_[attempt.endpoint].idle_connections;
   const bool is_kept =
-      attempt.is_answered && !config_.connections && idle.size() < config_.keepalive;
-  is_kept ? idle.push_back({attempt.connection, now_}) : step.close(attempt.connection);
+      attempt.is_answered && !config_.connections && idle_connections.size() < config_.keepalive;
+  is_kept ? idle_connections.push_back({attempt.connection, now_}) : step.close(attempt.connection);
 }
 
 // No later attempt uses a connection that has failed.
-void Balancer::forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step) {
-  std::erase_if(members_[endpoint].idle, [&](const auto& each) { return each.first == failed; });
-  if (const Users* users = users_.find(failed); users != nullptr && users->client)
+void Balancer::forget_connection(std::uint32_t endpoint, ConnectionId failed,
+                                 Step<Balancer>& step) {
+  std::erase_if(members_[endpoint].idle_connections,
+                [&](const auto& each) { return each.id == failed; });
+  if (const ConnectionUsers* users = connection_users_.find(failed);
+      users != nullptr && users->client)
     close(connections_.find(*users->client), step);
   for (auto at = connections_.begin(); !failed && at != connections_.end();) {
     if (const auto each = at++; each->second.endpoint == endpoint) close(each, step);
@@ -270,14 +284,14 @@ void Balancer::forget(std::uint32_t endpoint, ConnectionId failed, Step<Balancer
 bool Balancer::use_connection(PendingRequest& pending, Step<Balancer>& step) {
   const NodeId client = pending.request.id.client;
   if (pending.picks == 0) {
-    pending.connection = turns_[client]++ % config_.connections->per_client;
+    pending.client_connection = requests_by_client_[client]++ % config_.connections->per_client;
   }
-  const auto found = connections_.find({client, pending.connection});
+  const auto found = connections_.find({client, pending.client_connection});
   if (found == connections_.end()) return false;
   const auto [endpoint, opened, id] = found->second;
   const std::optional<Duration>& max_age = config_.connections->max_age;
   if (members_[endpoint].up && (!max_age || now_ - opened < *max_age)) {
-    send_unpicked(pending, endpoint, step);
+    send_without_pick(pending, endpoint, step);
     return true;
   }
   close(found, step);
@@ -286,28 +300,32 @@ bool Balancer::use_connection(PendingRequest& pending, Step<Balancer>& step) {
 
 // The policy sees connections as load, and not the requests on them.
 void Balancer::open_connection(const PendingRequest& pending, std::uint32_t endpoint) {
-  const ConnectionId id = attempts_[pending.latest].connection;
-  connections_[{pending.request.id.client, pending.connection}] = {endpoint, now_, id};
-  if (id) users_[id].client = {pending.request.id.client, pending.connection};
+  const ConnectionId id = attempts_[pending.last_attempt_slot].connection;
+  connections_[{pending.request.id.client, pending.client_connection}] = {endpoint, now_, id};
+  if (id) connection_users_[id].client = {pending.request.id.client, pending.client_connection};
   ++load_of(endpoint);
 }
 
 void Balancer::close_connection(const PendingRequest& pending, std::uint32_t endpoint,
                                 Step<Balancer>& step) {
-  const auto found = connections_.find({pending.request.id.client, pending.connection});
+  const auto found = connections_.find({pending.request.id.client, pending.client_connection});
   if (found != connections_.end() && found->second.endpoint == endpoint) close(found, step);
 }
 
 void Balancer::close(Connections::iterator connection, Step<Balancer>& step) {
   const auto [endpoint, opened, id] = connection->second;
-  users_[id].client.reset();
-  if (users_[id].attempts.empty()) {
-    users_.take(id);
+  connection_users_[id].client.reset();
+  if (connection_users_[id].attempts.empty()) {
+    connection_users_.take(id);
     step.close(id);
   }
   connections_.erase(connection);
   --load_of(endpoint);
-  policy_->finished({endpoint, now_, now_ - opened, /*good=*/false, /*cancelled=*/true});
+  policy_->finished({.endpoint = endpoint,
+                     .now = now_,
+                     .latency = now_ - opened,
+                     .good = false,
+                     .cancelled = true});
 }
 
 }  // namespace ballast

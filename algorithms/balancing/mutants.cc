@@ -22,9 +22,9 @@ const RegisterMutant<CrashedRequestsVanish> crashed_requests_vanish("crashed_req
 // a slow endpoint gets as many requests as a fast one.
 struct NeverCountsCompletions final : Mutant<NeverCountsCompletions, Balancer> {
   using Mutant::Mutant;
-  void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step) override {
-    if (good) return hang_up(attempt, step);
-    Balancer::finish_attempt(attempt, good, cancelled, step);
+  void finish_attempt(Attempt& attempt, AttemptEnd result, Step<Balancer>& step) override {
+    if (result == AttemptEnd::succeeded) return hang_up(attempt, step);
+    Balancer::finish_attempt(attempt, result, step);
   }
 };
 const RegisterMutant<NeverCountsCompletions> never_counts_completions("never_counts_completions");
@@ -39,7 +39,8 @@ struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
     for (std::size_t i = 0; i < pending_.size(); ++i) {
       each_attempt(pending_[i], [&](const Attempt& attempt) {
         const Member& member = members_[attempt.endpoint];
-        if (attempt.is_out() && attempt.streaming && member.up) ++seen[member.place].active;
+        if (attempt.is_outstanding() && attempt.has_first_token && member.up)
+          ++seen[member.candidate_index].active;
       });
     }
     return Balancer::pick_endpoint(Pick(pick, Candidates(seen)));
@@ -50,13 +51,16 @@ const RegisterMutant<LoadCountedOnAnswer> load_counted_on_answer("load_counted_o
 // After its first ejection an endpoint needs twice as many failures to be ejected again.
 struct LaterEjectionsAreLate final : Mutant<LaterEjectionsAreLate, Balancer> {
   using Mutant::Mutant;
-  void finish_attempt(Attempt& attempt, bool good, bool cancelled, Step<Balancer>& step) override {
+  void finish_attempt(Attempt& attempt, AttemptEnd result, Step<Balancer>& step) override {
     const std::uint32_t endpoint = attempt.endpoint;
-    const bool ignored = !good && ejected_.contains(endpoint) && ++ejected_[endpoint] % 2 == 1;
-    Balancer::finish_attempt(attempt, good, cancelled || ignored, step);
-    if (health_.is_ejected(endpoint)) ejected_[endpoint] = 0;
+    const bool ignored = result != AttemptEnd::succeeded &&
+                         failures_since_ejection_.contains(endpoint) &&
+                         ++failures_since_ejection_[endpoint] % 2 == 1;
+    Balancer::finish_attempt(attempt, ignored ? AttemptEnd::cancelled : result, step);
+    if (health_.is_ejected(endpoint)) failures_since_ejection_[endpoint] = 0;
   }
-  std::map<std::uint32_t, std::uint32_t> ejected_;  // the failures since the last ejection
+  // Only endpoints that have been ejected have an entry.
+  std::map<std::uint32_t, std::uint32_t> failures_since_ejection_;
 };
 const RegisterMutant<LaterEjectionsAreLate> later_ejections_are_late("later_ejections_are_late");
 
