@@ -487,10 +487,11 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
   if (failure && failure != RetryOn::status) pending.response.outcome = Outcome::unknown;
   if (send_hedge(pending, step) || has_outstanding_attempt(pending)) return;
   const Attempt& last = attempts_[pending.last_attempt_slot];
-  const bool stays = failure && retries_.stays(pending, {.is_up = members_[last.endpoint].up,
-                                                         .is_alone = candidates_.size() == 1,
-                                                         .is_hashed = policy_->hashes()});
-  const bool cannot_retry = (candidates_.empty() && !stays) ||
+  const bool keeps_endpoint =
+      failure && retries_.keeps_endpoint(pending, {.is_up = members_[last.endpoint].up,
+                                                   .is_only_candidate = candidates_.size() == 1,
+                                                   .is_hashed = policy_->hashes()});
+  const bool cannot_retry = (candidates_.empty() && !keeps_endpoint) ||
                             !retries_.allows(pending.request, pending, failure, now_) ||
                             (config_.retry_to == balancing::RetryTo::untried &&
                              !compute_exclusions(pending, FullEndpoints::allowed));
@@ -499,11 +500,12 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
   ++pending.retries;
   step.reach(Goal::request_retried);
   if (failure) ++members_[last.endpoint].counts.retried_attempts[failure_counter_index(*failure)];
-  pending.bound_to = stays ? last.endpoint : no_endpoint;
-  if (!config_.backoff && !(stays && failure == RetryOn::refused)) return retry(pending, step);
+  pending.bound_to = keeps_endpoint ? last.endpoint : no_endpoint;
+  if (!config_.backoff && !(keeps_endpoint && failure == RetryOn::refused))
+    return retry(pending, step);
   // As in HAProxy, the waiting request still counts as load. Otherwise a server that refuses
   // connections would look idle, and attract more requests.
-  pending.counts_as_load = stays && !config_.connections;
+  pending.counts_as_load = keeps_endpoint && !config_.connections;
   if (pending.counts_as_load) ++load_of(pending.bound_to);
   step.set_timer({Timer::retry, pending.ticket.value},
                  config_.backoff ? retries_.backoff(pending.retries, step) : config_.turnaround);

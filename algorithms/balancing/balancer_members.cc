@@ -140,8 +140,8 @@ void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, Conn
     finish_attempt(attempt, AttemptEnd::failed, step);
     if (config_.observe && killed != no_endpoint)
       health_.observe(killed, balancing::RetryOn::reset, step);
-    pending.spare += attempt.reuses_idle_connection && config_.retry_to == RetryTo::untried &&
-                     config_.retries > 0;
+    pending.extra_retries += attempt.reuses_idle_connection &&
+                             config_.retry_to == RetryTo::untried && config_.retries > 0;
     pending.is_shut_down = killed == no_endpoint && (config_.retry_to == RetryTo::same ||
                                                      config_.retry_to == RetryTo::redispatch);
     lost = true;

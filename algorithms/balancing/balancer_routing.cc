@@ -128,7 +128,7 @@ bool Balancer::compute_exclusions(const PendingRequest& pending, FullEndpoints f
                            pending.last_attempt_slot != no_attempt;
   const std::size_t regular =
       members_.size() - (config_.falls_back_to_backups() ? config_.backups : 0);
-  const bool may_repeat = members_.size() == 1 && pending.picks <= pending.spare;
+  const bool may_repeat = members_.size() == 1 && pending.picks <= pending.extra_retries;
   bool any_left = false;
   bool any_regular = false;
   for (const balancing::Candidate& each : candidates_) {

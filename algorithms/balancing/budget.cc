@@ -9,56 +9,57 @@ namespace ballast::balancing {
 RetryBudget::RetryBudget(const std::optional<BudgetOptions>& options) : options_(options) {
   if (!options_) return;
   if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
-    tokens_ = throttle->max_tokens * one;
+    tokens_ = throttle->max_tokens * one_token;
   } else if (const auto* tokens = std::get_if<budget::Tokens>(&*options_)) {
-    tokens_ = tokens->cap * one;
+    tokens_ = tokens->cap * one_token;
   } else if (const auto* leaky = std::get_if<budget::Leaky>(&*options_)) {
-    reserve_ = leaky->min_per_second * one;
+    reserve_ = leaky->min_per_second * one_token;
   }
 }
 
-std::int64_t RetryBudget::amount(const Ratio& r) {
-  // Rounded up: ten tenths are one.
-  return static_cast<std::int64_t>((static_cast<Wide>(one) * r.numerator + r.denominator - 1) /
-                                   r.denominator);
+std::int64_t RetryBudget::to_token_units(const Ratio& ratio) {
+  // Rounding up ensures that ten deposits of a tenth pay for one retry.
+  return static_cast<std::int64_t>(
+      (static_cast<Wide>(one_token) * ratio.numerator + ratio.denominator - 1) / ratio.denominator);
 }
 
 void RetryBudget::requested(Time now) {
   if (!options_) return;
   if (const auto* tokens = std::get_if<budget::Tokens>(&*options_)) {
-    tokens_ = std::min(tokens_ + amount(tokens->per_request), tokens->cap * one);
+    tokens_ = std::min(tokens_ + to_token_units(tokens->per_request), tokens->cap * one_token);
   } else if (const auto* leaky = std::get_if<budget::Leaky>(&*options_)) {
     decay_tokens(now);
-    tokens_ += amount(leaky->percent);
+    tokens_ += to_token_units(leaky->percent);
   }
 }
 
 void RetryBudget::succeeded() {
   if (!options_) return;
   if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
-    tokens_ = std::min(tokens_ + amount(throttle->token_ratio), throttle->max_tokens * one);
+    tokens_ =
+        std::min(tokens_ + to_token_units(throttle->token_ratio), throttle->max_tokens * one_token);
   }
 }
 
 void RetryBudget::failed() {
   if (!options_) return;
   if (std::holds_alternative<budget::Throttle>(*options_))
-    tokens_ = std::max(tokens_ - one, std::int64_t{0});
+    tokens_ = std::max(tokens_ - one_token, std::int64_t{0});
 }
 
-bool RetryBudget::take(Time now, std::uint64_t in_flight, std::uint64_t retries_out) {
+bool RetryBudget::take(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight) {
   if (!options_) return true;
   if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
-    return 2 * tokens_ > throttle->max_tokens * one;
+    return 2 * tokens_ > throttle->max_tokens * one_token;
   }
   if (const auto* share = std::get_if<budget::Share>(&*options_)) {
     const std::uint64_t allowed = share->percent.of(in_flight);
-    return retries_out < std::max<std::uint64_t>(allowed, share->min_concurrency);
+    return retries_in_flight < std::max<std::uint64_t>(allowed, share->min_concurrency);
   }
   decay_tokens(now);
-  std::int64_t& from = tokens_ >= one ? tokens_ : reserve_;
-  if (from < one) return false;
-  from -= one;
+  std::int64_t& balance = tokens_ >= one_token ? tokens_ : reserve_;
+  if (balance < one_token) return false;
+  balance -= one_token;
   return true;
 }
 
@@ -67,10 +68,10 @@ bool RetryBudget::take(Time now, std::uint64_t in_flight, std::uint64_t retries_
 void RetryBudget::decay_tokens(Time now) {
   const auto* leaky = std::get_if<budget::Leaky>(&*options_);
   if (leaky == nullptr) return;
-  const Duration elapsed = now - looked_at_;
-  looked_at_ = now;
+  const Duration elapsed = now - decayed_at_;
+  decayed_at_ = now;
   tokens_ = decayed(tokens_, elapsed, leaky->ttl);
-  const std::int64_t full = leaky->min_per_second * one;
+  const std::int64_t full = leaky->min_per_second * one_token;
   const Wide filled = static_cast<Wide>(static_cast<std::uint64_t>(full)) *
                       static_cast<std::uint64_t>(std::min(elapsed.ns, second_ns)) / second_ns;
   reserve_ = std::min(full, reserve_ + static_cast<std::int64_t>(filled));

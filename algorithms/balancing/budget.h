@@ -14,22 +14,25 @@ class RetryBudget {
   RetryBudget() = default;
   explicit RetryBudget(const std::optional<BudgetOptions>& options);
 
-  void requested(Time now);  // a new request has arrived
+  // The balancer calls these when a request arrives, when it succeeds, and when an attempt fails.
+  void requested(Time now);
   void succeeded();
   void failed();
   // Returns whether the budget allows one more retry now, and if so charges for it.
-  bool take(Time now, std::uint64_t in_flight, std::uint64_t retries_out);
+  bool take(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight);
 
+  // Returns the balance in whole tokens.
   std::uint64_t tokens() const { return static_cast<std::uint64_t>(tokens_) >> 32; }
 
  private:
-  static constexpr std::int64_t one = std::int64_t{1} << 32;
-  static std::int64_t amount(const Ratio& r);
+  static constexpr std::int64_t one_token = std::int64_t{1} << 32;
+  static std::int64_t to_token_units(const Ratio& ratio);
   void decay_tokens(Time now);
 
   std::optional<BudgetOptions> options_;
   std::int64_t tokens_ = 0;
-  Time looked_at_;
+  Time decayed_at_;
+  // A leaky budget pays from this reserve (min_per_second) once the earned tokens are spent.
   std::int64_t reserve_ = 0;
 };
 

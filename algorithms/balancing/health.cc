@@ -12,14 +12,14 @@ Duration time_left(Duration timeout, ConnectionId connection, Time begun, Step<B
 }
 
 void Health::start(const std::vector<NodeId>& nodes, Step<Balancer>& step) {
-  for (const NodeId node : nodes) all_.emplace_back().node = node;
+  for (const NodeId node : nodes) records_.emplace_back().node = node;
   if (!config_->outlier) return;
-  outlier_.emplace(*config_->outlier, all_.size());
+  outlier_.emplace(*config_->outlier, records_.size());
   step.set_timer(BalancerTimer::sweep, config_->outlier->interval);
 }
 
 bool Health::is_healthy(std::size_t endpoint) const {
-  const Record& record = all_[endpoint];
+  const Record& record = records_[endpoint];
   return !record.down && !record.draining && !record.skipped &&
          !is_ejected(static_cast<std::uint32_t>(endpoint));
 }
@@ -34,37 +34,39 @@ void Health::sweep(Step<Balancer>& step) {
 void Health::end_round(Step<Balancer>& step) {
   const std::uint64_t sent = round_;
   ++round_;
-  for (Record& record : all_) {
+  for (Record& record : records_) {
     const bool has_failed =
-        step.has_detector() ? step.suspects(record.node) || record.errors >= config_->probe_failures
-                            : sent - record.answered >= config_->probe_failures;
-    record.missed_probes += record.answered < sent && !record.down;
-    const std::uint64_t missed = sent - record.answered;
+        step.has_detector()
+            ? step.suspects(record.node) || record.consecutive_errors >= config_->probe_failures
+            : sent - record.last_answered_round >= config_->probe_failures;
+    record.missed_probes += record.last_answered_round < sent && !record.down;
+    const std::uint64_t missed = sent - record.last_answered_round;
     if (missed > 0 && missed % config_->probe_failures == 0) step.reconnect(record.node);
-    if (!record.down && has_failed) flip(record, step);
+    if (!record.down && has_failed) toggle_down(record, step);
   }
 }
 
 void Health::answered(std::uint32_t endpoint, std::uint64_t round, bool draining,
                       Step<Balancer>& step) {
-  if (round > round_) return;  // the probe was sent before a crash of this balancer
-  Record& record = all_[endpoint];
+  // A round from the future belongs to a probe that was sent before this balancer crashed.
+  if (round > round_) return;
+  Record& record = records_[endpoint];
   if (!config_->probes_in_rounds()) {
-    if (round == 0 || round != record.awaited) return;
+    if (round == 0 || round != record.awaited_round) return;
     has_changed_ |= std::exchange(record.draining, draining) != draining;
-    return end_check(endpoint, true, step);
+    return end_check(endpoint, /*passed=*/true, step);
   }
-  record.errors = 0;
+  record.consecutive_errors = 0;
   // A late answer to an old probe does not show that the endpoint is back.
-  const bool speaks_for_return =
-      record.down && round >= record.ejected && !step.suspects(record.node);
-  if (speaks_for_return && round > record.answered) {
-    record.streak = round == record.answered + 1 ? record.streak + 1 : 1;
+  const bool shows_recovery =
+      record.down && round >= record.marked_down_round && !step.suspects(record.node);
+  if (shows_recovery && round > record.last_answered_round) {
+    record.streak = round == record.last_answered_round + 1 ? record.streak + 1 : 1;
   }
-  record.answered = std::max(record.answered, round);
+  record.last_answered_round = std::max(record.last_answered_round, round);
   const bool returns =
-      speaks_for_return && std::max<std::uint64_t>(record.streak, 1) >= config_->probe_successes;
-  if (returns) flip(record, step);
+      shows_recovery && std::max<std::uint64_t>(record.streak, 1) >= config_->probe_successes;
+  if (returns) toggle_down(record, step);
   has_changed_ |= std::exchange(record.draining, draining) != draining;
 }
 
@@ -76,93 +78,107 @@ void Health::begin_checks(Step<Balancer>& step) {
     at.ns = static_cast<std::int64_t>(step.choose(static_cast<std::uint64_t>(interval.ns)));
   const Duration spread =
       config_->probe_failures > 1 ? config_->probe_fast_interval.value_or(interval) : interval;
-  for (std::size_t i = 0; i < all_.size(); ++i) {
-    all_[i].streak = config_->probe_failures - 1;
-    plan_check(static_cast<std::uint32_t>(i), at, step);
-    at.ns = (at.ns + spread.ns / std::ssize(all_)) % interval.ns;
+  for (std::size_t i = 0; i < records_.size(); ++i) {
+    // As in HAProxy, an endpoint starts one failed probe away from being marked down.
+    records_[i].streak = config_->probe_failures - 1;
+    schedule_check(static_cast<std::uint32_t>(i), at, step);
+    at.ns = (at.ns + spread.ns / std::ssize(records_)) % interval.ns;
   }
 }
 
 // Begins the probe of one endpoint, or ends the one that is overdue.
 void Health::check(std::uint32_t endpoint, Step<Balancer>& step) {
-  Record& record = all_[endpoint];
+  Record& record = records_[endpoint];
   const Duration timeout = config_->probe_timeout.value_or(config_->probe_interval);
-  if (record.awaited != 0) {
-    // Only a running process confirms the handshake, so a frozen one's has gone unnoticed.
+  if (record.awaited_round != 0) {
+    // A frozen process sends no reply, but its machine completes the handshake. That passes a
+    // connect probe, although the balancer only notices it now, at the timeout.
     if (config_->probe_type == ProbeType::connect && record.connection) {
       if (const std::optional<Duration> handshake = step.connect_time(record.connection))
-        return end_check(endpoint, true, step, step.monotonic() - record.probed - *handshake);
+        return end_check(endpoint, /*passed=*/true, step,
+                         step.monotonic() - record.probe_sent_at - *handshake);
     }
     const Duration left = config_->probe_connect_timeout
-                              ? time_left(timeout, record.connection, record.probed, step)
+                              ? time_left(timeout, record.connection, record.probe_sent_at, step)
                               : Duration{};
     if (left > Duration{}) return step.set_timer({BalancerTimer::check, endpoint + 1}, left);
-    return end_check(endpoint, false, step);
+    return end_check(endpoint, /*passed=*/false, step);
   }
-  record.awaited = ++round_;
-  record.probed = step.monotonic();
+  record.awaited_round = ++round_;
+  record.probe_sent_at = step.monotonic();
   record.connection =
       step.connect(record.node, config_->probe_connect_timeout.value_or(Duration{}));
   step.send(record.node, make_probe(round_, config_->probe_type), record.connection);
   step.set_timer({BalancerTimer::check, endpoint + 1}, timeout);
 }
 
-// The result has been certain for the time `ago`.
-void Health::end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step, Duration ago) {
-  Record& record = all_[endpoint];
-  record.awaited = 0;
+// Counts the result of a probe and schedules the next one. If the result is noticed late, the wait
+// is shorter by `noticed_after`.
+void Health::end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step,
+                       Duration noticed_after) {
+  Record& record = records_[endpoint];
+  record.awaited_round = 0;
   step.close(record.connection);
   count_check(record, passed, step);
-  const std::optional<Duration> other = record.streak > 0 ? config_->probe_fast_interval
-                                        : record.down     ? config_->probe_down_interval
-                                                          : std::nullopt;
-  plan_check(endpoint, std::max(other.value_or(config_->probe_interval) - ago, Duration{}), step);
+  const std::optional<Duration> special_interval = record.streak > 0 ? config_->probe_fast_interval
+                                                   : record.down     ? config_->probe_down_interval
+                                                                     : std::nullopt;
+  schedule_check(
+      endpoint,
+      std::max(special_interval.value_or(config_->probe_interval) - noticed_after, Duration{}),
+      step);
 }
 
-void Health::plan_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step) {
-  all_[endpoint].next_probe = saturating_add(step.monotonic(), wait);
+void Health::schedule_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step) {
+  records_[endpoint].next_probe = saturating_add(step.monotonic(), wait);
   step.set_timer({BalancerTimer::check, endpoint + 1}, wait);
 }
 
 void Health::count_check(Record& record, bool passed, Step<Balancer>& step) {
-  if (passed) record.errors = 0;
+  if (passed) record.consecutive_errors = 0;
   record.missed_probes += !passed && !record.down;
   record.streak = passed == record.down ? record.streak + 1 : 0;
   if (record.streak >= (record.down ? config_->probe_successes : config_->probe_failures))
-    flip(record, step);
+    toggle_down(record, step);
 }
 
-// In rounds, such an answer counts as none, and also against the verdict of a failure detector.
+// Handles a probe that was answered with an error. Under the schedule `rounds`, it counts as
+// missed. Enough errors mark the endpoint down even if a failure detector considers it alive.
 void Health::probe_failed(std::uint32_t endpoint, std::uint64_t round, Step<Balancer>& step) {
-  all_[endpoint].errors += config_->probes_in_rounds();
-  if (round != 0 && round == all_[endpoint].awaited) end_check(endpoint, false, step);
+  records_[endpoint].consecutive_errors += config_->probes_in_rounds();
+  if (round != 0 && round == records_[endpoint].awaited_round)
+    end_check(endpoint, /*passed=*/false, step);
 }
 
-// HAProxy's health_adjust.
+// This follows HAProxy's health_adjust().
 void Health::observe(std::uint32_t endpoint, std::optional<RetryOn> failure, Step<Balancer>& step) {
   const ObserveOptions& options = *config_->observe;
-  Record& record = all_[endpoint];
+  Record& record = records_[endpoint];
   const bool is_error = failure && (options.layer == ObservedLayer::layer7 || !was_sent(*failure));
-  record.errors = is_error ? record.errors + 1 : 0;
-  if (record.errors < options.error_limit) return;
-  record.errors = 0;
-  const std::uint64_t left = options.on_error == OnError::mark_down ? 1 : 2;
+  record.consecutive_errors = is_error ? record.consecutive_errors + 1 : 0;
+  if (record.consecutive_errors < options.error_limit) return;
+  record.consecutive_errors = 0;
+  // count_check() below adds one failure. After it, mark_down has reached probe_failures, and
+  // sudden_death is one short of that.
+  const std::uint64_t failures_left = options.on_error == OnError::mark_down ? 1 : 2;
   if (!record.down && options.on_error >= OnError::sudden_death)
-    record.streak = std::max(record.streak + left, config_->probe_failures) - left;
-  if (options.on_error != OnError::fast_interval) count_check(record, false, step);
-  const std::optional<Duration> sooner = config_->probe_fast_interval;
-  if (sooner && record.awaited == 0 && *sooner < record.next_probe - step.monotonic())
-    plan_check(endpoint, *sooner, step);
+    record.streak =
+        std::max(record.streak + failures_left, config_->probe_failures) - failures_left;
+  if (options.on_error != OnError::fast_interval) count_check(record, /*passed=*/false, step);
+  const std::optional<Duration> fast_interval = config_->probe_fast_interval;
+  if (fast_interval && record.awaited_round == 0 &&
+      *fast_interval < record.next_probe - step.monotonic())
+    schedule_check(endpoint, *fast_interval, step);
 }
 
 void Health::connection_failed(std::uint32_t endpoint, ConnectionId connection,
                                Step<Balancer>& step) {
-  if (all_[endpoint].awaited != 0 && all_[endpoint].connection == connection)
-    end_check(endpoint, false, step);
+  if (records_[endpoint].awaited_round != 0 && records_[endpoint].connection == connection)
+    end_check(endpoint, /*passed=*/false, step);
 }
 
 // Marks the endpoint down, or up again.
-void Health::flip(Record& record, Step<Balancer>& step) {
+void Health::toggle_down(Record& record, Step<Balancer>& step) {
   record.down = !record.down;
   record.streak = 0;
   has_changed_ = true;
@@ -170,24 +186,25 @@ void Health::flip(Record& record, Step<Balancer>& step) {
   if (!record.down) return;
   has_marked_down_ = true;
   ++record.times_down;
-  record.ejected = round_;
+  record.marked_down_round = round_;
 }
 
 // --- Passive marking, after ngx_http_upstream_round_robin.c --------------------------------------
 
-// nginx counts whole seconds.
-Time Health::fail_clock(Time now) const {
+// nginx's clock for fail_timeout counts whole seconds. A fail_timeout with a fraction of a second
+// uses the exact time.
+Time Health::fail_timeout_clock(Time now) const {
   const bool is_whole = config_->fail_timeout.ns % second_ns == 0;
   return is_whole ? Time{now.ns - now.ns % second_ns} : now;
 }
 
-// A success forgives the failures only if it follows a trial.
+// A success resets the count of failures only if a trial has begun since the last failure.
 void Health::count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step) {
-  Record& record = all_[endpoint];
+  Record& record = records_[endpoint];
   if (failed) {
     ++record.fails;
-    record.accessed = record.checked = fail_clock(step.monotonic());
-  } else if (record.fails > 0 && record.accessed < record.checked) {
+    record.last_failure = record.last_failure_or_trial = fail_timeout_clock(step.monotonic());
+  } else if (record.fails > 0 && record.last_failure < record.last_failure_or_trial) {
     record.fails = 0;
   } else {
     return;
@@ -196,21 +213,24 @@ void Health::count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& 
 }
 
 void Health::note_trial(std::uint32_t endpoint, Step<Balancer>& step) {
-  Record& record = all_[endpoint];
-  if (fail_clock(step.monotonic()) - record.checked <= config_->fail_timeout) return;
-  record.checked = fail_clock(step.monotonic());
+  Record& record = records_[endpoint];
+  if (fail_timeout_clock(step.monotonic()) - record.last_failure_or_trial <= config_->fail_timeout)
+    return;
+  record.last_failure_or_trial = fail_timeout_clock(step.monotonic());
   update_skipped(endpoint, step);
 }
 
 void Health::update_skipped(std::uint32_t endpoint, Step<Balancer>& step) {
-  Record& record = all_[endpoint];
-  const bool skipped = record.fails >= config_->max_fails &&
-                       fail_clock(step.monotonic()) - record.checked <= config_->fail_timeout;
+  Record& record = records_[endpoint];
+  const bool skipped =
+      record.fails >= config_->max_fails &&
+      fail_timeout_clock(step.monotonic()) - record.last_failure_or_trial <= config_->fail_timeout;
   if (skipped) {
     const Duration tick{config_->fail_timeout.ns % second_ns == 0 ? second_ns : 1};
-    step.set_timer({BalancerTimer::skip, endpoint + 1},
-                   saturating_add(saturating_add(record.checked, config_->fail_timeout), tick) -
-                       step.monotonic());
+    step.set_timer(
+        {BalancerTimer::skip, endpoint + 1},
+        saturating_add(saturating_add(record.last_failure_or_trial, config_->fail_timeout), tick) -
+            step.monotonic());
   }
   has_changed_ |= std::exchange(record.skipped, skipped) != skipped;
 }

@@ -20,7 +20,8 @@ class Balancer;
 
 namespace balancing {
 
-// For a timeout that counts from the end of a connection's handshake: the time that is left.
+// Returns what is left of a timeout that starts when the handshake of `connection` ends. `begun` is
+// the start of the handshake. Until the handshake ends, the whole timeout is left.
 Duration time_left(Duration timeout, ConnectionId connection, Time begun, Step<Balancer>& step);
 
 // Owns the balancer's timers `check`, `skip` and `sweep`. An endpoint is its index in start().
@@ -29,21 +30,22 @@ class Health {
   explicit Health(std::shared_ptr<const BalancerConfig> config) : config_(std::move(config)) {}
   void start(const std::vector<NodeId>& nodes, Step<Balancer>& step);
 
-  bool is_down(std::size_t endpoint) const { return all_[endpoint].down; }
+  bool is_down(std::size_t endpoint) const { return records_[endpoint].down; }
   bool is_ejected(std::uint32_t endpoint) const { return outlier_ && outlier_->ejected(endpoint); }
   bool may_eject() const { return outlier_ && outlier_->may_eject(); }
-  // Neither down, draining, skipped nor ejected.
+  // Returns whether the endpoint is neither down, draining, skipped nor ejected.
   bool is_healthy(std::size_t endpoint) const;
-  // Whether that may have changed for some endpoint, since the last call.
+  // Returns whether is_healthy() may have changed for some endpoint since the last call.
   bool take_change() { return std::exchange(has_changed_, false); }
-  // Whether an endpoint was marked down, since the last call.
+  // Returns whether an endpoint was marked down since the last call.
   bool take_marked_down() { return std::exchange(has_marked_down_, false); }
 
   // --- Probes ---
-  // The schedule `rounds`: judges the last round. The caller then sends the probes of round().
+  // Under the schedule `rounds`, marks down the endpoints that have missed too many probes. The
+  // caller then sends the probes of round().
   void end_round(Step<Balancer>& step);
   std::uint64_t round() const { return round_; }
-  // The schedule `after_each`.
+  // Under the schedule `after_each`, sets a timer for each endpoint, which calls check().
   void begin_checks(Step<Balancer>& step);
   void check(std::uint32_t endpoint, Step<Balancer>& step);
   void connection_failed(std::uint32_t endpoint, ConnectionId connection, Step<Balancer>& step);
@@ -51,52 +53,65 @@ class Health {
   void answered(std::uint32_t endpoint, std::uint64_t round, bool draining, Step<Balancer>& step);
 
   // --- Requests ---
-  // For the option observe. Nothing stands for a success.
+  // Counts an attempt for the option observe, which must be set. `failure` is empty for a success.
   void observe(std::uint32_t endpoint, std::optional<RetryOn> failure, Step<Balancer>& step);
-  // For max_fails.
+  // These three implement max_fails. The balancer calls them when it has picked the endpoint, when
+  // an attempt ends, and when the timer `skip` fires.
   void note_trial(std::uint32_t endpoint, Step<Balancer>& step);
   void count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
   void update_skipped(std::uint32_t endpoint, Step<Balancer>& step);
-  // For outlier detection.
+  // Passes the outcome of an attempt to the outlier detector, if there is one.
   void sample(std::uint32_t endpoint, bool good, Time now) {
     if (outlier_) has_changed_ |= outlier_->ended(endpoint, good, now);
   }
   void sweep(Step<Balancer>& step);
 
-  // For metrics. Probes count only while the endpoint is not down.
-  std::uint64_t missed_probes(std::size_t endpoint) const { return all_[endpoint].missed_probes; }
-  std::uint64_t times_down(std::size_t endpoint) const { return all_[endpoint].times_down; }
+  // These counters serve the metrics. Missed probes count only while the endpoint is not down.
+  std::uint64_t missed_probes(std::size_t endpoint) const {
+    return records_[endpoint].missed_probes;
+  }
+  std::uint64_t times_down(std::size_t endpoint) const { return records_[endpoint].times_down; }
 
  private:
   struct Record {
     NodeId node;
-    bool down = false;           // has missed its probes
-    bool draining = false;       // has asked for no new requests
-    std::uint64_t answered = 0;  // the last round of probes that it has answered
-    std::uint64_t ejected = 0;   // the round in which it was last marked down
-    std::uint64_t streak = 0;    // probes in a row that speak for a change of `down`
-    std::uint64_t awaited = 0;   // after_each: the number of the probe under way
-    Time probed;                 // when that probe was sent
+    // An endpoint is down if it has missed its probes, and draining if it has asked for
+    // no new requests.
+    bool down = false;
+    bool draining = false;
+    std::uint64_t last_answered_round = 0;
+    std::uint64_t marked_down_round = 0;
+    // Counts the probes in a row that contradict `down`: failures while the endpoint is up, and
+    // successes while it is down. The schedule `rounds` counts only the successes here.
+    std::uint64_t streak = 0;
+    // Under after_each, each probe has a round of its own. This is 0 while no probe is under way.
+    std::uint64_t awaited_round = 0;
+    Time probe_sent_at;
     ConnectionId connection;
     Time next_probe;
-    std::uint32_t errors = 0;  // observed, in a row
-    // For max_fails, with the names of nginx:
+    // Counts failed requests for the option observe. Under the schedule `rounds`, it counts the
+    // probes that were answered with an error instead.
+    std::uint32_t consecutive_errors = 0;
+    // After max_fails failures, the endpoint is skipped for fail_timeout. The next request is a
+    // trial, which starts another fail_timeout. If it succeeds, `fails` returns to 0 and the
+    // endpoint is back. nginx calls the two times `accessed` and `checked`.
     bool skipped = false;
     std::uint32_t fails = 0;
-    Time accessed;  // the last failure
-    Time checked;   // the last failure, or the last trial
+    Time last_failure;
+    Time last_failure_or_trial;
     std::uint64_t missed_probes = 0;
     std::uint64_t times_down = 0;
   };
 
-  void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step, Duration ago = {});
+  void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step,
+                 Duration noticed_after = {});
   void count_check(Record& record, bool passed, Step<Balancer>& step);
-  void plan_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step);
-  void flip(Record& record, Step<Balancer>& step);
-  Time fail_clock(Time now) const;
+  void schedule_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step);
+  void toggle_down(Record& record, Step<Balancer>& step);
+  Time fail_timeout_clock(Time now) const;
 
   std::shared_ptr<const BalancerConfig> config_;
-  std::vector<Record> all_;
+  std::vector<Record> records_;
   std::optional<OutlierDetector> outlier_;
   std::uint64_t round_ = 0;
   bool has_changed_ = false;

@@ -10,25 +10,25 @@ bool OutlierDetector::ended(std::uint32_t endpoint, bool good, Time now) {
   HostState& host = hosts_[endpoint];
   ++host.requests;
   if (good) {
-    host.in_a_row = 0;
+    host.consecutive_failures = 0;
     return false;
   }
   ++host.failures;
-  ++host.in_a_row;
-  if (options_.consecutive == 0 || host.in_a_row < options_.consecutive) return false;
-  host.in_a_row = 0;
+  ++host.consecutive_failures;
+  if (options_.consecutive == 0 || host.consecutive_failures < options_.consecutive) return false;
+  host.consecutive_failures = 0;
   return eject(host, now);
 }
 
 bool OutlierDetector::may_eject() const {
-  const bool within = !(options_.max_share < Ratio{out_ + 1, hosts_.size()});
+  const bool within = !(options_.max_share < Ratio{ejected_count_ + 1, hosts_.size()});
   switch (options_.rule) {
     case EjectionRule::below_share:
-      return Ratio{out_, hosts_.size()} < options_.max_share;
+      return Ratio{ejected_count_, hosts_.size()} < options_.max_share;
     case EjectionRule::within_share:
       return within;
     case EjectionRule::one_at_least:
-      return within || out_ == 0;
+      return within || ejected_count_ == 0;
   }
   return false;
 }
@@ -36,9 +36,9 @@ bool OutlierDetector::may_eject() const {
 bool OutlierDetector::eject(HostState& host, Time now) {
   if (host.ejected || !may_eject()) return false;
   host.ejected = true;
-  host.since = now;
-  ++host.times;
-  ++out_;
+  host.ejected_at = now;
+  ++host.recent_ejections;
+  ++ejected_count_;
   return true;
 }
 
@@ -47,63 +47,68 @@ bool OutlierDetector::sweep(Time now) {
   for (HostState& host : hosts_) {
     if (host.ejected) {
       const Duration longest = std::max(options_.max_ejection, options_.base_ejection);
-      const Duration term =
-          options_.base_ejection.ns > longest.ns / std::max<std::int64_t>(host.times, 1)
+      const Duration ejection_time =
+          options_.base_ejection.ns > longest.ns / std::max<std::int64_t>(host.recent_ejections, 1)
               ? longest
-              : options_.base_ejection * host.times;
-      if (now - host.since < term) continue;
+              : options_.base_ejection * host.recent_ejections;
+      if (now - host.ejected_at < ejection_time) continue;
       host.ejected = false;
-      host.in_a_row = 0;
-      --out_;
+      host.consecutive_failures = 0;
+      --ejected_count_;
       changed = true;
-    } else if (host.times > 0) {
-      --host.times;  // an interval without ejection cancels an earlier one
+    } else if (host.recent_ejections > 0) {
+      // Each interval without an ejection shortens the next ejection.
+      --host.recent_ejections;
     }
   }
-  changed = compare(now) || changed;
+  changed = eject_by_rates(now) || changed;
   for (HostState& host : hosts_) host.requests = host.failures = 0;
   return changed;
 }
 
-bool OutlierDetector::compare(Time now) {
-  constexpr std::uint64_t one = 1'000'000;
+// Ejects the endpoints whose success rate is far below the mean, and then those that have reached
+// failure_share. Returns whether it ejected any. Rates are in millionths.
+bool OutlierDetector::eject_by_rates(Time now) {
+  constexpr std::uint64_t million = 1'000'000;
   std::uint64_t count = 0;
   std::uint64_t sum = 0;
-  const auto rate = [](const HostState& host) {
-    return one * (host.requests - host.failures) / host.requests;
+  const auto success_rate = [](const HostState& host) {
+    return million * (host.requests - host.failures) / host.requests;
   };
-  const auto rated = [&](const HostState& host, std::uint64_t least) {
-    return !host.ejected && host.requests >= least;
+  const auto is_comparable = [&](const HostState& host, std::uint64_t min_requests) {
+    return !host.ejected && host.requests >= min_requests;
   };
   for (const HostState& host : hosts_) {
-    if (!rated(host, options_.min_requests)) continue;
+    if (!is_comparable(host, options_.min_requests)) continue;
     ++count;
-    sum += rate(host);
+    sum += success_rate(host);
   }
   bool changed = false;
   if (count >= options_.min_endpoints && count > 0 && !options_.deviations.is_zero()) {
     const std::uint64_t mean = sum / count;
     Wide squares = 0;
     for (const HostState& host : hosts_) {
-      if (!rated(host, options_.min_requests)) continue;
-      const std::uint64_t r = rate(host);
-      const std::uint64_t off = r > mean ? r - mean : mean - r;
-      squares += static_cast<Wide>(off) * off;
+      if (!is_comparable(host, options_.min_requests)) continue;
+      const std::uint64_t rate = success_rate(host);
+      const std::uint64_t distance = rate > mean ? rate - mean : mean - rate;
+      squares += static_cast<Wide>(distance) * distance;
     }
     const std::uint64_t deviation = options_.deviations.of(fixed::square_root(squares / count));
-    const std::uint64_t least = deviation < mean ? mean - deviation : 0;
+    const std::uint64_t min_rate = deviation < mean ? mean - deviation : 0;
     for (HostState& host : hosts_) {
-      if (rated(host, options_.min_requests) && rate(host) < least) {
+      if (is_comparable(host, options_.min_requests) && success_rate(host) < min_rate) {
         changed = eject(host, now) || changed;
       }
     }
   }
   if (options_.failure_share.is_zero()) return changed;
-  const auto enough = static_cast<std::uint64_t>(std::count_if(
+  const auto comparable_hosts = static_cast<std::uint64_t>(std::count_if(
       hosts_.begin(), hosts_.end(),
-      [&](const HostState& host) { return rated(host, options_.failure_min_requests); }));
+      [&](const HostState& host) { return is_comparable(host, options_.failure_min_requests); }));
   for (HostState& host : hosts_) {
-    if (enough < options_.min_endpoints || !rated(host, options_.failure_min_requests)) continue;
+    if (comparable_hosts < options_.min_endpoints ||
+        !is_comparable(host, options_.failure_min_requests))
+      continue;
     if (Ratio{host.failures, host.requests} < options_.failure_share) continue;
     changed = eject(host, now) || changed;
   }

@@ -27,18 +27,20 @@ class OutlierDetector {
  private:
   struct HostState {
     bool ejected = false;
-    std::uint32_t in_a_row = 0;
-    std::uint32_t times = 0;  // recent ejections
-    Time since;
-    std::uint64_t requests = 0;  // in this interval
+    std::uint32_t consecutive_failures = 0;
+    // An ejection lasts base_ejection times this count, up to max_ejection.
+    std::uint32_t recent_ejections = 0;
+    Time ejected_at;
+    // Each sweep resets these two counters.
+    std::uint64_t requests = 0;
     std::uint64_t failures = 0;
   };
   bool eject(HostState& host, Time now);
-  bool compare(Time now);
+  bool eject_by_rates(Time now);
 
   OutlierOptions options_;
   std::vector<HostState> hosts_;
-  std::uint64_t out_ = 0;
+  std::uint64_t ejected_count_ = 0;
 };
 
 }  // namespace ballast::balancing

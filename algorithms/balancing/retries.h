@@ -17,10 +17,13 @@ namespace balancing {
 // The attempts of one request so far.
 struct Tries {
   Time begun;
-  std::uint32_t picks = 0;  // without the attempts after redirects
+  // Counts the first attempt, retries and hedged copies, but no attempt that follows a redirect.
+  std::uint32_t picks = 0;
   std::uint32_t retries = 0;
-  std::uint32_t spare = 0;    // nginx grants a further retry if an idle connection was dead
-  bool is_shut_down = false;  // with its endpoint, after which HAProxy retries nothing
+  // nginx grants an extra retry each time that a reused idle connection turns out to be dead.
+  std::uint32_t extra_retries = 0;
+  // on_marked_down has ended an attempt. HAProxy does not retry after shutdown-sessions.
+  bool is_shut_down = false;
   bool is_repeated() const { return picks > 1 || retries > 0; }
 };
 
@@ -29,30 +32,34 @@ class Retries {
   explicit Retries(std::shared_ptr<const BalancerConfig> config)
       : config_(std::move(config)), budget_(config_->retry_budget) {}
 
-  // Whether the rules allow a retry after this failure. Nothing stands for a redirect.
+  // Returns whether the options allow a retry after this failure. `failure` is empty
+  // for a redirect.
   bool allows(const Request& request, const Tries& tries, std::optional<RetryOn> failure,
               Time now) const;
+  // The answer follows from a hash of the request id, so it is the same for every attempt.
   bool is_idempotent(const Request& request) const;
-  // Whether the budget allows a retry or a hedged copy, for which it is then charged.
+  // Charges the budget for a retry or a hedged copy. Returns false if the budget does
+  // not allow one.
   bool charge(const Tries& tries, Time now, std::uint64_t in_flight);
-  void ended(const Tries& tries) { repeated_ -= tries.is_repeated(); }
+  void ended(const Tries& tries) { repeated_requests_ -= tries.is_repeated(); }
   RetryBudget& budget() { return budget_; }
 
-  // The endpoint of the failed attempt.
-  struct Last {
+  // Describes the endpoint of the attempt that has failed.
+  struct LastEndpoint {
     bool is_up = true;
-    bool is_alone = false;  // no other one could take its place
+    bool is_only_candidate = false;
     bool is_hashed = false;
   };
-  // Whether the next retry goes to that endpoint again.
-  bool stays(const Tries& tries, Last last) const;
-  // The wait before the retry with this number, from 1. REQUIRES the option backoff.
+  // Returns whether the next retry goes to the same endpoint, without a new pick.
+  bool keeps_endpoint(const Tries& tries, LastEndpoint last) const;
+  // Returns the wait before a retry; the first has the number 1. REQUIRES the option backoff.
   Duration backoff(std::uint32_t retry, Step<Balancer>& step) const;
 
  private:
   std::shared_ptr<const BalancerConfig> config_;
   RetryBudget budget_;
-  std::uint64_t repeated_ = 0;  // requests in flight that have been sent more than once
+  // Counts the requests in flight that have been sent more than once.
+  std::uint64_t repeated_requests_ = 0;
 };
 
 }  // namespace balancing
