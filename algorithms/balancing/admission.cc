@@ -14,8 +14,8 @@ TokenBucket::TokenBucket(const RateLimitOptions& options)
 
 bool TokenBucket::take(Time now) {
   const auto token = static_cast<std::uint64_t>(options_.rate.per.ns);
-  const auto elapsed = static_cast<std::uint64_t>((now - filled_).ns);
-  filled_ = now;
+  const auto elapsed = static_cast<std::uint64_t>((now - refilled_at_).ns);
+  refilled_at_ = now;
   tokens_ = std::min(tokens_ + static_cast<Wide>(elapsed) * options_.rate.count,
                      static_cast<Wide>(options_.burst) * token);
   if (tokens_ < token) return false;
@@ -26,9 +26,9 @@ bool TokenBucket::take(Time now) {
 // --- Circuit breaker ----------------------------------------------------------------------------
 
 bool Breaker::admit(Time now) {
-  if (state_ == State::open && now >= until_) {
+  if (state_ == State::open && now >= open_until_) {
     state_ = State::half_open;
-    trials_ = judged_ = bad_ = 0;
+    trials_in_flight_ = trials_ended_ = trials_failed_ = 0;
   }
   switch (state_) {
     case State::closed:
@@ -36,8 +36,8 @@ bool Breaker::admit(Time now) {
     case State::open:
       return false;
     case State::half_open:
-      if (trials_ + judged_ >= options_.half_open_calls) return false;
-      ++trials_;
+      if (trials_in_flight_ + trials_ended_ >= options_.half_open_calls) return false;
+      ++trials_in_flight_;
       return true;
   }
   return true;
@@ -45,60 +45,63 @@ bool Breaker::admit(Time now) {
 
 void Breaker::ended(bool good, Time now) {
   switch (state_) {
-    case State::open:  // the request was admitted before the breaker opened
+    // A request that ends while the breaker is open was admitted earlier, and does not count.
+    case State::open:
       return;
     case State::half_open:
-      if (trials_ == 0) return;
-      --trials_;
-      ++judged_;
-      bad_ += good ? 0 : 1;
-      if (judged_ < options_.half_open_calls) return;
-      if (!(Ratio{bad_, judged_} < options_.failure_rate)) return open(now);
+      if (trials_in_flight_ == 0) return;
+      --trials_in_flight_;
+      ++trials_ended_;
+      trials_failed_ += good ? 0 : 1;
+      if (trials_ended_ < options_.half_open_calls) return;
+      if (!(Ratio{trials_failed_, trials_ended_} < options_.failure_rate)) return open(now);
       state_ = State::closed;
       return;
     case State::closed:
       break;
   }
-  in_a_row_ = good ? 0 : in_a_row_ + 1;
+  consecutive_failures_ = good ? 0 : consecutive_failures_ + 1;
   if (window_.size() < options_.window) {
     window_.push_back(!good);
   } else {
-    failures_ -= window_[next_] ? 1 : 0;
-    window_[next_] = !good;
-    next_ = (next_ + 1) % window_.size();
+    failures_in_window_ -= window_[oldest_index_] ? 1 : 0;
+    window_[oldest_index_] = !good;
+    oldest_index_ = (oldest_index_ + 1) % window_.size();
   }
-  failures_ += good ? 0 : 1;
+  failures_in_window_ += good ? 0 : 1;
   if (too_many_failures()) open(now);
 }
 
 bool Breaker::too_many_failures() const {
-  if (options_.consecutive_failures > 0 && in_a_row_ >= options_.consecutive_failures) return true;
+  if (options_.consecutive_failures > 0 && consecutive_failures_ >= options_.consecutive_failures)
+    return true;
   if (window_.size() < std::min<std::size_t>(options_.min_calls, options_.window)) return false;
-  return failures_ > 0 && !(Ratio{failures_, window_.size()} < options_.failure_rate);
+  return failures_in_window_ > 0 &&
+         !(Ratio{failures_in_window_, window_.size()} < options_.failure_rate);
 }
 
 void Breaker::open(Time now) {
   state_ = State::open;
-  until_ = saturating_add(now, options_.open);
+  open_until_ = saturating_add(now, options_.open);
   window_.clear();
-  next_ = 0;
-  failures_ = in_a_row_ = 0;
+  oldest_index_ = 0;
+  failures_in_window_ = consecutive_failures_ = 0;
 }
 
 // --- Adaptive throttling ------------------------------------------------------------------------
 
-void Throttle::move_to(Time now) {
+void Throttle::advance_to(Time now) {
   const std::int64_t width =
-      std::max<std::int64_t>(options_.window.ns / static_cast<std::int64_t>(slices), 1);
-  const std::int64_t at = now.ns / width;
-  if (at - slice_ >= static_cast<std::int64_t>(slices)) {
-    slices_.assign(slices, {});
+      std::max<std::int64_t>(options_.window.ns / static_cast<std::int64_t>(slice_count), 1);
+  const std::int64_t current_slice = now.ns / width;
+  if (current_slice - newest_slice_ >= static_cast<std::int64_t>(slice_count)) {
+    slices_.assign(slice_count, {});
     requests_ = accepts_ = 0;
-    slice_ = at;
+    newest_slice_ = current_slice;
   }
-  while (slice_ < at) {
-    ++slice_;
-    Slice& oldest = slices_[static_cast<std::uint64_t>(slice_) % slices];
+  while (newest_slice_ < current_slice) {
+    ++newest_slice_;
+    Slice& oldest = slices_[static_cast<std::uint64_t>(newest_slice_) % slice_count];
     requests_ -= oldest.requests;
     accepts_ -= oldest.accepts;
     oldest = {};
@@ -106,28 +109,34 @@ void Throttle::move_to(Time now) {
 }
 
 std::uint64_t Throttle::rejections(std::uint64_t range, Time now) {
-  move_to(now);
+  advance_to(now);
   const Wide requests = static_cast<Wide>(requests_) * options_.k.denominator;
   const Wide accepted = static_cast<Wide>(accepts_) * options_.k.numerator;
   const Wide excess = requests > accepted ? requests - accepted : 0;
-  const Wide of = static_cast<Wide>(requests_ + 1) * options_.k.denominator;
+  const Wide total = static_cast<Wide>(requests_ + 1) * options_.k.denominator;
   ++requests_;
-  ++slices_[static_cast<std::uint64_t>(slice_) % slices].requests;
-  return static_cast<std::uint64_t>(excess * range / of);
+  ++slices_[static_cast<std::uint64_t>(newest_slice_) % slice_count].requests;
+  return static_cast<std::uint64_t>(excess * range / total);
 }
 
 void Throttle::accepted(Time now) {
-  move_to(now);
+  advance_to(now);
   ++accepts_;
-  ++slices_[static_cast<std::uint64_t>(slice_) % slices].accepts;
+  ++slices_[static_cast<std::uint64_t>(newest_slice_) % slice_count].accepts;
 }
 
 // --- Limits of concurrency ----------------------------------------------------------------------
 
 namespace {
-constexpr std::uint64_t limit_unit = std::uint64_t{1} << 16;
+constexpr std::uint64_t limit_unit = std::uint64_t{1} << Limiter::fraction_bits;
 
-// log10 of a limit in whole numbers, as concurrency-limits has it: at least 1.
+// While less than half of the limit is in use, a fast answer does not show that a higher limit
+// would be safe. `limit` is in fixed point, and `in_flight` is a plain count.
+bool is_underused(std::uint64_t limit, std::uint64_t in_flight) {
+  return in_flight * 2 * limit_unit < limit;
+}
+
+// Returns log10 of a limit, rounded down but at least 1, as in Netflix/concurrency-limits.
 std::uint64_t log10_of(std::uint64_t limit) {
   std::uint64_t log = 0;
   for (; limit >= 10; limit /= 10) ++log;
@@ -149,19 +158,21 @@ void Limiter::ended(const Result& result) {
 void Limiter::aimd(const limit::Aimd& options, const Result& result) {
   if (!result.good || result.latency > options.timeout) {
     limit_ = options.backoff.of(limit_ / limit_unit) * limit_unit;
-  } else if (result.in_flight * 2 * limit_unit >= limit_) {
+  } else if (!is_underused(limit_, result.in_flight)) {
     limit_ += limit_unit;
   }
   limit_ =
       std::clamp(limit_, options.min * limit_unit, std::max(options.min, options.max) * limit_unit);
 }
 
-// queue = ceil(limit * (1 - least / latency)); up by beta while it is at most log10(limit), up by
-// log10(limit) below alpha, down by as much above beta; alpha = 3 and beta = 6 log10(limit).
+// Estimates the queue as ceil(limit * (1 - lowest latency / latency)), and moves the limit to keep
+// the queue between alpha and beta. For example, at a limit of 100, log10 is 2, alpha is 6 and beta
+// is 12. A queue of up to 2 then raises the limit by 12, one below 6 raises it by 2, and one above
+// 12 lowers it by 2.
 void Limiter::vegas(const limit::Vegas& options, const Result& result) {
   const std::int64_t latency = std::max<std::int64_t>(result.latency.ns, 1);
-  if (least_latency_ == 0 || (result.good && latency < least_latency_)) {
-    least_latency_ = latency;
+  if (min_latency_ns_ == 0 || (result.good && latency < min_latency_ns_)) {
+    min_latency_ns_ = latency;
     return;
   }
   const std::uint64_t log = log10_of(limit_ / limit_unit) * limit_unit;
@@ -169,19 +180,21 @@ void Limiter::vegas(const limit::Vegas& options, const Result& result) {
     limit_ -= std::min(limit_ - limit_unit, log);
     return;
   }
-  if (result.in_flight * 2 * limit_unit < limit_) return;  // the limit is not the bottleneck
+  if (is_underused(limit_, result.in_flight)) return;
   const auto excess =
-      static_cast<std::uint64_t>(std::max<std::int64_t>(latency - least_latency_, 0));
-  const auto whole = static_cast<std::uint64_t>(latency);
+      static_cast<std::uint64_t>(std::max<std::int64_t>(latency - min_latency_ns_, 0));
+  const auto latency_ns = static_cast<std::uint64_t>(latency);
   const std::uint64_t limit = limit_ / limit_unit;
-  const auto queue =
-      static_cast<std::uint64_t>((static_cast<Wide>(limit) * excess + whole - 1) / whole) *
-      limit_unit;
+  const auto queue = static_cast<std::uint64_t>(
+                         (static_cast<Wide>(limit) * excess + latency_ns - 1) / latency_ns) *
+                     limit_unit;
+  const std::uint64_t alpha = 3 * log;
+  const std::uint64_t beta = 6 * log;
   if (queue <= log) {
-    limit_ += 6 * log;
-  } else if (queue < 3 * log) {
+    limit_ += beta;
+  } else if (queue < alpha) {
     limit_ += log;
-  } else if (queue > 6 * log) {
+  } else if (queue > beta) {
     limit_ -= std::min(limit_ - limit_unit, log);
   }
   limit_ = std::clamp(limit_, limit_unit, options.max * limit_unit);
@@ -189,21 +202,27 @@ void Limiter::vegas(const limit::Vegas& options, const Result& result) {
 
 void Limiter::gradient(const limit::Gradient& options, const Result& result) {
   const std::int64_t latency = std::max<std::int64_t>(result.latency.ns, 1);
-  // The average of the first ten is plain; from then on each moves it by 2 / (window + 1).
-  constexpr std::uint32_t warm_up = 10;
-  const std::int64_t gap = latency - long_latency_;
-  long_latency_ +=
-      observed_ < warm_up ? gap / ++observed_ : 2 * gap / (std::int64_t{options.long_window} + 1);
-  if (long_latency_ > 2 * latency) long_latency_ -= long_latency_ / 20;
-  if (result.in_flight * 2 * limit_unit < limit_) return;
-  const Wide tolerated = static_cast<Wide>(static_cast<std::uint64_t>(long_latency_)) *
+  // The constants are those of Netflix's Gradient2Limit. The average starts as the plain mean of
+  // the first samples. Each later sample has the weight 2 / (long_window + 1).
+  constexpr std::uint32_t warm_up_samples = 10;
+  const std::int64_t gap = latency - average_latency_ns_;
+  average_latency_ns_ += warm_up_samples_seen_ < warm_up_samples
+                             ? gap / ++warm_up_samples_seen_
+                             : 2 * gap / (std::int64_t{options.long_window} + 1);
+  // After an overload, the average would stay high for long. So it loses 5 % with each sample that
+  // is less than half of it.
+  if (average_latency_ns_ > 2 * latency) average_latency_ns_ -= average_latency_ns_ / 20;
+  if (is_underused(limit_, result.in_flight)) return;
+  const Wide tolerated = static_cast<Wide>(static_cast<std::uint64_t>(average_latency_ns_)) *
                          options.tolerance.numerator / options.tolerance.denominator;
   const Wide ratio = tolerated * limit_unit / static_cast<std::uint64_t>(latency);
+  // The gradient is at least 1/2, so that a single slow request cannot collapse the limit.
   const std::uint64_t gradient =
       static_cast<std::uint64_t>(std::clamp<Wide>(ratio, limit_unit / 2, limit_unit));
-  const std::uint64_t wanted = (limit_ * gradient >> 16) + options.queue_size * limit_unit;
-  const std::uint64_t part = options.smoothing.of(limit_unit);
-  limit_ = (limit_ * (limit_unit - part) + wanted * part) >> 16;
+  const std::uint64_t wanted =
+      (limit_ * gradient >> fraction_bits) + options.queue_size * limit_unit;
+  const std::uint64_t smoothing = options.smoothing.of(limit_unit);
+  limit_ = (limit_ * (limit_unit - smoothing) + wanted * smoothing) >> fraction_bits;
   limit_ =
       std::clamp(limit_, options.min * limit_unit, std::max(options.min, options.max) * limit_unit);
 }

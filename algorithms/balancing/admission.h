@@ -13,20 +13,25 @@ namespace ballast::balancing {
 
 // The outcome of an admitted request, from which a limiter learns.
 struct Result {
-  bool good = false;  // the request was completed
+  // A request is good if it was completed.
+  bool good = false;
   Duration latency;
-  std::uint64_t in_flight = 0;  // including this request
+  // The count includes the request that ends.
+  std::uint64_t in_flight = 0;
 };
 
 class TokenBucket {
  public:
   explicit TokenBucket(const RateLimitOptions& options);
+  // Takes one token. Returns false if the bucket holds less than that.
   bool take(Time now);
 
  private:
   RateLimitOptions options_;
-  Wide tokens_ = 0;  // one token is rate.per.ns units; each nanosecond adds rate.count units
-  Time filled_;
+  // One token is rate.per.ns units, and each nanosecond adds rate.count units, so
+  // nothing is rounded.
+  Wide tokens_ = 0;
+  Time refilled_at_;
 };
 
 // A circuit breaker. It opens when too many requests fail, and later becomes half open: a few trial
@@ -45,14 +50,15 @@ class Breaker {
 
   BreakerOptions options_;
   State state_ = State::closed;
-  std::vector<bool> window_;  // the latest outcomes; true for a failure
-  std::size_t next_ = 0;
-  std::uint64_t failures_ = 0;  // in the window
-  std::uint32_t in_a_row_ = 0;
-  std::uint32_t trials_ = 0;  // trial requests in flight
-  std::uint32_t judged_ = 0;  // trial requests that have ended
-  std::uint32_t bad_ = 0;
-  Time until_;
+  // This ring buffer holds the latest outcomes, with true for a failure.
+  std::vector<bool> window_;
+  std::size_t oldest_index_ = 0;
+  std::uint64_t failures_in_window_ = 0;
+  std::uint32_t consecutive_failures_ = 0;
+  std::uint32_t trials_in_flight_ = 0;
+  std::uint32_t trials_ended_ = 0;
+  std::uint32_t trials_failed_ = 0;
+  Time open_until_;
 };
 
 // Client-side throttling, from "Handling overload" in Google's SRE book.
@@ -65,15 +71,18 @@ class Throttle {
   void accepted(Time now);
 
  private:
-  static constexpr std::size_t slices = 12;
-  void move_to(Time now);
+  // The window slides in steps of one slice, which is 10 s by default. More slices would forget old
+  // requests more smoothly, and take more memory.
+  static constexpr std::size_t slice_count = 12;
+  void advance_to(Time now);
   ThrottleOptions options_;
   struct Slice {
     std::uint64_t requests = 0;
     std::uint64_t accepts = 0;
   };
-  std::vector<Slice> slices_ = std::vector<Slice>(slices);
-  std::int64_t slice_ = 0;  // the number of the newest slice, counted from time 0
+  std::vector<Slice> slices_ = std::vector<Slice>(slice_count);
+  // Slices are numbered from time 0. Slice n is stored at the index n % slice_count.
+  std::int64_t newest_slice_ = 0;
   std::uint64_t requests_ = 0;
   std::uint64_t accepts_ = 0;
 };
@@ -82,8 +91,10 @@ class Throttle {
 // kept in units of 2^-16.
 class Limiter {
  public:
+  static constexpr int fraction_bits = 16;
+
   explicit Limiter(const LimiterOptions& options);
-  std::uint64_t limit() const { return limit_ >> 16; }
+  std::uint64_t limit() const { return limit_ >> fraction_bits; }
   void ended(const Result& result);
 
  private:
@@ -93,9 +104,11 @@ class Limiter {
 
   LimiterOptions options_;
   std::uint64_t limit_ = 0;
-  std::int64_t least_latency_ = 0;  // vegas, ns
-  std::int64_t long_latency_ = 0;   // gradient, ns
-  std::uint32_t observed_ = 0;      // gradient: samples seen during the warm-up
+  // Vegas takes the lowest latency so far for the latency without a queue.
+  std::int64_t min_latency_ns_ = 0;
+  // Gradient compares each latency with this moving average.
+  std::int64_t average_latency_ns_ = 0;
+  std::uint32_t warm_up_samples_seen_ = 0;
 };
 
 }  // namespace ballast::balancing

@@ -9,20 +9,21 @@
 
 namespace ballast::balancing {
 
-// The endpoints in use are the lowest ones. Invariant: in_use() never exceeds their number.
+// The autoscaler uses the endpoints from 0 to in_use() - 1. Invariant: in_use() never exceeds the
+// number of endpoints.
 class Autoscaler {
  public:
   Autoscaler(const AutoscaleOptions& options, std::size_t endpoints, Time now);
 
   // Integrates the number of requests in flight. Call this before that number changes.
   void measure(std::uint64_t in_flight, Time now);
-  // Decides on the number of endpoints, of which `down` are in use and down. Follows measure().
+  // Updates in_use(). `down` says how many of the endpoints in use are down. Call measure() first.
   void scale(std::uint64_t down, Time now);
 
   std::uint64_t in_use() const { return in_use_; }
   // Whether an endpoint is in use, and has had the time to start.
   bool is_running(std::size_t endpoint, Time now) const {
-    return endpoint < in_use_ && started_[endpoint] <= now;
+    return endpoint < in_use_ && ready_at_[endpoint] <= now;
   }
 
  private:
@@ -35,11 +36,15 @@ class Autoscaler {
 
   AutoscaleOptions options_;
   std::uint64_t in_use_;
-  std::vector<Time> started_;           // by endpoint
-  std::vector<Recommendation> recent_;  // those of the stabilization window
-  Wide busy_ = 0;                       // the integral of the requests in flight since scaled_
-  Time measured_;
-  Time scaled_;
+  // Holds for each endpoint the time at which its start-up ends.
+  std::vector<Time> ready_at_;
+  // The highest recommendation within the stabilization window applies, so the autoscaler scales up
+  // at once, and down only after a delay.
+  std::vector<Recommendation> recommendations_;
+  // Integrates the number of requests in flight over the time since scaled_at_.
+  Wide request_ns_ = 0;
+  Time measured_at_;
+  Time scaled_at_;
 };
 
 }  // namespace ballast::balancing
