@@ -138,9 +138,9 @@ struct EndpointConfig : AlgorithmConfig {
 
   std::string problem() const override;
   Traits traits() const override { return {.independent_nodes = true, .answers_http = true}; }
-  // The jobs that the endpoint can do, in thousandths per second.
+  // Returns the highest throughput of the endpoint, in thousandths of a job per second.
   std::uint64_t capacity() const override;
-  // How long a request takes at speed 1, by its Command::work.
+  // Returns the service time at speed 1 of a request with this Command::work.
   Duration service_of(std::uint64_t work) const;
   void notes(const Peers& peers, Notes notes) const override;
 
@@ -194,8 +194,10 @@ struct EndpointConfig : AlgorithmConfig {
           .at_least(1)};
 };
 
-// done: the earliest task ends. report: a periodic report is due. expire: the oldest queued request
-// may have exceeded max_wait. idle, by connection: its keepalive_timeout is over.
+//   done    The earliest task ends.
+//   report  A periodic load report is due.
+//   expire  The oldest queued request may have exceeded max_wait.
+//   idle    A connection, whose id is the timer's key, has reached keepalive_timeout.
 BALLAST_ENUM(EndpointTimer, done, report, expire, idle);
 
 struct EndpointState {
@@ -233,59 +235,67 @@ class Endpoint : public Algorithm {
   void on_timer(Timer timer, Step<Endpoint>& step);
   void on_request(const Request& request, Step<Endpoint>& step);
 
-  State state() const { return {waiting_count(), busy()}; }
+  State state() const { return {waiting_count(), jobs_in_service()}; }
   static constexpr std::array metric_names = {queued_requests};
   std::vector<NodeMetric> metrics(std::span<const NodeId>) const {
     return {{queued_requests, waiting_count()}};
   }
 
  private:
-  // The part of a request that is in service: the whole, or the part before, in or after
-  // `shared_resource`.
+  // With the option shared_resource, a job has three stages: half of its service, the use of the
+  // resource, and the other half. Without the option, it is served as a whole.
   enum class Stage : std::uint8_t { whole, before, shared_resource, after };
   struct Job {
     ReturnPath path;
     RequestId request;
     std::uint64_t work = 0;
     std::uint64_t priority = 0;
-    Time arrived;                 // for load reports
-    std::uint32_t in_flight = 0;  // at arrival, including this job; for load reports
+    // These two are set only while the load is metered. The count includes this job.
+    Time arrived;
+    std::uint32_t in_flight_at_arrival = 0;
     bool will_fail = false;
-    bool is_probe = false;  // `work` is then its round, unless it has come as a request
+    // A probe that came as a message keeps its round in `work`. A read request is a probe too.
+    bool is_probe = false;
     ConnectionId connection;
-    bool cancelled = false;  // while it waits
+    // A cancelled job stays in the queue, and is skipped when its turn comes.
+    bool cancelled = false;
+    // A gray failure multiplies the service time by this factor. At 0, the job fails at once.
     std::uint32_t slowdown = 1;
     Stage stage = Stage::whole;
-    Time expires = Time::max();  // while it waits
+    // The job is refused if it is still queued at this time.
+    Time expires = Time::max();
   };
-  struct Waiting {  // a job in the LIFO or priority queue
+  // The LIFO and priority queues serve the lowest rank first, and equal ranks in order of arrival.
+  struct RankedJob {
     std::uint64_t rank = 0;
-    std::uint64_t number = 0;
+    std::uint64_t sequence = 0;
     Job job;
     // Heaps have their greatest element on top.
-    friend bool operator<(const Waiting& a, const Waiting& b) {
-      return a.rank != b.rank ? b.rank < a.rank : b.number < a.number;
+    friend bool operator<(const RankedJob& a, const RankedJob& b) {
+      return a.rank != b.rank ? b.rank < a.rank : b.sequence < a.sequence;
     }
   };
+  // A task is a stage of a job that is in service.
   struct Task {
-    Time end;                  // in virtual time with processor sharing
-    std::uint64_t number = 0;  // breaks ties: the earlier task ends first
+    // The end is a time of service_clock(). Among equal ends, the task that began first ends first.
+    Time end;
+    std::uint64_t sequence = 0;
     Job job;
     // Heaps have their greatest element on top.
     friend bool operator<(const Task& a, const Task& b) {
-      return a.end != b.end ? b.end < a.end : b.number < a.number;
+      return a.end != b.end ? b.end < a.end : b.sequence < a.sequence;
     }
   };
 
-  void take(Job& job, Step<Endpoint>& step);
-  void take_probe(Job& probe, Step<Endpoint>& step);
+  void accept_job(Job& job, Step<Endpoint>& step);
+  void accept_probe(Job& probe, Step<Endpoint>& step);
   void answer_probe(const Job& probe, Step<Endpoint>& step) const;
   void enqueue(Job& job, Step<Endpoint>& step);
   void refuse(const Job& job, Step<Endpoint>& step);
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);
   void apply_gray_failure(Job& job, Step<Endpoint>& step) const;
-  void wait(const Job& job);
-  void next();
+  void push_to_queue(const Job& job);
+  void begin_next_job();
   void begin(const Job& job);
   void work_on(const Job& job, Duration service);
   bool begin_next_stage(Job job);
@@ -296,37 +306,51 @@ class Endpoint : public Algorithm {
   void answer(const Job& job, bool good, Step<Endpoint>& step);
   void reply(const Job& job, bool good, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
-  void set_timer(Step<Endpoint>& step);
-  Time progress();
-  void remember(NodeId balancer);
+  void set_done_timer(Step<Endpoint>& step);
+  Time service_clock();
+  void remember_balancer(NodeId balancer);
   bool draining() const;
-  std::size_t waiting_count() const { return waiting_.size() + ranked_.size() - cancelled_; }
-  std::size_t busy() const { return in_progress_.size() + blocked_.size(); }  // servers
-  std::size_t in_flight() const { return waiting_count() + busy(); }
-  bool shares() const { return config_.discipline == balancing::Discipline::processor_sharing; }
+  std::size_t waiting_count() const {
+    return fifo_queue_.size() + ranked_heap_.size() - cancelled_in_queue_;
+  }
+  std::size_t jobs_in_service() const { return in_progress_.size() + blocked_.size(); }
+  std::size_t in_flight() const { return waiting_count() + jobs_in_service(); }
+  bool is_processor_sharing() const {
+    return config_.discipline == balancing::Discipline::processor_sharing;
+  }
 
   Config config_;
-  Ring<Job> waiting_;            // first in, first out
-  std::vector<Waiting> ranked_;  // a heap, for the other disciplines
-  std::size_t cancelled_ = 0;    // cancelled jobs that are still queued
-  std::uint64_t ranks_ = 0;
-  std::vector<Task> in_progress_;  // a heap, the first to end on top
-  std::uint64_t begun_ = 0;
-  std::vector<Job> blocked_;           // jobs that wait for the shared resource
-  std::uint32_t shared_resource_ = 0;  // jobs that hold it
-  bool expiring_ = false;              // the timer is set
-  Time timer_set_for_ = Time::max();   // Time::max() if the timer `done` is not set
+  // The discipline decides which of the two queues is in use.
+  Ring<Job> fifo_queue_;
+  std::vector<RankedJob> ranked_heap_;
+  std::size_t cancelled_in_queue_ = 0;
+  std::uint64_t jobs_ranked_ = 0;
+  // This heap has the task that ends first on top.
+  std::vector<Task> in_progress_;
+  std::uint64_t tasks_begun_ = 0;
+  // These jobs wait for the shared resource, and keep their servers meanwhile.
+  std::vector<Job> blocked_;
+  std::uint32_t resource_holders_ = 0;
+  bool is_expire_timer_set_ = false;
+  // This is Time::max() while the timer `done` is not set.
+  Time done_timer_at_ = Time::max();
 
-  // Virtual time of processor sharing: the service that a job present since the start would have
-  // received, in units of 1/16 ns.
-  Time shared_;
-  Time shared_at_;
+  // Under processor sharing, virtual time is the service that a job present since the start would
+  // have received, in units of 1/16 ns. With four jobs on one server, it advances at a quarter of
+  // the usual rate. The virtual end of a task therefore stays fixed while other jobs come and go.
+  Time virtual_time_;
+  Time virtual_time_updated_at_;
 
-  Time now_;                       // the monotonic time of this step
-  std::vector<NodeId> balancers_;  // balancers that have contacted this endpoint
-  std::map<ConnectionId, std::uint32_t> open_requests_;  // only with keepalive_timeout
+  // The handlers first read the monotonic clock into this field.
+  Time now_;
+  // Periodic and idle reports go to balancers that have contacted this endpoint. The
+  // list is sorted.
+  std::vector<NodeId> balancers_;
+  // With keepalive_timeout, a connection becomes idle when its count reaches 0.
+  std::map<ConnectionId, std::uint32_t> open_requests_;
   balancing::LoadMeter meter_;
-  bool metered_ = false;  // reports are configured or were requested
+  // The load is measured only if reports are configured, or once a balancer has asked for one.
+  bool metered_ = false;
 };
 
 }  // namespace ballast

@@ -5,68 +5,73 @@
 namespace ballast::balancing {
 
 void LoadMeter::busy(std::uint64_t servers, Time now) {
-  move_to(now);
-  servers_ = servers;
+  advance_to(now);
+  busy_servers_ = servers;
 }
 
 void LoadMeter::ended(bool good, Duration latency, std::uint32_t in_flight, Time now) {
-  move_to(now);
+  advance_to(now);
   ++(good ? current_.good : current_.failed);
-  samples_[count_++ % samples_.size()] = {in_flight, latency};
+  samples_[samples_seen_++ % samples_.size()] = {in_flight, latency};
 }
 
 LoadReport LoadMeter::report(std::uint64_t in_flight, Time now) {
-  move_to(now);
+  advance_to(now);
   LoadReport report;
   report.in_flight = in_flight;
   report.latency = latency_at(in_flight);
-  const bool whole = last_.span.ns > 0;
-  const Span& of = whole ? last_ : current_;
-  const Duration span = whole ? last_.span : now - begun_;
-  if (span.ns <= 0) return report;
-  const auto ns = static_cast<std::uint64_t>(span.ns);
+  const bool has_complete_window = last_.length.ns > 0;
+  const Window& window = has_complete_window ? last_ : current_;
+  const Duration length = has_complete_window ? last_.length : now - window_start_;
+  if (length.ns <= 0) return report;
+  const auto ns = static_cast<std::uint64_t>(length.ns);
   report.utilization = static_cast<std::uint64_t>(
-      of.busy * 1'000'000 / (static_cast<Wide>(ns) * std::max<std::uint32_t>(capacity_, 1)));
+      window.busy * 1'000'000 / (static_cast<Wide>(ns) * std::max<std::uint32_t>(capacity_, 1)));
   constexpr Wide thousandths = Wide{1'000} * 1'000'000'000;
-  report.rate = static_cast<std::uint64_t>(of.good * thousandths / ns);
-  report.errors = static_cast<std::uint64_t>(of.failed * thousandths / ns);
+  report.rate = static_cast<std::uint64_t>(window.good * thousandths / ns);
+  report.errors = static_cast<std::uint64_t>(window.failed * thousandths / ns);
   return report;
 }
 
-void LoadMeter::move_to(Time now) {
-  while (now - begun_ >= window_) {
-    const Time edge = begun_ + window_;
-    current_.busy += static_cast<Wide>(servers_) * static_cast<std::uint64_t>((edge - at_).ns);
-    current_.span = window_;
+void LoadMeter::advance_to(Time now) {
+  while (now - window_start_ >= window_) {
+    const Time window_end = window_start_ + window_;
+    current_.busy += static_cast<Wide>(busy_servers_) *
+                     static_cast<std::uint64_t>((window_end - updated_at_).ns);
+    current_.length = window_;
     last_ = current_;
     current_ = {};
-    begun_ = at_ = edge;
-    if ((now - begun_).ns / 4 < window_.ns) continue;
-    begun_ = at_ = now - window_;  // skip ahead: only the last window is reported
+    window_start_ = updated_at_ = window_end;
+    // Only the last window is reported, so a long gap is skipped instead of walked through.
+    constexpr std::int64_t min_windows_to_skip = 4;
+    if ((now - window_start_).ns / min_windows_to_skip < window_.ns) continue;
+    window_start_ = updated_at_ = now - window_;
   }
-  current_.busy += static_cast<Wide>(servers_) * static_cast<std::uint64_t>((now - at_).ns);
-  at_ = now;
+  current_.busy +=
+      static_cast<Wide>(busy_servers_) * static_cast<std::uint64_t>((now - updated_at_).ns);
+  updated_at_ = now;
 }
 
-// The median latency of recent requests that met a similar load, from half to twice `in_flight`.
-// If there are none, all recent requests count.
+// Returns the median latency of recent requests that met a similar load, from half to twice
+// `in_flight`. If there are none, all recent requests count.
 Duration LoadMeter::latency_at(std::uint64_t in_flight) const {
-  std::array<Duration, 64> near{};
+  std::array<Duration, max_samples> latencies{};
   std::size_t count = 0;
-  const std::size_t kept = std::min<std::uint64_t>(count_, samples_.size());
+  const std::size_t kept = std::min<std::uint64_t>(samples_seen_, samples_.size());
   const auto gather = [&](bool all) {
     for (std::size_t i = 0; i < kept; ++i) {
-      const std::uint64_t then = samples_[i].in_flight;
-      const bool about = 2 * then >= in_flight && then <= 2 * in_flight + 1;
-      if (all || about) near[count++] = samples_[i].latency;
+      const std::uint64_t load_at_arrival = samples_[i].in_flight;
+      const bool is_similar =
+          2 * load_at_arrival >= in_flight && load_at_arrival <= 2 * in_flight + 1;
+      if (all || is_similar) latencies[count++] = samples_[i].latency;
     }
   };
-  gather(false);
-  if (count == 0) gather(true);
+  gather(/*all=*/false);
+  if (count == 0) gather(/*all=*/true);
   if (count == 0) return {};
-  for (std::size_t i = count; i < near.size(); ++i) near[i] = Duration::max();
-  std::sort(near.begin(), near.end());
-  return near[count / 2];
+  for (std::size_t i = count; i < latencies.size(); ++i) latencies[i] = Duration::max();
+  std::sort(latencies.begin(), latencies.end());
+  return latencies[count / 2];
 }
 
 }  // namespace ballast::balancing

@@ -24,9 +24,15 @@ class LoadMeter {
   LoadReport report(std::uint64_t in_flight, Time now);
 
  private:
-  struct Span {
-    Duration span;
-    Wide busy = 0;  // the integral of busy servers over time
+  // The reported latency is a median over at most this many recent requests. More samples would
+  // make it steadier, but slower to follow a change.
+  static constexpr std::size_t max_samples = 64;
+
+  struct Window {
+    // The length is 0 until the window is complete.
+    Duration length;
+    // Integrates the number of busy servers over time, in nanoseconds.
+    Wide busy = 0;
     std::uint64_t good = 0;
     std::uint64_t failed = 0;
   };
@@ -35,18 +41,18 @@ class LoadMeter {
     Duration latency;
   };
 
-  void move_to(Time now);
+  void advance_to(Time now);
   Duration latency_at(std::uint64_t in_flight) const;
 
   Duration window_ = 1_s;
   std::uint32_t capacity_ = 1;
-  std::uint64_t servers_ = 0;
-  Time begun_;
-  Time at_;
-  Span current_;
-  Span last_;
-  std::array<Sample, 64> samples_{};
-  std::uint64_t count_ = 0;
+  std::uint64_t busy_servers_ = 0;
+  Time window_start_;
+  Time updated_at_;
+  Window current_;
+  Window last_;
+  std::array<Sample, max_samples> samples_{};
+  std::uint64_t samples_seen_ = 0;
 };
 
 }  // namespace ballast::balancing

@@ -15,7 +15,8 @@ class Responder : public Algorithm {
   using Message = balancing::Message;
   enum Unhandled { on_start, on_request, on_connection_error, on_main_flush };
   struct Config : AlgorithmConfig {
-    Duration timeout;  // a request without a reply counts as in flight for this long
+    // A request without a reply counts as in flight for this long.
+    Duration timeout;
     BALLAST_DESCRIBE(Config, timeout);
   };
 
@@ -28,27 +29,27 @@ class Responder : public Algorithm {
           from,
           passes(probe->type, step) ? Message{ProbeReply{probe->round}} : ProbeFailed{probe->round},
           step.connection());
-      std::erase_if(open_, [&](const auto& open) {
+      std::erase_if(open_requests_, [&](const auto& open) {
         return step.monotonic() - open.second.arrived >= timeout_;
       });
     } else if (std::holds_alternative<AskLoad>(message)) {
-      is_asked_ = true;
-      step.send(from, meter_.report(open_.size(), step.monotonic()));
+      is_metered_ = true;
+      step.send(from, meter_.report(open_requests_.size(), step.monotonic()));
     }
   }
 
   void on_main_step(const MainStep& main) {
-    if (!is_asked_) return;
+    if (!is_metered_) return;
     if (const Request* request = main.request()) {
-      const auto in_flight = static_cast<std::uint32_t>(open_.size() + 1);
-      open_.try_emplace(request->id, Open{main.monotonic, in_flight});
+      const auto in_flight = static_cast<std::uint32_t>(open_requests_.size() + 1);
+      open_requests_.try_emplace(request->id, OpenRequest{main.monotonic, in_flight});
     }
     main.each_answer([&](const Answer& answer) {
-      const auto open = open_.find(answer.request);
-      if (open == open_.end()) return;
+      const auto open = open_requests_.find(answer.request);
+      if (open == open_requests_.end()) return;
       meter_.ended(answer.response.outcome == Outcome::ok, main.monotonic - open->second.arrived,
                    open->second.in_flight, main.monotonic);
-      open_.erase(open);
+      open_requests_.erase(open);
     });
   }
 
@@ -61,14 +62,16 @@ class Responder : public Algorithm {
     return *leads == (type == ProbeType::primary);
   }
 
-  struct Open {
+  struct OpenRequest {
     Time arrived;
-    std::uint32_t in_flight = 0;  // at its arrival, with itself
+    // Counts the requests in flight when this one arrived, including itself.
+    std::uint32_t in_flight = 0;
   };
 
   Duration timeout_;
-  bool is_asked_ = false;  // for its load; most policies never ask
-  std::map<RequestId, Open> open_;
+  // Most policies never ask for the load, so requests are tracked only after the first AskLoad.
+  bool is_metered_ = false;
+  std::map<RequestId, OpenRequest> open_requests_;
   LoadMeter meter_;
 };
 
