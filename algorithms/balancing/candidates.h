@@ -10,9 +10,12 @@ namespace ballast::balancing {
 
 // An endpoint that is up, as its balancer knows it.
 struct Candidate {
-  std::uint32_t endpoint = 0;  // index among all endpoints, up or down
-  std::uint32_t active = 0;    // requests that were sent to it and have not ended
-  std::uint64_t weight = 1;    // only the proportions count: slow start scales them
+  // Endpoints are numbered from 0, including those that are down.
+  std::uint32_t endpoint = 0;
+  // Counts the requests that were sent to the endpoint and have not ended.
+  std::uint32_t active = 0;
+  // Only the proportions of weights matter, because slow start scales them all.
+  std::uint64_t weight = 1;
 };
 
 // A view of candidates in endpoint order: a whole list, or the positions that `places` names.
@@ -27,30 +30,30 @@ class Candidates {
     using reference = const Candidate&;
 
     Iterator() = default;
-    Iterator(const Candidates* whole, std::size_t at) : whole_(whole), at_(at) {}
-    reference operator*() const { return (*whole_)[at_]; }
-    pointer operator->() const { return &(*whole_)[at_]; }
+    Iterator(const Candidates* view, std::size_t index) : view_(view), index_(index) {}
+    reference operator*() const { return (*view_)[index_]; }
+    pointer operator->() const { return &(*view_)[index_]; }
     Iterator& operator++() {
-      ++at_;
+      ++index_;
       return *this;
     }
     Iterator operator++(int) {
       const Iterator before = *this;
-      ++at_;
+      ++index_;
       return before;
     }
-    friend bool operator==(const Iterator& a, const Iterator& b) { return a.at_ == b.at_; }
+    friend bool operator==(const Iterator& a, const Iterator& b) { return a.index_ == b.index_; }
 
    private:
-    const Candidates* whole_ = nullptr;
-    std::size_t at_ = 0;
+    const Candidates* view_ = nullptr;
+    std::size_t index_ = 0;
   };
 
   Candidates() = default;
   // The arguments must outlive the view.
   Candidates(const std::vector<Candidate>& all) : all_(all.data()), size_(all.size()) {}
-  Candidates(const Candidates& of, const std::vector<std::uint32_t>& places)
-      : all_(of.all_), places_(places.data()), size_(places.size()) {}
+  Candidates(const Candidates& parent, const std::vector<std::uint32_t>& places)
+      : all_(parent.all_), places_(places.data()), size_(places.size()) {}
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
@@ -83,8 +86,8 @@ class Candidates {
   }
   // The candidate with this number; null if it is not among them.
   const Candidate* find(std::uint32_t endpoint) const {
-    const std::size_t at = from(endpoint);
-    return at < size_ && (*this)[at].endpoint == endpoint ? &(*this)[at] : nullptr;
+    const std::size_t index = from(endpoint);
+    return index < size_ && (*this)[index].endpoint == endpoint ? &(*this)[index] : nullptr;
   }
 
  private:

@@ -41,7 +41,8 @@ struct EjectionRuleSet {
 struct Admitted {
   Ticket ticket;
   RequestId request;
-  Duration deadline;  // by the balancer's clock
+  // The deadline counts from the admission, on the balancer's clock. It is 0 in the mode `direct`.
+  Duration deadline;
   BALLAST_DESCRIBE_AS("admitted", Admitted, ticket, request, deadline);
 };
 

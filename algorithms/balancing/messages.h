@@ -1,9 +1,9 @@
 // The messages between balancers and their members. Requests and answers are those of any client.
-// The others are optional: responder.cc speaks for a member that does not know them.
+// The others are optional: responder.cc answers for a member that does not know them.
 //
 //   client          balancer                 member
 //      |-- request -->|--- request ----------->|
-//      |              |<-- FirstToken ---------|  of an inference server
+//      |              |<-- FirstToken ---------|  only from an inference server
 //      |<-- answer ---|<-- answer -------------|
 //                     |--- Cancel ------------>|
 //                     |--- Probe ------------->|
@@ -35,14 +35,16 @@ struct ProbeReply {
   BALLAST_DESCRIBE(ProbeReply, round);
 };
 
-struct Cancel {  // the balancer no longer needs an answer
+// Tells a member that the balancer no longer needs an answer.
+struct Cancel {
   Ticket ticket;
   RequestId request;
   friend constexpr auto operator<=>(const Cancel&, const Cancel&) = default;
   BALLAST_DESCRIBE(Cancel, ticket, request);
 };
 
-struct Draining {  // answers a Probe: the endpoint is up but wants no new requests
+// Answers a probe: the endpoint is up, but wants no new requests.
+struct Draining {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const Draining&, const Draining&) = default;
   BALLAST_DESCRIBE(Draining, round);
@@ -82,7 +84,8 @@ struct TypedProbe {
   BALLAST_DESCRIBE(TypedProbe, round, type);
 };
 
-struct ProbeFailed {  // such as a 503
+// Answers a probe with an error, like an HTTP 503.
+struct ProbeFailed {
   std::uint64_t round = 0;
   friend constexpr auto operator<=>(const ProbeFailed&, const ProbeFailed&) = default;
   BALLAST_DESCRIBE(ProbeFailed, round);

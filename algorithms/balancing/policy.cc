@@ -8,8 +8,8 @@
 namespace ballast::balancing {
 namespace {
 
-// Filled while static objects are constructed, in an order that the linker chooses; sorted on
-// insertion, so that nothing can depend on it.
+// Policies register while static objects are constructed, in an order that the linker chooses. The
+// list is kept sorted, so that nothing can depend on that order.
 std::vector<PolicyEntry>& policy_entries() {
   static std::vector<PolicyEntry> all;
   return all;
@@ -26,7 +26,8 @@ const PolicyEntry* find_policy(std::string_view name) {
 struct Alias {
   std::string_view name;
   std::string_view policy;
-  std::string_view dialect = {};  // the policy's first option
+  // Unless it is empty, this becomes the value of the policy's first option.
+  std::string_view dialect = {};
 };
 constexpr Alias policy_aliases[] = {{"roundrobin", "haproxy_round_robin"},
                                     {"static-rr", "static_round_robin"},
@@ -87,8 +88,8 @@ bool read(const Value& v, PolicyChoice& out, Reader& r, const Limits&) {
   const std::string expected = "the name of a policy (see `ballast list policies`)";
   const std::optional<NamedBody> named = read_named(v, expected, r);
   if (!named) return false;
-  const Alias meant = resolve_policy(named->name);
-  const PolicyEntry* entry = find_policy(meant.policy);
+  const Alias resolved = resolve_policy(named->name);
+  const PolicyEntry* entry = find_policy(resolved.policy);
   if (entry == nullptr) {
     std::vector<std::string_view> names = policy_names();
     for (const Alias& alias : policy_aliases) names.push_back(alias.name);
@@ -97,24 +98,24 @@ bool read(const Value& v, PolicyChoice& out, Reader& r, const Limits&) {
         std::string(r.path()) + " is " + in_quotes(named->name) + "; expected " + expected,
         closest(named->name, names));
   }
-  const bool has_lost_options =
-      named->body != nullptr && meant.policy == "smooth_weighted_round_robin";
+  const bool may_have_balancer_options =
+      named->body != nullptr && resolved.policy == "smooth_weighted_round_robin";
   for (const char* key : {"max_fails", "fail_timeout"}) {
-    if (const Value* moved = has_lost_options ? named->body->find(key) : nullptr)
+    if (const Value* misplaced = may_have_balancer_options ? named->body->find(key) : nullptr)
       return r.error(
-          moved->key_at,
+          misplaced->key_at,
           "max_fails and fail_timeout are options of the balancer; write them beside policy");
   }
   const ConfigSpec spec = entry->options();
   std::any options = spec.defaults;
   const Reader::Level level = r.enter(named->name);
-  if (!meant.dialect.empty()) {
-    const Value dialect{.kind = Value::Kind::string, .text = std::string(meant.dialect)};
-    if (!spec.read_body({meant.policy, &dialect}, options, r)) return false;
+  if (!resolved.dialect.empty()) {
+    const Value dialect{.kind = Value::Kind::string, .text = std::string(resolved.dialect)};
+    if (!spec.read_body({resolved.policy, &dialect}, options, r)) return false;
   }
   if (!spec.read_body(*named, options, r)) return false;
-  const bool plain = named->body == nullptr && meant.dialect.empty();
-  out = {std::string(meant.policy), plain ? std::any{} : std::move(options)};
+  const bool uses_defaults = named->body == nullptr && resolved.dialect.empty();
+  out = {std::string(resolved.policy), uses_defaults ? std::any{} : std::move(options)};
   return true;
 }
 

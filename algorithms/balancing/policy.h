@@ -48,7 +48,7 @@ class Chance {
   explicit Chance(Step& step)
       : step_(&step),
         choose_([](void* s, std::uint64_t n) { return static_cast<Step*>(s)->choose(n); }) {}
-  // From 0 to n - 1. REQUIRES n > 0.
+  // Returns a random number from 0 to n - 1. REQUIRES n > 0.
   std::uint64_t choose(std::uint64_t n) const { return choose_(step_, n); }
 
  private:
@@ -56,15 +56,18 @@ class Chance {
   std::uint64_t (*choose_)(void* step, std::uint64_t n);
 };
 
-// The further input of a pick if the workload sends prompts.
+// Holds what a policy knows in addition if the workload sends prompts to inference servers.
 struct InferenceView {
   struct Engine {
-    EngineReport report;           // the latest; see Change::poll()
-    std::uint32_t sent_since = 0;  // requests that the balancer has sent since the report arrived
+    // The latest report may be stale (see Change::poll()), so `sent_since` counts the requests that
+    // the balancer has sent since it arrived.
+    EngineReport report;
+    std::uint32_t sent_since = 0;
   };
   Prompt prompt;
   PromptText text;
-  std::vector<Engine> engines;  // by endpoint
+  // The index is Candidate::endpoint.
+  std::vector<Engine> engines;
 };
 
 // The input of one pick.
@@ -76,17 +79,25 @@ struct Pick : Chance {
   // The same pick, restricted to some of the candidates.
   Pick(const Pick& whole, Candidates part) : Pick(whole) { candidates = part; }
 
-  Candidates candidates;      // the endpoints that are up, ascending
-  Time now;                   // never runs backwards
-  std::uint64_t key = 0;      // the request's key, for hash policies
-  std::string_view key_text;  // the same as the bytes that a product hashes
-  std::uint64_t work = 0;     // the request's size: see Command::work
-  std::uint32_t attempt = 0;  // how often this request was sent before
-  // By endpoint: whether it is full, or has had this request. Empty if none is. Some candidate is
-  // allowed. A policy may ignore this; the balancer then asks again, and at last picks by itself.
+  // The candidates are the endpoints that are up, in ascending order.
+  Candidates candidates;
+  // The time comes from the balancer's monotonic clock.
+  Time now;
+  // Hash policies read the key as a number, or as the bytes that the real product would hash. The
+  // options hash_on and key_form select them.
+  std::uint64_t key = 0;
+  std::string_view key_text;
+  // Gives the size of the request; see Command::work.
+  std::uint64_t work = 0;
+  // Counts how often the request was sent before, plus the picks of excluded endpoints just now.
+  std::uint32_t attempt = 0;
+  // A nonzero entry marks an endpoint to avoid, for example because it is full or has had this
+  // request. The span may be empty, and always allows at least one candidate. A policy may ignore
+  // it; the balancer then asks again, and finally picks by itself.
   std::span<const std::uint8_t> excluded;
   std::vector<std::uint32_t>* probes = nullptr;
-  const InferenceView* inference = nullptr;  // null for a plain job
+  // This is null unless the workload sends prompts.
+  const InferenceView* inference = nullptr;
 
   bool allows(const Candidate& each) const { return excluded.empty() || !excluded[each.endpoint]; }
 
@@ -105,9 +116,11 @@ struct Pick : Chance {
 // An endpoint, whether it is up or not.
 struct Host {
   NodeId node;
-  std::uint64_t weight = 1;  // as configured
+  // Slow start does not change this weight, unlike that of a Candidate.
+  std::uint64_t weight = 1;
   bool up = true;
-  std::string_view address = {};  // as the product's configuration has it; may be empty
+  // The address comes from the option `addresses`, and is empty without it.
+  std::string_view address = {};
 };
 
 // The current endpoints. A policy receives this before its first pick, and again whenever health or
@@ -122,9 +135,11 @@ struct Change : Chance {
     candidates = part;
   }
 
-  std::span<const Host> hosts;  // by endpoint number
+  // The index is Candidate::endpoint.
+  std::span<const Host> hosts;
   Candidates candidates;
-  NodeId self;  // the balancer
+  // Identifies the balancer that owns the policy.
+  NodeId self;
   Time now;
   // A candidate's weight is the configured weight times this, or less during slow start.
   std::uint64_t scale = 1;
@@ -140,10 +155,15 @@ struct Change : Chance {
 struct Finish {
   std::uint32_t endpoint = 0;
   Time now;
-  Duration latency;             // since it was sent
-  bool good = true;             // false: failed, refused, timed out, or lost with the endpoint
-  bool cancelled = false;       // another copy of the request was answered first
-  std::uint32_t max_fails = 0;  // unless 0: the balancer counts this failure towards so many
+  // The latency counts from the moment at which the attempt was sent.
+  Duration latency;
+  // An attempt is good only if the endpoint answered with success.
+  bool good = true;
+  // A cancelled attempt says nothing about the endpoint. For example, another copy of the request
+  // was answered first, or the answer was a redirect.
+  bool cancelled = false;
+  // Holds the balancer's option max_fails if this failure counts towards it, and 0 otherwise.
+  std::uint32_t max_fails = 0;
 };
 
 // The weights that a policy reads: none, the configured ones of the hosts, or the current ones of
@@ -181,7 +201,7 @@ class Policy {
   // PolicyOf supplies these.
   virtual std::unique_ptr<Policy> clone() const = 0;
   virtual PickRule rule() const = 0;
-  virtual std::uint64_t digest() const = 0;  // of the policy's state
+  virtual std::uint64_t digest() const = 0;
 };
 
 struct NoOptions {
@@ -207,8 +227,9 @@ class PolicyOf : public Policy {
 // A policy by name, with its options, as a scenario chooses it: "random", or
 // {"least_request": {"choices": 3}}. read() accepts the names that are registered.
 struct PolicyChoice {
-  std::string text;       // the name
-  std::any options = {};  // empty for the defaults
+  // `text` is the name of the policy. Empty options stand for its defaults.
+  std::string text;
+  std::any options = {};
 };
 bool read(const Value& v, PolicyChoice& out, Reader& r, const Limits& limits = {});
 TypeInfo make_type_info(Type<PolicyChoice>, const Limits&);
@@ -216,9 +237,9 @@ void write_json(JsonWriter& w, const PolicyChoice& v);
 
 inline void fold(Fingerprint& f, const ClonePtr<Policy>& policy) { f.fold(policy->digest()); }
 
-// A new policy of this name and these options; null if there is none of this name.
+// Returns a new policy with these options, or null if no policy has this name.
 std::unique_ptr<Policy> make_policy(const PolicyChoice& choice);
-// Adds the notes of a policy to those of the options in which it is the option "policy".
+// Adds the policy's notes on unused options, under the path "policy.NAME" within `notes`.
 void note_policy(const PolicyChoice& choice, const Notes& notes);
 // The names of all policies, sorted.
 std::vector<std::string_view> policy_names();
@@ -229,8 +250,9 @@ struct PolicyEntry {
   std::string_view source;
   ConfigSpec (*options)() = nullptr;
   std::unique_ptr<Policy> (*make)(const std::any& options) = nullptr;
-  std::string_view products = {};  // see CatalogueEntry; a policy may declare this member
-  std::string_view topic = {};     // likewise
+  // A policy may declare static members with these two names; see CatalogueEntry.
+  std::string_view products = {};
+  std::string_view topic = {};
 };
 void register_policy(const PolicyEntry& entry);
 
