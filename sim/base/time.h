@@ -59,7 +59,7 @@ struct DurationRange {
   friend constexpr auto operator<=>(const DurationRange&, const DurationRange&) = default;
 };
 
-namespace literals {
+inline namespace literals {
 constexpr Duration operator""_ns(unsigned long long n) { return {static_cast<std::int64_t>(n)}; }
 constexpr Duration operator""_us(unsigned long long n) {
   return {static_cast<std::int64_t>(n) * 1'000};
