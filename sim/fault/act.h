@@ -15,31 +15,39 @@
 
 namespace ballast {
 
+// The state of a node at the moment when a Pause froze it.
+struct PausedNode {
+  NodeId node;
+  Incarnation incarnation;  // This is zero if the node was down.
+  Time local_time;
+};
+
 // Records the changes that a fault has made, so that its end undoes exactly those.
 struct AppliedFault {
-  FaultAction action;  // resolved: every selector names nodes
-  bool ends = false;   // the fault has a duration
+  FaultAction action;  // The action is resolved: each of its selectors lists explicit nodes.
+  // Whether the fault has a duration or an `until`.
+  bool has_scheduled_end = false;
   bool ended = false;
-  LinkSet links;                         // flap
-  std::vector<LinkFaultId> link_faults;  // a swizzle has one for each span
-  std::vector<NodeId> nodes;
-  std::vector<Incarnation>
-      incarnations;          // pause: the incarnation of each node; 0 if the node was down
-  std::vector<Time> clocks;  // pause: each node's clock when the pause began
-  std::vector<NodeId> down;  // the nodes that the fault keeps down now
-  std::vector<ConditionId> conditions;  // the node conditions that the fault imposed
-  Time since;
-  std::uint64_t turns = 0;  // how often a repeating fault has acted
+  LinkSet flapping_links;
+  // The cuts and link conditions that the fault has imposed. A swizzle has one entry for each of
+  // its spans, which is empty while that span is not clogged.
+  std::vector<LinkFaultId> link_faults;
+  std::vector<PausedNode> paused;
+  std::vector<NodeId> nodes_held_down;
+  std::vector<ConditionId> node_conditions;
+  Time began_at;
+  std::uint64_t steps_taken = 0;  // Counts the steps of a fault that acts repeatedly.
 };
 
 // Context for applying a fault or undoing it.
 struct FaultContext {
   World& world;
   const std::vector<Group>& groups;
-  std::vector<AppliedFault>& faults;       // all faults that have fired, oldest first
-  const std::vector<std::size_t>& active;  // the indices of those that had not ended
-  std::size_t self;                        // the index of this fault
-  Stream& random;                          // this fault's random stream
+  // Holds every fault that has fired, oldest first. `active` and `self` are indices into it.
+  std::vector<AppliedFault>& faults;
+  const std::vector<std::size_t>& active;  // These faults had not ended before this call.
+  std::size_t self;                        // This fault is being applied or undone.
+  Stream& random;                          // Each entry of the schedule has its own stream.
 
   AppliedFault& applied() { return faults[self]; }
 };
@@ -47,7 +55,7 @@ struct FaultContext {
 // Context for resolving a selector to nodes.
 struct SelectorContext {
   const World& world;
-  const std::vector<Group>& groups;  // roles refer to the first group
+  const std::vector<Group>& groups;  // Roles refer to the first group.
   const RoleTracker& roles;
 };
 
@@ -66,7 +74,7 @@ void draw_spans(Swizzle& swizzle, Stream& random);
 // The nodes of a resolved selector, and the links of a resolved fault.
 std::vector<NodeId> nodes_of(const Selector& selector);
 LinkSet links_of(const OnLinks& on, const World& world);
-// The group that a node belongs to.
+// Returns the nodes of the first group that contains `node`, or else those of the first group.
 const std::vector<NodeId>& group_of(NodeId node, const std::vector<Group>& groups);
 
 // The armed timer of the node that has this name; without a name, the one that is due last.
@@ -75,9 +83,11 @@ std::optional<std::uint32_t> find_timer(const World& world, NodeId node, std::st
 // Imposes a condition on each of the nodes, until the fault ends.
 void impose(FaultContext& context, const Selector& nodes, const NodeCondition& condition);
 
-// Imposes a condition on links; lifts all cuts and link conditions of the fault.
+// Imposes a condition on links, until the fault ends. Always returns nothing, so that begin() can
+// return the result.
 std::optional<Duration> impose(const LinkCondition& condition, const OnLinks& on,
                                FaultContext& context);
+// Lifts all cuts and link conditions that this fault has imposed.
 void lift_link_faults(FaultContext& context);
 
 // begin() applies a fault and returns the delay until wake() should be called, if ever. wake()

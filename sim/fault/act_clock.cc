@@ -8,22 +8,23 @@ Wake begin(const ClockJump& jump, FaultContext& context) {
 }
 
 Wake begin(const ClockDrift& drift, FaultContext& context) {
-  impose(context, drift.nodes, condition::Drift{drift.ppm * 1000});
+  const std::int64_t parts_per_billion = drift.ppm * 1000;
+  impose(context, drift.nodes, condition::Drift{parts_per_billion});
   return std::nullopt;
 }
 
 Wake begin(const ClockStrobe& strobe, FaultContext& context) { return wake(strobe, context); }
 
-// Forward at even turns, back at odd ones.
+// The clocks jump forward at even steps, and back at odd ones.
 Wake wake(const ClockStrobe& strobe, FaultContext& context) {
-  const bool back = context.applied().turns++ % 2 == 1;
+  const bool back = context.applied().steps_taken++ % 2 == 1;
   const Duration step = back ? Duration{} - strobe.by : strobe.by;
   for (const NodeId node : nodes_of(strobe.nodes)) context.world.jump_clock(node, step);
   return strobe.period;
 }
 
 void end(const ClockStrobe& strobe, FaultContext& context) {
-  if (context.applied().turns % 2 == 1) wake(strobe, context);
+  if (context.applied().steps_taken % 2 == 1) wake(strobe, context);
 }
 
 Wake begin(const ClockFreeze& freeze, FaultContext& context) {

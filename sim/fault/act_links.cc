@@ -60,11 +60,12 @@ Wake begin(const Swizzle& swizzle, FaultContext& context) {
 }
 
 Wake wake(const Swizzle& swizzle, FaultContext& context) {
-  return swizzle_at(swizzle, context.world.now() - context.applied().since, context);
+  return swizzle_at(swizzle, context.world.now() - context.applied().began_at, context);
 }
 
-// Clogs begin in the first half of `over` and end in the second, so `over` is at least 2 ns. Every
-// node draws its times, chosen or not, so that choosing one node does not affect the others.
+// Clogs begin in the first half of `over` and end in the second, which is why `over` must be at
+// least 2 ns. Every node draws its times, chosen or not, so that choosing one node does not affect
+// the others.
 void draw_spans(Swizzle& swizzle, Stream& random) {
   if (swizzle.spans) return;
   swizzle.spans.emplace();

@@ -22,7 +22,8 @@ Wake begin(const Partition& partition, FaultContext& context) {
   NodeSet all, in_several;
   for (const Selector& group : partition.groups) {
     blocks.push_back({nodes_of(group), {}});
-    in_several = in_several | (all & blocks.back().from);  // roles may overlap
+    // Two roles may select the same node.
+    in_several = in_several | (all & blocks.back().from);
     all = all | blocks.back().from;
   }
   for (LinkBlock& block : blocks) block.to = (all - block.from) | in_several;
@@ -54,10 +55,10 @@ Wake begin(const LinksOnly& links_only, FaultContext& context) {
     kept.emplace_back(nodes_of(together));
   }
   // The nodes that are on the same lists share a block.
-  std::map<std::vector<std::size_t>, std::vector<NodeId>> alike;
-  for (const NodeId node : among.nodes()) alike[kept_by_node[node]].push_back(node);
+  std::map<std::vector<std::size_t>, std::vector<NodeId>> nodes_by_lists;
+  for (const NodeId node : among.nodes()) nodes_by_lists[kept_by_node[node]].push_back(node);
   std::vector<LinkBlock> blocks;
-  for (const auto& [lists, nodes] : alike) {
+  for (const auto& [lists, nodes] : nodes_by_lists) {
     blocks.push_back({nodes, among});
     for (const std::size_t list : lists) blocks.back().to = blocks.back().to - kept[list];
   }
@@ -80,15 +81,15 @@ Wake begin(const LinkDown& down, FaultContext& context) {
 }
 
 Wake begin(const Flap& flap, FaultContext& context) {
-  context.applied().links =
+  context.applied().flapping_links =
       LinkSet::between(nodes_of(flap.between.front()), nodes_of(flap.between.back()));
   return wake(flap, context);
 }
 
 Wake wake(const Flap& flap, FaultContext& context) {
-  if (context.applied().links.empty()) return std::nullopt;
+  if (context.applied().flapping_links.empty()) return std::nullopt;
   if (context.applied().link_faults.empty()) {
-    cut_links(context.applied().links, context);
+    cut_links(context.applied().flapping_links, context);
     return flap.down;
   }
   lift_link_faults(context);

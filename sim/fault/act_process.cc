@@ -8,14 +8,14 @@ namespace ballast {
 
 void impose(FaultContext& context, const Selector& nodes, const NodeCondition& condition) {
   for (const NodeId node : nodes_of(nodes)) {
-    context.applied().conditions.push_back(context.world.impose(node, condition));
+    context.applied().node_conditions.push_back(context.world.impose(node, condition));
   }
 }
 
 namespace {
 
 // Whether a majority of the group would keep its state if this node lost its own.
-bool may_forget(const FaultContext& context, NodeId node) {
+bool can_lose_state(const FaultContext& context, NodeId node) {
   const std::vector<NodeId>& group = group_of(node, context.groups);
   const auto remembering = std::count_if(group.begin(), group.end(), [&](NodeId other) {
     return other != node && context.world.process(other).remembers() &&
@@ -24,20 +24,23 @@ bool may_forget(const FaultContext& context, NodeId node) {
   return static_cast<std::size_t>(remembering) >= majority(group.size());
 }
 
+// Crashes the node and keeps it down for this fault. With `keep_memory`, the node is spared if its
+// crash would leave less than a majority of its group with their state.
 void hold_down(FaultContext& context, NodeId node, bool keep_memory, CrashStyle style = {}) {
-  if (keep_memory && context.world.process(node).remembers() && !may_forget(context, node)) return;
+  if (keep_memory && context.world.process(node).remembers() && !can_lose_state(context, node))
+    return;
   context.world.crash(node, style);
-  context.applied().down.push_back(node);
+  context.applied().nodes_held_down.push_back(node);
 }
 
 // A node that several faults keep down restarts when the last of them ends.
-void restart(FaultContext& context) {
+void release_held_nodes(FaultContext& context) {
   std::vector<NodeId> nodes;
-  nodes.swap(context.applied().down);
+  nodes.swap(context.applied().nodes_held_down);
   for (const NodeId node : nodes) {
     const bool held =
         std::any_of(context.active.begin(), context.active.end(), [&](std::size_t other) {
-          const std::vector<NodeId>& down = context.faults[other].down;
+          const std::vector<NodeId>& down = context.faults[other].nodes_held_down;
           return std::find(down.begin(), down.end(), node) != down.end();
         });
     if (!held) context.world.restart(node);
@@ -48,35 +51,37 @@ void restart(FaultContext& context) {
 
 void undo(FaultContext& context) {
   lift_link_faults(context);
-  std::vector<ConditionId> conditions;
-  conditions.swap(context.applied().conditions);
-  for (const ConditionId condition : conditions) context.world.lift(condition);
-  restart(context);
+  std::vector<ConditionId> node_conditions;
+  node_conditions.swap(context.applied().node_conditions);
+  for (const ConditionId condition : node_conditions) context.world.lift(condition);
+  release_held_nodes(context);
 }
 
 Wake begin(const Crash& crash, FaultContext& context) { return wake(crash, context); }
 
 // Crashes the nodes whose offset is due. Returns the delay until the next offset.
 Wake wake(const Crash& crash, FaultContext& context) {
-  const Duration passed = context.world.now() - context.applied().since;
-  const std::uint64_t woken = context.applied().turns++;
+  const Duration elapsed = context.world.now() - context.applied().began_at;
+  const bool is_first_step = context.applied().steps_taken++ == 0;
   const std::vector<NodeId> nodes = nodes_of(crash.nodes);
   std::optional<Duration> next;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const Duration offset = crash.offsets.empty() ? Duration{} : crash.offsets[i];
-    if (offset > passed) {
+    if (offset > elapsed) {
       next = next ? std::min(*next, offset) : offset;
-    } else if (offset == passed && (woken == 0 || offset > Duration{})) {
+    } else if (offset == elapsed && (is_first_step || offset > Duration{})) {
       // The machine of a killed process completes the flush.
       hold_down(context, nodes[i], crash.keep_memory,
-                {crash.refuse ? Unflushed::all : crash.unflushed, crash.torn, crash.refuse});
+                {.unflushed = crash.refuse ? Unflushed::all : crash.unflushed,
+                 .torn = crash.torn,
+                 .refuses = crash.refuse});
     }
     if (!crash.power_loss_after) continue;
-    const Duration loss = saturating_add(Time{} + offset, *crash.power_loss_after) - Time{};
-    if (loss > passed) next = std::min(next.value_or(loss), loss);
-    if (loss == passed && !context.world.is_up(nodes[i])) context.world.crash(nodes[i]);
+    const Duration power_loss = saturating_add(Time{} + offset, *crash.power_loss_after) - Time{};
+    if (power_loss > elapsed) next = std::min(next.value_or(power_loss), power_loss);
+    if (power_loss == elapsed && !context.world.is_up(nodes[i])) context.world.crash(nodes[i]);
   }
-  if (next) return *next - passed;
+  if (next) return *next - elapsed;
   return std::nullopt;
 }
 
@@ -89,13 +94,13 @@ Wake begin(const CrashLoop& loop, FaultContext& context) { return wake(loop, con
 
 Wake wake(const CrashLoop& loop, FaultContext& context) {
   AppliedFault& applied = context.applied();
-  if (applied.down.empty() && applied.turns < loop.times) {
-    ++applied.turns;
+  if (applied.nodes_held_down.empty() && applied.steps_taken < loop.times) {
+    ++applied.steps_taken;
     for (const NodeId node : nodes_of(loop.nodes)) hold_down(context, node, loop.keep_memory);
     return loop.down;
   }
-  restart(context);
-  if (applied.turns < loop.times) return loop.up;
+  release_held_nodes(context);
+  if (applied.steps_taken < loop.times) return loop.up;
   context.applied().ended = true;
   return std::nullopt;
 }
@@ -107,20 +112,18 @@ Wake begin(const Restart& restart, FaultContext& context) {
     context.world.restart(node);
     for (const std::size_t index : context.active) {
       AppliedFault& applied = context.faults[index];
-      if (std::erase(applied.down, node) == 0) continue;
-      if (applied.down.empty() && !applied.ends) applied.ended = true;
+      if (std::erase(applied.nodes_held_down, node) == 0) continue;
+      if (applied.nodes_held_down.empty() && !applied.has_scheduled_end) applied.ended = true;
     }
   }
   return std::nullopt;
 }
 
 Wake begin(const Pause& pause, FaultContext& context) {
-  AppliedFault& applied = context.applied();
-  applied.nodes = nodes_of(pause.nodes);
-  for (const NodeId node : applied.nodes) {
-    applied.incarnations.push_back(context.world.is_up(node) ? context.world.incarnation(node)
-                                                             : Incarnation{});
-    applied.clocks.push_back(context.world.local_time(node));
+  for (const NodeId node : nodes_of(pause.nodes)) {
+    const Incarnation incarnation =
+        context.world.is_up(node) ? context.world.incarnation(node) : Incarnation{};
+    context.applied().paused.push_back({node, incarnation, context.world.local_time(node)});
     context.world.pause(node);
   }
   return std::nullopt;
@@ -128,26 +131,25 @@ Wake begin(const Pause& pause, FaultContext& context) {
 
 // Skips nodes that have rebooted: their crash ended this pause, and another may have begun since.
 void end(const Pause& pause, FaultContext& context) {
-  const AppliedFault& applied = context.applied();
-  for (std::size_t i = 0; i < applied.nodes.size(); ++i) {
-    const NodeId node = applied.nodes[i];
-    if (context.world.incarnation(node) != applied.incarnations[i]) continue;
+  for (const auto& [node, incarnation, local_time] : context.applied().paused) {
+    if (context.world.incarnation(node) != incarnation) continue;
     context.world.resume(node);
     if (pause.clock_jump || !context.world.is_up(node)) continue;
-    context.world.jump_clock(node, applied.clocks[i] - context.world.local_time(node));
+    context.world.jump_clock(node, local_time - context.world.local_time(node));
   }
 }
 
 Wake begin(const SlowNode& slow, FaultContext& context) {
-  const Distribution usual = Distribution::constant({slow.factor ? 0 : 10'000'000});
+  const Distribution default_delay = Distribution::constant(slow.factor ? Duration{} : 10_ms);
   impose(context, slow.nodes,
-         condition::SlowSteps{slow.service.value_or(usual), slow.factor.value_or(Ratio{1, 1})});
+         condition::SlowSteps{slow.service.value_or(default_delay),
+                              slow.factor.value_or(Ratio{1, 1})});
   return std::nullopt;
 }
 
 Wake begin(const Wipe& wipe, FaultContext& context) {
   for (const NodeId node : nodes_of(wipe.nodes)) {
-    hold_down(context, node, false);
+    hold_down(context, node, /*keep_memory=*/false);
     context.world.roll_back(node, 0);
   }
   return std::nullopt;
@@ -155,7 +157,7 @@ Wake begin(const Wipe& wipe, FaultContext& context) {
 
 Wake begin(const Rollback& rollback, FaultContext& context) {
   for (const NodeId node : nodes_of(rollback.nodes)) {
-    hold_down(context, node, false);
+    hold_down(context, node, /*keep_memory=*/false);
     const std::uint64_t durable = context.world.durable(node);
     const std::uint64_t present = durable - context.world.first_record(node);
     const std::uint64_t lost = rollback.records.value_or(rollback.share.of(present));
@@ -165,14 +167,14 @@ Wake begin(const Rollback& rollback, FaultContext& context) {
 }
 
 std::optional<std::uint32_t> find_timer(const World& world, NodeId node, std::string_view name) {
-  std::optional<std::uint32_t> best;
+  std::optional<std::uint32_t> due_last;
   const Process& process = world.process(node);
   for (std::uint32_t timer = 0; timer < process.timer_count(); ++timer) {
     if (!name.empty() && process.timer_name(timer) != name) continue;
     const std::optional<Time> due = world.timer_due(node, timer);
-    if (due && (!best || *due > *world.timer_due(node, *best))) best = timer;
+    if (due && (!due_last || *due > *world.timer_due(node, *due_last))) due_last = timer;
   }
-  return best;
+  return due_last;
 }
 
 Wake begin(const FireTimer& fire, FaultContext& context) { return wake(fire, context); }
@@ -183,7 +185,7 @@ Wake wake(const FireTimer& fire, FaultContext& context) {
       context.world.fire_now(node, *timer);
     }
   }
-  if (++context.applied().turns < fire.times) return Fault::least_gap;
+  if (++context.applied().steps_taken < fire.times) return Fault::least_gap;
   context.applied().ended = true;
   return std::nullopt;
 }
@@ -193,10 +195,12 @@ Wake begin(const Administer& order, FaultContext& context) {
   command.operation = Operation::administer;
   command.key = static_cast<std::uint64_t>(order.command);
   if (order.node) {
-    const std::vector<NodeId> who = nodes_of(*order.node);
-    const bool a_set = order.command == Administration::set_voters;
-    for (const NodeId node : who) {
-      command.value = a_set ? command.value | std::int64_t{1} << (node.value - 1) : node.value;
+    const std::vector<NodeId> subjects = nodes_of(*order.node);
+    // set_voters takes a bit mask in which bit 0 stands for n1. The other commands take the number
+    // of one node.
+    const bool takes_mask = order.command == Administration::set_voters;
+    for (const NodeId node : subjects) {
+      command.value = takes_mask ? command.value | std::int64_t{1} << (node.value - 1) : node.value;
     }
   }
   for (const NodeId node : nodes_of(order.nodes)) context.world.administer(node, command);

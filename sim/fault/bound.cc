@@ -7,22 +7,23 @@
 namespace ballast {
 
 bool DamageBound::admit(NodeId node, const std::vector<Group>& groups) {
-  const auto was_hit = [&](NodeId each) {
+  const auto is_damaged = [&](NodeId each) {
     return std::find(damaged_.begin(), damaged_.end(), each) != damaged_.end();
   };
-  if (was_hit(node)) return true;
+  if (is_damaged(node)) return true;
   const std::vector<NodeId>& group = group_of(node, groups);
-  const auto hit = static_cast<std::size_t>(std::count_if(group.begin(), group.end(), was_hit));
-  if (2 * (hit + 1) >= group.size()) return false;
+  const auto damaged_count =
+      static_cast<std::size_t>(std::count_if(group.begin(), group.end(), is_damaged));
+  if (2 * (damaged_count + 1) >= group.size()) return false;
   damaged_.push_back(node);
   return true;
 }
 
 bool DamageBound::admit(FaultAction& action, const std::vector<Group>& groups) {
-  return action.visit([&](auto& held) {
-    if constexpr (requires { held.bounded; }) {
-      if (!held.bounded) return true;
-      auto& parts = held.nodes.parts;
+  return action.visit([&](auto& fault) {
+    if constexpr (requires { fault.bounded; }) {
+      if (!fault.bounded) return true;
+      auto& parts = fault.nodes.parts;
       for (std::size_t i = 0; i < parts.size();) {
         if (admit(parts[i].node, groups)) {
           ++i;
@@ -31,8 +32,9 @@ bool DamageBound::admit(FaultAction& action, const std::vector<Group>& groups) {
         const auto at = static_cast<std::ptrdiff_t>(i);
         parts.erase(parts.begin() + at);
         // Remove the node's random choices too.
-        if constexpr (requires { held.on_recovery; }) held.records.erase(held.records.begin() + at);
-        if constexpr (requires { held.onto; }) held.onto.erase(held.onto.begin() + at);
+        if constexpr (requires { fault.on_recovery; })
+          fault.records.erase(fault.records.begin() + at);
+        if constexpr (requires { fault.onto; }) fault.onto.erase(fault.onto.begin() + at);
       }
       return !parts.empty();
     }

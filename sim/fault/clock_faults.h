@@ -46,8 +46,8 @@ struct ClockDrift {
 
 struct ClockStrobe {
   Selector nodes;
-  Duration by{1'000'000'000};
-  Duration period{100'000'000};
+  Duration by = 1_s;
+  Duration period = 100_ms;
   static constexpr std::string_view name = "clock_strobe";
   static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =
@@ -76,7 +76,7 @@ struct ClockFreeze {
 
 struct LateTimers {
   Selector nodes;
-  Distribution delay = Distribution::uniform({}, {100'000'000});
+  Distribution delay = Distribution::uniform({}, 100_ms);
   static constexpr std::string_view name = "late_timers";
   static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
   static constexpr std::string_view doc =

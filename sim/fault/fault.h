@@ -90,7 +90,7 @@ class FaultAction {
     return *get_if<T>();
   }
 
-  // Returns use(the action as its own type).
+  // Calls `use` with the action as its concrete type, like std::visit, and returns the result.
   template <class Use>
   auto visit(Use&& use) {
     return dispatch<false>(use, AnyFault{});
@@ -112,7 +112,7 @@ class FaultAction {
   }
 
   std::size_t index_ = 0;
-  void* held_ = nullptr;  // owned
+  void* held_ = nullptr;  // Owns an object of the kind that `index_` names.
 };
 
 inline std::string_view name_of(const FaultAction& action) {
@@ -128,22 +128,24 @@ TypeInfo options_info(const FaultAction& action);
 // One entry of a fault schedule. The fault fires at `at`. With `every`, `when` or `after`, it fires
 // whenever that trigger does, from `at` on.
 struct Fault {
-  std::string id;  // the name that `after` refers to
+  std::string id;  // The `after` of another fault refers to this name.
   Time at;
-  std::optional<Distribution> every;  // the time between firings; see least_gap
+  // The time between two firings. A shorter draw than `least_gap` is raised to it.
+  std::optional<Distribution> every;
   std::optional<When> when;
   std::optional<After> after;
-  Duration delay;                 // from the trigger to the firing
-  std::optional<Duration> lasts;  // default: the rest of the run
-  std::optional<Until> until;     // ends the fault, unless `lasts` has
+  Duration delay;  // The fault fires this long after its trigger.
+  // The scenario's `for`. Without it, own_duration() applies, or else the rest of the run.
+  std::optional<Duration> lasts;
+  std::optional<Until> until;  // The earlier of `until` and `lasts` ends the fault.
   // The fault waits until this many events have been executed. Recorded schedules set this, because
   // a fault can fire between two events of the same instant.
   std::optional<std::uint64_t> after_event;
-  bool optional = false;  // the run stays conclusive if the fault finds no target
+  bool optional = false;  // If true, the run stays conclusive when the fault finds no target.
   FaultAction action;
-  Position where;  // in the scenario
+  Position where;  // Error messages point to this place in the scenario file.
 
-  // Defined out of line, so that they are compiled once.
+  // The special members are defined out of line, so that they are compiled only once.
   Fault();
   Fault(const Fault&);
   Fault(Fault&&) noexcept;
@@ -154,7 +156,7 @@ struct Fault {
   bool has_trigger() const { return every || when || after; }
 
   // The minimum time between two firings. Without it, a recurring fault could stop time.
-  static constexpr Duration least_gap{1'000};
+  static constexpr Duration least_gap = 1_us;
 };
 
 // Whether the action has an end that `for` could set.

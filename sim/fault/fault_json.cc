@@ -1,4 +1,4 @@
-// Faults in scenarios: read, written and described.
+// Reads faults from a scenario, writes them as JSON, and describes them for the schema.
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -27,7 +27,7 @@ bool read_action(const NamedBody& named, FaultAction& out, Reader& r) {
   return true;
 }
 
-// An object, or the value of its first field alone.
+// Reads `when`, `after` or `until`. Each is an object, or the value of its first field alone.
 template <class Spec>
 void read_trigger(ObjectReader& object, std::optional<Spec>& out, Reader& r) {
   const Value* body = object.take(Spec::name);
@@ -49,13 +49,13 @@ void read_until(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
 }
 
 // The role "trigger" is valid only in a fault that has `when` or `after`.
-bool knows_trigger(Fault& fault, Reader& r) {
-  bool good = true;
+bool validate_trigger_role(Fault& fault, Reader& r) {
+  bool is_valid = true;
   const auto refuse = [&](const Selector& selector, std::string_view why) {
     for (const Selector::Part& part : selector.parts) {
       if (!part.is(Role::trigger)) continue;
       r.error(part.at, std::string(r.path()) + ": \"trigger\" " + std::string(why));
-      good = false;
+      is_valid = false;
     }
   };
   if (!fault.when && !fault.after) {
@@ -71,7 +71,7 @@ bool knows_trigger(Fault& fault, Reader& r) {
   if (fault.when && fault.when->node) {
     refuse(*fault.when->node, "is not known before the event: name nodes, a group or another role");
   }
-  return good;
+  return is_valid;
 }
 
 }  // namespace
@@ -94,15 +94,15 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
   object.may_have("id", out.id);
   if (const Value* every = object.take("every")) {
     const Reader::Level level = r.enter("every");
-    Distribution law;
-    if (!read(*every, law, r)) {
+    Distribution gaps;
+    if (!read(*every, gaps, r)) {
       object.fail();
-    } else if (law.max() < Fault::least_gap) {
-      r.error(every->at, std::string(r.path()) + " is never more than " + to_text(law.max()) +
+    } else if (gaps.max() < Fault::least_gap) {
+      r.error(every->at, std::string(r.path()) + " is never more than " + to_text(gaps.max()) +
                              "; the gap between firings must be at least a microsecond");
       object.fail();
     }
-    out.every = law;
+    out.every = gaps;
   }
   read_trigger(object, out.when, r);
   read_trigger(object, out.after, r);
@@ -134,18 +134,18 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     named = {name, body, body->key_at};
   }
   if (named.body != nullptr) {
-    const bool good = read_action(named, out.action, r);
-    if (!good || !knows_trigger(out, r)) object.fail();
+    const bool is_valid = read_action(named, out.action, r);
+    if (!is_valid || !validate_trigger_role(out, r)) object.fail();
     for (const std::string_view key : {"for", "until"}) {
-      if (!good || v.find(key) == nullptr || has_duration(out.action)) continue;
+      if (!is_valid || v.find(key) == nullptr || has_duration(out.action)) continue;
       r.error(v.find(key)->key_at,
               in_quotes(named.name) + " happens at once and has no " + in_quotes(key));
       object.fail();
     }
   } else if (v.is(Value::Kind::object)) {
     // Report a misspelt key first: it is the likely reason why no fault was named.
-    const bool known = object.finish();
-    if (known)
+    const bool all_keys_known = object.finish();
+    if (all_keys_known)
       r.error(v.at, std::string(r.path()) + " says when, but not what: expected " +
                         one_of(AnyFault::names));
     return false;

@@ -338,8 +338,8 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
   origins_.push_back(firing);
   active_.push_back(self);
   applied.action = fault.action;
-  applied.since = world.now();
-  applied.ends = fault.lasts || fault.until;
+  applied.began_at = world.now();
+  applied.has_scheduled_end = fault.lasts || fault.until;
   FaultContext context{world, groups_, applied_, active_, self, random_[firing.index]};
   const Wake again = fault.action.visit([&](const auto& a) { return ballast::begin(a, context); });
   if (fault.lasts) {

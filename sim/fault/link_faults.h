@@ -81,7 +81,7 @@ struct ResetConnection : OnLinks {
 // One clog of a swizzle: all links of a node, or one link. Times are relative to the fault's start.
 struct ClogSpan {
   NodeId node;
-  NodeId to;  // if set, only the link from `node` to it
+  NodeId to;  // If this is set, only the link from `node` to `to` is clogged.
   Duration begin;
   Duration end;
   static constexpr std::string_view name = "span";
@@ -93,10 +93,10 @@ struct ClogSpan {
       field("end", &ClogSpan::end, "When the clog ends.").needed()};
 };
 
-// FoundationDB's RandomClogging and its swizzle.
+// Follows the "swizzle" mode of FoundationDB's RandomClogging workload.
 struct Swizzle {
   Selector nodes = Selector::all();
-  Duration over{2'000'000'000};
+  Duration over = 2_s;
   Ratio share{1, 2};
   std::uint64_t pairs = 0;
   std::optional<std::vector<ClogSpan>> spans;

@@ -72,8 +72,8 @@ struct Bridge {
 
 struct Flap {
   std::vector<Selector> between;
-  Duration down{100'000'000};
-  Duration up{100'000'000};
+  Duration down = 100_ms;
+  Duration up = 100_ms;
   static constexpr std::string_view name = "flap";
   static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
                                               .phrase = "links of {} flapped"};

@@ -87,8 +87,8 @@ struct CrashAtWrite {
 struct CrashLoop {
   Selector nodes;
   std::uint64_t times = 5;
-  Duration down{50'000'000};
-  Duration up{5'000'000};
+  Duration down = 50_ms;
+  Duration up = 5_ms;
   bool keep_memory = false;
   static constexpr std::string_view name = "crash_loop";
   static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};

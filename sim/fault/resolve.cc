@@ -34,48 +34,49 @@ void keep_random(std::vector<NodeId>& nodes, std::size_t count, Stream& random) 
 }
 
 // Appends the nodes that have the role. Chooses at random if more are eligible than needed.
-bool resolve_role(Role role, bool up, const SelectorContext& context, Stream& random,
+bool resolve_role(Role role, bool must_be_up, const SelectorContext& context, Stream& random,
                   std::vector<NodeId>& out) {
   const std::vector<NodeId>& members = context.groups.front().nodes;
   if (role == Role::all) {
     out.insert(out.end(), members.begin(), members.end());
     return true;
   }
-  std::vector<NodeId> wanted = members;
+  std::vector<NodeId> eligible = members;
   if (role == Role::balancer || role == Role::lock_holder) {
-    wanted.clear();
+    eligible.clear();
     for (std::uint32_t node = 1; node <= context.world.node_count(); ++node) {
-      wanted.push_back({node});
+      eligible.push_back({node});
     }
   }
   // Eligible nodes are up (for a restart: down) and not selected yet.
-  std::erase_if(wanted, [&](NodeId node) {
-    return std::find(out.begin(), out.end(), node) != out.end() || context.world.is_up(node) != up;
+  std::erase_if(eligible, [&](NodeId node) {
+    return std::find(out.begin(), out.end(), node) != out.end() ||
+           context.world.is_up(node) != must_be_up;
   });
   // "shortest_log" and "last_booted" compare only the eligible nodes.
-  const bool compared = role == Role::shortest_log || role == Role::last_booted;
-  const std::vector<NodeId> among = compared ? wanted : members;
-  std::erase_if(wanted, [&](NodeId node) {
+  const bool is_comparative = role == Role::shortest_log || role == Role::last_booted;
+  const std::vector<NodeId> among = is_comparative ? eligible : members;
+  std::erase_if(eligible, [&](NodeId node) {
     return role == Role::unflushed ? !context.world.is_writing(node)
                                    : !context.roles.has_role(role, node, among);
   });
   std::size_t count = 1;
   if (role == Role::minority) count = (members.size() - 1) / 2;
   if (role == Role::majority) count = members.size() / 2 + 1;
-  if (role == Role::random) count = 1 + random.below(std::max<std::size_t>(wanted.size(), 1));
-  if (wanted.size() < count || count == 0) return false;
-  keep_random(wanted, count, random);
-  out.insert(out.end(), wanted.begin(), wanted.end());
+  if (role == Role::random) count = 1 + random.below(std::max<std::size_t>(eligible.size(), 1));
+  if (eligible.size() < count || count == 0) return false;
+  keep_random(eligible, count, random);
+  out.insert(out.end(), eligible.begin(), eligible.end());
   return true;
 }
 
-bool resolve_part(const Selector::Part& part, bool up, const SelectorContext& context,
+bool resolve_part(const Selector::Part& part, bool must_be_up, const SelectorContext& context,
                   Stream& random, std::vector<NodeId>& out) {
   if (part.node) {
     out.push_back(part.node);
     return true;
   }
-  if (part.group.empty()) return resolve_role(part.role, up, context, random, out);
+  if (part.group.empty()) return resolve_role(part.role, must_be_up, context, random, out);
   for (const Group& group : context.groups) {
     if (group.name == part.group) out.insert(out.end(), group.nodes.begin(), group.nodes.end());
   }
@@ -104,28 +105,29 @@ bool make_disjoint(Partition& partition) {
 
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
              std::vector<NodeId>& without_timer) {
-  bool good = true;
-  const bool up = properties_of(action).needs != FaultNeeds::down_nodes;
-  Stream drawn = random;
+  bool has_targets = true;
+  const bool must_be_up = properties_of(action).needs != FaultNeeds::down_nodes;
+  // The work is done on copies, so that a failed attempt changes neither the fault nor its stream.
+  Stream trial_random = random;
   FaultAction resolved = action;
   for_each_selector(resolved, [&](Selector& selector) {
     std::vector<NodeId> nodes;
     for (const Selector::Part& part : selector.parts) {
-      if (good) good = resolve_part(part, up, context, drawn, nodes);
+      if (has_targets) has_targets = resolve_part(part, must_be_up, context, trial_random, nodes);
     }
     sort_ascending(nodes);
     nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
     selector = Selector::of(std::move(nodes));
   });
-  if (auto* partition = resolved.get_if<Partition>(); partition != nullptr && good) {
-    good = make_disjoint(*partition);
+  if (auto* partition = resolved.get_if<Partition>(); partition != nullptr && has_targets) {
+    has_targets = make_disjoint(*partition);
   }
-  if (auto* swizzle = resolved.get_if<Swizzle>()) draw_spans(*swizzle, drawn);
-  if (!good || !resolve_shape(resolved, context, drawn)) return false;
+  if (auto* swizzle = resolved.get_if<Swizzle>()) draw_spans(*swizzle, trial_random);
+  if (!has_targets || !resolve_shape(resolved, context, trial_random)) return false;
   if (const auto* fire = resolved.get_if<FireTimer>()) without_timer = nodes_of(fire->nodes);
-  if (!resolve_random_choices(resolved, context.world, drawn)) return false;
+  if (!resolve_random_choices(resolved, context.world, trial_random)) return false;
   action = std::move(resolved);
-  random = drawn;
+  random = trial_random;
   return true;
 }
 

@@ -29,14 +29,14 @@ Nodes without(Nodes nodes, NodeId node) {
 }
 
 // Collects the lists of nodes that stay connected, and sorts them for readability.
-class Kept {
+class KeptLinks {
  public:
-  explicit Kept(const Selector& among) { links_.among = among; }
-  void together(Nodes nodes) {
+  explicit KeptLinks(const Selector& among) { links_.among = among; }
+  void connect_all(Nodes nodes) {
     sort_ascending(nodes);
     links_.keep.push_back(Selector::of(std::move(nodes)));
   }
-  void pair(NodeId a, NodeId b) { together({a, b}); }
+  void connect(NodeId a, NodeId b) { connect_all({a, b}); }
   FaultAction take() {
     std::stable_sort(
         links_.keep.begin(), links_.keep.end(),
@@ -53,7 +53,7 @@ std::size_t bare_majority(const Nodes& nodes) { return nodes.size() / 2 + 1; }
 // --- Splits --------------------------------------------------------------------------------------
 
 // How many nodes the first part has, or nothing if every node chooses for itself.
-std::optional<std::size_t> first_size(const Split& split, std::size_t nodes, Stream& random) {
+std::optional<std::size_t> first_part_size(const Split& split, std::size_t nodes, Stream& random) {
   switch (split.sizes) {
     case Sizes::halves:
       return nodes / split.into;
@@ -74,6 +74,8 @@ std::optional<std::size_t> first_size(const Split& split, std::size_t nodes, Str
 // Assigns each node to a random part. Retries if all nodes land in the same part.
 std::optional<std::vector<Nodes>> assign_at_random(const std::vector<Nodes>& start,
                                                    const Nodes& nodes, Stream& random) {
+  // With a node to place, an attempt fails with a probability of at most 1/2. The limit only ends
+  // the loop if there is none, because `with` has taken all nodes.
   constexpr int max_attempts = 64;
   for (int attempt = 0; attempt < max_attempts; ++attempt) {
     std::vector<Nodes> parts = start;
@@ -93,7 +95,7 @@ std::optional<std::vector<Nodes>> parts_of(const Split& split, Stream& random) {
   std::vector<Nodes> parts(split.into);
   Nodes others;
   if (all.size() < 2) return std::nullopt;
-  const std::optional<std::size_t> first = first_size(split, all.size(), random);
+  const std::optional<std::size_t> first = first_part_size(split, all.size(), random);
   for (const NodeId node : all) {
     if (contains(with, node)) {
       parts.front().push_back(node);
@@ -103,7 +105,7 @@ std::optional<std::vector<Nodes>> parts_of(const Split& split, Stream& random) {
   }
   shuffle(others, random);
   if (!first) return assign_at_random(parts, others, random);
-  if (*first < parts.front().size()) return std::nullopt;  // `with` is too large
+  if (*first < parts.front().size()) return std::nullopt;  // `with` names too many nodes.
   while (parts.front().size() < *first) {
     parts.front().push_back(others.back());
     others.pop_back();
@@ -152,9 +154,9 @@ std::optional<FaultAction> explicit_fault(const MajoritiesRing& ring, const Sele
   const Nodes around = shuffled(nodes_of(ring.nodes), random);
   const std::size_t n = around.size();
   if (n < 3) return std::nullopt;
-  Kept kept(ring.nodes);
+  KeptLinks kept(ring.nodes);
   const auto link = [&](std::size_t i, std::size_t steps) {
-    kept.pair(around[i], around[(i + steps) % n]);
+    kept.connect(around[i], around[(i + steps) % n]);
   };
   const std::size_t neighbours = n / 2;
   for (std::size_t steps = 1; steps <= neighbours / 2; ++steps) {
@@ -171,14 +173,14 @@ std::optional<FaultAction> explicit_fault(const Chain& chain, const SelectorCont
                                           Stream& random) {
   const Nodes row = shuffled(nodes_of(chain.nodes), random);
   if (row.size() < 3) return std::nullopt;
-  Kept kept(chain.nodes);
-  for (std::size_t i = 1; i < row.size(); ++i) kept.pair(row[i - 1], row[i]);
+  KeptLinks kept(chain.nodes);
+  for (std::size_t i = 1; i < row.size(); ++i) kept.connect(row[i - 1], row[i]);
   return kept.take();
 }
 
-FaultAction star_of(NodeId center, const Nodes& points, const Selector& among) {
-  Kept kept(among);
-  for (const NodeId point : without(points, center)) kept.pair(center, point);
+FaultAction star_of(NodeId center, const Nodes& leaves, const Selector& among) {
+  KeptLinks kept(among);
+  for (const NodeId leaf : without(leaves, center)) kept.connect(center, leaf);
   return kept.take();
 }
 
@@ -212,9 +214,9 @@ std::optional<FaultAction> explicit_fault(const OldLeaderBridge& cut,
   if (!leader || all.size() < 3) return std::nullopt;
   Nodes core = shuffled(without(all, leader), random);
   core.resize(bare_majority(all));
-  Kept kept(cut.nodes);
-  kept.together(core);
-  kept.pair(core.front(), leader);
+  KeptLinks kept(cut.nodes);
+  kept.connect_all(core);
+  kept.connect(core.front(), leader);
   return kept.take();
 }
 
@@ -225,12 +227,12 @@ std::optional<FaultAction> explicit_fault(const TwoLeaf& cut, const SelectorCont
   if (!leader || all.size() < 3) return std::nullopt;
   const Nodes followers = shuffled(without(all, leader), random);
   const std::size_t core = bare_majority(all) - 1;
-  Nodes together(followers.begin(), followers.begin() + static_cast<std::ptrdiff_t>(core));
-  together.push_back(leader);
-  Kept kept(cut.nodes);
-  kept.together(together);
+  Nodes clique(followers.begin(), followers.begin() + static_cast<std::ptrdiff_t>(core));
+  clique.push_back(leader);
+  KeptLinks kept(cut.nodes);
+  kept.connect_all(clique);
   for (std::size_t i = core; i < followers.size(); ++i) {
-    kept.pair((i - core) % 2 == 0 ? followers.front() : leader, followers[i]);
+    kept.connect((i - core) % 2 == 0 ? followers.front() : leader, followers[i]);
   }
   return kept.take();
 }

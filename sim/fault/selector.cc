@@ -9,11 +9,12 @@ constexpr std::string_view selector_form =
     "a node (3 or \"n3\"), the name of a group or a zone, a role (such as \"leader\", \"any\", "
     "\"minority\") or a list of these";
 
-// "n3" or "3"; 0 for anything else.
+// Returns 3 for "n3" or "3", and 0 for a text of any other form.
 std::uint32_t node_number(std::string_view text) {
   if (!text.empty() && text.front() == 'n') text.remove_prefix(1);
   std::uint32_t number = 0;
-  if (text.empty() || text.size() > 7) return 0;
+  constexpr std::size_t max_digits = 7;  // This keeps `number` far from an overflow.
+  if (text.empty() || text.size() > max_digits) return 0;
   for (const char c : text) {
     if (c < '0' || c > '9') return 0;
     number = number * 10 + static_cast<std::uint32_t>(c - '0');

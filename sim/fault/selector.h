@@ -34,11 +34,13 @@ BALLAST_ENUM(Role, leader, follower, any, all, minority, majority, random, candi
 // A set of nodes. Written as a number or name (3, "n3", "c1"), as the name of a group or of a zone,
 // as a role, or as a list of these.
 struct Selector {
+  // One element of the list. It selects `node` if that is set, or else all nodes of `group` if that
+  // is not empty, or else the nodes that have `role`.
   struct Part {
-    NodeId node;            // if this is set, the node; otherwise
-    std::string group;      // if this is not empty, all nodes of the group; otherwise
-    Role role = Role::all;  // this role
-    Position at;            // the position in the scenario file
+    NodeId node;
+    std::string group;
+    Role role = Role::all;
+    Position at;  // Error messages point to this place in the scenario file.
     bool is(Role r) const { return !node && group.empty() && role == r; }
     friend bool operator==(const Part& a, const Part& b) {
       return a.node == b.node && a.group == b.group && a.role == b.role;

@@ -16,7 +16,7 @@ namespace ballast {
 
 struct SlowDisk {
   Selector nodes;
-  Distribution flush = Distribution::constant({100'000'000});
+  Distribution flush = Distribution::constant(100_ms);
   static constexpr std::string_view name = "slow_disk";
   static constexpr FaultProperties properties{.needs = FaultNeeds::disk,
                                               .phrase = "{}'s disk was slow"};
