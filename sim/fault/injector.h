@@ -15,19 +15,28 @@ namespace ballast {
 // The record of a fault, with its actual time and explicit nodes.
 struct FiredFault {
   Fault fault;
-  bool fired = false;  // false if no node matched in time, or for the reason in `why`
+  // This is false if the trigger never came, if no node matched in time, or if the fault
+  // was suppressed.
+  bool fired = false;
   // The fault broke the algorithms' assumptions about disks, so a later violation need not be a
   // bug.
   bool outside_model = false;
-  std::string why{};
-  bool awaits_until = false;  // the event of its `until` has not come
-  std::size_t scheduled = 0;  // The index in the schedule, if the fault has fired.
+  // Says why a fault that had found its targets was not applied; see DamageBound.
+  std::string why_suppressed{};
+  bool awaits_until = false;       // The event that its `until` names has not happened yet.
+  std::size_t schedule_index = 0;  // This is set only if the fault has fired.
 };
 
+// An entry of the schedule passes through these stages. One with `when` is *armed* until its event
+// happens. It is then *due* after its delay, as an entry with a fixed time is from the start. If
+// its selectors match no node at that time, it is *waiting*: "crash the leader" waits for an
+// election. Once applied, it is *active* until it ends. An entry with `every` or a repeated trigger
+// fires many times, and each firing is applied and recorded separately.
 class FaultInjector {
  public:
-  // How long a fault waits for a node in the selected role before it counts as not fired.
-  static constexpr Duration target_timeout{5'000'000'000};
+  // How long a fault waits for a node in the selected role before it counts as not fired. A longer
+  // wait would outlast slower elections, but move the fault further from its scheduled time.
+  static constexpr Duration target_timeout = 5_s;
 
   // `groups` are the scenario's groups. Roles refer to the first of them.
   FaultInjector(std::vector<Fault> schedule, std::vector<Group> groups, std::uint64_t seed);
@@ -36,7 +45,7 @@ class FaultInjector {
   // The occurrences may become fewer during a run.
   OccurrenceMask occurrences() const {
     return occurrences_ |
-           (infers_leader_ && !roles_.states_roles() ? mask_of(OccurrenceKind::sent) : 0);
+           (asks_for_leader_ && !roles_.states_roles() ? mask_of(OccurrenceKind::sent) : 0);
   }
   const FactSet& facts() const { return facts_; }
   // Checks the armed triggers against an occurrence. A triggered fault fires at the next act().
@@ -48,6 +57,7 @@ class FaultInjector {
   // When the next fault begins, ends or flaps; Time::max() if none does any more. Faults that wait
   // for a role, or for an event, are looked at again whenever act() is called.
   Time next_at() const { return due_.empty() ? Time::max() : due_.front().at; }
+  // Whether act() must be called after the current event, regardless of next_at().
   bool is_waiting() const { return !waiting_.empty() || !triggered_.empty(); }
   // Does everything that is due at world.now().
   void act(World& world);
@@ -63,7 +73,7 @@ class FaultInjector {
   void crashed(NodeId node, Time at) { roles_.crashed(node, at); }
   void booted(NodeId node, Time at) { roles_.booted(node, at); }
   // Whether a fault selects its nodes by who leads.
-  bool asks_for_leader() const { return infers_leader_; }
+  bool asks_for_leader() const { return asks_for_leader_; }
   const RoleTracker& roles() const { return roles_; }
   LeaderTimeline& leaders() { return roles_.leaders(); }
 
@@ -78,12 +88,12 @@ class FaultInjector {
  private:
   // At the same instant, ends come before begins: a fault covers a half-open interval.
   enum class Step : std::uint8_t { end, wake, begin };
-  struct Due {
+  struct DueStep {
     Time at;
-    std::uint64_t order = 0;
+    std::uint64_t order = 0;  // Breaks ties between equal steps of one instant.
     Step step = Step::begin;
-    std::size_t index = 0;  // into schedule_ or applied_
-    NodeId trigger;         // begin: see Firing
+    std::size_t index = 0;  // Points into schedule_ for Step::begin, and otherwise into applied_.
+    NodeId trigger;         // Only Step::begin uses this; see Firing.
   };
   // A fault that is about to fire, and the node of the event that triggered it, if any.
   struct Firing {
@@ -91,20 +101,21 @@ class FaultInjector {
     NodeId trigger;
   };
 
-  void push(Time at, Step step, std::size_t index, NodeId trigger = {});
+  // A firing that is due, but has not found its targets yet.
   struct Waiting {
     Firing firing;
     Time since;
-    // The value of changes() at the last attempt that failed.
-    std::uint64_t failed_at = ~std::uint64_t{0};
+    // The value of target_version() at the last attempt that failed.
+    std::uint64_t failed_version = ~std::uint64_t{0};
     // The nodes that a FireTimer chose in that attempt, none of which had the timer set.
     std::vector<NodeId> without_timer = {};
   };
   // The conditions that a fault needs to find a target, as its selectors show them.
   struct Needs {
     bool leader = false;
-    bool writer = false;     // a node with unflushed records
-    bool any_event = false;  // a target may appear at any event, and not only with changes()
+    bool unflushed_records = false;
+    // A target may appear at any event, even if target_version() stays the same.
+    bool any_event = false;
   };
   // A fault that waits for its trigger.
   struct Armed {
@@ -113,56 +124,60 @@ class FaultInjector {
   };
 
   // An active fault that waits for its `until`.
-  struct Ending {
-    std::size_t applied = 0;  // an index into applied_
-    std::size_t record = 0;   // an index into history_
+  struct ArmedUntil {
+    std::size_t applied_index = 0;
+    std::size_t history_index = 0;
     Trigger trigger;
   };
 
+  void schedule_step(Time at, Step step, std::size_t index, NodeId trigger = {});
   bool is_client(NodeId node) const;
-  void note_needs(std::size_t index);
+  void derive_needs(std::size_t index);
   void listen_for(const Trigger& trigger);
   void apply(const Fault& fault, const Firing& firing, World& world);
-  void end_after(const Ending& ending, Time event);
-  void miss(const Waiting& waiting);
+  void end_after(const ArmedUntil& ending, Time event);
+  void record_unfired(const Waiting& waiting);
   void make_explicit(Fault& fault, Time at, std::size_t index) const;
-  Duration gap(std::size_t index);  // draws the time until the fault's next firing
+  Duration draw_gap(std::size_t index);
   void begin(const Firing& firing, World& world);
-  std::uint64_t changes(const World& world) const;
+  std::uint64_t target_version(const World& world) const;
   bool has_leader();
   bool may_have_target(const Waiting& waiting, const World& world) const;
   bool try_begin(Waiting& waiting, World& world);
-  void follow(const Firing& firing, FaultEnd point, Time now);
+  void schedule_dependents(const Firing& firing, FaultEnd point, Time now);
   void count_firing(std::size_t index);
   void try_waiting(World& world);
   void end(std::size_t index, World& world);
   void wake(std::size_t index, World& world);
-  void count_ends(Time now);
+  void retire_ended_faults(Time now);
 
   std::vector<Fault> schedule_;
   std::vector<Group> groups_;
   RoleTracker roles_;
+  // has_leader() caches its answer, together with the value of roles_.changes() at that time.
   bool has_leader_ = false;
-  std::uint64_t leader_known_at_ = 0;  // a value of roles_.changes()
+  std::uint64_t has_leader_version_ = 0;
   DamageBound bound_;
-  std::vector<Stream> random_;  // by index into schedule_
-  std::vector<Due> due_;        // a heap, the next one first
+  std::vector<Stream> random_;  // Each entry of schedule_ has its own stream.
+  std::vector<DueStep> due_;    // This is a heap with the earliest step at the front.
   std::uint64_t next_order_ = 0;
-  std::uint64_t actions_ = 0;  // counts the calls that may have drawn from random_
+  std::uint64_t actions_ = 0;  // Counts the calls that may have drawn from random_.
   std::vector<Waiting> waiting_;
-  std::vector<Armed> armed_;  // by the time from which they are armed, until they are spent
-  std::vector<Ending> endings_;
-  bool infers_leader_ = false;             // a fault may ask for the leader
-  std::vector<Firing> triggered_;          // by the current event
-  std::vector<Needs> needs_;               // by index into schedule_
-  std::vector<std::uint64_t> fire_count_;  // by index into schedule_
+  // The triggers are sorted by Trigger::from(), and removed once they cannot fire again.
+  std::vector<Armed> armed_;
+  std::vector<ArmedUntil> armed_untils_;
+  bool asks_for_leader_ = false;
+  std::vector<Firing> triggered_;  // The next act() schedules these firings.
+  // These two have one element for each entry of schedule_.
+  std::vector<Needs> needs_;
+  std::vector<std::uint64_t> fire_count_;
   OccurrenceMask occurrences_ = 0;
   FactSet facts_ = LeaderTimeline::interests();
   std::vector<AppliedFault> applied_;
-  std::vector<Firing> origins_;      // by index into applied_
-  std::vector<std::size_t> active_;  // indices into applied_
-  std::size_t to_come_ = 0;          // the faults of the schedule that may still fire
-  std::size_t unended_ = 0;          // active and future faults
+  std::vector<Firing> origins_;      // origins_[i] is the firing that led to applied_[i].
+  std::vector<std::size_t> active_;  // These elements of applied_ have not ended.
+  std::size_t future_count_ = 0;     // Counts the entries of schedule_ that may still fire.
+  std::size_t unended_count_ = 0;    // Counts the active faults and the future ones.
   Time last_end_;
   std::vector<FiredFault> history_;
   bool has_left_model_ = false;

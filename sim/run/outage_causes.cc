@@ -68,7 +68,8 @@ class CauseSearch {
     // A fault may have saved work, so a rerun needs a limit of its own.
     scenario_.budget.events = std::min(scenario.budget.events, 4 * max_repeated_events);
     for (const FiredFault& each : outcome.faults) {
-      if (each.fired && each.fault.at < report.outage.to) firings_[each.scheduled].push_back(&each);
+      if (each.fired && each.fault.at < report.outage.to)
+        firings_[each.schedule_index].push_back(&each);
     }
   }
 

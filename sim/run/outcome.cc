@@ -82,7 +82,7 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
   }
   for (const FiredFault& each : outcome.faults) {
     // Keep an unfired fault only if it affects the verdict. Any other might fire in the replay.
-    if (!each.fired && !each.fault.optional && each.why.empty()) {
+    if (!each.fired && !each.fault.optional && each.why_suppressed.empty()) {
       happened.faults.push_back(each.fault);
     }
   }

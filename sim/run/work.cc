@@ -20,11 +20,13 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
                                      [](const FiredFault& fault) { return fault.fired; });
   for (const FiredFault& fault : outcome.faults) {
     // A fault that a bound suppressed is acceptable, as long as some other fault fired.
-    if (fault.fired || fault.fault.optional || (any_fired && !fault.why.empty())) continue;
+    if (fault.fired || fault.fault.optional || (any_fired && !fault.why_suppressed.empty()))
+      continue;
     doubt(scenario,
           "the fault \"" + std::string(name_of(fault.fault.action)) + "\" due at " +
               to_text(fault.fault.at) + " never fired: " +
-              (fault.why.empty() ? "its trigger or selector never matched" : fault.why),
+              (fault.why_suppressed.empty() ? "its trigger or selector never matched"
+                                            : fault.why_suppressed),
           outcome);
   }
   const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));

@@ -227,7 +227,7 @@ TEST_CASE("bounded damage hits a minority and never more in one run") {
   CHECK(fired[0].fired);
   CHECK(fired[1].fired);
   CHECK(!fired[2].fired);
-  CHECK(!fired[2].why.empty());
+  CHECK(!fired[2].why_suppressed.empty());
   CHECK(fixture.world().incarnation(n5) == Incarnation{1});
   CHECK(fired[3].fired);  // it is damaged already
   CHECK(fired[4].fault.action.get<LyingDisk>().nodes == only({n4}));

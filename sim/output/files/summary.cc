@@ -117,7 +117,7 @@ void write_faults(JsonWriter& w, const RunOutcome& outcome) {
   for (const FiredFault& each : outcome.faults) {
     w.begin_object().member("fired", each.fired);
     if (each.outside_model) w.member("outside_model", true);
-    if (!each.why.empty()) w.member("why", std::string_view(each.why));
+    if (!each.why_suppressed.empty()) w.member("why", std::string_view(each.why_suppressed));
     w.key("fault");
     write_json(w, each.fault);
     w.end_object();
