@@ -70,7 +70,7 @@ void FaultInjector::derive_needs(std::size_t index) {
       if (part.node || !part.group.empty()) continue;
       // The roles that are listed after `random` depend on more facts than those of elections.
       if (part.role > Role::random && part.role != Role::trigger)
-        facts_ |= RoleTracker::everything();
+        facts_ |= RoleTracker::all_role_facts();
       needs.unflushed_records |= part.role == Role::unflushed;
       needs.any_event |= part.role == Role::unflushed || part.role == Role::shortest_log;
     }

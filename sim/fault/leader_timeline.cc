@@ -58,20 +58,20 @@ void LeaderTimeline::crashed(NodeId node, Time at) {
 
 void LeaderTimeline::set_unreachable(NodeId node, bool is_unreachable, Time at) {
   if (std::exchange(nodes_[node].is_unreachable, is_unreachable) != is_unreachable)
-    follow_failover(nodes_[node].group, at);
+    update_failover(nodes_[node].group, at);
 }
 
 void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event) {
   Node& node = nodes_[id];
   GroupState& group = groups_[node.group];
-  const bool has_stood = term.round > 0 && node.candidacy.value == term.round;
-  const bool is_renewal = node.tenure && group.leader == id && !has_stood;
+  const bool campaigned_in_term = term.round > 0 && node.candidacy.value == term.round;
+  const bool is_renewal = node.tenure && group.leader == id && !campaigned_in_term;
   elections_ += !is_renewal;
   end_tenure(id, at);
   // Without terms, a second leader replaces the first only if clients wait for one.
   const bool replaces = term > group.term || (term == group.term && unserved_since_ < at);
   if (replaces && group.leader && group.leader != id && !group.lost_at)
-    lose_in_hindsight(group, has_stood ? node.candidate_since : at);
+    backdate_failover(group, campaigned_in_term ? node.candidate_since : at);
   node.tenure = tenures_.size();
   node.is_unreachable = false;
   tenures_.push_back(
@@ -82,7 +82,7 @@ void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event)
   for (const NodeId each : in_office_) {
     if (nodes_[each].group == node.group) group.term = std::max(group.term, tenure_of(each)->term);
   }
-  follow_failover(node.group, at);
+  update_failover(node.group, at);
 }
 
 void LeaderTimeline::end_tenure(NodeId node, Time at) {
@@ -94,10 +94,13 @@ void LeaderTimeline::step_down(NodeId node, Time at) {
   GroupState& group = groups_[nodes_[node].group];
   const bool had_leader = !group.lost_at;
   leave_office(node, at);
-  if (had_leader && group.lost_at) lose_in_hindsight(group, at);
+  if (had_leader && group.lost_at) backdate_failover(group, at);
 }
 
-void LeaderTimeline::lose_in_hindsight(GroupState& group, Time latest) const {
+// Begins a failover in the past, for a leader whose failure shows only now. For example, a leader's
+// disk hangs, clients go unserved from 3 s on, and a successor campaigns at 5 s (`latest`). The
+// failover then began at 3 s. It never begins before the old leader had started to work.
+void LeaderTimeline::backdate_failover(GroupState& group, Time latest) const {
   group.lost_at = std::max(std::min(latest, unserved_since_), group.working_since);
 }
 
@@ -105,7 +108,7 @@ void LeaderTimeline::leave_office(NodeId node, Time at) {
   const Tenure* tenure = tenure_of(node);
   if (tenure == nullptr) return;
   end_tenure(node, at);
-  follow_failover(tenure->group, at);
+  update_failover(tenure->group, at);
   GroupState& group = groups_[tenure->group];
   if (tenure->term < group.term) return;
   set_unaware(group, {});
@@ -113,7 +116,7 @@ void LeaderTimeline::leave_office(NodeId node, Time at) {
 }
 
 // Begins or ends a failover, if the group has lost or gained a working leader.
-void LeaderTimeline::follow_failover(std::size_t index, Time at) {
+void LeaderTimeline::update_failover(std::size_t index, Time at) {
   GroupState& group = groups_[index];
   const auto working = std::ranges::find_if(in_office_, [&](NodeId node) {
     return nodes_[node].group == index && !nodes_[node].is_unreachable &&
@@ -155,7 +158,8 @@ Time LeaderTimeline::in_office_since() const {
 
 std::vector<Failover> LeaderTimeline::failovers(Time now) const {
   std::vector<Failover> all;
-  // A leader that was in hindsight lost from its first moment has not ended the failover.
+  // A backdated failover may begin where the previous one ended. The leader between them has then
+  // never worked, so the two are merged.
   const auto add = [&](const Failover& next) {
     const auto last = std::ranges::find(all.rbegin(), all.rend(), next.group, &Failover::group);
     if (last == all.rend() || last->to < next.from) return all.push_back(next);
@@ -178,7 +182,7 @@ void LeaderTimeline::announce(NodeId leader, std::vector<NodeId> followers) {
   if (!group.vacant_since || tenure.term < group.term) return;
   group.announced = tenure;
   set_unaware(group, std::move(followers));
-  if (group.unaware.empty()) complete_change(group, tenure.from);
+  if (group.unaware_followers.empty()) complete_change(group, tenure.from);
 }
 
 void LeaderTimeline::received(NodeId node, NodeId from, EventId sent_in, Time at) {
@@ -187,16 +191,16 @@ void LeaderTimeline::received(NodeId node, NodeId from, EventId sent_in, Time at
 }
 
 void LeaderTimeline::set_unaware(GroupState& group, std::vector<NodeId> followers) {
-  unaware_count_ -= group.unaware.size();
+  unaware_count_ -= group.unaware_followers.size();
   unaware_count_ += followers.size();
-  group.unaware = std::move(followers);
+  group.unaware_followers = std::move(followers);
 }
 
 void LeaderTimeline::stop_awaiting(NodeId follower, Time at) {
   GroupState& group = groups_[nodes_[follower].group];
-  if (std::erase(group.unaware, follower) == 0) return;
+  if (std::erase(group.unaware_followers, follower) == 0) return;
   --unaware_count_;
-  if (group.unaware.empty()) complete_change(group, at);
+  if (group.unaware_followers.empty()) complete_change(group, at);
 }
 
 void LeaderTimeline::complete_change(GroupState& group, Time at) {

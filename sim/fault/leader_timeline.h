@@ -36,16 +36,16 @@ struct Tenure : Period {
 
 struct Failover : Period {
   std::size_t group = 0;
-  NodeId lost;
+  NodeId lost;              // This node was the working leader before the failover.
   bool is_complete = true;  // This is false if the run ended first.
 };
 
 // The duration of a leader change, from the start of the run or from when the previous leader
 // crashed or stepped down. `followed` is the time that Figure 16 of the Raft paper measures.
 struct LeaderChange {
-  Duration elected;   // until this leader was elected
-  Duration followed;  // until every other member of its group that is up had heard from it
-  Term term;          // of the new leader
+  Duration elected;   // The new leader was elected after this time.
+  Duration followed;  // After this time, all running members had heard from it.
+  Term term;          // The new leader was elected in this term.
 };
 
 class LeaderTimeline {
@@ -83,7 +83,7 @@ class LeaderTimeline {
     const Node* node = nodes_.find(id);
     return node != nullptr && node->candidacy != Term{};
   }
-  // Those that are under way end at `now`.
+  // Returns the failovers of all groups. One that is still under way ends at `now`.
   std::vector<Failover> failovers(Time now) const;
 
   // --- The time until all followers know a new leader ---
@@ -114,16 +114,16 @@ class LeaderTimeline {
     bool states_elections = false;
     std::optional<Time> vacant_since = Time{};  // This is set until all follow a new leader.
     Tenure announced;                           // The tenure of that leader.
-    std::vector<NodeId> unaware;
+    std::vector<NodeId> unaware_followers;
   };
 
   void take_office(NodeId node, Ballot term, Time at, EventId event);
   void hear_election(const StatedFact& heard, Term term);
   void end_tenure(NodeId node, Time at);
   void step_down(NodeId node, Time at);
-  void lose_in_hindsight(GroupState& group, Time latest) const;
+  void backdate_failover(GroupState& group, Time latest) const;
   void leave_office(NodeId node, Time at);
-  void follow_failover(std::size_t group, Time at);
+  void update_failover(std::size_t group, Time at);
   void set_unaware(GroupState& group, std::vector<NodeId> followers);
   void stop_awaiting(NodeId follower, Time at);
   void complete_change(GroupState& group, Time at);

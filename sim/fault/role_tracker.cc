@@ -4,7 +4,7 @@
 
 namespace ballast {
 
-FactSet RoleTracker::everything() {
+FactSet RoleTracker::all_role_facts() {
   FactSet all = facts<Elected, SteppedDown, Campaigned, Appended, Truncated, Committed,
                       SnapshotInstalled, PolicySet, LockGranted, LockReleased>();
   for (const FactKind* kind : fact_kinds()) {
@@ -21,20 +21,20 @@ RoleTracker::State& RoleTracker::state_of(NodeId node) {
 // Returns whether the fact is about the log.
 bool RoleTracker::follow_log(const Fact& fact, State& state) {
   if (const auto* appended = fact.get_if<Appended>()) {
-    state.log = appended->index.value;
+    state.log_length = appended->index.value;
   } else if (const auto* truncated = fact.get_if<Truncated>()) {
-    state.log = truncated->last_kept.value;
+    state.log_length = truncated->last_kept.value;
   } else if (const auto* committed = fact.get_if<Committed>()) {
-    state.committed = committed->index.value;
+    state.commit_index = committed->index.value;
   } else if (const auto* installed = fact.get_if<SnapshotInstalled>()) {
-    state.log = state.committed = installed->index.value;
+    state.log_length = state.commit_index = installed->index.value;
   } else if (fact.kind().changes_account) {
     StatedAccount account;
-    account.stated.last_index = {state.log};
-    account.stated.commit_index = {state.committed};
+    account.stated.last_index = {state.log_length};
+    account.stated.commit_index = {state.commit_index};
     fact.kind().update(account, fact);
-    state.log = account.stated.last_index.value;
-    state.committed = account.stated.commit_index.value;
+    state.log_length = account.stated.last_index.value;
+    state.commit_index = account.stated.commit_index.value;
   } else {
     return false;
   }
@@ -48,37 +48,42 @@ void RoleTracker::hear(const StatedFact& heard) {
   leaders_.hear(heard);
   if (heard.fact->is<Elected>()) {
     states_roles_ = states_roles_ || is_member(heard.node);
-    if (states_roles_) inferred_ = {};
-    state.campaigning = {};
+    if (states_roles_) inferred_leader_ = {};
+    state.candidate_term = {};
   } else if (heard.fact->is<SteppedDown>()) {
-    state.campaigning = {};
+    state.candidate_term = {};
   } else if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
-    state.campaigning = campaigned->term;
+    state.candidate_term = campaigned->term;
   } else if (heard.fact->is<PolicySet>()) {
-    state.balances = true;
-    states_roles_ = states_roles_ || is_member(heard.node);  // balancers have none
+    state.is_balancer = true;
+    // A group of balancers has no leader to infer.
+    states_roles_ = states_roles_ || is_member(heard.node);
   } else if (const auto* granted = heard.fact->get_if<LockGranted>()) {
-    ++state_of(granted->holder).locks;
+    ++state_of(granted->holder).locks_held;
   } else if (const auto* released = heard.fact->get_if<LockReleased>()) {
     State& holder = state_of(released->holder);
-    if (holder.locks > 0) --holder.locks;
+    if (holder.locks_held > 0) --holder.locks_held;
   }
 }
 
 void RoleTracker::sent(const Occurrence& seen, const World& world, bool to_client) {
-  // An answer says more about a node's role than a message does.
+  // Followers send messages too, but usually only the leader answers clients with success. So such
+  // an answer counts as several messages.
   constexpr std::uint64_t answer_weight = 4;
-  constexpr std::uint64_t messages_per_member = 16;
+  // All scores are halved after this many messages for each member, so that a deposed leader's
+  // score fades. A shorter period would notice a new leader sooner, but be misled by bursts.
+  constexpr std::uint64_t decay_messages_per_member = 16;
   if (!is_member(seen.node)) return;
   const bool is_answer = seen.payload.type == Pools::answer_type;
   // In Maelstrom's protocol, an answer is a message like any other.
-  const bool answers =
+  const bool serves_client =
       is_answer ? world.pools().answers()[seen.payload.slot].response.outcome == Outcome::ok
                 : to_client;
-  state_of(seen.node).traffic += answers ? answer_weight : is_answer ? 0 : 1;
-  const bool is_first = answers && !std::exchange(has_answered_, true);
-  if (++messages_ < messages_per_member * members_.size() && !is_first) return;
-  messages_ = 0;
+  state_of(seen.node).traffic += serves_client ? answer_weight : is_answer ? 0 : 1;
+  const bool is_first_answer = serves_client && !std::exchange(has_answered_, true);
+  if (++messages_since_decay_ < decay_messages_per_member * members_.size() && !is_first_answer)
+    return;
+  messages_since_decay_ = 0;
   infer_leader(world);
   for (const NodeId member : members_) state_of(member).traffic /= 2;
 }
@@ -86,6 +91,7 @@ void RoleTracker::sent(const Occurrence& seen, const World& world, bool to_clien
 void RoleTracker::infer_leader(const World& world) {
   if (states_roles_ || !has_answered_) return;
   NodeId best;
+  // A node whose state shows that it leads outranks all others. Traffic breaks ties.
   std::pair<bool, std::uint64_t> highest;
   for (const NodeId member : members_) {
     if (!world.is_up(member)) continue;
@@ -95,19 +101,19 @@ void RoleTracker::infer_leader(const World& world) {
     best = member;
   }
   // Nodes that show their roles have no leader during a failover.
-  shows_leader_ = shows_leader_ || highest.first;
-  if (shows_leader_ && !highest.first) best = {};
-  changes_ += std::exchange(inferred_, best) != best;
+  has_shown_leader_ = has_shown_leader_ || highest.first;
+  if (has_shown_leader_ && !highest.first) best = {};
+  changes_ += std::exchange(inferred_leader_, best) != best;
 }
 
-// Keep the log's length: the log is durable, and a restarted node states only changes to it.
+// A crash keeps the log's length: the log is durable, and a restarted node states only changes.
 void RoleTracker::crashed(NodeId node, Time at) {
   leaders_.crashed(node, at);
   State& state = state_of(node);
-  state.campaigning = {};
-  state.locks = 0;
+  state.candidate_term = {};
+  state.locks_held = 0;
   state.traffic = 0;
-  if (inferred_ == node) inferred_ = {};
+  if (inferred_leader_ == node) inferred_leader_ = {};
   ++changes_;
 }
 
@@ -117,7 +123,7 @@ void RoleTracker::booted(NodeId node, Time at) {
 }
 
 bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& among) const {
-  const auto extreme = [&](auto&& better) {
+  const auto is_unbeaten = [&](auto&& better) {
     return std::none_of(among.begin(), among.end(),
                         [&](NodeId other) { return better(other, node); });
   };
@@ -129,11 +135,11 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
     case Role::candidate:
       return is_candidate(node);
     case Role::shortest_log:
-      return extreme([&](NodeId a, NodeId b) { return log_length(a) < log_length(b); });
+      return is_unbeaten([&](NodeId a, NodeId b) { return log_length(a) < log_length(b); });
     case Role::last_booted:
-      return extreme([&](NodeId a, NodeId b) { return booted_at(a) > booted_at(b); });
+      return is_unbeaten([&](NodeId a, NodeId b) { return booted_at(a) > booted_at(b); });
     case Role::balancer:
-      return balances(node);
+      return is_balancer(node);
     case Role::lock_holder:
       return holds_lock(node);
     case Role::any:
@@ -143,7 +149,7 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
     case Role::random:
     case Role::unflushed:
       break;
-    case Role::trigger:  // the injector resolves this role
+    case Role::trigger:  // The injector replaces this role by a node.
       return false;
   }
   return true;
@@ -155,8 +161,8 @@ Ballot RoleTracker::stated_term(NodeId node) const {
 }
 
 NodeId RoleTracker::leader(const std::vector<NodeId>& among) const {
-  if (inferred_ && std::find(among.begin(), among.end(), inferred_) != among.end())
-    return inferred_;
+  if (inferred_leader_ && std::find(among.begin(), among.end(), inferred_leader_) != among.end())
+    return inferred_leader_;
   NodeId best;
   Ballot term;
   for (const NodeId node : among) {

@@ -24,16 +24,18 @@ class RoleTracker {
   LeaderTimeline& leaders() { return leaders_; }
   const LeaderTimeline& leaders() const { return leaders_; }
 
-  // Leaders are always tracked. The other facts are frequent, so they are tracked only if needed.
-  static FactSet everything();
+  // Returns the facts that are needed to track every role. Elections are always tracked. The other
+  // facts are frequent, so the injector listens to them only if a selector or trigger needs them.
+  static FactSet all_role_facts();
 
   void hear(const StatedFact& heard);
   void crashed(NodeId node, Time at);
   void booted(NodeId node, Time at);
 
-  // Whether a member has stated an election, or is a balancer and so has none. No traffic is needed
-  // from then on.
+  // Whether the facts tell who leads: a member has stated an election, or has shown that it is a
+  // balancer, which has no leader. From then on, sent() need not be called.
   bool states_roles() const { return states_roles_; }
+  // Counts a message towards its sender's traffic, from which the leader is inferred.
   void sent(const Occurrence& seen, const World& world, bool to_client);
   // Brings the inferred leader up to date. Does nothing until a member has answered a request: a
   // group that states elections has had one by then.
@@ -50,22 +52,22 @@ class RoleTracker {
   NodeId leader(const std::vector<NodeId>& among) const;
   bool leads(NodeId node) const { return stated_term(node) != Ballot{}; }
   // Whether the node has started an election and has neither won nor stepped down.
-  bool is_candidate(NodeId node) const { return state(node).campaigning != Term{}; }
-  std::uint64_t log_length(NodeId node) const { return state(node).log; }
-  std::uint64_t commit_index(NodeId node) const { return state(node).committed; }
-  bool balances(NodeId node) const { return state(node).balances; }
-  bool holds_lock(NodeId node) const { return state(node).locks > 0; }
+  bool is_candidate(NodeId node) const { return state(node).candidate_term != Term{}; }
+  std::uint64_t log_length(NodeId node) const { return state(node).log_length; }
+  std::uint64_t commit_index(NodeId node) const { return state(node).commit_index; }
+  bool is_balancer(NodeId node) const { return state(node).is_balancer; }
+  bool holds_lock(NodeId node) const { return state(node).locks_held > 0; }
   Time booted_at(NodeId node) const { return state(node).booted; }
 
  private:
   struct State {
-    Term campaigning;  // the term in which it stands for election, or zero
-    std::uint64_t log = 0;
-    std::uint64_t committed = 0;
-    bool balances = false;
-    std::uint32_t locks = 0;  // the number of locks held
+    Term candidate_term;  // This is zero unless the node is a candidate.
+    std::uint64_t log_length = 0;
+    std::uint64_t commit_index = 0;
+    bool is_balancer = false;
+    std::uint32_t locks_held = 0;
     Time booted;
-    std::uint64_t traffic = 0;  // recent messages and answers, weighted
+    std::uint64_t traffic = 0;  // Scores the node's recent messages and answers; see sent().
   };
   static bool follow_log(const Fact& fact, State& state);
   // The term in which the node has stated its election, or zero unless it is in office.
@@ -80,13 +82,13 @@ class RoleTracker {
   }
 
   LeaderTimeline leaders_;
-  std::vector<State> states_;  // by node
+  std::vector<State> states_;  // The index is the node's number.
   std::vector<NodeId> members_;
   bool states_roles_ = false;
-  bool shows_leader_ = false;  // in the role of its state, at some time
+  bool has_shown_leader_ = false;  // Some member's state has shown the role of a leader.
   bool has_answered_ = false;
-  std::uint64_t messages_ = 0;  // since the traffic was last halved
-  NodeId inferred_;
+  std::uint64_t messages_since_decay_ = 0;
+  NodeId inferred_leader_;
   std::uint64_t changes_ = 0;
 };
 

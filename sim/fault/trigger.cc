@@ -57,25 +57,25 @@ OccurrenceMask Trigger::occurrences() const {
 }
 
 FactSet Trigger::facts() const {
-  return is_event() && !when_.node ? FactSet{} : RoleTracker::everything();
+  return awaits_event() && !when_.node ? FactSet{} : RoleTracker::all_role_facts();
 }
 
 bool Trigger::see(const Occurrence& seen, const World& world, const std::vector<Group>& groups,
                   const RoleTracker& roles) {
   if (seen.at < from_ || (wanted_ & mask_of(seen.what)) == 0) return false;
-  if (is_event()) {
+  if (awaits_event()) {
     if (!when_.of.empty() && subject(seen, world) != when_.of) return false;
     if (when_.node && !selects(*when_.node, seen.node, groups, roles)) return false;
   } else {
-    const bool before = held_;
-    held_ = holds(groups.front().nodes, roles);
-    if (before || !held_) return false;
+    const bool held_before = state_held_;
+    state_held_ = state_holds(groups.front().nodes, roles);
+    if (held_before || !state_held_) return false;
   }
-  ++count_;
-  return when_.repeated ? count_ % when_.nth == 0 : count_ == when_.nth;
+  ++matches_;
+  return when_.repeated ? matches_ % when_.nth == 0 : matches_ == when_.nth;
 }
 
-bool Trigger::holds(const std::vector<NodeId>& members, const RoleTracker& roles) const {
+bool Trigger::state_holds(const std::vector<NodeId>& members, const RoleTracker& roles) const {
   const NodeId leader = roles.leader(members);
   const auto how_many = [&](auto&& is) {
     return std::count_if(members.begin(), members.end(), is);

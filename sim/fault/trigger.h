@@ -89,10 +89,12 @@ class Trigger {
   Trigger(When when, Time from) : when_(std::move(when)), from_(from) {}
 
   Time from() const { return from_; }
-  bool is_spent() const { return !when_.repeated && count_ >= when_.nth; }
+  // Whether the trigger has fired and cannot fire again.
+  bool is_spent() const { return !when_.repeated && matches_ >= when_.nth; }
   bool asks_for_leader() const {
     return when_.what == TriggerEvent::leaderless || (when_.node && when_.node->asks_for_leader());
   }
+  // These return the occurrences that see() must get, and the facts that `roles` must hear.
   OccurrenceMask occurrences() const;
   FactSet facts() const;
   // Whether this occurrence fires the trigger. REQUIRES that `roles` has already heard the fact.
@@ -100,15 +102,16 @@ class Trigger {
            const RoleTracker& roles);
 
  private:
-  bool is_event() const { return when_.what < TriggerEvent::uncommitted; }
-  bool holds(const std::vector<NodeId>& members, const RoleTracker& roles) const;
+  bool awaits_event() const { return when_.what < TriggerEvent::uncommitted; }
+  bool state_holds(const std::vector<NodeId>& members, const RoleTracker& roles) const;
   std::string_view subject(const Occurrence& seen, const World& world) const;
 
   When when_;
   Time from_;
   OccurrenceMask wanted_ = occurrences();
-  std::uint64_t count_ = 0;
-  bool held_ = false;  // whether the awaited state held at the last check
+  std::uint64_t matches_ = 0;
+  // Whether the awaited state held at the last check. A state counts only when it becomes true.
+  bool state_held_ = false;
 };
 
 }  // namespace ballast
