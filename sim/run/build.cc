@@ -19,9 +19,10 @@ Clock draw_clock(const ClockSpec& spec, std::uint64_t seed, NodeId node) {
   const std::uint64_t drift_word = draws.next();
   const auto range = static_cast<std::uint64_t>((spec.offset.max - spec.offset.min).ns) + 1;
   const auto offset = static_cast<std::int64_t>(scale(offset_word, range));
-  const auto span = static_cast<std::uint64_t>(spec.drift_ppm) * 2000 + 1;
-  const std::int64_t drift =
-      static_cast<std::int64_t>(scale(drift_word, span)) - spec.drift_ppm * 1000;
+  // A clock's drift is in parts per billion, and uniform between the negative and positive limit.
+  const std::int64_t max_drift = spec.drift_ppm * 1000;
+  const auto span = static_cast<std::uint64_t>(max_drift) * 2 + 1;
+  const std::int64_t drift = static_cast<std::int64_t>(scale(drift_word, span)) - max_drift;
   return {spec.offset.min + Duration{offset}, drift};
 }
 
@@ -173,35 +174,36 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
   }
 }
 
-void bring_clients_close(const Scenario& s, std::uint32_t nodes, LinkProfile profile,
-                         Network& network) {
+// A dialect may fix the latency between clients and servers, regardless of network.latency.
+void apply_client_latency(const Scenario& s, std::uint32_t nodes, LinkProfile profile,
+                          Network& network) {
   const std::optional<Duration> latency =
       s.dialect() ? s.dialect()->client_latency() : std::nullopt;
   if (!latency) return;
   profile.latency = Distribution::constant(*latency);
-  const std::uint16_t close = network.add_profile(std::move(profile));
+  const std::uint16_t client_profile = network.add_profile(std::move(profile));
   for (NodeId server{1}; server.value <= s.server_count(); ++server.value) {
     for (NodeId client{s.server_count() + 1}; client.value <= nodes; ++client.value) {
-      network.use_profile(server, client, close);
-      network.use_profile(client, server, close);
+      network.use_profile(server, client, client_profile);
+      network.use_profile(client, server, client_profile);
     }
   }
 }
 
 Network network_of(const Scenario& s, const std::vector<Group>& groups, std::uint32_t nodes) {
   const NetworkSpec& spec = s.network;
-  const LinkProfile usual{spec.latency, spec.loss, spec.duplicate, spec.fifo};
+  const LinkProfile default_profile{spec.latency, spec.loss, spec.duplicate, spec.fifo};
   if (const auto* graph = std::get_if<RouterGraph>(&spec.topology)) {
     std::vector<std::string> places(nodes);
     for (const ZoneSpec& zone : spec.zones) {
       for (const NodeId node : named_nodes(zone.nodes, groups)) places[node.value - 1] = zone.zone;
     }
-    Network network(s.seed, nodes, usual, graph->routers());
+    Network network(s.seed, nodes, default_profile, graph->routers());
     lay_out(*graph, places, network, spec.convergence);
     return network;
   }
-  Network network(s.seed, nodes, usual);
-  bring_clients_close(s, nodes, usual, network);
+  Network network(s.seed, nodes, default_profile);
+  apply_client_latency(s, nodes, default_profile, network);
   apply_zones(spec, groups, network);
   lay_out(spec.topology, s.server_count(), s.seed, network, spec.convergence);
   apply_links(spec, groups, network);
@@ -222,13 +224,13 @@ LinkSet tcp_links(const NetworkSpec& spec, const std::vector<Group>& groups, std
   return tcp;
 }
 
-MessageOverrides fates_of(const NetworkSpec& spec) {
-  std::vector<MessageOverride> fates;
+MessageOverrides message_overrides_of(const NetworkSpec& spec) {
+  std::vector<MessageOverride> overrides;
   for (const MessageSpec& each : spec.messages) {
-    fates.push_back({each.from.parts.front().node, each.to.parts.front().node, each.message,
-                     each.nth, each.lost, each.delay, each.copy});
+    overrides.push_back({each.from.parts.front().node, each.to.parts.front().node, each.message,
+                         each.nth, each.lost, each.delay, each.copy});
   }
-  return MessageOverrides(std::move(fates));
+  return MessageOverrides(std::move(overrides));
 }
 
 }  // namespace
@@ -246,7 +248,7 @@ World build_world(const Scenario& s) {
     world.use_tcp(tcp_links(s.network, groups, world.node_count()), s.network.tcp_timeout);
   if (s.workload) world.set_value_size(s.workload->value_size);
   if (s.workload && s.workload->has_retries_off()) world.deliver_requests_once();
-  world.set_message_fates(fates_of(s.network));
+  world.set_message_fates(message_overrides_of(s.network));
   return world;
 }
 

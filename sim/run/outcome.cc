@@ -12,22 +12,23 @@ namespace {
 std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world) {
   std::vector<GoalTally> all;
   std::vector<const AlgorithmInfo*> seen;
-  const std::vector<Operation> asked =
+  const std::vector<Operation> workload_operations =
       scenario.workload ? operations_of(*scenario.workload) : std::vector<Operation>{};
   for (const NodeGroup& group : scenario.groups) {
     if (std::find(seen.begin(), seen.end(), group.algorithm) != seen.end()) continue;
     seen.push_back(group.algorithm);
-    const bool is_asked =
+    const bool gets_workload =
         std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& other) {
           return other.algorithm == group.algorithm && scenario.gets_workload(other);
         });
     // The few requests of a script, or of a workload that stops, cannot reach every goal.
-    const bool demanded = !scenario.workload || (is_asked && !scenario.workload->is_finite());
+    const bool demanded = !scenario.workload || (gets_workload && !scenario.workload->is_finite());
     const AlgorithmConfig& options = group.algorithm->options(group.config);
     for (std::size_t goal = 0; goal < group.algorithm->goals.size(); ++goal) {
       const GoalInfo& info = group.algorithm->goals[goal];
       const bool lacks_operation =
-          is_asked && info.needs && std::count(asked.begin(), asked.end(), *info.needs) == 0;
+          gets_workload && info.needs &&
+          std::count(workload_operations.begin(), workload_operations.end(), *info.needs) == 0;
       GoalTally tally{group.algorithm->name,
                       info.name,
                       0,
@@ -36,8 +37,8 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
                       info.if_idle};
       for (std::uint32_t node = 1, last = scenario.server_count(); node <= last; ++node) {
         const auto& reached = world.reached({node});
-        const bool its_own = world.process({node}).algorithm() == group.algorithm->name;
-        if (its_own && !reached.empty()) tally.count += reached[goal];
+        const bool runs_algorithm = world.process({node}).algorithm() == group.algorithm->name;
+        if (runs_algorithm && !reached.empty()) tally.count += reached[goal];
       }
       all.push_back(tally);
     }
@@ -55,8 +56,8 @@ void conclude(const Scenario& scenario, const World& world, bool checked, RunOut
   }
   outcome.goals = count_goals(scenario, world);
   judge_work(scenario, checked, outcome);
-  const std::vector<std::string> on_settings = notes_of(scenario);
-  outcome.notes.insert(outcome.notes.begin(), on_settings.begin(), on_settings.end());
+  const std::vector<std::string> setting_notes = notes_of(scenario);
+  outcome.notes.insert(outcome.notes.begin(), setting_notes.begin(), setting_notes.end());
   outcome.verdict = !outcome.violations.empty() ? Verdict::violated
                     : !outcome.reasons.empty()  ? Verdict::inconclusive
                                                 : Verdict::held;

@@ -29,7 +29,7 @@ class Runner final : public RunExtension {
         observer_(scenario, options, injector_),
         sampler_(context(), options.recorder),
         until_(scenario.until ? Time{} + *scenario.until : Time::max()),
-        reseed_at_(options.reseed ? options.reseed->after_event : never) {
+        reseed_event_(options.reseed ? options.reseed->after_event : never) {
     if (options.check) checks_ = make_run_checks(context());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) event_checks_.push_back(check.get());
@@ -67,14 +67,17 @@ class Runner final : public RunExtension {
       return Result::stopped;
     }
     stopped_ = observer_.has_violation(world_);
-    if (world_.counters().events >= next_poll_) poll();
+    if (world_.counters().events >= next_poll_event_) poll();
     notify_event_checks();
     return stopped_ ? Result::stopped : Result::executed;
   }
 
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
-  static constexpr std::uint64_t storm_events = 1 << 20;
+  // Budgets and interrupts are tested only this often, to keep them out of the loop over events.
+  static constexpr std::uint64_t events_per_poll = 256;
+  // is_message_storm() judges windows of this many events, so a shorter burst is never a storm.
+  static constexpr std::uint64_t storm_window_events = 1 << 20;
 
   RunContext context() { return {scenario_, world_, injector_, observer_, outcome_, options_}; }
 
@@ -83,7 +86,7 @@ class Runner final : public RunExtension {
     const Time end = Time{} + scenario_.length();
     while (!stopped_ && !ends_early_) {
       const Time pause = std::min({injector_.next_at(), sampler_.next_at(), end});
-      if (!execute_until(pause - Duration{1})) continue;
+      if (!execute_until(pause - 1_ns)) continue;
       world_.advance(pause);
       if (pause == sampler_.next_at()) sampler_.take();
       // Faults act before the events of the same instant. A pause for a sample must not let waiting
@@ -104,7 +107,7 @@ class Runner final : public RunExtension {
       if (injector_.is_waiting()) injector_.act(world_);
       stopped_ = observer_.has_violation(world_);
       if (observer_.wants_changed()) world_.observe(&observer_);
-      if (world_.counters().events >= next_poll_) poll();
+      if (world_.counters().events >= next_poll_event_) poll();
       notify_event_checks();
       if (stopped_ || ends_early_ || injector_.next_at() <= last) return false;
     }
@@ -118,11 +121,11 @@ class Runner final : public RunExtension {
     }
   }
 
-  // Does the work that is needed only every 256 events.
+  // Does the work that is too slow to follow every event; see events_per_poll.
   void poll() {
     const std::uint64_t events = world_.counters().events;
     reseed();
-    prefixes_.look(world_);
+    prefixes_.poll(world_);
     if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
     for (const auto& check : checks_) {
       if (!stopped_) check->poll();
@@ -132,7 +135,8 @@ class Runner final : public RunExtension {
     ends_early_ =
         ends_early_ || events >= scenario_.budget.duration_events.value_or(never) ||
         (observer_.metrics().steady() != nullptr && observer_.metrics().steady()->enough());
-    next_poll_ = std::min({(events | 0xFF) + 1, scenario_.budget.events, reseed_at_});
+    const std::uint64_t next_regular_poll = (events / events_per_poll + 1) * events_per_poll;
+    next_poll_event_ = std::min({next_regular_poll, scenario_.budget.events, reseed_event_});
   }
 
   void stop_at_until() {
@@ -142,12 +146,13 @@ class Runner final : public RunExtension {
 
   // Applies RunOptions::reseed once its event has been executed.
   void reseed() {
-    if (world_.counters().events < reseed_at_) return;
+    if (world_.counters().events < reseed_event_) return;
     world_.reseed(options_.reseed->seed);
     injector_.reseed(options_.reseed->seed);
-    reseed_at_ = never;
+    reseed_event_ = never;
   }
 
+  // Returns whether the run must be cut short, and if so adds the reason to the outcome.
   bool over_budget(std::uint64_t events) {
     // Sent messages count too, because each is a future event.
     if (std::max(events, world_.counters().sent) >= scenario_.budget.events) {
@@ -157,7 +162,7 @@ class Runner final : public RunExtension {
                                  (busy.empty() ? "" : ", while " + busy));
       return true;
     }
-    if (events >= next_storm_ && is_storm()) {
+    if (events >= storm_window_end_ && is_message_storm()) {
       outcome_.reasons.push_back("a storm of messages that no timer or client drives went on at " +
                                  to_text(world_.now()) + "; set budget.events to let it run");
       return true;
@@ -166,7 +171,8 @@ class Runner final : public RunExtension {
       outcome_.reasons.push_back("interrupted at " + to_text(world_.now()));
       return true;
     }
-    if (bytes_held(events) >> 20 >= scenario_.budget.megabytes) {
+    constexpr std::uint64_t bytes_per_megabyte = 1 << 20;
+    if (bytes_held(events) / bytes_per_megabyte >= scenario_.budget.megabytes) {
       outcome_.reasons.push_back("the budget of " + with_commas(scenario_.budget.megabytes) +
                                  " MB of memory was spent at " + to_text(world_.now()));
       return true;
@@ -174,28 +180,38 @@ class Runner final : public RunExtension {
     return false;
   }
 
-  // Nodes that answer each other for ever would spend the whole default budget in one run of a
-  // sweep. Each request begins at a timer, and no timer causes a thousand events at every node.
-  bool is_storm() {
-    next_storm_ += storm_events;
+  // Detects nodes that answer each other forever, which would spend the whole default budget in one
+  // run of a sweep. All useful work, a client's request included, begins at a timer. So the last
+  // window of events was a storm if too few timers have fired to account for it.
+  bool is_message_storm() {
+    // The limit is generous, because a false alarm would make a correct run inconclusive.
+    constexpr std::uint64_t max_events_per_timer_and_node = 1000;
+    storm_window_end_ += storm_window_events;
     const std::uint64_t timers =
-        world_.counters().timers - std::exchange(timers_before_, world_.counters().timers);
+        world_.counters().timers - std::exchange(timers_before_window_, world_.counters().timers);
     const std::uint64_t fan_out = scenario_.workload ? scenario_.workload->fan_out : 1;
     return scenario_.has_random_faults && scenario_.budget.events == BudgetSpec{}.events &&
-           (timers + 1) * fan_out * world_.node_count() * 1000 < storm_events;
+           (timers + 1) * fan_out * world_.node_count() * max_events_per_timer_and_node <
+               storm_window_events;
   }
 
-  // Asking every node and check is slow, so their share is counted only now and then.
+  // Estimates the run's memory from counts, so that a run stops at the same event on every machine
+  // (decision 0020). tests/scripts/growth_test.py compares the sum with the resident memory.
   std::uint64_t bytes_held(std::uint64_t events) {
-    if (events >= next_count_) {
-      constexpr std::uint64_t of_fault = 2000;
-      constexpr std::uint64_t to_judge_operation = 288;
-      counted_ = world_.bytes_of_nodes() + observer_.bytes_held() +
-                 observer_.history().kept().size() * to_judge_operation +
-                 injector_.fired().size() * of_fault;
-      next_count_ = events + 8192 + std::uint64_t{32} * world_.node_count();
+    if (events >= next_recount_event_) {
+      constexpr std::uint64_t bytes_per_fault = 2000;
+      constexpr std::uint64_t bytes_to_check_operation = 288;
+      // Asking every node and check is slow, so their share is cached. The interval grows with the
+      // number of nodes, which bounds the cost for each event.
+      constexpr std::uint64_t min_recount_events = 8192;
+      constexpr std::uint64_t recount_events_per_node = 32;
+      cached_bytes_ = world_.bytes_of_nodes() + observer_.bytes_held() +
+                      observer_.history().kept().size() * bytes_to_check_operation +
+                      injector_.fired().size() * bytes_per_fault;
+      next_recount_event_ =
+          events + min_recount_events + recount_events_per_node * world_.node_count();
     }
-    return counted_ + world_.bytes_held();
+    return cached_bytes_ + world_.bytes_held();
   }
 
   // Liveness is only required within the fault model. Adds a note if a fault has left it.
@@ -212,7 +228,8 @@ class Runner final : public RunExtension {
     return true;
   }
 
-  // A misspelt message or timer would otherwise turn a short fault into a lasting one in silence.
+  // Notes an `until` whose event never came. Otherwise a misspelt message or timer would silently
+  // turn a short fault into a permanent one.
   void note_missed_until() {
     for (const FiredFault& each : outcome_.faults) {
       if (!each.awaits_until || each.fault.optional || stopped_) continue;
@@ -232,7 +249,8 @@ class Runner final : public RunExtension {
       outcome_.notes.push_back("program.log ends with the places where the threads wait");
   }
 
-  // Nodes whose data has diverged often stall later. A wrong answer is then nearer to the cause.
+  // Replaces a violation of liveness by one of linearizability, if the history has one. Nodes whose
+  // data has diverged often stall later, and the wrong answer is nearer to the cause.
   void prefer_wrong_answer() {
     Violations stall = std::exchange(observer_.violations(), {});
     for (const auto& check : checks_) {
@@ -284,18 +302,20 @@ class Runner final : public RunExtension {
   RunOutcome outcome_;
   MetricValues service_metrics_;
   Sampler sampler_;
-  PrefixTaker prefixes_;
+  PrefixHasher prefixes_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> event_checks_;
   const Time until_;
-  std::uint64_t next_poll_ = 0;              // a number of events
-  std::uint64_t next_count_ = 0;             // a number of events
-  std::uint64_t counted_ = 0;                // bytes
-  std::uint64_t next_storm_ = storm_events;  // a number of events
-  std::uint64_t timers_before_ = 0;          // at the last look for a storm
-  std::uint64_t reseed_at_;                  // a number of events
-  bool stopped_ = false;                     // by a violation, or because the run is cut short
-  bool ends_early_ = false;                  // by precise statistics, or by duration_events
+  std::uint64_t next_poll_event_ = 0;
+  std::uint64_t next_recount_event_ = 0;
+  std::uint64_t cached_bytes_ = 0;
+  std::uint64_t storm_window_end_ = storm_window_events;
+  std::uint64_t timers_before_window_ = 0;
+  std::uint64_t reseed_event_;
+  bool stopped_ = false;  // A property is violated, or the run is cut short.
+  // The statistics are precise enough, or budget.duration_events is spent. Unlike `stopped_`, this
+  // ends only the scenario's duration: the checks still run their later phases.
+  bool ends_early_ = false;
 };
 
 }  // namespace

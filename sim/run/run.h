@@ -32,14 +32,15 @@ struct Sample {
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
-  Duration p50;  // of the operations that ended in the interval, see measure/latency.h
+  // The latencies cover the operations that ended in the interval; see measure/latency.h.
+  Duration p50;
   Duration p99;
   Duration max;
   std::uint64_t sent = 0;
   std::uint64_t received = 0;
   std::uint64_t dropped = 0;
   std::uint64_t elections = 0;
-  std::uint32_t nodes_up = 0;  // clients not counted
+  std::uint32_t nodes_up = 0;  // Clients are not counted.
 };
 
 // An observer that also receives the history and the samples. A recorder cannot affect the run.
@@ -50,10 +51,13 @@ class Recorder : public Observer {
   virtual void sample(const Sample& /*sample*/) {}
 };
 
+// Says how much one check has judged in a run.
 struct CheckTally {
   std::string property;
-  std::uint64_t decided = 0;  // facts, deadlines or operations; with 0, the check proves nothing
-  std::string why_undecided = {};  // what the check has left open, if it knows
+  // The number of facts, deadlines or operations that were judged. With 0, the check
+  // proves nothing.
+  std::uint64_t decided = 0;
+  std::string why_undecided = {};  // This is empty if the check gives no reason.
 };
 
 // The number of times that any node reached a coverage goal.
@@ -61,10 +65,11 @@ struct GoalTally {
   std::string_view algorithm;
   std::string_view goal;
   std::uint64_t count = 0;
-  bool open = true;  // reachable with the options and operations of this run
-  // False for a service behind the workload's target. Few sweeps drive it to all its goals.
+  bool open = true;  // The goal is reachable with the options and operations of this run.
+  // Whether a sweep is expected to reach the goal. It is not if the workload is finite, or if the
+  // algorithm does not get the workload: few sweeps drive such a service to all its goals.
   bool demanded = true;
-  std::string_view if_idle = {};  // see GoalInfo
+  std::string_view if_idle = {};  // See GoalInfo::if_idle.
 };
 
 // The fingerprint after every `interval` events, for finding where two runs diverge.
@@ -73,37 +78,46 @@ struct PrefixHashes {
   std::vector<std::uint64_t> hashes;
 };
 
-// The operations of one kind.
+// Counts the client operations of one kind, such as reads.
 struct OperationTally {
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
 };
 
+// Everything that a run has found: its verdict with the evidence, its counts and its metrics.
 struct RunOutcome {
   Verdict verdict = Verdict::inconclusive;
-  std::vector<std::string> reasons;    // why inconclusive
+  std::vector<std::string> reasons;    // Each says why the run is inconclusive.
   std::size_t lacks = 0;               // how many of the reasons were added by lack()
-  bool cut_short = false;              // by a budget, an interrupt or `until`
-  std::vector<std::string> notes;      // such as waived liveness, or a load beyond capacity
-  std::vector<Violation> violations;   // all raised by one event
-  std::optional<StallEvidence> stall;  // set if the first violation is a lack of progress
-  std::string explanation;             // the exact argument, if the history is not linearizable
-  // If the violation needs a request that arrived twice: both events, and the setting behind it.
+  bool cut_short = false;              // A budget, an interrupt or `until` has stopped the run.
+  std::vector<std::string> notes;      // These remarks do not affect the verdict.
+  std::vector<Violation> violations;   // A run stops at once, so all come from one event.
+  std::optional<StallEvidence> stall;  // This is set if the first violation is a stall.
+  std::string explanation;             // Proves why the history is not linearizable, if so.
+  // If the violation is the duplicate execution of a request, these hold the events of its two
+  // arrivals, and a sentence that names the setting which repeated it.
   std::vector<EventId> deliveries;
   std::string why_repeated;
-  std::optional<RequestId> update;  // that the wrong answer has missed, or shows twice
+  // The update that a wrong answer has missed, or shows twice.
+  std::optional<RequestId> update;
   Time ended;
-  std::optional<Time> ended_early;  // the duration, in a run that has its own faults only
+  // The time at which precise statistics or budget.duration_events ended the scenario's duration.
+  // This is never set under random faults.
+  std::optional<Time> ended_early;
   std::uint64_t fingerprint = 0;
   PrefixHashes prefixes;
   Counters counters;
+
+  // These count client operations in Jepsen's terms: `ok` took effect, `fail` did not, and the
+  // outcome of `info` is unknown.
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
-  std::uint64_t abandoned = 0;  // the part of `info` that was open when its own client crashed
-  std::uint64_t open = 0;       // when the run ended
-  std::array<OperationTally, enumerators(Operation{}).size()> operations{};  // by kind
+  std::uint64_t abandoned = 0;  // So many of `info` were open when their own client crashed.
+  std::uint64_t open = 0;       // So many had not returned when the run ended.
+  // The index is the Operation.
+  std::array<OperationTally, enumerators(Operation{}).size()> operations{};
   Throughput throughput;
   // The latencies of the requests of the duration that succeed, and those charged to the others
   // (measure/latency.h). A request that is open at the end counts as it ends; see aftermath.h.
@@ -117,31 +131,31 @@ struct RunOutcome {
   AvailabilityTally open_requests;  // What the requests that were open add to the availability.
   std::uint32_t spared_leader_among = 0;  // See RunMetrics.
   Time measured_until;  // The service_metrics end here, before a check heals the faults.
-  Histogram failovers;  // the complete ones; see leader_timeline.h
+  Histogram failovers;  // Holds the lengths of the completed failovers; see leader_timeline.h.
   bool has_serving_leader = false;  // A group that gets the requests has had a leader.
   bool ends_in_failover = false;
   // Whether the service is down at the end. A request that merely waits is not enough.
   bool ends_in_outage = false;
-  std::optional<Outage> outage;       // the longest
+  std::optional<Outage> outage;       // This is the longest outage of the whole service.
   std::vector<OutageReport> outages;  // The findings of a recorded run.
-  // What the clients of a recorded run have suffered, for its headline: "unavailable from 10.0 s
-  // on".
+  // Sums up for the headline of a recorded run how its clients were affected, as in "unavailable
+  // from 10.0 s on".
   std::string impact;
-  std::uint64_t idle_faults = 0;  // the scenario's own faults that fired, but met no request
+  std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
   std::uint64_t elections = 0;
-  std::uint64_t candidacies = 0;  // how often a node stood for election
-  std::uint32_t servers_up = 0;   // when the run ended, clients not counted
-  std::uint64_t decisions = 0;    // slots decided somewhere, each counted once for each group
-  std::uint64_t routed = 0;
+  std::uint64_t candidacies = 0;  // Counts how often any node stood for election.
+  std::uint32_t servers_up = 0;   // So many servers were running at the end.
+  std::uint64_t decisions = 0;    // Sums the decided slots of all groups.
+  std::uint64_t routed = 0;       // Counts the facts Routed, which balancers state.
   std::vector<FiredFault> faults;
-  std::vector<CheckTally> checks;  // the safety checks, then the RunChecks
-  std::vector<GoalTally> goals;    // of all algorithms of the scenario, in their order
-  MetricValues metrics;            // all but those of Requests; see metrics_of()
+  std::vector<CheckTally> checks;  // The safety checks come first, then the RunChecks.
+  std::vector<GoalTally> goals;    // The algorithms appear in the order of the scenario.
+  MetricValues metrics;            // metrics_of() adds the latencies and the throughput.
 
   // The sentences of meters and narrators, without full stops; none unless the run is recorded.
   std::vector<std::string> findings;
 
-  // Present if the scenario asks for statistics.
+  // This is set if the scenario asks for statistics.
   std::optional<StatisticsReport> statistics;
 
   // The time from healing the core to the first answer, in the liveness check.
@@ -156,8 +170,9 @@ struct RunOutcome {
   // The election time of the leader that is in office at the end, if any.
   std::optional<Time> leader_since;
 
-  // Of programs and real servers; see ProgramReport. `notes` has both too. A sweep repeats the
-  // warnings of any run, and the files and patterns that were unused in every run.
+  // The warnings of programs and real servers, and the files and patterns that they never used; see
+  // ProgramReport. `notes` has both too. A sweep repeats the warnings of any run, but only what was
+  // unused in every run.
   std::vector<std::string> warnings;
   std::vector<std::string> unused;
 
@@ -172,7 +187,7 @@ struct RunOutcome {
   // hold in spite of it.
   bool is_starved() const { return verdict == Verdict::inconclusive && lacks == reasons.size(); }
 
-  // Defined out of line, so that they are compiled once.
+  // The special members are defined out of line, so that they are compiled only once.
   RunOutcome();
   RunOutcome(const RunOutcome&);
   RunOutcome(RunOutcome&&) noexcept;
@@ -198,7 +213,7 @@ class RunProgress {
 // A run lasts until the end of the scenario, an exhausted budget, or the first violation.
 struct RunOptions {
   Recorder* recorder = nullptr;
-  bool check = true;  // false disables all checks, to measure their cost
+  bool check = true;  // False disables all checks, as for a rerun that only measures.
   // A signal handler sets this flag to end the run as inconclusive.
   const volatile int* interrupted = nullptr;
   std::optional<Reseed> reseed = {};
@@ -208,17 +223,19 @@ struct RunOptions {
   std::optional<std::pair<RequestId, EventId>> deduplicated = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
   bool seeks_causes = false;
-  bool follows_open_requests = true;  // See aftermath.h. Bounds have them followed in any case.
+  // Whether a copy of the run goes on to see how the requests end that are still open; see
+  // aftermath.h. If `expect` has bounds, that happens regardless of this option.
+  bool follows_open_requests = true;
 };
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
 
 // Replaces the scenario's faults with the faults as they fired, with explicit times and nodes.
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome);
 
-// The numbers of events (Fault::after_event) hold for one seed, schedule and program. This drops
-// them, and delays those faults: after a nanosecond, a fault still follows the events of its
-// instant.
-Scenario without_event_numbers(Scenario scenario, Duration delay = {1});
+// Removes Fault::after_event, which is valid only for one seed, schedule and program. Such a fault
+// would then act before the events of its instant, including the one that triggered it. So it is
+// moved `delay` later.
+Scenario without_event_numbers(Scenario scenario, Duration delay = 1_ns);
 
 // The world of a scenario, ready to boot: for tests and tools that drive it themselves.
 World build_world(const Scenario& scenario);

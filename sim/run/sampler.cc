@@ -2,15 +2,25 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
+
 namespace ballast {
+namespace {
+
+// More samples would give finer plots, but leave fewer requests for the percentiles of each.
+constexpr std::int64_t samples_per_run = 100;
+constexpr Duration min_sample_interval = 1_ms;
+
+}  // namespace
 
 Sampler::Sampler(const RunContext& run, Recorder* recorder)
     : run_(run),
       recorder_(recorder),
-      interval_{std::max<std::int64_t>(1'000'000, run.scenario.length().ns / 100)},
+      interval_(std::max(min_sample_interval, run.scenario.length() / samples_per_run)),
       next_at_(recorder == nullptr ? Time::max() : Time{} + interval_) {}
 
 void Sampler::take() {
+  SIM_ASSERT(recorder_ != nullptr, "no sample is due without a recorder");
   Sample sample = totals();
   const Sample now = sample;
   sample.from = last_totals_.to;
@@ -36,17 +46,17 @@ void Sampler::take() {
 }
 
 Sample Sampler::totals() const {
-  Sample s;
-  s.to = run_.world.now();
-  s.invoked = run_.observer.history().invoked();
-  s.ok = run_.observer.history().ended(Completion::ok);
-  s.fail = run_.observer.history().ended(Completion::fail);
-  s.info = run_.observer.history().ended(Completion::info);
-  s.sent = run_.world.counters().sent;
-  s.received = run_.world.counters().received;
-  s.dropped = run_.world.counters().all_dropped();
-  s.elections = run_.observer.elections();
-  return s;
+  Sample sample;
+  sample.to = run_.world.now();
+  sample.invoked = run_.observer.history().invoked();
+  sample.ok = run_.observer.history().ended(Completion::ok);
+  sample.fail = run_.observer.history().ended(Completion::fail);
+  sample.info = run_.observer.history().ended(Completion::info);
+  sample.sent = run_.world.counters().sent;
+  sample.received = run_.world.counters().received;
+  sample.dropped = run_.world.counters().all_dropped();
+  sample.elections = run_.observer.elections();
+  return sample;
 }
 
 void Sampler::finish() {

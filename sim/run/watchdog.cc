@@ -11,6 +11,7 @@
 namespace ballast {
 namespace {
 
+// The running time of a handler is counted in polls, so it is accurate to a quarter of a second.
 constexpr int polls_per_second = 4;
 
 // A handler, and the number of consecutive polls that found it running.

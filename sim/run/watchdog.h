@@ -10,10 +10,10 @@ namespace ballast {
 // A handler that has been running for a long time. A handler usually takes microseconds.
 struct StuckHandler {
   RunningHandler handler;
-  int seconds = 0;  // of real time
+  int seconds = 0;  // The handler has run for this long in real time.
 
-  // "the handler of raft at n2 for event 17 at 1.2 s (seed 7)". Reads the handler's world, so call
-  // this only for a handler that is not expected to return.
+  // Returns a text such as "the handler of raft at n2 for event 17 at 1.2 s (seed 7)". Reads the
+  // handler's world, so call this only for a handler that is not expected to return.
   std::string place() const;
 };
 

@@ -9,8 +9,9 @@
 namespace ballast {
 namespace {
 
-// Under random faults, a run may fail to do even its most basic work by chance.
-void doubt(const Scenario& scenario, std::string reason, RunOutcome& outcome) {
+// Makes the run inconclusive. Under random faults, a run may miss even its most basic work by
+// chance, so the reason is then one that other seeds of the sweep can make up for.
+void mark_inconclusive(const Scenario& scenario, std::string reason, RunOutcome& outcome) {
   scenario.has_random_faults ? outcome.lack(std::move(reason))
                              : outcome.reasons.push_back(std::move(reason));
 }
@@ -22,12 +23,12 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
     // A fault that a bound suppressed is acceptable, as long as some other fault fired.
     if (fault.fired || fault.fault.optional || (any_fired && !fault.why_suppressed.empty()))
       continue;
-    doubt(scenario,
-          "the fault \"" + std::string(name_of(fault.fault.action)) + "\" due at " +
-              to_text(fault.fault.at) + " never fired: " +
-              (fault.why_suppressed.empty() ? "its trigger or selector never matched"
-                                            : fault.why_suppressed),
-          outcome);
+    mark_inconclusive(scenario,
+                      "the fault \"" + std::string(name_of(fault.fault.action)) + "\" due at " +
+                          to_text(fault.fault.at) + " never fired: " +
+                          (fault.why_suppressed.empty() ? "its trigger or selector never matched"
+                                                        : fault.why_suppressed),
+                      outcome);
   }
   const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));
   const auto too_late = static_cast<std::uint64_t>(
@@ -36,7 +37,7 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
   if (too_late == 0 || !outcome.violations.empty()) return;
   const std::string text = "the run was cut short at " + to_text(end) + ", before ";
   if (any_fired) return outcome.notes.push_back(text + with_commas(too_late) + " of its faults");
-  doubt(scenario, text + "its first fault", outcome);
+  mark_inconclusive(scenario, text + "its first fault", outcome);
 }
 
 bool serves_clients(const Scenario& scenario) {
@@ -46,7 +47,7 @@ bool serves_clients(const Scenario& scenario) {
 
 // Explains why a run without clients proves nothing. A scenario that needs no clients, such as one
 // about elections, must name its checks, and each check must have judged something.
-std::string idleness(const Scenario& scenario, const RunOutcome& outcome) {
+std::string why_idle_without_workload(const Scenario& scenario, const RunOutcome& outcome) {
   if (outcome.counters.facts == 0) return "no node stated anything";
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.safety) {
@@ -60,7 +61,7 @@ std::string idleness(const Scenario& scenario, const RunOutcome& outcome) {
   return {};
 }
 
-std::string without_answers(const Scenario& scenario, const RunOutcome& outcome) {
+std::string why_no_success(const Scenario& scenario, const RunOutcome& outcome) {
   if (outcome.ok > 0) return {};
   if (outcome.invoked > 0) return "no client operation succeeded";
   const Workload& workload = *scenario.workload;
@@ -72,7 +73,8 @@ std::string without_answers(const Scenario& scenario, const RunOutcome& outcome)
   return text;
 }
 
-// A store that fails every read is linearizable, whatever it does with the writes.
+// Each kind of operation must succeed at least once. For example, a store that fails every read is
+// linearizable, whatever it does with the writes.
 void judge_operations(const Workload& workload, RunOutcome& outcome) {
   for (const Operation operation : operations_of(workload)) {
     const OperationTally& tally = outcome.operations[static_cast<std::size_t>(operation)];
@@ -121,7 +123,8 @@ std::string why_store_is_untested(const RunOutcome& outcome) {
   return why.empty() || has_decided_safety(outcome) ? "" : why;
 }
 
-// A built-in store that promises no model has checks of its own, which read its facts.
+// Returns a reason if no check has looked at the answers of some store, unless the scenario has
+// chosen so. A built-in store that promises no model has checks of its own, which read its facts.
 std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& outcome) {
   const CheckSpec& check = scenario.check;
   if (check.linearizable ? !check.linearizable->as_promised
@@ -182,10 +185,10 @@ void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   const std::string split = leaderless ? split_votes(scenario) : "";
   if (!split.empty() && !outcome.violations.empty()) outcome.notes.push_back("no leader: " + split);
   if (outcome.reasons.size() > outcome.lacks) return;
-  const std::string idle =
-      scenario.workload ? without_answers(scenario, outcome) : idleness(scenario, outcome);
+  const std::string idle = scenario.workload ? why_no_success(scenario, outcome)
+                                             : why_idle_without_workload(scenario, outcome);
   for (const std::string& reason : {no_leader, idle}) {
-    if (!reason.empty()) doubt(scenario, reason, outcome);
+    if (!reason.empty()) mark_inconclusive(scenario, reason, outcome);
   }
   if (!no_leader.empty() || !idle.empty() || !outcome.violations.empty()) return;
   if (scenario.workload) judge_operations(*scenario.workload, outcome);

@@ -1,4 +1,4 @@
-// A pass must show work: a run in which nothing happened proves nothing.
+// Keeps a run from passing vacuously: a run in which nothing happened proves nothing.
 #pragma once
 
 #include "sim/run/run.h"
