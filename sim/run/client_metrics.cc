@@ -11,7 +11,7 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
     : history_(history),
       injector_(injector),
       workload_(scenario.workload),
-      length_(scenario.length()),
+      run_length_(scenario.length()),
       sampled_(sampled) {
   if (scenario.statistics) steady_.emplace(*scenario.statistics);
   if (sampled) partial_outages_.emplace(scenario);
@@ -23,8 +23,8 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
 
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  if (steady_ && measuring_) measure(line);
-  if (injector_.fired().size() != faults_seen_) follow_faults(line);
+  if (steady_ && measuring_) update_steady_state(line);
+  if (injector_.fired().size() != faults_seen_) note_idle_period(line);
   const Outage* ended = outages_.record(line.what(), line.at());
   if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
   if (partial_outages_) partial_outages_->record(line, ended);
@@ -42,21 +42,21 @@ void ClientMetrics::record(const HistoryLine& line) {
   occupancy_.leave(op.returned, waited);
   if (sampled_)
     interval_latencies_.record(
-        std::min(history_.counted(op.outcome, waited), std::max(waited, length_)));
+        std::min(history_.counted(op.outcome, waited), std::max(waited, run_length_)));
 }
 
-void ClientMetrics::follow_faults(const HistoryLine& line) {
+void ClientMetrics::note_idle_period(const HistoryLine& line) {
   faults_seen_ = injector_.fired().size();
-  if (occupancy_.there() == 0) idle_.push_back({last_return_, line.operation->invoked});
+  if (occupancy_.there() == 0) idle_periods_.push_back({last_return_, line.operation->invoked});
 }
 
 bool ClientMetrics::was_idle(Period period) const {
   if (history_.open() == 0 && last_return_ <= period.from) return true;
-  const auto idle = std::ranges::lower_bound(idle_, period.to, {}, &Period::to);
-  return idle != idle_.end() && idle->from <= period.from;
+  const auto idle = std::ranges::lower_bound(idle_periods_, period.to, {}, &Period::to);
+  return idle != idle_periods_.end() && idle->from <= period.from;
 }
 
-void ClientMetrics::measure(const HistoryLine& line) {
+void ClientMetrics::update_steady_state(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (line.invocation) {
     steady_->began(op.invoked, occupancy_.there());
@@ -79,7 +79,7 @@ Throughput ClientMetrics::throughput(Time now) const {
   return {history_.ended(Completion::ok), static_cast<std::uint64_t>((to - from).ns)};
 }
 
-bool ClientMetrics::balances(Time at) const {
+bool ClientMetrics::is_consistent(Time at) const {
   const std::uint64_t ended = history_.ended(Completion::ok) + history_.ended(Completion::fail) +
                               history_.ended(Completion::info);
   return history_.invoked() == ended + history_.open() && occupancy_.there() == history_.open() &&

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "sim/base/assert.h"
 #include "sim/load/history.h"
 #include "sim/measure/availability.h"
 #include "sim/measure/occupancy.h"
@@ -29,38 +30,41 @@ class ClientMetrics {
   // The throughput from the start of the workload to `now`, or to the end of a finite workload.
   Throughput throughput(Time now) const;
 
-  // This has the requests that have ended.
+  // Counts only the requests that have ended; aftermath.h judges the open ones.
   const AvailabilityTally& availability() const { return availability_; }
   const OutageTracker& outages() const { return outages_; }
   const OutageTracker& write_outages() const { return write_outages_; }
   // See PartialOutages::worst(). REQUIRES a sampled run.
   std::optional<OutageReport> worst_partial_outage(Time now) {
+    SIM_ASSERT(partial_outages_.has_value(), "only a sampled run tracks partial outages");
     return partial_outages_->worst(now, outages_.ongoing(now));
   }
   // Whether no request was open at any time of the period. REQUIRES that a fault began it.
   bool was_idle(Period period) const;
-  // The clients of which a request has failed.
+  // Returns the clients that have had at least one unsuccessful request.
   const std::set<NodeId>& failing_clients() const { return failing_clients_; }
   // Null unless the scenario asks for statistics.
   SteadyState* steady() { return steady_ ? &*steady_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
   // Checks the bookkeeping: every operation has ended or is open, and Little's law holds.
-  bool balances(Time at) const;
+  bool is_consistent(Time at) const;
 
  private:
-  void measure(const HistoryLine& line);
-  void follow_faults(const HistoryLine& line);
+  void update_steady_state(const HistoryLine& line);
+  void note_idle_period(const HistoryLine& line);
 
   const HistoryRecorder& history_;
   const FaultInjector& injector_;
   const std::optional<Workload>& workload_;
-  Duration length_;  // of the run
+  Duration run_length_;
   AvailabilityTally availability_;
   OutageTracker outages_;
   OutageTracker write_outages_;
   std::optional<PartialOutages> partial_outages_;
   std::size_t faults_seen_ = 0;
-  std::vector<Period> idle_;  // the times without an open request in which a fault began
+  // The periods without an open request, in the order of time. Only those in which a fault began
+  // are kept, so that the list does not grow with the requests.
+  std::vector<Period> idle_periods_;
   std::set<NodeId> failing_clients_;
   decltype(RunOutcome::operations) operations_{};
   Time first_invocation_ = Time::max();

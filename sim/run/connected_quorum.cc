@@ -23,12 +23,12 @@ bool holds_connected_quorums(std::vector<NodeId> nodes, std::size_t chosen,
   if (!has_quorums(nodes, voters)) return false;
   for (; chosen < nodes.size(); ++chosen) {
     const NodeId next = nodes[chosen];
-    const auto is_apart = [&](NodeId other) {
+    const auto is_disconnected = [&](NodeId other) {
       return other != next && !are_connected(next, other, network);
     };
-    if (std::none_of(nodes.begin(), nodes.end(), is_apart)) continue;
+    if (std::none_of(nodes.begin(), nodes.end(), is_disconnected)) continue;
     std::vector<NodeId> with_next = nodes;
-    std::erase_if(with_next, is_apart);
+    std::erase_if(with_next, is_disconnected);
     std::erase(nodes, next);
     return holds_connected_quorums(std::move(with_next), chosen + 1, voters, network) ||
            holds_connected_quorums(std::move(nodes), chosen, voters, network);
@@ -42,11 +42,12 @@ bool has_connected_quorum(const Scenario& scenario, const World& world,
     return world.is_up(node) && !world.is_paused(node) && world.process(node).remembers();
   };
   const std::uint32_t servers = scenario.server_count();
-  for (std::uint32_t c = servers + 1; c <= world.node_count(); ++c) {
-    if (!works({c})) continue;
+  for (std::uint32_t client = servers + 1; client <= world.node_count(); ++client) {
+    if (!works({client})) continue;
     std::vector<NodeId> reached;
-    for (std::uint32_t n = 1; n <= servers; ++n) {
-      if (works({n}) && are_connected({c}, {n}, world.network())) reached.push_back({n});
+    for (std::uint32_t server = 1; server <= servers; ++server) {
+      if (works({server}) && are_connected({client}, {server}, world.network()))
+        reached.push_back({server});
     }
     if (holds_connected_quorums(std::move(reached), 0, voters, world.network())) return true;
   }
@@ -59,13 +60,13 @@ bool ConnectedQuorum::update(const RunContext& run) {
   const std::uint64_t invoked = run.observer.history().invoked();
   if (run.observer.changes() != seen_changes_) {
     seen_changes_ = run.observer.changes();
-    const std::span voters(run.observer.voters());  // the clients come last
+    const std::span voters(run.observer.voters());  // The last group is that of the clients.
     exists_ =
         has_connected_quorum(run.scenario, run.world, voters.first(run.scenario.groups.size()));
     since_ = run.world.now();
-    invoked_before_ = invoked;
+    invoked_before_change_ = invoked;
   }
-  has_requests_ = invoked != invoked_before_;
+  has_requests_ = invoked != invoked_before_change_;
   return exists_;
 }
 

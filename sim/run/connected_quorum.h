@@ -18,12 +18,12 @@ class ConnectedQuorum {
   Time since() const { return since_; }
   // Whether a client has begun an operation since that change.
   bool has_requests() const { return has_requests_; }
-  // As of the last update().
+  // Returns the result of the last update().
   bool exists() const { return exists_; }
 
  private:
   std::uint64_t seen_changes_ = ~std::uint64_t{0};
-  std::uint64_t invoked_before_ = 0;
+  std::uint64_t invoked_before_change_ = 0;
   Time since_;
   bool exists_ = false;
   bool has_requests_ = false;

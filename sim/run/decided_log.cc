@@ -11,13 +11,13 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
   if (values_.empty()) return;
   history::WordTable digests;
   digests.reserve(values_.size());
-  std::vector<std::uint32_t> first_slots;  // by the number of the digest
+  std::vector<std::uint32_t> first_slots;  // The index is the number that `digests` gives.
   first_slots.reserve(values_.size());
   for (std::uint32_t i = 0; i < values_.size(); ++i) {
     if (values_[i] == 0) continue;
     const std::uint32_t number = digests.number(static_cast<std::int64_t>(values_[i]));
     if (number == first_slots.size())
-      first_slots.push_back(static_cast<std::uint32_t>(forgotten_ + i + 1));
+      first_slots.push_back(static_cast<std::uint32_t>(forgotten_slots_ + i + 1));
   }
   bool has_unknown = false;
   for (ClientOperation& op : operations) {
@@ -31,14 +31,17 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
 }
 
 void DecidedLog::forget() {
-  constexpr std::size_t latest = 8192;
-  if (values_.size() <= latest) return;
-  forgotten_ += values_.size() - latest;
-  values_.erase(values_.begin(), values_.end() - latest);
+  // Slots may be decided out of order, and the decision of a forgotten slot is ignored. A longer
+  // tail tolerates more disorder, at eight bytes for each slot.
+  constexpr std::size_t kept_slots = 8192;
+  if (values_.size() <= kept_slots) return;
+  forgotten_slots_ += values_.size() - kept_slots;
+  values_.erase(values_.begin(), values_.end() - kept_slots);
 }
 
 void clear_superseded_slots(std::deque<ClientOperation>& operations) {
-  history::PairTable sessions;  // only those with a logged operation of unknown outcome
+  // Only the sessions that have a logged operation of unknown outcome get a number.
+  history::PairTable sessions;
   std::uint32_t count = 0;
   for (const ClientOperation& op : operations) {
     if (op.succeeded() || op.slot == 0) continue;
@@ -53,7 +56,7 @@ void clear_superseded_slots(std::deque<ClientOperation>& operations) {
     if (op.slot > 0 && session_of(op) != history::PairTable::none) logged.push_back(&op);
   }
   sort_by(logged, [](const ClientOperation* op) { return op->slot; });
-  std::vector<Time> last_invoked(count);  // by session
+  std::vector<Time> last_invoked(count);  // The index is the session's number.
   for (ClientOperation* op : logged) {
     Time& latest = last_invoked[session_of(*op)];
     if (!op->succeeded() && op->invoked < latest) op->slot = 0;

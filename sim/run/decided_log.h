@@ -21,8 +21,8 @@ class DecidedLog {
   void decide(const Decided& decided) {
     const std::uint64_t slot = decided.slot.value;
     ++decisions_;
-    if (slot <= forgotten_ || slot > decisions_ + max_ahead) return;
-    const std::uint64_t place = slot - forgotten_ - 1;
+    if (slot <= forgotten_slots_ || slot > decisions_ + max_slots_ahead) return;
+    const std::uint64_t place = slot - forgotten_slots_ - 1;
     if (place >= values_.size()) values_.resize(place + 1);
     if (values_[place] == 0) values_[place] = decided.value.value;
   }
@@ -43,12 +43,16 @@ class DecidedLog {
   void assign_slots(std::deque<ClientOperation>& operations) const;
   // Forgets all but the latest slots, which may not be decided yet. Call assign_slots() first.
   void forget();
-  std::uint64_t bytes_held() const { return values_.size() * 8 + executed_.bytes_held(); }
+  std::uint64_t bytes_held() const {
+    return values_.size() * sizeof(std::uint64_t) + executed_.bytes_held();
+  }
 
  private:
-  static constexpr std::uint64_t max_ahead = 100'000;  // of a slot before the count of decisions
-  std::vector<std::uint64_t> values_;                  // by slot, or in the order of execution
-  std::uint64_t forgotten_ = 0;
+  // A slot is ignored if it exceeds the number of decisions by more than this. Otherwise one huge
+  // slot number would allocate a huge vector. The log is only a hint, so a gap in it is safe.
+  static constexpr std::uint64_t max_slots_ahead = 100'000;
+  std::vector<std::uint64_t> values_;  // The digests are in the order of slots, or of execution.
+  std::uint64_t forgotten_slots_ = 0;
   std::uint64_t decisions_ = 0;
   DigestSet executed_;
 };

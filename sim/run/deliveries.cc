@@ -8,7 +8,7 @@
 namespace ballast {
 namespace {
 
-// By node; null for a client.
+// Returns the group of each node, indexed by its number. The entry of a client is null.
 std::vector<const NodeGroup*> groups_by_node(const Scenario& scenario) {
   std::vector<const NodeGroup*> groups{nullptr};
   for (const NodeGroup& group : scenario.groups) groups.insert(groups.end(), group.count, &group);
@@ -24,7 +24,7 @@ void RequestDeliveries::see(const Occurrence& seen, const World& world) {
   const Outcome outcome = message->response.outcome;
   const bool is_refusal = outcome == Outcome::redirect || outcome == Outcome::overloaded;
   if (seen.payload.type == Pools::answer_type && !is_refusal) return;
-  all_.push_back(
+  arrivals_.push_back(
       {message->request.id, seen.peer, seen.node, seen.message, seen.event, seen.at, is_refusal});
 }
 
@@ -36,10 +36,11 @@ RequestDeliveries::ByRequest RequestDeliveries::executions(const Scenario& scena
   };
   ByRequest found;
   std::set<std::uint64_t> sent_inside;
-  for (const Arrival& each : all_) {
-    const bool is_own = is_inside(each.from) && sent_inside.insert(each.message).second;
-    if (!each.is_refusal && !is_own && is_inside(each.to)) found[each.request].push_back(each);
-    if (!each.is_refusal || !is_own) continue;
+  for (const Arrival& each : arrivals_) {
+    const bool is_sent_by_store = is_inside(each.from) && sent_inside.insert(each.message).second;
+    if (!each.is_refusal && !is_sent_by_store && is_inside(each.to))
+      found[each.request].push_back(each);
+    if (!each.is_refusal || !is_sent_by_store) continue;
     std::vector<Arrival>& arrivals = found[each.request];
     const auto refused = std::ranges::find(arrivals, each.from, &Arrival::to);
     if (refused != arrivals.end()) arrivals.erase(refused);
@@ -51,17 +52,17 @@ RequestDeliveries::ByRequest RequestDeliveries::executions(const Scenario& scena
 // Each delivery or refusal entitles its receiver to send the request once. A balancer that sends it
 // more often has repeated it. Messages are numbered as they are sent.
 std::string RequestDeliveries::why_repeated(const Scenario& scenario, RequestId request) const {
-  std::map<NodeId, std::int64_t> may_send{{request.client, 1}};
+  std::map<NodeId, std::int64_t> sends_allowed{{request.client, 1}};
   std::set<std::uint64_t> messages;
   const auto submits_twice = [](const Fault& fault) { return fault.action.is<DoubleSubmit>(); };
-  for (const Arrival& each : all_) {
+  for (const Arrival& each : arrivals_) {
     if (each.request != request) continue;
     if (!messages.insert(each.message).second) {
       return "The network delivered it twice (network.duplicate, or a fault duplicate or replay), "
              "as it may unless workload.retry_after is null";
     }
-    ++may_send[each.to];
-    if (each.is_refusal || --may_send[each.from] >= 0) continue;
+    ++sends_allowed[each.to];
+    if (each.is_refusal || --sends_allowed[each.from] >= 0) continue;
     if (const NodeGroup* sender = groups_by_node(scenario)[each.from.value])
       return "The retries or hedges of nodes." + sender->name + ".config repeated it";
     if ((messages.contains(each.message - 1) || messages.contains(each.message + 1)) &&

@@ -21,14 +21,17 @@ class RequestDeliveries {
     std::uint64_t message = 0;
     EventId event;
     Time at;
-    bool is_refusal = false;  // an answer which says that one copy had no effect
+    // The message is no request but the answer "redirect" or "overloaded", which says that one copy
+    // of the request had no effect.
+    bool is_refusal = false;
   };
   using ByRequest = std::map<RequestId, std::vector<Arrival>>;
 
-  // Takes an occurrence `received`.
+  // Records a received request or refusal, and ignores other messages. REQUIRES an occurrence of
+  // the kind `received`.
   void see(const Occurrence& seen, const World& world);
-  void forget() { all_.clear(); }
-  std::uint64_t bytes_held() const { return all_.size() * 56; }
+  void forget() { arrivals_.clear(); }
+  std::uint64_t bytes_held() const { return arrivals_.size() * bytes_per_arrival; }
 
   // The arrivals at which the store may have executed a request. An arrival does not count if the
   // store has refused or redirected it, or if one of the store's nodes has only passed it on.
@@ -37,7 +40,10 @@ class RequestDeliveries {
   std::string why_repeated(const Scenario& scenario, RequestId request) const;
 
  private:
-  std::deque<Arrival> all_;
+  // Unlike sizeof(Arrival), this estimate is the same on every machine.
+  static constexpr std::uint64_t bytes_per_arrival = 56;
+
+  std::deque<Arrival> arrivals_;
 };
 
 }  // namespace ballast

@@ -10,11 +10,13 @@
 namespace ballast {
 namespace {
 
-constexpr OccurrenceMask of_clocks = mask_of(OccurrenceKind::imposed) |
-                                     mask_of(OccurrenceKind::lifted) |
-                                     mask_of(OccurrenceKind::clock_set);
+constexpr OccurrenceMask clock_occurrences = mask_of(OccurrenceKind::imposed) |
+                                             mask_of(OccurrenceKind::lifted) |
+                                             mask_of(OccurrenceKind::clock_set);
 
-// A message that waits for a node that is down says nothing against the network.
+// Returns when the last copy of a sent message arrives, or nothing if it is lost or held up. A
+// message that only waits for a crashed receiver counts as arriving at once, because the network is
+// not to blame.
 std::optional<Time> last_arrival(const Occurrence& seen, const World& world) {
   const Delivery& delivery = *seen.delivery;
   if (delivery.at[0] == Time::max())
@@ -23,15 +25,16 @@ std::optional<Time> last_arrival(const Occurrence& seen, const World& world) {
   return *std::max_element(delivery.at.begin(), delivery.at.begin() + delivery.arrivals);
 }
 
-// Whether the node's clock runs otherwise from now on than the checks assume.
+// Whether the checks must learn of a change to the node's clock: it boots with a drift, is set,
+// freezes or thaws.
 bool changes_clock(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::booted) return world.clock_drift(seen.node) != 0;
-  if ((of_clocks & mask_of(seen.what)) == 0) return false;
+  if ((clock_occurrences & mask_of(seen.what)) == 0) return false;
   return seen.what == OccurrenceKind::clock_set || seen.sentence == condition::FrozenClock::name;
 }
 
-void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
-           std::vector<FaultPeriod>& changed) {
+void update_fault_timeline(FaultTimeline& timeline, const Occurrence& seen, const World& world,
+                           std::vector<FaultPeriod>& changed) {
   const auto report = [&](const FaultPeriod* period) {
     if (period != nullptr) changed.push_back(*period);
   };
@@ -81,7 +84,8 @@ void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
       return change({seen.target, seen.sentence, seen.node}, begins);
     }
     case OccurrenceKind::clock_set:
-      if (seen.step != Duration{}) instant(FaultTarget::clock);  // otherwise a drift has changed
+      // A step of zero means that only the drift has changed.
+      if (seen.step != Duration{}) instant(FaultTarget::clock);
       return;
     case OccurrenceKind::damaged:
       return instant(FaultTarget::disk);
@@ -95,14 +99,17 @@ void enter(FaultTimeline& timeline, const Occurrence& seen, const World& world,
 std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen,
                                        const World& world) {
   std::vector<FaultPeriod> changed;
-  if ((fault_occurrences & mask_of(seen.what)) != 0) enter(timeline, seen, world, changed);
+  if ((fault_occurrences & mask_of(seen.what)) != 0)
+    update_fault_timeline(timeline, seen, world, changed);
   return changed;
 }
 
 std::string fault_words(Fault fault, std::uint32_t servers) {
   std::vector<std::vector<NodeId>> targets;
   for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
-  const bool are_few = targets.size() == 1 && !targets[0].empty() && targets[0].size() <= 3;
+  constexpr std::size_t max_named_nodes = 3;  // A longer list would swamp the sentence.
+  const bool are_few =
+      targets.size() == 1 && !targets[0].empty() && targets[0].size() <= max_named_nodes;
   const auto* crash = fault.action.get_if<Crash>();
   std::string place = are_few ? Sentence(" of {}", targets[0]).text(servers) : "";
   if (const auto* link = fault.action.get_if<LinkDown>())
@@ -114,7 +121,7 @@ std::string fault_words(Fault fault, std::uint32_t servers) {
 }
 
 OccurrenceMask wanted_by(const Checks& checks) {
-  return of_clocks | mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
+  return clock_occurrences | mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
          (checks.follows_faults() ? fault_occurrences : 0) |
          (checks.message_watchers().empty()
               ? 0

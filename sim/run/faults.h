@@ -17,13 +17,13 @@ constexpr OccurrenceMask fault_occurrences =
     mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
     mask_of(OccurrenceKind::clock_set) | mask_of(OccurrenceKind::damaged);
 
-// Enters an occurrence of any kind. Returns the periods that begin or end, in order. A fault
-// without a duration is there twice.
+// Updates the timeline with an occurrence of any kind. Returns the periods that begin or end, in
+// order. A fault without a duration does both, and so appears twice.
 std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence& seen,
                                        const World& world);
 
-// A fault as it has fired: "crash of n2 at 3.000 s for 500 ms". Names the nodes only if they are
-// few.
+// Describes a resolved fault, as in "crash of n2 at 3.000 s for 500 ms". Names the nodes only if
+// there are at most three.
 std::string fault_words(Fault fault, std::uint32_t servers);
 
 // The occurrences that notify_checks() needs for these checks.

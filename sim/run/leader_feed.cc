@@ -34,7 +34,7 @@ void LeaderFeed::do_update(const World& world) {
   just_booted_.clear();
   look_at_role(world.last_node(), world);
   has_work_ = watched_groups_ > 0;
-  if (!std::exchange(is_reach_stale_, false)) return;
+  if (!std::exchange(is_reachability_stale_, false)) return;
   for (const NodeId leader : timeline_.in_office()) {
     timeline_.set_unreachable(leader, world.is_paused(leader) || is_isolated(leader, world),
                               world.now());
@@ -53,13 +53,14 @@ void LeaderFeed::look_at_role(NodeId node, const World& world) {
   Standing shown;
   try {
     shown = world.process(node).standing(*term_fields_[group]);
-    // The state of a C++ class always has the same members. One with an account states its facts.
+    // The state of a C++ class always has the same members, so one without a role will never show
+    // one. A class with an account states its elections as facts. Neither needs watching.
     if (!scenario_.groups[group].program && (!shown.leads || world.process(node).account()))
       return stop_watching(group);
   } catch (...) {
     return;  // The checks report a state or an account that throws.
   }
-  is_reach_stale_ |= timeline_.see(node, shown, world.now(), world.last_event());
+  is_reachability_stale_ |= timeline_.see(node, shown, world.now(), world.last_event());
 }
 
 // A leader is isolated if the running nodes that it can talk to are no quorum of its group. But one

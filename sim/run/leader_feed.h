@@ -19,6 +19,7 @@ class LeaderFeed {
   LeaderFeed(const Scenario& scenario, const std::vector<std::size_t>& group_of,
              const std::vector<Voters>& voters, LeaderTimeline& timeline);
 
+  // Returns a new feed for the same run that writes to another timeline.
   LeaderFeed redirected(LeaderTimeline& other) const {
     return {scenario_, group_of_, voters_, other};
   }
@@ -27,7 +28,7 @@ class LeaderFeed {
   void elected(NodeId node, const World& world);
   void booted(NodeId node);
   // Call this when a fault has begun or ended, or the voters have changed.
-  void reach_may_have_changed() { is_reach_stale_ = has_work_ = true; }
+  void reach_may_have_changed() { is_reachability_stale_ = has_work_ = true; }
 
   // Call this after each event, and after faults have acted.
   void update(const World& world) {
@@ -44,11 +45,12 @@ class LeaderFeed {
   const std::vector<std::size_t>& group_of_;
   const std::vector<Voters>& voters_;
   LeaderTimeline& timeline_;
-  // For each group of servers whose roles are watched: the member of the state that has the term.
+  // Names, for each group of servers, the member of the state that holds the term. The entry is
+  // empty once the group's roles are no longer watched.
   std::vector<std::optional<std::string_view>> term_fields_;
   std::size_t watched_groups_;
   std::vector<NodeId> just_booted_;
-  bool is_reach_stale_ = false;
+  bool is_reachability_stale_ = false;
   bool has_work_ = true;
 };
 

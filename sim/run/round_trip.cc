@@ -8,14 +8,16 @@
 namespace ballast {
 namespace {
 
-// Returns the 99th percentile.
-Duration long_tail(const Distribution& law) {
-  return std::min(law.at(~std::uint64_t{0} / 100 * 99), longest_wait);
+// Returns the 99th percentile, capped at longest_wait.
+Duration capped_p99(const Distribution& distribution) {
+  return std::min(distribution.at(~std::uint64_t{0} / 100 * 99), longest_wait);
 }
 
 // Sets every latency to its 99th percentile and removes all loss.
 NetworkSpec at_its_slowest(NetworkSpec network) {
-  const auto slow = [](Distribution& law) { law = Distribution::constant(long_tail(law)); };
+  const auto slow = [](Distribution& distribution) {
+    distribution = Distribution::constant(capped_p99(distribution));
+  };
   slow(network.latency);
   for (ZoneLatency& each : network.zone_latency) slow(each.latency);
   for (LinkSpec& each : network.links) {
@@ -39,15 +41,15 @@ NetworkSpec at_its_slowest(NetworkSpec network) {
 }
 
 // Returns the latency of the slowest path between two servers.
-Duration slowest_path(const Scenario& s) {
-  const NetworkSpec& spec = s.network;
-  const bool alike = std::holds_alternative<FullMesh>(spec.topology) && spec.zone_latency.empty() &&
-                     spec.links.empty();
-  if (alike) return long_tail(spec.latency);
-  Scenario slow = s;
+Duration slowest_path(const Scenario& scenario) {
+  const NetworkSpec& spec = scenario.network;
+  const bool are_links_equal = std::holds_alternative<FullMesh>(spec.topology) &&
+                               spec.zone_latency.empty() && spec.links.empty();
+  if (are_links_equal) return capped_p99(spec.latency);
+  Scenario slow = scenario;
   slow.network = at_its_slowest(spec);
   Network network = build_world(slow).network();
-  const std::uint32_t servers = s.server_count();
+  const std::uint32_t servers = scenario.server_count();
   Time last;
   for (std::uint32_t from = 1; from <= servers; ++from) {
     for (std::uint32_t to = 1; to <= servers; ++to) {
@@ -60,16 +62,16 @@ Duration slowest_path(const Scenario& s) {
 
 }  // namespace
 
-Duration round_trip(const Scenario& s) {
-  Duration flush = long_tail(s.disk.flush);
+Duration round_trip(const Scenario& scenario) {
+  Duration flush = capped_p99(scenario.disk.flush);
   Duration step;
-  for (const NodeGroup& group : s.groups) {
-    flush = std::max(flush, long_tail(s.disk_of(group).flush));
-    const CpuSpec& cpu = s.cpu_of(group);
-    const Duration exchange = long_tail(cpu.receive) + long_tail(cpu.send);
+  for (const NodeGroup& group : scenario.groups) {
+    flush = std::max(flush, capped_p99(scenario.disk_of(group).flush));
+    const CpuSpec& cpu = scenario.cpu_of(group);
+    const Duration exchange = capped_p99(cpu.receive) + capped_p99(cpu.send);
     step = std::max(step, std::min(exchange, longest_wait / group.count) * group.count);
   }
-  return (slowest_path(s) + flush + step) * 2;
+  return (slowest_path(scenario) + flush + step) * 2;
 }
 
 }  // namespace ballast

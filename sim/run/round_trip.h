@@ -5,10 +5,10 @@
 
 namespace ballast {
 
-// About thirteen days. Sums of a few such durations cannot overflow.
+// Caps estimated waits at about thirteen days, so that sums of a few of them cannot overflow.
 inline constexpr Duration longest_wait{std::int64_t{1} << 50};
 
 // Estimates a slow round trip, including a step and a disk flush on each side.
-Duration round_trip(const Scenario& s);
+Duration round_trip(const Scenario& scenario);
 
 }  // namespace ballast

@@ -277,7 +277,8 @@ class Runner final : public RunExtension {
       prefer_wrong_answer();
     }
     ClientMetrics& metrics = observer_.metrics();
-    SIM_ASSERT(metrics.balances(world_.now()), "time in the system is the sum of all sojourns");
+    SIM_ASSERT(metrics.is_consistent(world_.now()),
+               "time in the system is the sum of all sojourns");
     injector_.finish();
     observer_.report(outcome_);
     report_programs(scenario_, world_, outcome_);

@@ -13,7 +13,8 @@ namespace {
 // A wrong setting stops the run as a violation does, but is reported as a reason for no verdict.
 constexpr const char* wrong_setting = "wrong_setting";
 
-constexpr OccurrenceMask changing =
+// These occurrences change which nodes run or can reach each other.
+constexpr OccurrenceMask connectivity_occurrences =
     mask_of(OccurrenceKind::cut) | mask_of(OccurrenceKind::healed) |
     mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
     mask_of(OccurrenceKind::paused) | mask_of(OccurrenceKind::resumed);
@@ -24,8 +25,8 @@ constexpr OccurrenceMask only_for_triggers = mask_of(OccurrenceKind::fired) |
 
 // Returns the minimum latency of a failed request: the client timeout. If a sweep has disabled that
 // timeout (Profile::waiting), a request counts only the time that it has waited.
-Duration least_wait(const Scenario& scenario) {
-  constexpr Duration day{std::int64_t{86'400} * 1'000'000'000};
+Duration min_failure_latency(const Scenario& scenario) {
+  constexpr Duration day = 86'400_s;  // A timeout of this length counts as disabled.
   return scenario.workload && scenario.workload->timeout < day ? scenario.workload->timeout
                                                                : Duration{};
 }
@@ -49,6 +50,7 @@ std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions&
   return wanted;
 }
 
+// Only a recorded run has findings, so other runs skip the narrators, which meters() lists first.
 std::span<const MeterInfo> wanted_meters(const RunOptions& options) {
   std::span<const MeterInfo> all = meters();
   while (options.recorder == nullptr && !all.empty() && !all.front().narrator.empty()) {
@@ -66,87 +68,91 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
       injector_(injector),
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, options),
               wanted_meters(options)),
-      history_(options.check && needs_history(scenario), least_wait(scenario)),
+      history_(options.check && needs_history(scenario), min_failure_latency(scenario)),
       metrics_(scenario, history_, injector, recorder_ != nullptr),
-      clients_(scenario.groups.size()),
+      client_group_(scenario.groups.size()),
       voters_(electorates(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
       leader_feed_(scenario, group_of_, voters_, injector.leaders()),
-      settled_(voters_.size()),
-      decided_(voters_.size()) {
+      settled_by_group_(voters_.size()),
+      highest_slot_by_group_(voters_.size()) {
   checks_.follow_faults();
-  group_of_.push_back(0);  // nodes are numbered from 1
+  group_of_.push_back(0);  // Nodes are numbered from 1.
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     group_of_.insert(group_of_.end(), scenario.groups[g].count, g);
-    if (history_.keeps() && scenario.groups[g].name == scenario.workload->target) target_ = g;
+    if (history_.keeps() && scenario.groups[g].name == scenario.workload->target) target_group_ = g;
   }
-  group_of_.insert(group_of_.end(), scenario.client_count(), clients_);
-  executed_.resize(group_of_.size());
+  group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
+  executed_by_node_.resize(group_of_.size());
 }
 
 OccurrenceMask RunObserver::wants() const {
   sees_messages_ = leaders().awaits_followers();
-  for_injector_ = injector_.occurrences();
+  injector_occurrences_ = injector_.occurrences();
   const OccurrenceMask own =
       mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
       mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::assertion_failed) |
-      mask_of(OccurrenceKind::logged) | wanted_by(checks_) | for_injector_ |
-      (watches_links_ ? changing : 0) | (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
+      mask_of(OccurrenceKind::logged) | wanted_by(checks_) | injector_occurrences_ |
+      (watches_links_ ? connectivity_occurrences : 0) |
+      (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
 
-// Consecutive facts usually come from one node.
-[[gnu::always_inline]] inline void RunObserver::note_speaker(NodeId node, std::size_t group) {
-  if (node == last_speaker_ || checks_.accounts(group) == nullptr) return;
-  if (last_speaker_) earlier_speakers_.emplace_back(last_speaker_);
-  last_speaker_ = node;
+// Marks the node for compare_accounts(). Consecutive facts usually come from one node, which is
+// then marked only once.
+[[gnu::always_inline]] inline void RunObserver::mark_changed(NodeId node, std::size_t group) {
+  if (node == last_changed_node_ || checks_.accounts(group) == nullptr) return;
+  if (last_changed_node_) earlier_changed_nodes_.emplace_back(last_changed_node_);
+  last_changed_node_ = node;
 }
 
-// Every fact passes through this function.
+// This is inlined because every fact of a run passes through it.
 [[gnu::always_inline]] inline void RunObserver::hear(const Occurrence& seen, const World& world) {
   const StatedFact heard{seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation};
   const std::size_t group = group_of_[seen.node.value];
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
-  note_speaker(seen.node, group);
+  mark_changed(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
     // A program on the client's own node does not say which server has answered.
-    if (group == clients_)
+    if (group == client_group_)
       record(
           history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
   } else if (seen.fact->is<Elected>()) {
     leader_feed_.elected(seen.node, world);
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
-    decided_[group] = std::max(decided_[group], decided->slot.value);
-    settled_[group].decided(seen.node, decided->slot);
-    if (group == target_) log_.decide(*decided);
+    highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);
+    settled_by_group_[group].decided(seen.node, decided->slot);
+    if (group == target_group_) log_.decide(*decided);
   } else if (kind.executes_command) {
-    decided_[group] = std::max(decided_[group], ++executed_[seen.node.value]);
-    if (group == target_) log_.execute(kind.executed(*seen.fact));
+    highest_slot_by_group_[group] =
+        std::max(highest_slot_by_group_[group], ++executed_by_node_[seen.node.value]);
+    if (group == target_group_) log_.execute(kind.executed(*seen.fact));
   } else if (seen.fact->is<Routed>()) {
     ++routed_;
   } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
     ++changes_;
     leader_feed_.reach_may_have_changed();
   }
-  if (snapshot_facts_.contains(kind)) settle(heard, group);
+  if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
 }
 
-[[gnu::noinline]] void RunObserver::settle(const StatedFact& snapshot, std::size_t group) {
+[[gnu::noinline]] void RunObserver::hear_snapshot_fact(const StatedFact& snapshot,
+                                                       std::size_t group) {
   const Fact& fact = *snapshot.fact;
   if (const auto* chunk = fact.get_if<Downloaded>()) {
     Download& known = downloads_[snapshot.node];
-    const bool goes_on = known.bytes > 0 && chunk->bytes > known.bytes;
-    known = {goes_on ? known.from : snapshot.at, snapshot.at,
+    const bool is_same_download = known.bytes > 0 && chunk->bytes > known.bytes;
+    known = {is_same_download ? known.from : snapshot.at, snapshot.at,
              chunk->bytes < chunk->size ? chunk->bytes : 0};
-    last_chunk_ = snapshot.at;
+    last_chunk_at_ = snapshot.at;
     return;
   }
   const Slot slot = fact.is<Checkpointed>()    ? fact.get<Checkpointed>().slot
                     : fact.is<SnapshotTaken>() ? Slot{fact.get<SnapshotTaken>().index.value}
                                                : Slot{fact.get<SnapshotInstalled>().index.value};
-  for (const auto& [first, end] : settled_[group].snapshot(snapshot.node, slot))
+  for (const auto& [first, end] : settled_by_group_[group].snapshot(snapshot.node, slot))
     checks_.settled(group, first, end);
 }
 
@@ -165,13 +171,13 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 
 [[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
   notify_checks(checks_, group_of_[seen.node.value], seen, world);
-  if ((changing & mask_of(seen.what)) != 0 || is_rerouting(seen)) ++changes_;
+  if ((connectivity_occurrences & mask_of(seen.what)) != 0 || is_rerouting(seen)) ++changes_;
   if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.reach_may_have_changed();
   if (seen.what == OccurrenceKind::received) {
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
     if (history_.keeps()) deliveries_.see(seen, world);
     if (history_.keeps() && seen.payload.type == Pools::answer_type &&
-        group_of_[seen.node.value] != clients_) {
+        group_of_[seen.node.value] != client_group_) {
       const auto& [request, response] = world.pools().answers()[seen.payload.slot];
       if (response.outcome == Outcome::ok)
         history_.relayed(request, response.value, seen.peer, seen.node);
@@ -182,7 +188,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     injector_.booted(seen.node, seen.at);
     leader_feed_.booted(seen.node);
     if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
-    note_speaker(seen.node, group_of_[seen.node.value]);
+    mark_changed(seen.node, group_of_[seen.node.value]);
     changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
   } else if (seen.what == OccurrenceKind::logged) {
     read_log(seen);
@@ -206,9 +212,9 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 }
 
 void RunObserver::compare_accounts(const World& world) {
-  for (const NodeId node : earlier_speakers_) compare_account(node, world);
-  earlier_speakers_.clear();
-  compare_account(std::exchange(last_speaker_, {}), world);
+  for (const NodeId node : earlier_changed_nodes_) compare_account(node, world);
+  earlier_changed_nodes_.clear();
+  compare_account(std::exchange(last_changed_node_, {}), world);
 }
 
 // The node's account differs from its facts or throws, or its algorithm has no account.
@@ -233,14 +239,14 @@ void RunObserver::record(const HistoryLine& line) {
 
 void RunObserver::crashed(const Occurrence& seen) {
   injector_.crashed(seen.node, seen.at);
-  executed_[seen.node.value] = 0;
+  executed_by_node_[seen.node.value] = 0;
   if (history_.keeps()) {
     open_downtimes_[seen.node] = downtimes_.size();
     downtimes_.push_back({seen.node, seen.at});
   }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     ++abandoned_;
-    record({false, &op, seen.event, /*is_abandoned=*/true});
+    record({.invocation = false, .operation = &op, .event = seen.event, .is_abandoned = true});
   }
 }
 
@@ -251,18 +257,20 @@ void RunObserver::finish(Time at, EventId last, bool cut_short) {
 
 std::uint64_t RunObserver::decisions() const {
   std::uint64_t total = 0;
-  for (const std::uint64_t slots : decided_) total += slots;
+  for (const std::uint64_t slots : highest_slot_by_group_) total += slots;
   return total;
 }
 
 [[gnu::noinline]] void RunObserver::read_log(const Occurrence& line) {
-  constexpr std::string_view from_host = "ballast: ";
-  constexpr std::size_t max_warnings = 3, max_answers = 100;
+  constexpr std::string_view host_prefix = "ballast: ";
+  // Every line may differ from the others, so these limits bound the notes and the memory.
+  constexpr std::size_t max_warnings = 3;
+  constexpr std::size_t max_distinct_errors = 100;
   const std::string text(line.sentence);
-  if (text.starts_with(from_host)) {
-    if (warnings_.size() < max_warnings) warnings_.insert(text.substr(from_host.size()));
-  } else if (group_of_[line.node.value] == clients_ &&
-             (error_answers_.size() < max_answers || error_answers_.contains(text))) {
+  if (text.starts_with(host_prefix)) {
+    if (warnings_.size() < max_warnings) warnings_.insert(text.substr(host_prefix.size()));
+  } else if (group_of_[line.node.value] == client_group_ &&
+             (error_answers_.size() < max_distinct_errors || error_answers_.contains(text))) {
     ++error_answers_[text];
   }
 }
@@ -270,9 +278,9 @@ std::uint64_t RunObserver::decisions() const {
 void RunObserver::report_logs(RunOutcome& outcome) const {
   outcome.warnings.assign(warnings_.begin(), warnings_.end());
   if (error_answers_.empty()) return;
-  const auto usual =
+  const auto most_common =
       std::ranges::max_element(error_answers_, {}, [](const auto& each) { return each.second; });
-  outcome.notes.push_back("the most common error: " + usual->first);
+  outcome.notes.push_back("the most common error: " + most_common->first);
 }
 
 void RunObserver::report(RunOutcome& outcome) const {

@@ -44,7 +44,7 @@ class RunObserver final : public Observer {
   // have yet to hear from a new leader, and while faults infer the leader from the traffic.
   bool wants_changed() const {
     return leaders().awaits_followers() != sees_messages_ ||
-           injector_.occurrences() != for_injector_;
+           injector_.occurrences() != injector_occurrences_;
   }
 
   void listen(OperationListener& listener) { listeners_.push_back(&listener); }
@@ -53,7 +53,7 @@ class RunObserver final : public Observer {
   // compared with its facts.
   bool has_violation(const World& world) {
     leader_feed_.update(world);
-    if (last_speaker_) compare_accounts(world);
+    if (last_changed_node_) compare_accounts(world);
     return !checks_.violations().empty();
   }
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
@@ -72,26 +72,28 @@ class RunObserver final : public Observer {
   struct Download {
     Time from;
     Time to;
-    std::uint64_t bytes = 0;  // 0 once it is complete
+    std::uint64_t bytes = 0;  // Counts the bytes so far, and returns to 0 with the last chunk.
   };
   const HashMap<NodeId, Download>& downloads() const { return downloads_; }
-  bool has_downloaded_since(Time since) const { return last_chunk_ > since; }
-  const std::vector<Downtime>& downtimes() const { return downtimes_; }  // if the history is kept
-  RequestDeliveries& deliveries() { return deliveries_; }                // likewise
+  bool has_downloaded_since(Time since) const { return last_chunk_at_ > since; }
+  // Downtimes, deliveries and the log are recorded only if the history is kept.
+  const std::vector<Downtime>& downtimes() const { return downtimes_; }
+  RequestDeliveries& deliveries() { return deliveries_; }
   DecidedLog& log() { return log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
   // Returns a feed for a copy of that timeline. It must not outlive this object.
   LeaderFeed feed_for(LeaderTimeline& copy) const { return leader_feed_.redirected(copy); }
-  // The index into Scenario::groups; that of the clients comes after those.
+  // Returns an index into Scenario::groups, or the number of those groups for a client.
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
-  const std::vector<Voters>& voters() const { return voters_; }  // by group
+  // Returns the voters of each group, indexed as by group_of().
+  const std::vector<Voters>& voters() const { return voters_; }
   std::uint64_t elections() const { return leaders().elections(); }
   std::uint64_t decisions() const;
-  std::uint64_t decisions(std::size_t group) const { return decided_[group]; }
+  std::uint64_t decisions(std::size_t group) const { return highest_slot_by_group_[group]; }
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
   // Counts the changes to links, to the set of running nodes, and to the voters.
   std::uint64_t changes() const { return changes_; }
-  // Of the checks, the history and the log; see World::bytes_held().
+  // Estimates the memory of the checks, the history and the log; see World::bytes_held().
   std::uint64_t bytes_held() const {
     return checks_.bytes_held() + history_.bytes_held() + deliveries_.bytes_held() +
            log_.bytes_held();
@@ -100,11 +102,11 @@ class RunObserver final : public Observer {
  private:
   void hear(const Occurrence& seen, const World& world);
   void see_other(const Occurrence& seen, const World& world);
-  void note_speaker(NodeId node, std::size_t group);
+  void mark_changed(NodeId node, std::size_t group);
   void compare_accounts(const World& world);
   void compare_account(NodeId node, const World& world);
   void report_account(NodeId node, const World& world);
-  void settle(const StatedFact& snapshot, std::size_t group);
+  void hear_snapshot_fact(const StatedFact& snapshot, std::size_t group);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
   void read_log(const Occurrence& line);
@@ -114,9 +116,10 @@ class RunObserver final : public Observer {
   bool has_random_faults_;
   FaultInjector& injector_;
   Checks checks_;
-  // The nodes that have stated facts or booted since the last comparison: usually one or none.
-  NodeId last_speaker_;
-  std::vector<NodeId> earlier_speakers_;
+  // The nodes that have stated facts or booted since their state was last compared with their
+  // facts. There is usually at most one, so the latest is kept outside the vector.
+  NodeId last_changed_node_;
+  std::vector<NodeId> earlier_changed_nodes_;
 
   // From the logs of a run with real servers: the errors that clients got, and the host's warnings.
   std::map<std::string, std::uint64_t> error_answers_;
@@ -124,17 +127,18 @@ class RunObserver final : public Observer {
 
   HistoryRecorder history_;
   std::vector<Downtime> downtimes_;
-  HashMap<NodeId, std::size_t> open_downtimes_;
+  HashMap<NodeId, std::size_t> open_downtimes_;  // Maps a crashed node to its index in downtimes_.
   HashMap<NodeId, Download> downloads_;
-  std::optional<Time> last_chunk_;
+  std::optional<Time> last_chunk_at_;
   RequestDeliveries deliveries_;
   ClientMetrics metrics_;
   std::vector<OperationListener*> listeners_;
 
-  std::vector<std::size_t> group_of_;     // by node
-  std::size_t clients_;                   // the group of the clients
-  std::size_t target_ = ~std::size_t{0};  // the group that clients call, if the history is kept
-  DecidedLog log_;                        // of the target group
+  std::vector<std::size_t> group_of_;  // The index is the node's number.
+  std::size_t client_group_;
+  // The group that the clients call, and its log. Both are set only if the history is kept.
+  std::size_t target_group_ = ~std::size_t{0};
+  DecidedLog log_;
 
   std::vector<Voters> voters_;
   FactSet membership_facts_ = Voters::interests();
@@ -142,15 +146,16 @@ class RunObserver final : public Observer {
   std::uint64_t changes_ = 0;
 
   LeaderFeed leader_feed_;
-  mutable bool sees_messages_ = false;       // as of the last wants()
-  mutable OccurrenceMask for_injector_ = 0;  // likewise
+  // wants() stores its variable inputs here, so that wants_changed() can compare them.
+  mutable bool sees_messages_ = false;
+  mutable OccurrenceMask injector_occurrences_ = 0;
 
-  std::vector<SettledSlots> settled_;  // by group
+  std::vector<SettledSlots> settled_by_group_;
   FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();
-  std::vector<std::uint64_t> decided_;  // the highest slot, by group
+  std::vector<std::uint64_t> highest_slot_by_group_;
   // For an algorithm without slots: the commands that each node has executed in its present
   // incarnation.
-  std::vector<std::uint64_t> executed_;
+  std::vector<std::uint64_t> executed_by_node_;
   std::uint64_t abandoned_ = 0;
   std::uint64_t routed_ = 0;
 };

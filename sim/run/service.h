@@ -15,14 +15,14 @@ class Service {
 
   bool has_node(NodeId node) const { return has_group_[observer_.group_of(node)]; }
   bool gets_requests(NodeId node) const { return gets_requests_[observer_.group_of(node)]; }
-  // Those of its groups so far.
+  // Returns the failovers that the service's groups have had so far.
   const std::vector<Failover>& failovers() const { return failovers_; }
 
  private:
   void add_partners(const World& world);
 
   const RunObserver& observer_;
-  std::vector<bool> has_group_;  // The clients come last.
+  std::vector<bool> has_group_;  // Each group has an entry, and the clients have the last.
   std::vector<bool> gets_requests_;
   std::vector<Failover> failovers_;
 };

@@ -8,15 +8,16 @@ std::vector<std::pair<Slot, Slot>> SettledSlots::snapshot(NodeId node, Slot slot
   windows_[node].first = slot.value;
   decided(node, slot);
   std::vector<std::pair<Slot, Slot>> settled;
-  if (slot.value < examined_ + 2 * margin) return settled;
+  if (slot.value < examined_until_ + 2 * margin) return settled;
   std::vector<Window> windows(windows_.begin(), windows_.end());
   sort_by(windows, [](const Window& each) { return each.first; });
-  std::uint64_t from = examined_;
+  std::uint64_t from = examined_until_;
   for (const Window& each : windows) {
     if (each.first > from + margin) {
-      // Tables forget whole chunks, so ranges must meet at a round number.
-      examined_ = (each.first - margin) / 1024 * 1024;
-      if (from < examined_) settled.emplace_back(Slot{from}, Slot{examined_});
+      // A SlotTable frees only whole chunks, so ranges must meet at a multiple of its chunk size.
+      constexpr std::uint64_t alignment = 1024;
+      examined_until_ = (each.first - margin) / alignment * alignment;
+      if (from < examined_until_) settled.emplace_back(Slot{from}, Slot{examined_until_});
     }
     from = std::max(from, each.last + margin);
   }

@@ -11,9 +11,12 @@
 
 namespace ballast {
 
-// A node can state the slots from its snapshot, where a restart begins, to the end of its log. The
-// slots that lie far from this window for every node of the group are settled. A node that stays
-// down therefore keeps only its own window open.
+// A node can state facts about the slots from its snapshot, where a restart begins, to the end of
+// its log. The slots that lie more than `margin` from this window for every node of the group are
+// settled, and the checks may forget them.
+//
+// For example, n3 stays down with the slots 20,000 to 21,000, while the others take snapshots at
+// 100,000. The slots from about 29,000 to 91,000 are then settled, but n3's window stays open.
 class SettledSlots {
  public:
   // Covers the entries that a node keeps behind its snapshot (etcd: 5,000), and those that it has
@@ -33,7 +36,7 @@ class SettledSlots {
     std::uint64_t last = 0;
   };
   PerNode<Window> windows_;
-  std::uint64_t examined_ = margin;  // every earlier slot is settled, or stays open for good
+  std::uint64_t examined_until_ = margin;  // Every earlier slot is settled, or stays open forever.
 };
 
 }  // namespace ballast

@@ -16,24 +16,28 @@ constexpr std::size_t resource_count = 4;
 
 // The node that used a resource most.
 struct Busiest {
-  NodeId node;              // none if the resource is unused or has no limit
-  std::uint64_t share = 0;  // of the time, in millionths
-  std::string mostly = {};  // "sending AppendEntries"; may be empty
+  NodeId node;                     // This is unset if the resource is unused or has no limit.
+  std::uint64_t share = 0;         // The resource was busy for so many millionths of the time.
+  std::string main_activity = {};  // This may be empty, or a text like "sending AppendEntries".
 };
 
-// `usage` holds what each server has used within the window.
-std::array<Busiest, resource_count> busiest_of(const Scenario& s, const std::vector<Usage>& usage,
-                                               Duration window);
+// Returns the busiest server for each Resource. `usage` holds what each server has used within the
+// window, whose length must be positive.
+std::array<Busiest, resource_count> busiest_of(const Scenario& scenario,
+                                               const std::vector<Usage>& usage, Duration window);
 
-// The start of a window; by default that of the run.
+// Marks the start of a window of measurement. The default is the start of the run.
 struct UsageMark {
   Time at = {};
-  std::vector<Usage> usage = {};  // by server, negated
+  // Holds the negated usage of each server at that time. Adding a later total thus gives the usage
+  // within the window.
+  std::vector<Usage> usage = {};
 };
-UsageMark mark_usage(const Scenario& s, const World& world);
+UsageMark mark_usage(const Scenario& scenario, const World& world);
 
 // Names a resource that has been busy for nine tenths of the time since the mark, as in "n4 is
 // overloaded (cpu, mostly receiving Prepare)". Empty if there is none.
-std::string overloaded_resource(const Scenario& s, const World& world, const UsageMark& since = {});
+std::string overloaded_resource(const Scenario& scenario, const World& world,
+                                const UsageMark& since = {});
 
 }  // namespace ballast

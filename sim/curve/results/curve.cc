@@ -257,7 +257,8 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
       const Busiest& most = point.busiest[r];
       ResultCell busy = most.node ? metric_cell(MetricUnit::share, most.share) : ResultCell();
       if (most.node)
-        busy.text = joined({formatted("{} on {}", busy.text, most.node), most.mostly}, ", mostly ");
+        busy.text =
+            joined({formatted("{} on {}", busy.text, most.node), most.main_activity}, ", mostly ");
       const auto resource = static_cast<Resource>(r);
       row.push_back({formatted("{}_busy", resource),
                      points.back().busiest[r].node ? formatted("busiest {}", resource) : "", busy});
