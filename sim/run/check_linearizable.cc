@@ -15,20 +15,21 @@
 namespace ballast {
 namespace {
 
-// Whether some answer depended on another operation. Any store acknowledges writes, and finds a key
-// empty that nobody has written.
+// Whether some answer depended on another operation. Otherwise the history proves nothing: even a
+// broken store can acknowledge writes, and report that an unwritten key is empty.
 bool tests_the_store(const std::deque<ClientOperation>& operations, history::Model model) {
-  std::map<std::uint64_t, Time> written;  // by key: when the first change was acknowledged
+  // Maps each key to the time at which its first update was acknowledged.
+  std::map<std::uint64_t, Time> first_update_at;
   for (const ClientOperation& op : operations) {
     if (!op.succeeded() || !knows(model, op.operation)) continue;
-    const auto first = written.find(op.key);
+    const auto first = first_update_at.find(op.key);
     if (op.operation == Operation::read) {
-      if (first != written.end() && first->second <= op.invoked) return true;
+      if (first != first_update_at.end() && first->second <= op.invoked) return true;
     } else if (op.operation != Operation::write && op.operation != Operation::enqueue &&
                op.operation != Operation::append) {
       return true;
-    } else if (first == written.end() || op.returned < first->second) {
-      written[op.key] = op.returned;
+    } else if (first == first_update_at.end() || op.returned < first->second) {
+      first_update_at[op.key] = op.returned;
     }
   }
   return false;
@@ -66,7 +67,10 @@ void add_unknown(ClientOperation op, std::deque<ClientOperation>& operations) {
   if (op.operation == Operation::read) return;
   op.outcome = Completion::info;
   op.slot = 0;
-  op.process = (std::uint64_t{1} << 40) + operations.size();  // a process of its own
+  // The copy gets a process of its own, with a number far above those of the clients, so that it is
+  // not ordered with its client's other operations.
+  constexpr std::uint64_t first_synthetic_process = std::uint64_t{1} << 40;
+  op.process = first_synthetic_process + operations.size();
   operations.push_back(op);
 }
 
@@ -99,9 +103,9 @@ class LinearizableCheck final : public RunCheck {
       : RunCheck(Linearizable::name, run),
         options_(*run.scenario.check.linearizable),
         model_(model_of(options_.model)),
-        next_part_(can_settle(model_) && !options_.as_promised && !run.options.deduplicated
-                       ? shortest_part
-                       : never) {
+        next_part_size_(can_settle(model_) && !options_.as_promised && !run.options.deduplicated
+                            ? min_part_operations
+                            : never) {
     if (options_.as_promised) stores_ = stores_of(run.scenario);
     if (!stores_.empty()) return;
     stores_ = {{{}, std::string(Linearizable::name)}};
@@ -113,10 +117,10 @@ class LinearizableCheck final : public RunCheck {
 
   void poll() override {
     HistoryRecorder& history = run_.observer.history();
-    if (history.kept().size() < next_part_) return;
+    if (history.kept().size() < next_part_size_) return;
     Operations operations = history.kept();
     const LinearizabilityResult result = judge(stores_.front(), operations);
-    next_part_ = never;
+    next_part_size_ = never;
     if (result.answer == Linearizability::no)
       return conclude(stores_.front(), std::move(operations), result);
     if (result.answer == Linearizability::unknown) return;
@@ -125,9 +129,10 @@ class LinearizableCheck final : public RunCheck {
     run_.observer.log().forget();
     run_.observer.deliveries().forget();
     history.keep_only(open_operations(operations, model_, run_.world.now()));
-    forgotten_ += result.succeeded - succeeded_among(history.kept());
+    forgotten_successes_ += result.succeeded - succeeded_among(history.kept());
     has_forgotten_ = true;
-    next_part_ = std::max(shortest_part, 2 * history.kept().size());
+    // If little could be forgotten, doubling avoids checking the same operations at every poll.
+    next_part_size_ = std::max(min_part_operations, 2 * history.kept().size());
   }
 
   void finish() override {
@@ -140,14 +145,16 @@ class LinearizableCheck final : public RunCheck {
 
   void report() override {
     if (!why_left_to_others_.empty()) undecided(why_left_to_others_, /*optional=*/true);
-    if (weakly_judged_ > 0)
-      run_.outcome.checks.push_back({std::string(Linearizable::weaker), weakly_judged_});
-    if (judged_ > 0 || weakly_judged_ == 0) tally(judged_);
+    if (weakly_judged_successes_ > 0)
+      run_.outcome.checks.push_back({std::string(Linearizable::weaker), weakly_judged_successes_});
+    if (judged_successes_ > 0 || weakly_judged_successes_ == 0) tally(judged_successes_);
   }
 
  private:
   using Operations = std::deque<ClientOperation>;
-  static constexpr std::size_t shortest_part = std::size_t{1} << 16;  // operations
+  // A history is checked in parts once it has this many operations. Smaller parts would save
+  // memory, but a violation after the first part needs a replay; see recall_key().
+  static constexpr std::size_t min_part_operations = std::size_t{1} << 16;
   static constexpr std::size_t never = ~std::size_t{0};
 
   static std::uint64_t succeeded_among(const Operations& operations) {
@@ -159,7 +166,8 @@ class LinearizableCheck final : public RunCheck {
     return std::string(is_weak(store) ? Linearizable::weaker : Linearizable::name);
   }
 
-  // Of an operation that has reached several stores, nobody knows which one has answered.
+  // Judges each store on the operations that reached it. If an operation reached several stores,
+  // any of them may have answered, so each store sees it with an unknown outcome.
   void judge_each_store(const Operations& all) {
     std::vector<RequestDeliveries::ByRequest> reached;
     for (const Store& store : stores_)
@@ -167,15 +175,15 @@ class LinearizableCheck final : public RunCheck {
     for (std::size_t i = 0; i < stores_.size() && run_.observer.violations().empty(); ++i) {
       if (stores_[i].promise.empty()) continue;
       Operations own;
-      bool shares = false;
+      bool has_shared_success = false;
       for (const ClientOperation& op : all) {
         const auto has_it = [&](const auto& requests) { return requests.contains(op.request); };
         if (!has_it(reached[i])) continue;
         const bool is_shared = std::ranges::count_if(reached, has_it) > 1;
         is_shared ? add_unknown(op, own) : own.push_back(op);
-        shares = shares || (is_shared && op.succeeded());
+        has_shared_success = has_shared_success || (is_shared && op.succeeded());
       }
-      if (shares && !tests_the_store(own, model_)) {
+      if (has_shared_success && !tests_the_store(own, model_)) {
         leave_untested(stores_[i], "too few requests reached only one store; hedge and retry less");
       }
       LinearizabilityResult result = judge(stores_[i], own);
@@ -210,13 +218,13 @@ class LinearizableCheck final : public RunCheck {
   }
 
   void conclude(const Store& store, Operations operations, LinearizabilityResult result) {
-    const std::uint64_t succeeded = forgotten_ + result.succeeded;
+    const std::uint64_t succeeded = forgotten_successes_ + result.succeeded;
     if (result.answer == Linearizability::no && has_forgotten_)
       recall_key(store, operations, result);
     if (result.answer == Linearizability::no) consider_repeats(store, operations, result);
     if (result.answer == Linearizability::no || was_tested_ ||
         tests_the_store(operations, model_)) {
-      (is_weak(store) ? weakly_judged_ : judged_) += succeeded;
+      (is_weak(store) ? weakly_judged_successes_ : judged_successes_) += succeeded;
     } else if (succeeded > 0) {
       leave_untested(store,
                      "no read succeeded after a write of its key; ask for both, with few keys");
@@ -234,7 +242,9 @@ class LinearizableCheck final : public RunCheck {
                                       {}});
   }
 
-  // The checks of a balancer or a monitor say nothing about a program that states no decisions.
+  // Records that the history has not tested this store. Other checks usually judge the store's
+  // facts instead. But nothing judges a program that states no decisions: the checks of a balancer
+  // or a monitor say nothing about it.
   void leave_untested(const Store& store, const std::string& why) {
     const NodeGroup& group = *store.groups.front();
     const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
@@ -257,7 +267,7 @@ class LinearizableCheck final : public RunCheck {
     Scenario scenario = run_.scenario;
     scenario.check.linearizable.reset();
     KeyRecorder recorder(result.key, run_.world.last_event());
-    repeat(std::move(scenario), {&recorder});
+    repeat(std::move(scenario), {.recorder = &recorder});
     LinearizabilityResult whole = search(store, recorder.operations);
     if (whole.answer != Linearizability::no) return;
     result = std::move(whole);
@@ -275,9 +285,15 @@ class LinearizableCheck final : public RunCheck {
         repeated.push_back({&op, found->second});
     }
     if (repeated.empty()) return;
-    // Unless the store may repeat updates, only the name of the violation is at stake.
+    // If the store may repeat updates, this search decides the verdict and gets the whole budget.
+    // Otherwise only the name of the violation is at stake. A part of the budget must then do, with
+    // a few steps for each operation so that a long history can still be traversed.
+    constexpr std::uint64_t budget_divisor = 5;
+    constexpr std::uint64_t steps_per_operation = 4;
     const std::uint64_t budget =
-        store.repeater != nullptr ? options_.budget : options_.budget / 5 + 4 * operations.size();
+        store.repeater != nullptr
+            ? options_.budget
+            : options_.budget / budget_divisor + steps_per_operation * operations.size();
     const LinearizabilityResult lenient = search(store, with_repeats(operations, repeated), budget);
     if (is_same_violation(lenient, result)) return;
     if (store.repeater != nullptr || run_.options.deduplicated ||
@@ -287,19 +303,20 @@ class LinearizableCheck final : public RunCheck {
         result.sentence =
             Sentence("{} cannot be judged if a write takes effect twice", store.promise);
     } else if (lenient.answer == Linearizability::unknown) {
-      // Repeated values need the slow search, which may still manage the history until the
-      // violation.
+      // Repeated values need the slow search, which has run out of budget. It may still finish on
+      // the shorter history that ends at the violation.
       const Operations prefix = prefix_of(operations, result.key, result.at);
       const LinearizabilityResult early = search(store, prefix, budget);
       if (prefix.size() < operations.size() && early.answer == Linearizability::no)
         consider_repeats(store, prefix, result = early);
     } else {
-      // The shortest list of repeats that explains the violation needs its last one.
-      const auto falls_short = [&](const RepeatedUpdate& last) {
+      // A binary search finds the shortest prefix of `repeated` that explains the violation. The
+      // last update of that prefix is necessary, so it gets the blame.
+      const auto is_still_violated = [&](const RepeatedUpdate& last) {
         const std::span<const RepeatedUpdate> some(std::as_const(repeated).data(), &last + 1);
         return is_same_violation(search(store, with_repeats(operations, some), budget), result);
       };
-      blame(*std::partition_point(repeated.begin(), repeated.end() - 1, falls_short), store,
+      blame(*std::partition_point(repeated.begin(), repeated.end() - 1, is_still_violated), store,
             result);
     }
   }
@@ -327,14 +344,13 @@ class LinearizableCheck final : public RunCheck {
   const Linearizable& options_;
   history::Model model_;
   std::vector<Store> stores_;
-  std::size_t next_part_;           // the number of kept operations at which they are judged
-  std::string why_left_to_others_;  // of an untested store that other checks judge
+  std::size_t next_part_size_;      // poll() checks the history when it has this many operations.
+  std::string why_left_to_others_;  // Says why a store that other checks judge is untested.
   bool has_forgotten_ = false;
-  bool was_tested_ = false;  // by the operations that are forgotten
-  // These count the operations that succeeded.
-  std::uint64_t forgotten_ = 0;
-  std::uint64_t judged_ = 0;
-  std::uint64_t weakly_judged_ = 0;
+  bool was_tested_ = false;  // tests_the_store() held for a forgotten part.
+  std::uint64_t forgotten_successes_ = 0;
+  std::uint64_t judged_successes_ = 0;
+  std::uint64_t weakly_judged_successes_ = 0;
 };
 
 const RegisterRunCheck linearizable_check({Linearizable::name, Linearizable::doc, 10,

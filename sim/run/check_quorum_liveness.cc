@@ -36,7 +36,9 @@ class QuorumLivenessCheck final : public RunCheck {
     const Time now = run_.world.now();
     if (now - since <= limit_) return;
     // A gap between answers proves nothing if the clients were idle for most of it.
-    if (waiting_since_ > now || now - waiting_since_ < limit_ / 2 || is_excused({run_})) return;
+    const Duration min_client_wait = limit_ / 2;
+    if (waiting_since_ > now || now - waiting_since_ < min_client_wait || is_excused({run_}))
+      return;
     raise(Sentence("a quorum of the voters has been up and connected since {}, but no operation "
                    "was answered after {}, for {}",
                    quorum_.since(), since, limit_),
@@ -44,11 +46,12 @@ class QuorumLivenessCheck final : public RunCheck {
   }
 
   // Each answer under a connected quorum has met a deadline. A few requests are always under way at
-  // the end, but a silence of a tenth of the limit may be the beginning of a violation.
+  // the end, but a wait of a tenth of the limit may be the beginning of a violation.
   void finish() override {
     const Time since =
         std::max({quorum_.since(), run_.observer.history().last_ok(), waiting_since_});
-    if (quorum_.exists() && since < run_.world.now() - limit_ / 10) {
+    const Duration max_final_wait = limit_ / 10;
+    if (quorum_.exists() && since < run_.world.now() - max_final_wait) {
       answers_ = 0;
       undecided("no operation was answered after " + to_text(since) +
                 ", but the run ended before the limit of " + to_text(limit_) +
@@ -64,7 +67,8 @@ class QuorumLivenessCheck final : public RunCheck {
   Duration limit_;
   ConnectedQuorum quorum_;
   std::uint64_t answers_ = 0;
-  // Time::max() from an answer that leaves no operation open, until the next request.
+  // The time since which clients have waited without a success. It is Time::max() from a success
+  // that leaves no operation open until the next request.
   Time waiting_since_ = Time::max();
 };
 

@@ -34,39 +34,41 @@ class TermsCheck final : public RunCheck {
     if (id.value >= nodes_.size() || !nodes_[id.value].group || !world.is_up(id)) return;
     if (!run_.observer.violations().empty()) return;
     const StatedFact here{nullptr, world.last_event(), {}, world.now(), id, world.incarnation(id)};
-    run_.observer.checks().guarded(here, [&] { look(nodes_[id.value], here); }, "state");
+    run_.observer.checks().guarded(here, [&] { check_state(nodes_[id.value], here); }, "state");
   }
 
   void report() override {
     for (CheckTally& tally : run_.outcome.checks) {
       if (tally.decided > 0) continue;
       if (tally.property == one_leader) tally.decided = leaders_.size();
-      if (tally.property == rising_terms) tally.decided = rises_;
+      if (tally.property == rising_terms) tally.decided = term_changes_;
     }
   }
 
  private:
+  // A term that a node's state has shown, and the event after which it did.
   struct Sighting {
     Ballot term;
     StatedFact place;
-    std::uint64_t written = 0;  // the node's records
+    std::uint64_t written = 0;  // The node had written this many records by then.
   };
   struct Node {
-    NodeId group;  // its first node; none if the group is not watched
+    NodeId group;  // A group's first node identifies it. This is unset if it is not watched.
     std::string_view field;
-    Sighting latest = {};  // of a new term
+    Sighting latest = {};  // The node's current term was first seen here.
     bool leads = false;
-    std::optional<Sighting> election = {};  // waits for a flush
+    std::optional<Sighting> unflushed_election = {};
   };
 
-  // An algorithm with an account is held to its facts, and those have their own checks.
+  // An algorithm with an account is not watched: its state is compared with its facts, and other
+  // checks judge the terms in those facts.
   static bool shows_terms(const Process& process, std::string_view field) try {
     return !process.account() && process.standing(field).term;
   } catch (...) {
-    return true;  // a node may have no state before its start
+    return true;  // A node may have no state before its start.
   }
 
-  void look(Node& node, const StatedFact& here) {
+  void check_state(Node& node, const StatedFact& here) {
     const auto [leads, term] = run_.world.process(here.node).standing(node.field);
     if (!leads || !term) return;
     if (node.latest.place.incarnation != here.incarnation)
@@ -79,16 +81,17 @@ class TermsCheck final : public RunCheck {
              node.latest, now);
     }
     const bool is_new = now.term != node.latest.term;
-    rises_ += is_new;
+    term_changes_ += is_new;
     if (is_new) node.latest = now;
-    if (*leads && (is_new || !node.leads) && now.term != Ballot{}) node.election = now;
+    if (*leads && (is_new || !node.leads) && now.term != Ballot{}) node.unflushed_election = now;
     node.leads = *leads;
     // Until the flush, a crash would undo the election before anybody has heard of it.
-    if (node.election && run_.world.durable(here.node) >= node.election->written)
-      elect(node, *std::exchange(node.election, {}));
+    if (node.unflushed_election &&
+        run_.world.durable(here.node) >= node.unflushed_election->written)
+      check_election(node, *std::exchange(node.unflushed_election, {}));
   }
 
-  void elect(const Node& node, const Sighting& now) {
+  void check_election(const Node& node, const Sighting& now) {
     const Sighting& first = leaders_.try_emplace({node.group, now.term}, now).first->second;
     if (first.place.node == now.place.node) return;
     accuse(
@@ -115,9 +118,10 @@ class TermsCheck final : public RunCheck {
                                       {a.place.event, b.place.event}});
   }
 
-  std::vector<Node> nodes_;                                // by number
-  std::map<std::pair<NodeId, Ballot>, Sighting> leaders_;  // by group and term
-  std::uint64_t rises_ = 0;
+  std::vector<Node> nodes_;  // The index is the node's number.
+  // Holds the first leader that was seen for each group and term.
+  std::map<std::pair<NodeId, Ballot>, Sighting> leaders_;
+  std::uint64_t term_changes_ = 0;
 };
 
 const RegisterRunCheck terms_check({"terms", {}, 1, [](const RunContext& run) {

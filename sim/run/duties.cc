@@ -12,8 +12,10 @@ namespace {
 
 // A transfer of a snapshot or a shard may take many round trips without any fact, so a debt gets
 // this many times the usual limit of `liveness` to fall.
-constexpr std::int64_t patience = 10;
-constexpr int commands = 10;  // see Debt::command
+constexpr std::int64_t duty_limit_factor = 10;
+// A node may be unable to act on Debt::command at first. So the command is sent this many times,
+// spread evenly over the usual limit.
+constexpr int duty_command_attempts = 10;
 
 class DutyWait {
  public:
@@ -31,22 +33,23 @@ class DutyWait {
         if (duty->begin(healing_)) open_.push_back({duty});
       }
     });
-    // A short limit of the scenario is a promise to clients, and none about the repair.
-    const Duration usual =
+    // The scenario's own limit says how soon clients must be served, and not how soon background
+    // repairs must end. So it can lengthen this wait, but not shorten it.
+    const Duration usual_limit =
         std::min(Liveness{}.limit(inactivity_timeout_of(run_.scenario)), longest_wait);
-    const Duration limit = std::max(liveness_limit(run_.scenario), usual * patience);
+    const Duration limit = std::max(liveness_limit(run_.scenario), usual_limit * duty_limit_factor);
     poll();
     if (open_.empty()) return;
     if (const char* why = excuse()) return give_up(why);
     const Duration backoff = run_.world.tcp().resumes_at(core_.nodes) - run_.world.now();
     if (backoff > Duration{} && !wait(backoff)) return;
-    for (int i = 0; i < commands; ++i) {
-      for (const Open& each : open_) {
+    for (int i = 0; i < duty_command_attempts; ++i) {
+      for (const OpenDuty& each : open_) {
         if (each.debt.command) run_.world.administer(each.debt.node, *each.debt.command);
       }
-      if (!wait(usual / commands)) return;
+      if (!wait(usual_limit / duty_command_attempts)) return;
     }
-    // Under load, even a correct follower may stay behind for ever.
+    // The clients are paused, because under load even a correct follower may stay behind forever.
     for (NodeId client{run_.scenario.server_count() + 1}; client.value <= run_.world.node_count();
          client = client.next()) {
       run_.world.pause(client);
@@ -54,7 +57,7 @@ class DutyWait {
     healing_.clients_paused = true;
     poll();
     for (;;) {
-      for (Open& each : open_) each.before = each.debt.amount;
+      for (OpenDuty& each : open_) each.amount_before_wait = each.debt.amount;
       const UsageMark before = mark_usage(run_.scenario, run_.world);
       if (!wait(limit)) return;
       if (run_.observer.has_downloaded_since(run_.world.now() - limit)) continue;
@@ -63,17 +66,17 @@ class DutyWait {
         return give_up(busy);
       if (recall(core_, stores_) || !has_quorums(core_, run_.world, run_.observer.voters()))
         return give_up("the healed nodes have lost their quorum through a change of membership");
-      for (const Open& each : open_) {
-        if (each.debt.amount >= each.before) return accuse(each);
+      for (const OpenDuty& each : open_) {
+        if (each.debt.amount >= each.amount_before_wait) return accuse(each);
       }
     }
   }
 
  private:
-  struct Open {
+  struct OpenDuty {
     Duty* duty;
     Debt debt = {};
-    std::uint64_t before = 0;  // the amount at the start of this wait
+    std::uint64_t amount_before_wait = 0;
   };
 
   StatedFact here(NodeId node = {}) const {
@@ -81,7 +84,8 @@ class DutyWait {
   }
   void guarded(const auto& call) { run_.observer.checks().guarded(here(), call); }
 
-  // The setting that no healing removes, and under which correct nodes may stay in debt; or null.
+  // Describes a permanent setting under which even correct nodes may never finish their duties.
+  // Returns null if the scenario has none.
   const char* excuse() const {
     const NetworkSpec& network = run_.scenario.network;
     const auto loses = [](const LinkSpec& link) { return link.loss && !link.loss->is_zero(); };
@@ -99,7 +103,7 @@ class DutyWait {
 
   void poll() {
     guarded([&] {
-      for (Open& each : open_) {
+      for (OpenDuty& each : open_) {
         if (std::optional<Debt> debt = each.duty->debt(healing_)) {
           each.debt = std::move(*debt);
         } else {
@@ -107,10 +111,11 @@ class DutyWait {
         }
       }
     });
-    std::erase_if(open_, [](const Open& each) { return each.duty == nullptr; });
+    std::erase_if(open_, [](const OpenDuty& each) { return each.duty == nullptr; });
   }
 
-  // Returns whether the time has passed, and debts are left.
+  // Executes events for at most `time`. Returns true if all of it has passed and debts are left,
+  // and false if the duties are done or the run cannot go on.
   bool wait(Duration time) {
     const Time end = saturating_add(run_.world.now(), time);
     while (!open_.empty() && run_.observer.violations().empty()) {
@@ -132,10 +137,10 @@ class DutyWait {
   }
 
   void give_up(const std::string& why) const {
-    for (const Open& each : open_) each.duty->undecided(why);
+    for (const OpenDuty& each : open_) each.duty->undecided(why);
   }
 
-  void accuse(const Open& owed) const {
+  void accuse(const OpenDuty& owed) const {
     std::vector<NodeId> servers = healing_.core;
     std::erase_if(servers, [&](NodeId node) { return node.value > run_.scenario.server_count(); });
     owed.duty->raise(here(owed.debt.node),
@@ -149,7 +154,7 @@ class DutyWait {
   const std::vector<FaultTolerance*>& stores_;
   const WaitCost cost_{run_.world};
   Healing healing_;
-  std::vector<Open> open_;
+  std::vector<OpenDuty> open_;
 };
 
 }  // namespace

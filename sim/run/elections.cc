@@ -13,21 +13,22 @@
 namespace ballast {
 namespace {
 
-// The length of a trial run, in election timeouts.
-constexpr std::int64_t elections_tried = 20;
+// A trial run lasts for this many election timeouts. A longer one would give a group more chances
+// to break its ties, but take longer to simulate.
+constexpr std::int64_t trial_election_timeouts = 20;
 
 // The timeout range of each node in the first group that elects a leader.
 struct Timeouts {
-  std::vector<DurationRange> of_nodes;
+  std::vector<DurationRange> ranges;
   std::size_t quorum = 0;
 
-  Duration first() const {
-    return std::min_element(of_nodes.begin(), of_nodes.end(),
+  Duration shortest() const {
+    return std::min_element(ranges.begin(), ranges.end(),
                             [](const auto& a, const auto& b) { return a.min < b.min; })
         ->min;
   }
-  Duration last() const {
-    return std::max_element(of_nodes.begin(), of_nodes.end(),
+  Duration longest() const {
+    return std::max_element(ranges.begin(), ranges.end(),
                             [](const auto& a, const auto& b) { return a.max < b.max; })
         ->max;
   }
@@ -40,7 +41,7 @@ std::optional<Timeouts> timeouts_of(const Scenario& scenario) {
       const std::size_t g = static_cast<std::size_t>(&group - scenario.groups.data());
       Timeouts all{{}, Voters(scenario.node_groups()[g]).fewest()};
       for (std::uint32_t i = 0; i < group.count; ++i) {
-        all.of_nodes.push_back(*group.traits(group.config_of({first + i})).election_timeout);
+        all.ranges.push_back(*group.traits(group.config_of({first + i})).election_timeout);
       }
       return all;
     }
@@ -49,15 +50,15 @@ std::optional<Timeouts> timeouts_of(const Scenario& scenario) {
   return std::nullopt;
 }
 
-// "300 ms", as in a sentence.
-std::string spaced(Duration d) {
+// Formats a duration for a sentence: "300 ms" instead of "300ms".
+std::string with_spaced_unit(Duration d) {
   std::string text = to_text(d);
   const auto unit = std::find_if(text.begin(), text.end(), [](char c) { return c >= 'a'; });
   text.insert(unit, ' ');
   return text;
 }
 
-Duration two_digits(Duration d) {
+Duration round_to_two_digits(Duration d) {
   std::int64_t scale = 1;
   while (d.ns / scale >= 100) scale *= 10;
   return {(d.ns + scale / 2) / scale * scale};
@@ -71,43 +72,44 @@ std::string to_text(std::size_t number) {
 
 // Nodes whose timers always go off together vote for themselves, and leave no quorum of votes.
 std::string equal_timeouts(const Timeouts& all) {
-  const std::size_t nodes = all.of_nodes.size();
+  const std::size_t nodes = all.ranges.size();
   const Duration soonest =
-      std::min_element(all.of_nodes.begin(), all.of_nodes.end(), [](const auto& a, const auto& b) {
+      std::min_element(all.ranges.begin(), all.ranges.end(), [](const auto& a, const auto& b) {
         return a.max < b.max;
       })->max;
-  if (all.first() < soonest) return {};
+  if (all.shortest() < soonest) return {};
   const auto together = static_cast<std::size_t>(
-      std::count_if(all.of_nodes.begin(), all.of_nodes.end(),
+      std::count_if(all.ranges.begin(), all.ranges.end(),
                     [&](const DurationRange& range) { return range.max == soonest; }));
   if (1 + nodes - together >= all.quorum) return {};
   std::string which = to_text(together) + " of " + to_text(nodes);
   if (together == nodes) which = nodes == 2 ? "both" : "all " + to_text(nodes);
-  return which + " election timeouts are " + spaced(soonest);
+  return which + " election timeouts are " + with_spaced_unit(soonest);
 }
 
 std::string split_votes(const Timeouts& all, const Scenario& scenario) {
-  if (all.of_nodes.size() < 2) return {};
+  if (all.ranges.size() < 2) return {};
   const std::string equal = equal_timeouts(all);
   if (!equal.empty()) return equal;
   // The cap keeps the rounding and the round trip from overflowing.
   const Duration latency =
-      two_digits(std::min(mean_of(scenario.network.latency), Duration::max() / 4));
-  if (all.last() < latency * 2) {
-    return "the longest election timeout is " + spaced(all.last()) +
-           ", and a message and its answer take " + spaced(latency * 2);
+      round_to_two_digits(std::min(mean_of(scenario.network.latency), Duration::max() / 4));
+  if (all.longest() < latency * 2) {
+    return "the longest election timeout is " + with_spaced_unit(all.longest()) +
+           ", and a message and its answer take " + with_spaced_unit(latency * 2);
   }
-  if (all.last() - all.first() < latency) {
-    return "the election timeouts lie " + spaced(all.last() - all.first()) +
-           " apart at most, and a message takes " + spaced(latency);
+  if (all.longest() - all.shortest() < latency) {
+    return "the election timeouts lie " + with_spaced_unit(all.longest() - all.shortest()) +
+           " apart at most, and a message takes " + with_spaced_unit(latency);
   }
   return {};
 }
 
 Sentence elections_of_group(const std::vector<Tenure>& all) {
-  constexpr std::size_t max_named = 4;
+  // A finding should fit a line, so a longer series names only its first and last election.
+  constexpr std::size_t max_named_elections = 4;
   Sentence words("{} was elected at {}", all.front().node, all.front().from);
-  if (all.size() > max_named) {
+  if (all.size() > max_named_elections) {
     return words += Sentence("; {} followed, the last of {} at {}",
                              counted(all.size() - 1, "election"), all.back().node, all.back().from);
   }
@@ -119,6 +121,7 @@ Sentence elections_of_group(const std::vector<Tenure>& all) {
 }  // namespace
 
 std::vector<Sentence> election_findings(const LeaderTimeline& leaders) {
+  // A sharded service has many groups, whose elections would crowd out the other findings.
   constexpr std::size_t max_groups = 3;
   std::map<std::size_t, std::vector<Tenure>> by_group;
   for (const Tenure& each : leaders.tenures()) {
@@ -141,19 +144,19 @@ std::string split_votes(const Scenario& scenario) {
 
 std::string votes_will_split(const Scenario& scenario) {
   const std::optional<Timeouts> all = timeouts_of(scenario);
-  const std::string doubt = all ? split_votes(*all, scenario) : "";
-  if (doubt.empty()) return {};
+  const std::string reason = all ? split_votes(*all, scenario) : "";
+  if (reason.empty()) return {};
   Scenario trial = scenario;
-  trial.end_at(all->last() * elections_tried);
+  trial.end_at(all->longest() * trial_election_timeouts);
   trial.statistics.reset();
-  return run(trial, {.check = false, .follows_open_requests = false}).elections > 0 ? "" : doubt;
+  return run(trial, {.check = false, .follows_open_requests = false}).elections > 0 ? "" : reason;
 }
 
 std::string why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {
   const std::optional<Timeouts> all = timeouts_of(scenario);
-  if (all && outcome.ended - Time{} < all->first()) {
+  if (all && outcome.ended - Time{} < all->shortest()) {
     return "no leader: the run ended at " + to_text(outcome.ended) +
-           ", before the first election timeout of " + spaced(all->first());
+           ", before the first election timeout of " + with_spaced_unit(all->shortest());
   }
   if (all && outcome.servers_up < all->quorum) {
     return "no leader: only " + to_text(outcome.servers_up) + " of " +

@@ -18,15 +18,17 @@ const MetricInfo& service_metric(std::string_view name) {
   return *found;
 }
 
-// The last request of a lossy service may just have failed. So the service is down only if its
-// ongoing outage is the longest one, or more than bad luck. REQUIRES that outage.
+// Whether the service counts as down at the end. The last request of a lossy service may have
+// failed by chance. So the ongoing outage must be the longest one, or too long a streak for bad
+// luck. REQUIRES an ongoing outage.
 bool is_down_at_end(const RunContext& run) {
   const HistoryRecorder& history = run.observer.history();
   const OutageTracker& outages = run.observer.metrics().outages();
   const Time now = run.world.now();
+  SIM_ASSERT(outages.ongoing(now).has_value(), "an outage is under way at the end");
   const Outage last = *outages.ongoing(now);
   if (run.scenario.workload->may_be_over(now) && last.to < now)
-    return false;  // Nobody asks any more.
+    return false;  // The workload has ended, so the service may have recovered unnoticed.
   const std::uint64_t asked = history.invoked();
   return outages.longest(now)->is_final ||
          is_streak_significant(last.requests, asked - history.ended(Completion::ok), asked, asked);
@@ -38,8 +40,8 @@ void measure_requests(const RunContext& run, const Aftermath& aftermath, MetricV
   outcome.outage = clients.outages().longest(run.world.now());
   outcome.ends_in_outage = aftermath.outage_has_failures && is_down_at_end(run);
   if (outcome.outage) values.set(service_metric("longest_outage"), outcome.outage->downtime());
-  if (const auto of_writes = clients.write_outages().longest(run.world.now()))
-    values.set(service_metric("write_outage"), of_writes->downtime());
+  if (const auto write_outage = clients.write_outages().longest(run.world.now()))
+    values.set(service_metric("write_outage"), write_outage->downtime());
   outcome.open_requests = aftermath.open_requests;
   AvailabilityTally tally = clients.availability();
   tally.good += aftermath.open_requests.good;
@@ -91,8 +93,9 @@ bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
   return metric == "failover_time" && outcome.ends_in_failover;
 }
 
-// A leader that hangs and is never replaced has no failover. So without one, a limit on
-// failover_time is met only if the clients have seen no failures for longer than that, or for good.
+// Decides a limit on failover_time for a run without a failover. A leader that hangs and is never
+// replaced has no failover either. So the limit is missed if requests failed until the end, or for
+// longer than the limit after the first success.
 bool has_kept_working_leader(const RunOutcome& outcome, const Requirement& limit) {
   if (!outcome.has_serving_leader || outcome.ends_in_outage) return false;
   const std::optional<Outage>& outage = outcome.outage;
@@ -148,10 +151,10 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   return values;
 }
 
-void report_metrics(const RunContext& run, const MetricValues& of_service) {
+void report_metrics(const RunContext& run, const MetricValues& service_values) {
   MetricValues& values = run.outcome.metrics =
       run.observer.measure(run.world.now(), run.world.last_event());
-  for (const auto& [info, value] : of_service.all()) {
+  for (const auto& [info, value] : service_values.all()) {
     if (values.find(info.name) == nullptr) values.set(info, value, scale_of(info.unit));
   }
   const HistoryRecorder& history = run.observer.history();
@@ -161,11 +164,11 @@ void report_metrics(const RunContext& run, const MetricValues& of_service) {
   };
   // Only reads, or the checks of a replicated log, can tell that no write is lost. A violation
   // stops the run before they do.
-  const bool was_watched =
+  const bool would_notice_loss =
       (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
       (has(Operation::read) && !has(Operation::add));
   const std::uint64_t lost = has(Operation::read) ? count_lost_writes(history.kept()) : 0;
-  if (lost > 0 || (was_watched && run.observer.violations().empty()))
+  if (lost > 0 || (would_notice_loss && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);
 }
 

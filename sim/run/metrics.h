@@ -11,7 +11,7 @@ namespace ballast {
 // faults. `was_stopped` says that a violation or a budget has ended the run.
 MetricValues measure_service(const RunContext& run, bool was_stopped);
 // Sets RunOutcome::metrics from the meters and from measure_service().
-void report_metrics(const RunContext& run, const MetricValues& of_service);
+void report_metrics(const RunContext& run, const MetricValues& service_values);
 
 RunMetrics metrics_of(const RunOutcome& outcome);
 // The metrics to which the bounds of `expect` apply. The end of the run shortens none of them.
@@ -24,7 +24,7 @@ bool meets(const RunOutcome& outcome, const Requirement& required);
 // Fills in RunOutcome::missed, or adds a note on why the bounds of `expect` do not apply.
 void judge_bounds(const Scenario& scenario, RunOutcome& outcome);
 
-// The reason for that under random faults.
+// judge_bounds() adds this note under random faults.
 inline constexpr std::string_view bounds_need_own_faults =
     "the bounds of expect are for the scenario's own faults, and are not judged under random ones "
     "(off: --profile none)";

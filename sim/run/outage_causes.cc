@@ -11,10 +11,14 @@
 namespace ballast {
 namespace {
 
-// These two keep the reruns within a few seconds.
+// A run with more events or faults is not repeated. That keeps the reruns within a few seconds.
 constexpr std::uint64_t max_repeated_events = 1'000'000;
 constexpr std::size_t max_tested_faults = 12;
 
+// A fault may have saved work, so a rerun without it may need more events than the run did.
+constexpr std::uint64_t max_rerun_events = 4 * max_repeated_events;
+
+// One pair has the run's own seed. The other two keep luck from being taken for an effect.
 constexpr std::uint64_t pairs_of_reruns = 3;
 
 // Measures the longest outage that a rerun has within the period of a reported one.
@@ -65,8 +69,7 @@ class CauseSearch {
     scenario_.until = report.outage.to - Time{};
     scenario_.expect.reset();
     scenario_.statistics.reset();
-    // A fault may have saved work, so a rerun needs a limit of its own.
-    scenario_.budget.events = std::min(scenario.budget.events, 4 * max_repeated_events);
+    scenario_.budget.events = std::min(scenario.budget.events, max_rerun_events);
     for (const FiredFault& each : outcome.faults) {
       if (each.fired && each.fault.at < report.outage.to)
         firings_[each.schedule_index].push_back(&each);
@@ -78,7 +81,8 @@ class CauseSearch {
   void run() {
     for (const auto& [index, firings] : firings_) test_fault(index, firings);
     report_.is_finding |= !report_.causes.empty();
-    // If each of two faults suffices, neither is a cause, but the outage is still their work.
+    // If either of two faults suffices, removing one changes nothing, and neither counts as a
+    // cause. The outage is still a finding if it goes away without all faults.
     if (!report_.is_finding && suspects() > 1) report_.is_finding = goes_away_without_faults();
   }
 
@@ -113,8 +117,10 @@ class CauseSearch {
   std::optional<Duration> remainder_without_fault(const FaultExperiment& experiment) const {
     std::optional<Duration> remainder;
     for (std::uint64_t pair = 0; pair < pairs_of_reruns; ++pair) {
-      const auto with = pair == 0 ? report_.outage.downtime() : measure(experiment, pair, true);
-      const auto without = measure(experiment, pair, false);
+      const auto with =
+          pair == 0 ? report_.outage.downtime() : measure(experiment, pair, /*has_fault=*/true);
+      const auto without = measure(experiment, pair, /*has_fault=*/false);
+      // The outage has gone away if less than half of it is left.
       if (!with || !without || *without >= *with / 2) return std::nullopt;
       if (pair == 0) remainder = without;
     }
@@ -133,7 +139,8 @@ class CauseSearch {
   Scenario scenario_;
   OutageReport& report_;
   const volatile int* interrupted_;
-  std::map<std::size_t, std::vector<const FiredFault*>> firings_;  // by the index in the schedule
+  // Maps the index of a fault in the schedule to its firings.
+  std::map<std::size_t, std::vector<const FiredFault*>> firings_;
 };
 
 }  // namespace

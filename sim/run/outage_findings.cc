@@ -10,10 +10,13 @@
 namespace ballast {
 namespace {
 
+// A finding is one sentence, so it lists only this many reasons or periods.
+constexpr std::size_t max_listed_in_finding = 2;
+
 // The faults that hold at one time.
-class StandingFaults {
+class ActiveFaults {
  public:
-  StandingFaults(const FaultTimeline& timeline, Time at) {
+  ActiveFaults(const FaultTimeline& timeline, Time at) {
     for (const FaultPeriod& each : timeline.periods()) {
       if (each.from > at || each.until <= at) continue;
       if (each.target == FaultTarget::crash || each.target == FaultTarget::pause)
@@ -23,7 +26,7 @@ class StandingFaults {
     }
   }
 
-  // Those of the nodes that run, and that can talk to `peer` if one is given.
+  // Returns those of `nodes` that are running, and that can talk to `peer` if one is given.
   std::vector<NodeId> working(std::vector<NodeId> nodes, NodeId peer = {}) const {
     std::erase_if(nodes, [&](NodeId node) {
       return down_.contains(node) || std::ranges::any_of(cuts_, [&](const LinkSet& cut) {
@@ -33,7 +36,7 @@ class StandingFaults {
     return nodes;
   }
 
-  bool separate(const Group& senders, const Group& receivers) const {
+  bool disconnects(const Group& senders, const Group& receivers) const {
     return std::ranges::all_of(senders.nodes,
                                [&](NodeId node) { return working(receivers.nodes, node).empty(); });
   }
@@ -47,12 +50,15 @@ class StandingFaults {
 
 // Why the faults keep a group from serving; empty if they do not. A stateless group has no
 // `voters`.
-std::string why_stopped(const Group& group, const Voters* voters, const StandingFaults& faults) {
+std::string why_stopped(const Group& group, const Voters* voters, const ActiveFaults& faults) {
   const std::vector<NodeId> up = faults.working(group.nodes);
   const std::string name = in_quotes(group.name);
   if (up.empty()) return formatted("no node of {} is running", name);
-  // A group without quorums, such as the servers of shards, counts as needing all its nodes.
-  if (voters == nullptr || voters->fewest() >= std::max<std::size_t>(group.nodes.size(), 3))
+  // A group without quorums, such as the servers of shards, appears to need all its nodes, and "no
+  // quorum" would be wrong for it. Only from three nodes on does that differ from a majority.
+  constexpr std::size_t min_fault_tolerant_size = 3;
+  if (voters == nullptr ||
+      voters->fewest() >= std::max(group.nodes.size(), min_fault_tolerant_size))
     return "";
   if (!voters->can_go_on(up)) {
     return formatted("no quorum, with {} of the {} nodes of {} running", up.size(),
@@ -66,17 +72,19 @@ std::string why_stopped(const Group& group, const Voters* voters, const Standing
 
 // Says what keeps all requests from being served at a moment; empty if nothing plainly does.
 std::string obstacle_at(const RunContext& run, Time at) {
-  const Scenario& s = run.scenario;
-  const auto target = std::ranges::find(s.groups, s.workload->target, &NodeGroup::name);
-  if (target == s.groups.end()) return {};
-  const StandingFaults faults(run.observer.checks().faults(), at);
-  const std::vector<Group> groups = s.node_groups();
+  const Scenario& scenario = run.scenario;
+  const auto target =
+      std::ranges::find(scenario.groups, scenario.workload->target, &NodeGroup::name);
+  if (target == scenario.groups.end()) return {};
+  const ActiveFaults faults(run.observer.checks().faults(), at);
+  const std::vector<Group> groups = scenario.node_groups();
   const auto index = [&](const NodeGroup* group) {
-    return static_cast<std::size_t>(group - s.groups.data());
+    return static_cast<std::size_t>(group - scenario.groups.data());
   };
   std::set<NodeId> on_path;
-  std::vector<std::string> reasons;  // for each group that serves requests itself
-  for (const NodeGroup* group : s.reached_from(*target)) {
+  // Each group that serves requests itself gets an entry, which is empty if the group can work.
+  std::vector<std::string> reasons;
+  for (const NodeGroup* group : scenario.reached_from(*target)) {
     const Group& own = groups[index(group)];
     on_path.insert(own.nodes.begin(), own.nodes.end());
     const bool is_stateless =
@@ -84,12 +92,13 @@ std::string obstacle_at(const RunContext& run, Time at) {
     std::string why =
         why_stopped(own, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
     if (group == &*target && !why.empty()) return why;
-    if (why.empty() && group != &*target && faults.separate(groups[index(&*target)], own))
+    if (why.empty() && group != &*target && faults.disconnects(groups[index(&*target)], own))
       why = formatted("{} is cut off from {}", in_quotes(target->name), in_quotes(own.name));
     if (!group->forwards()) reasons.push_back(std::move(why));
   }
-  if (!reasons.empty() && std::ranges::count(reasons, "") == 0) return first_few(reasons, 2);
-  if (faults.separate(groups.back(), groups[index(&*target)]))
+  if (!reasons.empty() && std::ranges::count(reasons, "") == 0)
+    return first_few(reasons, max_listed_in_finding);
+  if (faults.disconnects(groups.back(), groups[index(&*target)]))
     return "the clients are cut off from " + in_quotes(target->name);
   for (const NodeId node : faults.overloaded) {
     if (on_path.contains(node)) return formatted("the CPU of {} is overloaded", node);
@@ -102,7 +111,8 @@ std::string period_words(const Period& period, Time end_of_run) {
                    period.to == end_of_run ? "the end of the run" : to_brief_text(period.to));
 }
 
-// An outage that lasts to the end also has the failures that await its open requests.
+// Whether requests failed in the outage. If it lasts to the end of the run, the open requests that
+// are going to fail count too.
 bool has_failures(const OutageReport& report, const RunContext& run) {
   if (report.outage.failures > 0) return true;
   if (!report.outage.is_final) return false;
@@ -122,7 +132,8 @@ void observe(const RunContext& run, const Service& service, OutageReport& report
   for (const Failover& each : service.failovers()) {
     if (is_during(each)) leaderless.push_back(period_words(each, now));
   }
-  if (!leaderless.empty()) report.observations.push_back("no leader " + first_few(leaderless, 2));
+  if (!leaderless.empty())
+    report.observations.push_back("no leader " + first_few(leaderless, max_listed_in_finding));
   report.is_finding |= !leaderless.empty();
 
   const Time middle = outage.from + outage.length() / 2;
@@ -138,7 +149,7 @@ void observe(const RunContext& run, const Service& service, OutageReport& report
     report.observations.push_back(formatted("TCP was backing off until {}", to_brief_text(until)));
 }
 
-// "writes failed for 8.95 s"
+// Returns a text such as "writes failed for 8.95 s".
 std::string outage_words(const Scenario& scenario, const OutageReport& report) {
   const std::string time = rounded(report.outage.downtime());
   if (report.requests.kind == RequestSet::Kind::all) return "no request succeeded for " + time;
@@ -146,8 +157,8 @@ std::string outage_words(const Scenario& scenario, const OutageReport& report) {
                    report.outage.failures > 0 ? "failed" : "waited", time);
 }
 
-// ", while 440 reads succeeded"; empty unless the outage is partial.
-std::string others_words(const OutageReport& report) {
+// Returns a text such as ", while 440 reads succeeded", or nothing unless the outage is partial.
+std::string other_requests_words(const OutageReport& report) {
   const RequestSet::Kind kind = report.requests.kind;
   if (kind == RequestSet::Kind::all) return {};
   const std::string words = formatted(
@@ -170,7 +181,7 @@ std::string impact_of(const RunContext& run, const MetricValues& metrics) {
   }
   for (const OutageReport& each : outcome.outages) {
     if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
-      return outage_words(run.scenario, each) + others_words(each);
+      return outage_words(run.scenario, each) + other_requests_words(each);
   }
   const MetricValue* share = metrics.find("availability");
   if (share == nullptr || share->value == scale_of(MetricUnit::share)) return {};
@@ -183,7 +194,7 @@ std::string finding_on(const Scenario& scenario, const OutageReport& report, Tim
       "{}, {}{}{}", outage_words(scenario, report), period_words(outage, end_of_run),
       outage.pause == Duration{} ? ""
                                  : formatted(" (less {} without requests)", rounded(outage.pause)),
-      others_words(report));
+      other_requests_words(report));
   if (outage.is_final && outage.to < end_of_run) text += ", and none was sent after that";
   text.replace(0, 1, upper(text.substr(0, 1)));
   std::vector<std::string> causes;
@@ -213,7 +224,7 @@ void observe_outages(const RunContext& run, const Service& service, const Metric
   run.outcome.impact = impact_of(run, metrics);
 }
 
-void tell_outages(const Scenario& scenario, RunOutcome& outcome) {
+void report_outages(const Scenario& scenario, RunOutcome& outcome) {
   std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_finding; });
   std::vector<std::string> findings;
   for (const OutageReport& each : outcome.outages)
@@ -227,29 +238,35 @@ void tell_outages(const Scenario& scenario, RunOutcome& outcome) {
   }
 }
 
-// A few losses in a row are no news.
-void tell_backoff(const RunContext& run) {
+void report_tcp_backoff(const RunContext& run) {
   const auto& [path, length, until] = run.world.counters().longest_hold;
-  if (length < Duration{1'400'000'000}) return;
+  // One or two losses in a row are normal. Three retransmissions take 200 + 400 + 800 ms.
+  constexpr Duration notable_backoff = 1400_ms;
+  if (length < notable_backoff) return;
   run.outcome.findings.push_back(formatted(
       "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
       run.world.name(path.from), run.world.name(path.to), rounded(length), to_brief_text(until)));
 }
 
-void tell_failing_clients(const RunContext& run) {
+void report_failing_clients(const RunContext& run) {
   RunOutcome& outcome = run.outcome;
   if (outcome.abandoned > 0) outcome.findings.push_back(abandoned_text(outcome.abandoned));
   std::set<NodeId> clients = run.observer.metrics().failing_clients();
   clients.insert(outcome.clients_of_open_failures.begin(), outcome.clients_of_open_failures.end());
-  if (outcome.failures.count() < 5 ||
-      clients.size() > std::min(run.scenario.client_count() / 2, 4U))
+  // A handful of failures falls on few clients by chance. The finding also says little unless at
+  // least half of the clients were spared, and the others are few enough to name.
+  constexpr std::uint64_t min_failures = 5;
+  constexpr std::uint32_t max_named_clients = 4;
+  if (outcome.failures.count() < min_failures ||
+      clients.size() > std::min(run.scenario.client_count() / 2, max_named_clients))
     return;
   outcome.findings.push_back(
       Sentence("All failed requests were those of {}", std::vector(clients.begin(), clients.end()))
           .text(run.scenario.server_count()));
 }
 
-// A script places its few requests around the faults on purpose, and random faults are many.
+// The note would be noise for a script, which places its few requests around the faults on purpose,
+// and for random faults, of which some often miss the requests.
 void note_idle_faults(const RunContext& run) {
   if (run.observer.history().invoked() == 0 || run.scenario.workload->script ||
       run.scenario.has_random_faults || !run.observer.violations().empty())
@@ -266,9 +283,10 @@ void note_idle_faults(const RunContext& run) {
   }
   run.outcome.idle_faults = idle.size();
   if (idle.empty()) return;
+  constexpr std::size_t max_listed_faults = 3;
   run.outcome.notes.push_back(
       formatted("{} met no request, and so tested nothing that clients see: {}",
-                counted(idle.size(), "fault"), first_few(idle, 3)));
+                counted(idle.size(), "fault"), first_few(idle, max_listed_faults)));
 }
 
 }  // namespace ballast

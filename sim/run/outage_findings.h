@@ -1,4 +1,4 @@
-// Says what the clients of a run have suffered, and what else happened at that time.
+// Describes the outages that the clients of a run have seen, and what else happened at that time.
 #pragma once
 
 #include "sim/run/service.h"
@@ -9,13 +9,13 @@ namespace ballast {
 // longest, the final and the worst partial one. Call this at the end of the duration.
 void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics);
 // Keeps the outages that are findings, and puts a sentence on each before the other findings.
-void tell_outages(const Scenario& scenario, RunOutcome& outcome);
+void report_outages(const Scenario& scenario, RunOutcome& outcome);
 
 // Adds a finding if clients crashed with open requests, and if all failed requests were those of a
 // few clients. Call this at the end.
-void tell_failing_clients(const RunContext& run);
+void report_failing_clients(const RunContext& run);
 // Adds a finding if TCP has held up a message for long, which can outlast the fault.
-void tell_backoff(const RunContext& run);
+void report_tcp_backoff(const RunContext& run);
 
 // Sets RunOutcome::idle_faults, and adds a note on them.
 void note_idle_faults(const RunContext& run);

@@ -20,7 +20,7 @@ struct RequestSet {
 // A fault without which an outage goes away.
 struct OutageCause {
   std::size_t fault = 0;  // An index into Scenario::faults.
-  std::string words;      // "the crash of n2 at 3.000 s"
+  std::string words;      // Describes the fault, as in "the crash of n2 at 3.000 s".
   Duration remainder;     // The longest part of the outage that is left without the fault.
 };
 
@@ -36,8 +36,8 @@ struct OutageReport {
   // Every run has outages. One is a finding if it has failures, if a leader was lost during it, or
   // if reruns show that faults bring it about.
   bool is_finding = false;
-  // True statements about its time, such as "no leader from 3.000 s to 3.200 s". None claims a
-  // cause.
+  // Says what else happened during the outage, such as "no leader from 3.000 s to 3.200 s". An
+  // observation does not claim to be the cause.
   std::vector<std::string> observations = {};
   std::vector<OutageCause> causes = {};
 };
@@ -47,7 +47,7 @@ struct FinalPeriod {
   std::string_view metric;  // This has static storage.
   Duration length = {};
   bool has_ended = true;
-  bool outlasts_workload = false;  // An outage has ended only because nobody asks any more.
+  bool outlasts_workload = false;  // An outage has ended only because the workload has.
 };
 
 }  // namespace ballast

@@ -46,65 +46,69 @@ PartialOutages::PartialOutages(const Scenario& scenario) : classes_(scenario) {
     closed_loop_clients_ = workload->clients;
 }
 
-void PartialOutages::record(const HistoryLine& line, const Outage* of_service) {
-  if (of_service != nullptr) note_outage_of_service(*of_service);
+void PartialOutages::record(const HistoryLine& line, const Outage* service_outage) {
+  if (service_outage != nullptr) note_service_outage(*service_outage);
   const Counts after{counts_.begun + line.invocation,
                      counts_.succeeded + (line.what() == RequestEvent::succeeded)};
   for_each_set(*line.operation, classes_, [&](const RequestSet& set) {
-    Watch& watch = watches_[set];
-    if (!watch.outages.ongoing(line.at())) watch.before = counts_;
-    if (const Outage* ended = watch.outages.record(line.what(), line.at())) {
-      consider(set, *ended, counts_, watch);
-      watch.before = after;
+    SetState& state = sets_[set];
+    if (!state.outages.ongoing(line.at())) state.before = counts_;
+    if (const Outage* ended = state.outages.record(line.what(), line.at())) {
+      consider(set, *ended, counts_, state);
+      state.before = after;
     } else if (line.what() == RequestEvent::failed) {
-      watch.at_last_failure = after;
+      state.at_last_failure = after;
     }
   });
   counts_ = after;
 }
 
-void PartialOutages::note_outage_of_service(const Outage& outage) {
-  while (!longest_of_service_.empty() && longest_of_service_.back().length() <= outage.length())
-    longest_of_service_.pop_back();
-  longest_of_service_.push_back(outage);
+void PartialOutages::note_service_outage(const Outage& outage) {
+  while (!longest_service_outages_.empty() &&
+         longest_service_outages_.back().length() <= outage.length())
+    longest_service_outages_.pop_back();
+  longest_service_outages_.push_back(outage);
 }
 
 bool PartialOutages::is_significant(const Candidate& candidate) const {
-  const std::uint64_t begun = candidate.meanwhile.begun + candidate.unsent;
-  const std::uint64_t succeeded = candidate.meanwhile.succeeded;
+  const std::uint64_t begun = candidate.during_outage.begun + candidate.unsent;
+  const std::uint64_t succeeded = candidate.during_outage.succeeded;
   const std::uint64_t streak = candidate.outage.requests + candidate.unsent;
   const std::uint64_t unserved = std::max(streak, begun - std::min(begun, succeeded));
   return is_streak_significant(streak, unserved, begun, counts_.begun);
 }
 
 void PartialOutages::consider(const RequestSet& set, const Outage& outage, const Counts& at_end,
-                              Watch& watch) const {
+                              SetState& state) const {
   Candidate candidate{
-      outage, {at_end.begun - watch.before.begun, at_end.succeeded - watch.before.succeeded}};
-  if (candidate.meanwhile.succeeded == 0) return;
+      outage, {at_end.begun - state.before.begun, at_end.succeeded - state.before.succeeded}};
+  if (candidate.during_outage.succeeded == 0) return;
   if (set.kind == RequestSet::Kind::client && closed_loop_clients_ > 1 &&
       outage.pause == Duration{})
-    candidate.unsent = candidate.meanwhile.succeeded / (closed_loop_clients_ - 1);
-  if (watch.worst && candidate.rank() <= watch.worst->rank()) return;
-  const auto total = std::ranges::upper_bound(longest_of_service_, outage.from, {}, &Outage::to);
-  if (total != longest_of_service_.end() && total->overlap(outage) > outage.downtime() / 2) return;
-  if (is_significant(candidate)) watch.worst = candidate;
+    candidate.unsent = candidate.during_outage.succeeded / (closed_loop_clients_ - 1);
+  if (state.worst && candidate.rank() <= state.worst->rank()) return;
+  // An outage is not partial if the whole service was down for more than half of it.
+  const auto total =
+      std::ranges::upper_bound(longest_service_outages_, outage.from, {}, &Outage::to);
+  if (total != longest_service_outages_.end() && total->overlap(outage) > outage.downtime() / 2)
+    return;
+  if (is_significant(candidate)) state.worst = candidate;
 }
 
 std::optional<OutageReport> PartialOutages::worst(Time now,
-                                                  const std::optional<Outage>& of_service) {
-  if (of_service) note_outage_of_service(*of_service);
+                                                  const std::optional<Outage>& service_outage) {
+  if (service_outage) note_service_outage(*service_outage);
   std::vector<std::pair<RequestSet, Candidate>> found;
-  for (auto& [set, watch] : watches_) {
-    if (const std::optional<Outage> ongoing = watch.outages.ongoing(now))
-      consider(set, *ongoing, ongoing->to == now ? counts_ : watch.at_last_failure, watch);
-    // The test has become stricter with each request since the outage.
-    if (watch.worst && is_significant(*watch.worst)) found.emplace_back(set, *watch.worst);
+  for (auto& [set, state] : sets_) {
+    if (const std::optional<Outage> ongoing = state.outages.ongoing(now))
+      consider(set, *ongoing, ongoing->to == now ? counts_ : state.at_last_failure, state);
+    // The test is repeated, because a streak is more likely to be chance in a longer run.
+    if (state.worst && is_significant(*state.worst)) found.emplace_back(set, *state.worst);
   }
   if (found.empty()) return std::nullopt;
   const auto [set, worst] =
       std::ranges::max(found, {}, [](const auto& each) { return each.second.rank(); });
-  OutageReport report{set, worst.outage, worst.meanwhile.succeeded};
+  OutageReport report{set, worst.outage, worst.during_outage.succeeded};
   for (const auto& [other, candidate] : found) {
     report.further_sets += other != set && other.kind == set.kind &&
                            candidate.outage.overlap(worst.outage) > Duration{};

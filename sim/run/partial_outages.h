@@ -29,12 +29,12 @@ class PartialOutages {
  public:
   explicit PartialOutages(const Scenario& scenario);
 
-  // `of_service` is the outage of the whole service that this line ends, or null.
-  void record(const HistoryLine& line, const Outage* of_service);
+  // `service_outage` is the outage of the whole service that this line ends, or null.
+  void record(const HistoryLine& line, const Outage* service_outage);
 
-  // The partial outage that concerns the most requests; one with failures comes first. `of_service`
-  // is the ongoing outage of the whole service. Call this once, at the end.
-  std::optional<OutageReport> worst(Time now, const std::optional<Outage>& of_service);
+  // The partial outage that concerns the most requests; one with failures comes first.
+  // `service_outage` is the ongoing outage of the whole service. Call this once, at the end.
+  std::optional<OutageReport> worst(Time now, const std::optional<Outage>& service_outage);
 
  private:
   // The requests of all sets together.
@@ -44,30 +44,32 @@ class PartialOutages {
   };
   struct Candidate {
     Outage outage;
-    Counts meanwhile;
-    std::uint64_t unsent = 0;  // The requests that a hanging client of a closed loop did not send.
+    Counts during_outage;
+    // A client of a closed loop sends nothing while it waits, so its outage may have only one
+    // request. This estimates how many it would have sent, from the mean of the other clients.
+    std::uint64_t unsent = 0;
 
     auto rank() const { return std::pair(outage.failures > 0, outage.requests + unsent); }
   };
-  struct Watch {
+  struct SetState {
     OutageTracker outages;
     Counts before;  // The counts when the ongoing outage began.
     Counts at_last_failure;
     std::optional<Candidate> worst;
   };
 
-  void note_outage_of_service(const Outage& outage);
+  void note_service_outage(const Outage& outage);
   void consider(const RequestSet& set, const Outage& outage, const Counts& at_end,
-                Watch& watch) const;
+                SetState& state) const;
   bool is_significant(const Candidate& candidate) const;
 
   RequestClasses classes_;
   std::uint32_t closed_loop_clients_ = 0;
-  std::map<RequestSet, Watch> watches_;
+  std::map<RequestSet, SetState> sets_;
   Counts counts_;
   // The outages of the whole service that no later one exceeds, in the order of time. The first
   // that ends after some moment is thus the longest since then.
-  std::vector<Outage> longest_of_service_;
+  std::vector<Outage> longest_service_outages_;
 };
 
 }  // namespace ballast

@@ -25,6 +25,7 @@ void report_programs(const Scenario& scenario, const World& world, RunOutcome& o
 
 std::vector<std::string> program_notes(std::vector<std::string> warnings,
                                        const std::vector<std::string>& unused) {
+  // Further warnings are only counted, so that they do not bury the verdict.
   constexpr std::size_t max_shown = 6;
   std::vector<std::string> notes = std::move(warnings);
   if (const std::size_t count = notes.size(); count > max_shown) {

@@ -284,8 +284,8 @@ class Runner final : public RunExtension {
     report_programs(scenario_, world_, outcome_);
     for (const auto& check : checks_) check->report();
     if (options_.recorder != nullptr) {
-      tell_failing_clients(context());
-      tell_backoff(context());
+      report_failing_clients(context());
+      report_tcp_backoff(context());
     }
     outcome_.faults = injector_.fired();
     note_missed_until();
@@ -324,7 +324,7 @@ class Runner final : public RunExtension {
 RunOutcome run(const Scenario& scenario, const RunOptions& options) {
   RunOutcome outcome = Runner(scenario, options).run();
   if (options.seeks_causes) find_causes(scenario, outcome, options.interrupted);
-  tell_outages(scenario, outcome);
+  report_outages(scenario, outcome);
   return outcome;
 }
 
