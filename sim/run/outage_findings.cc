@@ -240,7 +240,7 @@ void report_outages(const Scenario& scenario, RunOutcome& outcome) {
 
 void report_tcp_backoff(const RunContext& run) {
   const auto& [path, length, until] = run.world.counters().longest_hold;
-  // One or two losses in a row are normal. Three retransmissions take 200 + 400 + 800 ms.
+  // One or two losses in a row are normal. Three retransmissions take about 200 + 400 + 800 ms.
   constexpr Duration notable_backoff = 1400_ms;
   if (length < notable_backoff) return;
   run.outcome.findings.push_back(formatted(

@@ -114,8 +114,8 @@ struct RunOutcome {
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
   std::uint64_t info = 0;
-  std::uint64_t abandoned = 0;  // So many of `info` were open when their own client crashed.
-  std::uint64_t open = 0;       // So many had not returned when the run ended.
+  std::uint64_t abandoned = 0;  // Counts those of `info` whose client crashed while they were open.
+  std::uint64_t open = 0;       // Counts those that had not returned when the run ended.
   // The index is the Operation.
   std::array<OperationTally, enumerators(Operation{}).size()> operations{};
   Throughput throughput;
@@ -144,7 +144,7 @@ struct RunOutcome {
   std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
   std::uint64_t elections = 0;
   std::uint64_t candidacies = 0;  // Counts how often any node stood for election.
-  std::uint32_t servers_up = 0;   // So many servers were running at the end.
+  std::uint32_t servers_up = 0;   // Counts the servers that were running at the end.
   std::uint64_t decisions = 0;    // Sums the decided slots of all groups.
   std::uint64_t routed = 0;       // Counts the facts Routed, which balancers state.
   std::vector<FiredFault> faults;
@@ -223,8 +223,8 @@ struct RunOptions {
   std::optional<std::pair<RequestId, EventId>> deduplicated = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
   bool seeks_causes = false;
-  // Whether a copy of the run goes on to see how the requests end that are still open; see
-  // aftermath.h. If `expect` has bounds, that happens regardless of this option.
+  // Whether a copy of the run may go on, to see how its open requests end; see aftermath.h. A
+  // scenario with bounds in `expect` ignores this option.
   bool follows_open_requests = true;
 };
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});

@@ -278,9 +278,9 @@ std::uint64_t RunObserver::decisions() const {
 void RunObserver::report_logs(RunOutcome& outcome) const {
   outcome.warnings.assign(warnings_.begin(), warnings_.end());
   if (error_answers_.empty()) return;
-  const auto most_common =
+  const auto top_error =
       std::ranges::max_element(error_answers_, {}, [](const auto& each) { return each.second; });
-  outcome.notes.push_back("the most common error: " + most_common->first);
+  outcome.notes.push_back("the most common error: " + top_error->first);
 }
 
 void RunObserver::report(RunOutcome& outcome) const {

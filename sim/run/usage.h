@@ -17,7 +17,7 @@ constexpr std::size_t resource_count = 4;
 // The node that used a resource most.
 struct Busiest {
   NodeId node;                     // This is unset if the resource is unused or has no limit.
-  std::uint64_t share = 0;         // The resource was busy for so many millionths of the time.
+  std::uint64_t share = 0;         // The resource was busy for this many millionths of the time.
   std::string main_activity = {};  // This may be empty, or a text like "sending AppendEntries".
 };
 
