@@ -40,7 +40,7 @@ std::string github_annotations(const SweepResult& result) {
     if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
     if (written++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.how,
-                       kind.first.sentence + "\n" + share(kind, result.sum()) + "\n" +
+                       kind.first.sentence + "\n" + failure_share_text(kind, result.sum()) + "\n" +
                            run_command(cell, kind.first.seed));
   }
   return text;

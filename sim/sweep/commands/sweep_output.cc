@@ -64,8 +64,8 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
                                      with_commas(sum.runs()), with_commas(sum.held),
                                      with_commas(sum.violated), with_commas(sum.inconclusive))});
   lines.push_back({"runs", SeedList::parse(result.plan().seeds).alone()});
-  lines.push_back({"completed", shortfall(result.part())});
-  lines.push_back({"exercised", exercised(sum)});
+  lines.push_back({"completed", early_stop_text(result.part())});
+  lines.push_back({"exercised", exercised_text(sum)});
   add_coverage(sum, lines);
   if (const Histogram& h = sum.recoveries; h.count() > 0) {
     lines.push_back(
@@ -112,7 +112,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.written())) {
     const SweepCell& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
     say(formatted("{} after {}", kind.property, kind.how));
-    say(formatted("  {}, first {}seed {}", share(kind, result.sum()),
+    say(formatted("  {}, first {}seed {}", failure_share_text(kind, result.sum()),
                   plan.single() ? "" : visible(label(plan, cell)) + ", ", kind.first.seed));
     say("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) say("  smallest schedule found: " + kind.shrunk);
@@ -213,10 +213,10 @@ ExitCode exit_code(const SweepResult& result) {
 }
 
 std::string present_shard(const SweepPart& part, const std::string& results) {
-  const std::string less = shortfall(part);
+  const std::string early_stop = early_stop_text(part);
   return formatted("shard {} of {}: {}; ballast merge checks all shards together\n{}",
                    part.shard.index, part.shard.count,
-                   less.empty() ? counted(part.rows, "run") : less,
+                   early_stop.empty() ? counted(part.rows, "run") : early_stop,
                    labelled("results", visible(results)));
 }
 

@@ -55,8 +55,9 @@ std::string failures_md(const SweepResult& result) {
   std::string text;
   for (const FailureKind& kind : std::span(totals.kinds).first(totals.written())) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
-    text += formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property),
-                      markdown(kind.how), share(kind, result.sum()), markdown(kind.first.sentence));
+    text +=
+        formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property), markdown(kind.how),
+                  failure_share_text(kind, result.sum()), markdown(kind.first.sentence));
     if (!kind.shrunk.empty())
       text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk));
     text += formatted("```\n{}\n```\n\nRecorded in `{}/violation.md`.\n",
@@ -135,8 +136,8 @@ std::string grid_csv(const SweepResult& result) {
 
 std::string sweep_md(const SweepResult& result) {
   std::string text = formatted("## {}: {}\n\n", verdict_word(result), markdown(claim(result)));
-  const std::string less = shortfall(result.part());
-  if (!less.empty()) text += formatted("Runs completed: {}.\n\n", less);
+  const std::string early_stop = early_stop_text(result.part());
+  if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);
   if (result.too_few())
     text += formatted("Too few runs: at least {} were asked for.\n\n",
                       with_commas(result.plan().min_runs));
@@ -153,7 +154,7 @@ std::string sweep_md(const SweepResult& result) {
                   table_markdown(metric_table(result, max_metric_cells)), goals_md(result)},
                  "\n");
   return formatted("{}{}\nSeeds {}; exercised: {}.\n", text, failures_md(result),
-                   result.plan().seeds, exercised(result.sum()));
+                   result.plan().seeds, exercised_text(result.sum()));
 }
 
 void write_sweep(const SweepResult& result, const std::string& resolved,

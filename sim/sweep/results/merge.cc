@@ -118,7 +118,7 @@ class PartCollector {
     if (plan_json(rest) != plan_json(a))
       wrong(each.folder + ": was made with other options" + other);
     if (!each.part.complete) {
-      wrong(each.folder + ": not complete; its shard made " + shortfall(each.part));
+      wrong(each.folder + ": not complete; its shard made " + early_stop_text(each.part));
     }
   }
 

@@ -1,6 +1,7 @@
 #include "sim/sweep/results/phrases.h"
 
 #include <algorithm>
+#include <set>
 
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
@@ -12,14 +13,17 @@ namespace ballast {
 
 namespace {
 
-std::string claim_of_runs(const SweepResult& result) {
+// After three runs without a violation, the failure probability may still be 63 %. Such a bound is
+// not worth printing.
+constexpr std::uint64_t min_runs_for_upper_bound = 4;
+
+std::string failure_probability_claim(const SweepResult& result) {
   const CellTotals& totals = result.sum();
   if (totals.judged() == 0) return "no run came to a verdict";
   const Interval interval = failure_probability(totals.violated, totals.judged());
   const std::string bound = percent(interval.high, Bound::upper) + " per run, at 95 % confidence";
   const std::string runs = counted(totals.judged(), "run");
-  // Three runs without a violation leave room for a failure in most runs.
-  if (totals.violated == 0 && totals.judged() <= 3)
+  if (totals.violated == 0 && totals.judged() < min_runs_for_upper_bound)
     return formatted("0 violations in {}, too few to estimate a failure probability", runs);
   if (totals.violated == 0)
     return formatted("0 violations in {}: failure probability < {}", runs, bound);
@@ -27,12 +31,100 @@ std::string claim_of_runs(const SweepResult& result) {
                    percent(interval.low, Bound::lower), bound);
 }
 
-std::string runs_like(std::uint64_t runs, const Example& first) {
+std::string count_with_example(std::uint64_t runs, const Example& first) {
   return formatted("{}, first seed {}: {}", with_commas(runs), first.seed, first.sentence);
 }
 
+// Whether the headline reports a missed bound of `expect`. A violation takes priority over that.
 bool leads_with_missed_bound(const SweepResult& result) {
   return result.sum().first_missed && result.verdict() != Verdict::violated;
+}
+
+// A check that decided nothing in every run of a cell has not tested that cell. Each such check is
+// mentioned once, with the reason from the first of these cells.
+void mention_undecided_checks(const SweepResult& result, std::vector<std::string>& sentences) {
+  std::set<std::string> mentioned;
+  for (const CellTotals& cell : result.totals().cells) {
+    for (const UndecidedTotal& each : cell.undecided) {
+      if (each.runs < cell.runs() || mentioned.contains(each.check)) continue;
+      mentioned.insert(each.check);
+      sentences.push_back(formatted("no run checked {}; seed {}: {}", each.check, each.first.seed,
+                                    each.first.sentence));
+    }
+  }
+}
+
+// Advises the author of a store that has answered requests, but has never stated a decision. See
+// SweepCell::decided_line.
+void mention_unstated_decisions(const SweepResult& result, std::vector<std::string>& sentences) {
+  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
+    const std::string& line = result.plan().cells[i].decided_line;
+    const CellTotals& cell = result.totals().cells[i];
+    if (line.empty() || cell.decisions > 0 || cell.ok == 0) continue;
+    sentences.push_back(
+        "no node stated a decision, so the data was judged only by the replies. If the nodes keep "
+        "a log, this line where they apply an entry finds bugs much sooner: " +
+        line);
+    return;
+  }
+}
+
+void mention_program_notes(const SweepResult& result, std::vector<std::string>& sentences) {
+  const CellTotals& sum = result.sum();
+  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
+    const CellTotals& cell = result.totals().cells[i];
+    // If the notes of a cell differ from those of the whole sweep, they name the cell.
+    const bool is_common = cell.warnings == sum.warnings && cell.unused == sum.unused;
+    for (std::string note : program_notes(cell.warnings, cell.unused)) {
+      if (!is_common) note.insert(0, label(result.plan(), result.plan().cells[i]) + ": ");
+      if (std::ranges::count(sentences, note) == 0) sentences.push_back(note);
+    }
+  }
+}
+
+// Starved runs are counted apart, because a sweep may hold in spite of them. They are called
+// inconclusive only if some cell has nothing else, and no run is inconclusive for another reason.
+void mention_inconclusive_runs(const SweepResult& result, std::vector<std::string>& sentences) {
+  const CellTotals& sum = result.sum();
+  if (sum.first_inconclusive) {
+    sentences.push_back("inconclusive: " + count_with_example(sum.inconclusive - sum.starved,
+                                                              *sum.first_inconclusive));
+  }
+  if (!sum.first_starved) return;
+  const std::optional<Example> example = result.doubt();
+  if (example && !sum.first_inconclusive) {
+    sentences.push_back("inconclusive: " + count_with_example(sum.starved, *example));
+  } else {
+    sentences.push_back("too little work for a verdict: " +
+                        count_with_example(sum.starved, *sum.first_starved));
+  }
+}
+
+// Returns the upper bound of the bucket with this index, which begins at `low`. The bounds follow
+// the series 1, 2, 5, 10, 20, 50 ns, and so on.
+Duration outage_bucket_end(std::uint64_t bucket, Duration low) {
+  if (low > Duration::max() / 5) return Duration::max();  // The product below could overflow.
+  const bool is_from_two_to_five = bucket % 3 == 1;
+  return is_from_two_to_five ? low * 5 / 2 : low * 2;
+}
+
+// Returns the successful requests per second, rounded to one decimal.
+ResultCell throughput_cell(const Requests& requests) {
+  const std::int64_t tenths = static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100;
+  return number_cell(fixed_point(tenths, 1));
+}
+
+// Whether metric_table() shows the metric with this index in SweepPlan::metrics.
+bool is_worth_showing(const SweepResult& result, std::size_t index) {
+  const SweepPlan& plan = result.plan();
+  const Metric& metric = plan.metrics[index];
+  if (std::ranges::count(plan.asked_metrics, metric.name) > 0) return true;
+  if (metric.is_pooled || is_shown_on_request(metric.name)) return false;
+  // A full availability tells the reader nothing, and neither does a zero of any other metric.
+  const WideSigned uneventful_value =
+      metric.name == "availability" ? scale_of(metric.unit) << fine_bits : 0;
+  const MetricEstimate overall = result.sum().metrics.estimate(plan.metrics, index);
+  return overall.runs != 0 && overall.value != uneventful_value;
 }
 
 }  // namespace
@@ -47,19 +139,19 @@ std::string claim(const SweepResult& result) {
     return formatted("{} (seed {}); {} of {} missed a bound", sum.first_missed->sentence,
                      sum.first_missed->seed, with_commas(sum.missed), counted(sum.runs(), "run"));
   }
-  std::string entries;
+  std::string corpus_failures;
   for (const CorpusCase& each : result.part().corpus) {
     if (is_good(each.result)) continue;
-    entries +=
+    corpus_failures +=
         "the corpus entry " + visible(each.file) +
         (each.result == CorpusResult::regression ? " violates a property; " : " is inconclusive; ");
   }
-  if (entries.empty()) return claim_of_runs(result);
-  return formatted("{}{} of {} violated", entries, with_commas(result.sum().violated),
+  if (corpus_failures.empty()) return failure_probability_claim(result);
+  return formatted("{}{} of {} violated", corpus_failures, with_commas(result.sum().violated),
                    counted(result.sum().judged(), "new run"));
 }
 
-std::string share(const FailureKind& kind, const CellTotals& all) {
+std::string failure_share_text(const FailureKind& kind, const CellTotals& all) {
   const Interval interval = failure_probability(kind.runs, all.judged());
   return formatted("{} of {} (95 % interval {} to {})", with_commas(kind.runs),
                    counted(all.judged(), "run"), percent(interval.low, Bound::lower),
@@ -68,61 +160,26 @@ std::string share(const FailureKind& kind, const CellTotals& all) {
 
 std::vector<std::string> reservations(const SweepResult& result) {
   const CellTotals& sum = result.sum();
-  std::vector<std::string> all;
-  for (const CellTotals& cell : result.totals().cells) {
-    for (const UndecidedTotal& each : cell.undecided) {
-      const std::string opening = "no run checked " + each.check;
-      const auto repeats = [&](const std::string& other) {
-        return other.starts_with(opening + ";");
-      };
-      if (each.runs < cell.runs() || std::any_of(all.begin(), all.end(), repeats)) continue;
-      all.push_back(formatted("{}; seed {}: {}", opening, each.first.seed, each.first.sentence));
-    }
-  }
-  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
-    const std::string& line = result.plan().cells[i].decided_line;
-    const CellTotals& cell = result.totals().cells[i];
-    if (line.empty() || cell.decisions > 0 || cell.ok == 0) continue;
-    all.push_back(
-        "no node stated a decision, so the data was judged only by the replies. If the nodes keep "
-        "a log, this line "
-        "where they apply an entry finds bugs much sooner: " +
-        line);
-    break;
-  }
-  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
-    const CellTotals& cell = result.totals().cells[i];
-    // A note that holds for only some cells of a grid names each of them.
-    const bool is_common = cell.warnings == sum.warnings && cell.unused == sum.unused;
-    for (std::string note : program_notes(cell.warnings, cell.unused)) {
-      if (!is_common) note.insert(0, label(result.plan(), result.plan().cells[i]) + ": ");
-      if (std::ranges::count(all, note) == 0) all.push_back(note);
-    }
-  }
+  std::vector<std::string> sentences;
+  mention_undecided_checks(result, sentences);
+  mention_unstated_decisions(result, sentences);
+  mention_program_notes(result, sentences);
   if (sum.with_idle_faults > 0) {
-    all.push_back(
+    sentences.push_back(
         formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",
                   with_commas(sum.with_idle_faults), counted(sum.runs(), "run")));
   }
+  // The headline states either a missed bound or the failure probability. The other one goes here.
   if (leads_with_missed_bound(result)) {
-    all.push_back(claim_of_runs(result));
+    sentences.push_back(failure_probability_claim(result));
   } else if (sum.first_missed) {
-    all.push_back("missed a bound: " + runs_like(sum.missed, *sum.first_missed));
+    sentences.push_back("missed a bound: " + count_with_example(sum.missed, *sum.first_missed));
   }
-  if (sum.first_inconclusive) {
-    all.push_back("inconclusive: " +
-                  runs_like(sum.inconclusive - sum.starved, *sum.first_inconclusive));
-  }
-  if (sum.first_starved) {
-    const std::optional<Example> doubt = result.doubt();
-    const bool matters = doubt && !sum.first_inconclusive;
-    all.push_back((matters ? "inconclusive: " : "too little work for a verdict: ") +
-                  runs_like(sum.starved, matters ? *doubt : *sum.first_starved));
-  }
-  return all;
+  mention_inconclusive_runs(result, sentences);
+  return sentences;
 }
 
-std::string exercised(const CellTotals& totals) {
+std::string exercised_text(const CellTotals& totals) {
   const Requests& requests = totals.metrics.requests;
   return formatted("{} events, {} operations ok ({} failed{}), {}, {} {}, {}, {} fired",
                    with_commas(totals.events), with_commas(totals.ok),
@@ -159,18 +216,16 @@ std::string outage_sentence(const SweepResult& result) {
 
 ResultTable outage_table(const CellTotals& totals) {
   ResultTable table{"outages"};
-  const auto add = [&](const std::string& range, std::uint64_t runs) {
-    if (runs > 0)
-      table.rows.push_back({{"range", "longest outage", range}, {"runs", "runs", runs}});
-  };
-  // The bounds are 1, 2, 5 and 10 ns, and so on.
   Duration low{1};
-  for (std::uint64_t i = 0, below = 0; below < totals.outages.count(); ++i) {
-    const Duration high = low > Duration::max() / 5 ? Duration::max()
-                          : i % 3 == 1              ? low * 5 / 2
-                                                    : low * 2;
-    const std::uint64_t up_to = totals.outages.count_up_to(high);
-    add(formatted("{} to {}", to_text(low), to_text(high)), up_to - std::exchange(below, up_to));
+  std::uint64_t runs_up_to_low = 0;
+  for (std::uint64_t bucket = 0; runs_up_to_low < totals.outages.count(); ++bucket) {
+    const Duration high = outage_bucket_end(bucket, low);
+    const std::uint64_t runs = totals.outages.count_up_to(high) - runs_up_to_low;
+    if (runs > 0) {
+      const std::string range = formatted("{} to {}", to_text(low), to_text(high));
+      table.rows.push_back({{"range", "longest outage", range}, {"runs", "runs", runs}});
+    }
+    runs_up_to_low += runs;
     low = high;
   }
   return table;
@@ -180,17 +235,18 @@ ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell) {
   ResultRow row;
   for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
     const Metric& metric = plan.metrics[i];
-    row.push_back({metric.key(), metric.name == "p50" || metric.name == "p99" ? metric.name : "",
+    const bool is_for_people = metric.name == "p50" || metric.name == "p99";
+    row.push_back({metric.key(), is_for_people ? metric.name : "",
                    estimate_cell(metric.unit, cell.metrics.estimate(plan.metrics, i))});
   }
   return row;
 }
 
-ResultTable cell_table(const SweepResult& result, std::size_t most) {
+ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
   const SweepPlan& plan = result.plan();
   ResultTable table;
   bool has_backlog = false;
-  for (std::size_t i = 0; i < std::min(plan.cells.size(), most); ++i) {
+  for (std::size_t i = 0; i < std::min(plan.cells.size(), max_cells); ++i) {
     const SweepCell& cell = plan.cells[i];
     const CellTotals& sum = result.totals().cells[i];
     const Requests& requests = sum.metrics.requests;
@@ -199,6 +255,8 @@ ResultTable cell_table(const SweepResult& result, std::size_t most) {
       return sum.recoveries.count() == 0 ? ResultCell() : sum.recoveries.quantile(share);
     };
     has_backlog |= is_backlog(sum.open, sum.invoked);
+    // A column is {key, heading, value}. Files have those with a key, and people see those with a
+    // heading. The short form {key, value} is for files only.
     ResultRow row{{"cell", std::uint64_t{i + 1}}, {"file", cell.file}};
     for (std::size_t k = 0; k < plan.paths.size(); ++k)
       row.push_back({plan.paths[k], "", cell.values[k]});
@@ -215,9 +273,7 @@ ResultTable cell_table(const SweepResult& result, std::size_t most) {
                 {"ok", sum.ok},
                 {"failed_share", "failed", share_cell(requests.failed.count(), requests.count())},
                 {"open_share", "open", share_cell(sum.open, sum.invoked)},
-                {"ok_per_second", "ok/s",
-                 number_cell(fixed_point(
-                     static_cast<std::int64_t>(requests.throughput.milli() + 50) / 100, 1))},
+                {"ok_per_second", "ok/s", throughput_cell(requests)},
                 {"crashes", sum.crashes},
                 {"dropped", sum.dropped},
                 {"faults", sum.faults},
@@ -229,9 +285,9 @@ ResultTable cell_table(const SweepResult& result, std::size_t most) {
     table.rows.push_back(std::move(row));
   }
   table.add_caveats_of_cells();
-  if (most < plan.cells.size())
+  if (max_cells < plan.cells.size())
     table.footnotes.push_back(
-        formatted("and {} more in grid.csv", with_commas(plan.cells.size() - most)));
+        formatted("and {} more in grid.csv", with_commas(plan.cells.size() - max_cells)));
   if (result.sum().metrics.requests.failed.count() > 0)
     table.footnotes.emplace_back(failures_count);
   if (has_backlog)
@@ -240,17 +296,13 @@ ResultTable cell_table(const SweepResult& result, std::size_t most) {
   return table;
 }
 
-ResultTable metric_table(const SweepResult& result, std::size_t most) {
+ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
   const SweepPlan& plan = result.plan();
   ResultTable table;
   for (std::size_t k = 0; k < plan.metrics.size(); ++k) {
     const Metric& metric = plan.metrics[k];
-    const MetricEstimate all = result.sum().metrics.estimate(plan.metrics, k);
-    const WideSigned usual = metric.name == "availability" ? scale_of(metric.unit) << fine_bits : 0;
-    const bool is_dull =
-        metric.is_pooled || is_shown_on_request(metric.name) || all.runs == 0 || all.value == usual;
-    if (is_dull && std::ranges::count(plan.asked_metrics, metric.name) == 0) continue;
-    for (std::size_t i = 0; i < std::min(plan.cells.size(), most); ++i) {
+    if (!is_worth_showing(result, k)) continue;
+    for (std::size_t i = 0; i < std::min(plan.cells.size(), max_cells); ++i) {
       const MetricEstimate value = result.totals().cells[i].metrics.estimate(plan.metrics, k);
       table.rows.push_back({{"", "metric", i == 0 ? metric.name : ""},
                             {"", plan.single() ? "" : "cell", label(plan, plan.cells[i])},
@@ -286,24 +338,24 @@ std::string to_text(const CorpusCase& each) {
   return {};
 }
 
-std::string shortfall(const SweepPart& part) {
+std::string early_stop_text(const SweepPart& part) {
   const SeedList seeds = SeedList::parse(part.plan.seeds);
   const SweepRuns runs(part.plan.cells.size(), seeds);
-  const std::string made = with_commas(part.rows) + " of " + with_commas(runs.size(part.shard));
+  const std::string progress = with_commas(part.rows) + " of " + with_commas(runs.size(part.shard));
   switch (part.ended) {
     case SweepEnd::all_made:
       return {};
     case SweepEnd::covered:
-      return made + "; every coverage goal was reached";
+      return progress + "; every coverage goal was reached";
     case SweepEnd::at_failure:
-      return made + ": --fail-fast ended it at the first violation";
+      return progress + ": --fail-fast ended it at the first violation";
     case SweepEnd::time_over:
-      return made + ": time ran out";
+      return progress + ": time ran out";
     case SweepEnd::running:
     case SweepEnd::interrupted:
       break;
   }
-  return made + ": it was interrupted; --resume continues";
+  return progress + ": it was interrupted; --resume continues";
 }
 
 }  // namespace ballast

@@ -9,33 +9,39 @@
 
 namespace ballast {
 
-// The verdict in capitals, or missed_word.
+// Returns the first word of the headline: the verdict in capitals, or missed_word.
 std::string verdict_word(const SweepResult& result);
 
-// "0 violations in 1,000 runs: failure probability < 0.3 % per run, at 95 % confidence".
-// If the corpus decides the verdict, the claim begins with that.
+// Returns the rest of the headline, such as "0 violations in 1,000 runs: failure probability < 0.3
+// % per run, at 95 % confidence". If a missed bound or a corpus entry has failed the sweep, the
+// claim reports that instead of a probability.
 std::string claim(const SweepResult& result);
-// The runs of one failure among those with a verdict: "12 of 10,000 runs (95 % interval 0.06 % to
-// 0.21 %)".
-std::string share(const FailureKind& kind, const CellTotals& all);
-// The checks that no run decided, the inconclusive runs and the starved runs, a sentence each.
+// Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
+// 0.06 % to 0.21 %)".
+std::string failure_share_text(const FailureKind& kind, const CellTotals& all);
+// Returns the caveats to the claim, such as checks that no run decided, faults that met no request,
+// and inconclusive runs. Each is a sentence without its final period.
 std::vector<std::string> reservations(const SweepResult& result);
 // Lists the numbers of events, operations, elections and faults, as evidence of the work done.
-std::string exercised(const CellTotals& totals);
-// Says how many runs had an outage, and how long it was; empty if none had one.
+std::string exercised_text(const CellTotals& totals);
+// Gives the median and the maximum of the runs' longest outages, and counts the runs that ended in
+// an outage or without a leader. Returns an empty string if there is nothing to report.
 std::string outage_sentence(const SweepResult& result);
-// The number of runs by the length of their longest outage; no rows if none had one.
+// Returns a histogram of the longest outage of each run, without its empty buckets.
 ResultTable outage_table(const CellTotals& totals);
 
-// A row for each cell, up to `most`: the columns of grid.csv, and a few of them for people.
-ResultTable cell_table(const SweepResult& result, std::size_t most);
-// A row for each of these cells and each metric that was asked for or says more than cell_table().
-ResultTable metric_table(const SweepResult& result, std::size_t most);
-// All metrics of a cell, for files.
+// Returns a row for each of the first `max_cells` cells. grid.csv has all data of these rows; the
+// terminal and summary.md show a few columns.
+ResultTable cell_table(const SweepResult& result, std::size_t max_cells);
+// Returns a row for each metric and each of the first `max_cells` cells. Unless the user has asked
+// for them, it omits pooled metrics and uneventful values, such as zero lost writes.
+ResultTable metric_table(const SweepResult& result, std::size_t max_cells);
+// Returns a column for each metric of the plan. Only p50 and p99 have a heading for people.
 ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell);
 // Describes the outcome of a corpus entry.
 std::string to_text(const CorpusCase& each);
-// Explains why a sweep stopped early; empty if it finished all runs.
-std::string shortfall(const SweepPart& part);
+// Says how far a sweep came and why it stopped: "40 of 100: time ran out". Returns an empty string
+// if it ended because all runs were done.
+std::string early_stop_text(const SweepPart& part);
 
 }  // namespace ballast
