@@ -27,7 +27,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
         resumed_rows_(part.rows),
         part_(part),
         sink_(sink),
-        next_(part.next),
+        next_(part.next_run),
         taken_(part.rows) {}
 
   void run_all() {
@@ -115,7 +115,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       return sweep_row(loaded_.plan, run, cell, scenario, outcome, random_faults);
     };
     std::optional<SweepRow> row = once();
-    if (row && runs_.repeated(run)) {
+    if (row && runs_.is_repeated(run)) {
       const std::optional<SweepRow> second = once();
       row->repeated = true;
       row->diverged = second && second->csv != row->csv;
@@ -143,7 +143,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       const SweepRow& ready = first->second;
       sink_.append(csv_prefix(part_.plan, ready.cell) + ready.csv);
       part_.totals.add(ready);
-      part_.next = ready.run + 1;
+      part_.next_run = ready.run + 1;
       ++part_.rows;
       events_ += ready.events;
       if (part_.plan.until_covered && covers_all(part_.totals)) {
@@ -196,7 +196,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   void finish() {
-    if (part_.rows == total_) part_.next = runs_.size();
+    if (part_.rows == total_) part_.next_run = runs_.size();
     if (part_.ended != SweepEnd::at_failure && part_.ended != SweepEnd::covered) {
       part_.ended = part_.rows == total_ ? SweepEnd::all_made
                     : is_interrupted()   ? SweepEnd::interrupted

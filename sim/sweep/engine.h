@@ -56,7 +56,7 @@ struct EngineOptions {
   AbandonedRuns* abandoned = nullptr;  // must be set
 };
 
-// Continues from part.next until all runs are done, time runs out, the user interrupts, or the
+// Continues from part.next_run until all runs are done, time runs out, the user interrupts, or the
 // plan's stop condition holds. The first two abandon the runs under way. Those runs and all later
 // ones are not counted, so the counted runs form a prefix of the plan. Sets part.ended and
 // part.complete.

@@ -13,7 +13,7 @@ namespace ballast {
 namespace {
 
 // Whether the text is a plain folder name. An untrusted part.json must not point elsewhere.
-bool is_name(std::string_view text) {
+bool is_folder_name(std::string_view text) {
   return text.find('/') == std::string_view::npos &&
          text.find_first_not_of('.') != std::string_view::npos;
 }
@@ -37,17 +37,17 @@ std::string part_json(const SweepPart& part) { return utf8(to_json(part)) + "\n"
 
 std::optional<SweepPart> read_part(const std::string& text, const std::string& name,
                                    Problems& problems) {
-  const std::size_t before = problems.count();
+  const std::size_t earlier_problems = problems.count();
   const std::optional<Value> value = parse_json(text, name, problems);
   if (!value) return std::nullopt;
   Reader reader(problems, "part");
   SweepPart part;
-  if (!read(*value, part, reader) || problems.count() != before) return std::nullopt;
+  if (!read(*value, part, reader) || problems.count() != earlier_problems) return std::nullopt;
   const auto refuse = [&](std::string why) {
     problems.add(value->at, "not a part of a sweep: " + std::move(why));
     return std::nullopt;
   };
-  if (part.format != SweepPart::known_format) return refuse("its format is unknown");
+  if (part.format != SweepPart::current_format) return refuse("its format is unknown");
   if (part.shard.index > part.shard.count) return refuse("there is no such shard");
   if (part.plan.cells.empty() || part.totals.cells.size() != part.plan.cells.size()) {
     return refuse("its cells and its sums do not match");
@@ -74,11 +74,11 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
   if (failures != violated) return refuse("its failures do not match its violated runs");
   for (const FailureKind& kind : part.totals.kinds) {
     if (kind.cell >= part.plan.cells.size()) return refuse("a failure is in no cell");
-    if (!is_name(kind.id)) return refuse("a failure has an id that is not a folder name");
+    if (!is_folder_name(kind.id)) return refuse("a failure has an id that is not a folder name");
   }
-  const std::size_t slash = part.plan.place.find('/');
-  if (slash == std::string::npos || !is_name(part.plan.place.substr(0, slash)) ||
-      !is_name(part.plan.place.substr(slash + 1))) {
+  const std::size_t slash = part.plan.result_folder.find('/');
+  if (slash == std::string::npos || !is_folder_name(part.plan.result_folder.substr(0, slash)) ||
+      !is_folder_name(part.plan.result_folder.substr(slash + 1))) {
     return refuse("its directory is not inside results/");
   }
   SeedList seeds;
@@ -92,7 +92,7 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
 
 std::string csv_header(const SweepPlan& plan) {
   std::string text;
-  if (!plan.single()) {
+  if (!plan.is_single_scenario()) {
     text = "file,";
     for (const std::string& path : plan.paths) text += csv_field(path) + ",";
   }
@@ -100,10 +100,10 @@ std::string csv_header(const SweepPlan& plan) {
 }
 
 std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {
-  if (plan.single()) return {};
-  const SweepCell& held = plan.cells[static_cast<std::size_t>(cell)];
-  std::string text = csv_field(held.file) + ",";
-  for (const std::string& value : held.values) text += csv_field(value) + ",";
+  if (plan.is_single_scenario()) return {};
+  const SweepCell& row_cell = plan.cells[static_cast<std::size_t>(cell)];
+  std::string text = csv_field(row_cell.file) + ",";
+  for (const std::string& value : row_cell.values) text += csv_field(value) + ",";
   return text;
 }
 

@@ -19,17 +19,21 @@ namespace ballast {
 BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, covered);
 
 struct SweepPart {
-  static constexpr std::uint64_t known_format = 3;
+  static constexpr std::uint64_t current_format = 3;
 
-  std::uint64_t format = known_format;
+  std::uint64_t format = current_format;
   SweepPlan plan;
   Shard shard;
-  bool complete = false;  // all runs are done, or a stop condition was met
+  // A part is complete if all runs are done, or if --fail-fast or --until-covered has ended it.
+  bool complete = false;
   SweepEnd ended = SweepEnd::running;
-  std::uint64_t rows = 0;          // valid rows in runs.csv
-  std::uint64_t bytes = 0;         // valid length of runs.csv
-  std::uint64_t next = 0;          // the run at which to resume
-  std::vector<CorpusCase> corpus;  // only the first shard replays the corpus
+  // The totals cover this many rows and bytes of runs.csv; only `bytes` includes the header. A
+  // killed process may have written more, which a resumed sweep discards.
+  std::uint64_t rows = 0;
+  std::uint64_t bytes = 0;
+  // A resumed sweep continues at this run number; see SweepRuns.
+  std::uint64_t next_run = 0;
+  std::vector<CorpusCase> corpus;  // Only the first shard replays the corpus.
   SweepTotals totals;
 
   static constexpr auto fields = Fields{field("format", &SweepPart::format).needed(),
@@ -39,7 +43,7 @@ struct SweepPart {
                                         field("ended", &SweepPart::ended).needed(),
                                         field("rows", &SweepPart::rows).needed(),
                                         field("bytes", &SweepPart::bytes).needed(),
-                                        field("next", &SweepPart::next).needed(),
+                                        field("next", &SweepPart::next_run).needed(),
                                         field("corpus", &SweepPart::corpus).needed(),
                                         field("totals", &SweepPart::totals).needed()};
 };

@@ -14,7 +14,8 @@
 namespace ballast {
 namespace {
 
-// The built-in stores all have coverage goals, and checks of their own.
+// Returns SweepCell::decided_line. Only a user's own replicated store needs the advice. Built-in
+// stores have checks of their own, and are recognised by their coverage goals.
 std::string decided_line_of(const Scenario& scenario) {
   for (const Store& store : stores_of(scenario)) {
     const NodeGroup& group = *store.groups.front();
@@ -64,9 +65,9 @@ Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
 }
 
 std::string label(const SweepPlan& plan, const SweepCell& cell) {
-  bool several = plan.paths.empty();
-  for (const SweepCell& each : plan.cells) several = several || each.file != cell.file;
-  std::string text = several ? cell.file : "";
+  bool names_file = plan.paths.empty();
+  for (const SweepCell& each : plan.cells) names_file = names_file || each.file != cell.file;
+  std::string text = names_file ? cell.file : "";
   for (std::size_t i = 0; i < plan.paths.size(); ++i) {
     text += (text.empty() ? "" : " ") + plan.paths[i] + "=" + cell.values[i];
   }

@@ -16,17 +16,26 @@
 
 namespace ballast {
 
-// A cell is one scenario file at one point of the grid.
+// A cell is one scenario file at one point of the grid. For example, two files with `--vary
+// network.loss=0,0.1,0.2` make six cells.
 struct SweepCell {
   std::string file;
-  std::vector<std::string> values;     // one for each path of the grid
-  std::string name;                    // of the scenario
-  std::vector<std::string> arguments;  // "--set", "loss=2%", ...: turn the file into this cell
-  std::string digest;                  // of the resolved scenario and the profile
+  // The cell has one value for each of SweepPlan::paths.
+  std::vector<std::string> values;
+  // The scenario gives itself this name.
+  std::string name;
+  // These options turn the file into this cell. They come in pairs: "--set", "loss=2%".
+  std::vector<std::string> arguments;
+  // The digest covers the resolved scenario and the profile.
+  std::string digest;
   std::optional<Verdict> expect;
-  std::string profile;                  // the profile of random faults as JSON; empty for none
-  std::vector<std::string> notes = {};  // on the settings of the scenario
-  std::string decided_line = {};        // with which a user's store would state its decisions
+  // The profile of random faults is kept as JSON. It is empty if the sweep adds no faults.
+  std::string profile;
+  // The notes warn of settings that may not do what the user expects.
+  std::vector<std::string> notes = {};
+  // A user's replicated store could state its decisions with this line of code. The summary
+  // suggests the line if no run has stated any. It is empty if the advice does not apply.
+  std::string decided_line = {};
 
   static constexpr auto fields = Fields{field("file", &SweepCell::file).needed(),
                                         field("values", &SweepCell::values).needed(),
@@ -43,20 +52,27 @@ struct SweepCell {
 // All settings that affect the output of a sweep. Parts can be merged only if their plans are
 // equal.
 struct SweepPlan {
-  std::string tool;   // name and version
-  std::string build;  // digest of the executable; builds of one version may differ
+  // `tool` holds the name and the version. Two builds of one version may behave differently, so
+  // `build` holds a digest of the executable.
+  std::string tool;
+  std::string build;
   std::string seeds;
-  std::vector<std::string> paths;  // of the grid
+  // Each axis of the grid varies one setting, such as "network.loss".
+  std::vector<std::string> paths;
   std::vector<SweepCell> cells;
   std::vector<Metric> metrics;
-  std::vector<std::string> asked_metrics;  // those of --metrics and of `expect`
-  std::string corpus;                      // a directory; empty for none
-  std::string place;                       // the directory of the result below results/
+  // The user has named these metrics in --metrics or in `expect`, so tables always show them.
+  std::vector<std::string> asked_metrics;
+  // The sweep first replays the past failures in this directory, unless the name is empty.
+  std::string corpus;
+  // Without --out, the result goes to this folder below results/: "raft/sweep-1..100".
+  std::string result_folder;
   bool fail_fast = false;
   bool until_covered = false;
   bool expect_violation = false;
   std::uint64_t min_runs = 1;
-  TraceLevel trace = TraceLevel::messages;  // for the recorded failures
+  // The trace settings apply only when a failure is run again to record it.
+  TraceLevel trace = TraceLevel::messages;
   std::uint64_t trace_cap = 0;
 
   static constexpr auto fields =
@@ -68,7 +84,7 @@ struct SweepPlan {
              field("metrics", &SweepPlan::metrics).needed(),
              field("asked_metrics", &SweepPlan::asked_metrics).needed(),
              field("corpus", &SweepPlan::corpus).needed(),
-             field("place", &SweepPlan::place).needed(),
+             field("place", &SweepPlan::result_folder).needed(),
              field("fail_fast", &SweepPlan::fail_fast).needed(),
              field("until_covered", &SweepPlan::until_covered).needed(),
              field("expect_violation", &SweepPlan::expect_violation).needed(),
@@ -77,16 +93,16 @@ struct SweepPlan {
              field("trace_cap", &SweepPlan::trace_cap).needed()};
 
   // Whether the sweep has one file and no grid.
-  bool single() const { return cells.size() == 1 && paths.empty(); }
+  bool is_single_scenario() const { return cells.size() == 1 && paths.empty(); }
 };
 
-// A shard is the share of a sweep that one process runs. Runs are numbered by cell, then by seed;
-// shard I of N takes the numbers congruent to I - 1 modulo N. Every shard thus gets an equal share
-// of every cell.
+// A shard is the share of a sweep that one process runs. The runs are dealt to the shards in turn,
+// first all seeds of the first cell, then those of the second, and so on. Every shard thus gets an
+// equal share of every cell.
 struct Shard {
-  static constexpr std::uint64_t most = 100'000;
+  static constexpr std::uint64_t max_count = 100'000;
 
-  std::uint64_t index = 1;  // from 1 to count
+  std::uint64_t index = 1;  // Shards are numbered from 1 to `count`.
   std::uint64_t count = 1;
 
   // Returns the name of the shard's directory: "3-of-8".
@@ -94,7 +110,7 @@ struct Shard {
 
   static constexpr auto fields =
       Fields{field("index", &Shard::index).at_least(1).needed(),
-             field("count", &Shard::count).at_least(1).at_most(most).needed()};
+             field("count", &Shard::count).at_least(1).at_most(max_count).needed()};
   friend bool operator==(const Shard&, const Shard&) = default;
 };
 
@@ -109,34 +125,39 @@ class SweepRuns {
   std::uint64_t seed(std::uint64_t run) const { return seeds_[run / cells_]; }
   // Returns the shard, from 1 to `count`, to which a run belongs.
   std::uint64_t shard(std::uint64_t run, std::uint64_t count) const {
-    return serial(run) % count + 1;
+    return cell_major_index(run) % count + 1;
   }
-  bool belongs(std::uint64_t run, const Shard& of) const {
-    return shard(run, of.count) == of.index;
+  bool belongs(std::uint64_t run, const Shard& owner) const {
+    return shard(run, owner.count) == owner.index;
   }
   // Counts the runs of a shard.
   std::uint64_t size(const Shard& shard) const {
     return (size() + shard.count - shard.index) / shard.count;
   }
   // Whether the run is executed twice, to check determinism.
-  bool repeated(std::uint64_t run) const { return serial(run) % repeat_every == 0; }
+  bool is_repeated(std::uint64_t run) const { return cell_major_index(run) % repeat_every == 0; }
 
  private:
   // About 5 % of the runs are repeated. A prime spreads them evenly over the shards.
   static constexpr std::uint64_t repeat_every = 19;
 
-  // See Shard.
-  std::uint64_t serial(std::uint64_t run) const { return cell(run) * seeds_.size() + run / cells_; }
+  // Numbers the runs by cell first, and then by seed. If shards were dealt by run number, each of
+  // two shards would get just one of two cells.
+  std::uint64_t cell_major_index(std::uint64_t run) const {
+    return cell(run) * seeds_.size() + run / cells_;
+  }
 
   std::uint64_t cells_;
   SeedList seeds_;
 };
 
+// A plan together with the scenarios that are needed to run it.
 struct LoadedPlan {
   SweepPlan plan;
-  std::vector<Scenario> scenarios;               // by cell
-  std::vector<std::optional<Profile>> profiles;  // by cell
-  std::vector<CalmRuns> calm_runs;               // by cell
+  // These three vectors have one element for each of plan.cells.
+  std::vector<Scenario> scenarios;
+  std::vector<std::optional<Profile>> profiles;
+  std::vector<CalmRuns> calm_runs;
   SeedList seeds;
 
   // Adds a cell whose file, values and arguments are set, and derives its other members. REQUIRES
@@ -155,8 +176,9 @@ struct LoadedPlan {
 // files or no grid.
 std::string label(const SweepPlan& plan, const SweepCell& cell);
 
-// The cell's arguments for a shell, each with a leading space. --program is consent, and a cell may
-// come from a stranger's part, so the reader must give the command in the variable PROGRAM.
+// Quotes the cell's arguments for a shell, each with a leading space. The value of --program is
+// replaced by the shell variable PROGRAM. That option allows a command to run, and the cell may
+// come from an untrusted part.json, so the user must supply the command.
 std::string printed_arguments(const SweepCell& cell);
 
 // Returns the command that repeats one run: "ballast run FILE --seed N ...".

@@ -21,30 +21,31 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
 
 Verdict SweepResult::verdict() const {
   Verdict verdict = Verdict::held;
-  if (doubt() || sum_.judged() == 0 || too_few() || lacks_goals()) {
+  if (why_inconclusive() || sum_.judged() == 0 || has_too_few_runs() || lacks_goals()) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {
     if (each.result == CorpusResult::regression) return Verdict::violated;
-    if (!is_good(each.result)) verdict = Verdict::inconclusive;
+    if (!is_passing(each.result)) verdict = Verdict::inconclusive;
   }
   return sum_.violated > 0 ? Verdict::violated : verdict;
 }
 
-std::optional<Example> SweepResult::doubt() const {
+std::optional<Example> SweepResult::why_inconclusive() const {
   std::optional<Example> first;
   for (const CellTotals& cell : totals().cells) {
-    if (cell.doubt() && (!first || cell.doubt()->run < first->run)) first = cell.doubt();
+    if (cell.why_inconclusive() && (!first || cell.why_inconclusive()->run < first->run))
+      first = cell.why_inconclusive();
   }
   return first;
 }
 
 SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
   CellTotals all;
-  bool to_violate = false;
-  std::uint64_t shown = 0;  // expected violations
-  bool doubted = false;
-  bool unclear = false;  // unexpectedly so
+  bool expects_violation = false;
+  std::uint64_t expected_violations = 0;
+  bool has_inconclusive_cell = false;
+  bool is_unexpectedly_inconclusive = false;
   for (std::size_t i = 0; i < plan().cells.size(); ++i) {
     if (plan().cells[i].file != name) continue;
     const std::optional<Verdict>& expected = plan().cells[i].expect;
@@ -53,20 +54,24 @@ SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
     all.violated += cell.violated;
     all.inconclusive += cell.inconclusive;
     all.missed += cell.missed;
-    if (expected == Verdict::violated) shown += cell.as_expected;
-    doubted = doubted || cell.doubt();
-    unclear = unclear || (cell.doubt() && expected != Verdict::inconclusive);
-    to_violate = to_violate || expected == Verdict::violated;
+    if (expected == Verdict::violated) expected_violations += cell.as_expected;
+    has_inconclusive_cell = has_inconclusive_cell || cell.why_inconclusive();
+    is_unexpectedly_inconclusive = is_unexpectedly_inconclusive ||
+                                   (cell.why_inconclusive() && expected != Verdict::inconclusive);
+    expects_violation = expects_violation || expected == Verdict::violated;
   }
   if (plan().expect_violation) {
     if (all.violated > 0) return FileVerdict::as_expected;
-    return all.held > 0 && !doubted ? FileVerdict::held_instead : FileVerdict::inconclusive;
+    return all.held > 0 && !has_inconclusive_cell ? FileVerdict::held_unexpectedly
+                                                  : FileVerdict::inconclusive;
   }
-  if (all.violated > shown) return FileVerdict::violated;
-  if (all.missed > 0) return FileVerdict::missed;
-  if (shown > 0) return FileVerdict::as_expected;
-  if (to_violate && all.held > 0) return FileVerdict::held_instead;
-  return all.runs() == 0 || unclear ? FileVerdict::inconclusive : FileVerdict::as_expected;
+  if (all.violated > expected_violations) return FileVerdict::violated;
+  if (all.missed > 0) return FileVerdict::missed_bound;
+  // A bug need not show with every seed, so one expected violation is enough for the whole file.
+  if (expected_violations > 0) return FileVerdict::as_expected;
+  if (expects_violation && all.held > 0) return FileVerdict::held_unexpectedly;
+  return all.runs() == 0 || is_unexpectedly_inconclusive ? FileVerdict::inconclusive
+                                                         : FileVerdict::as_expected;
 }
 
 bool SweepResult::as_expected() const {
@@ -77,16 +82,16 @@ bool SweepResult::as_expected() const {
 // A sweep of one run is exempt, because no single run reaches every goal.
 std::size_t SweepResult::missed_goals() const {
   if (sum_.runs() <= 1) return 0;
-  std::vector<GoalTotal> asked;
+  std::vector<GoalTotal> goals;
   for (std::size_t i = 0; i < plan().cells.size(); ++i) {
-    if (!plan().cells[i].profile.empty()) add_goals(asked, part_.totals.cells[i].goals);
+    if (!plan().cells[i].profile.empty()) add_goals(goals, part_.totals.cells[i].goals);
   }
   return static_cast<std::size_t>(
-      std::count_if(asked.begin(), asked.end(),
+      std::count_if(goals.begin(), goals.end(),
                     [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
 }
 
-bool is_good(CorpusResult result) {
+bool is_passing(CorpusResult result) {
   return result == CorpusResult::held || result == CorpusResult::reproduced ||
          result == CorpusResult::same_violation || result == CorpusResult::skipped ||
          result == CorpusResult::stale;

@@ -9,7 +9,7 @@
 
 namespace ballast {
 
-// A whole sweep, from one process or from merged parts.
+// A whole sweep, from one process or from merged parts. The SweepPart must outlive this object.
 class SweepResult {
  public:
   explicit SweepResult(const SweepPart& part);
@@ -19,34 +19,38 @@ class SweepResult {
   const SweepTotals& totals() const { return part_.totals; }
   const CellTotals& sum() const { return sum_; }
 
-  // The sweep is violated if any run is. Otherwise it is inconclusive if it has a doubt, if it has
-  // too few runs, or if it lacks goals.
+  // The sweep is violated if any run is, or if a fixed failure of the corpus is back. Otherwise it
+  // is inconclusive if a cell is, if a corpus entry does not pass, or if it lacks runs or goals.
+  // This verdict ignores what the scenarios expect; see FileVerdict for that.
   Verdict verdict() const;
-  // The first of the cells' doubts; see CellTotals::doubt().
-  std::optional<Example> doubt() const;
+  // Returns the earliest run that makes its cell inconclusive; see CellTotals::why_inconclusive().
+  std::optional<Example> why_inconclusive() const;
   // Counts the demanded coverage goals that no run with random faults reached. Cells with only
   // hand-written faults are not expected to reach every goal.
   std::size_t missed_goals() const;
   // Missed goals are advice, unless the user has asked for them with --until-covered.
   bool lacks_goals() const { return plan().until_covered && missed_goals() > 0; }
-  bool too_few() const { return sum_.runs() < plan().min_runs; }
+  bool has_too_few_runs() const { return sum_.runs() < plan().min_runs; }
 
   // Compares all cells of a file with the expectation: --expect violation, else the scenario's
   // `expect`, else that every run holds.
   enum class FileVerdict : std::uint8_t {
     as_expected,
-    violated,
-    missed,
-    held_instead,
+    violated,           // A run has a violation that was not expected.
+    missed_bound,       // A run has missed a bound of `expect`.
+    held_unexpectedly,  // A violation was expected, but no run has one.
     inconclusive
   };
   struct File {
     std::string name;
     FileVerdict verdict = FileVerdict::as_expected;
   };
-  const std::vector<File>& files() const { return files_; }  // in command-line order
-  FileVerdict verdict_of(const SweepCell& cell) const;       // of the cell's file
-  bool as_expected() const;                                  // true if every file is
+  // Returns the files in the order of the command line.
+  const std::vector<File>& files() const { return files_; }
+  // Returns the verdict of the file to which the cell belongs.
+  FileVerdict verdict_of(const SweepCell& cell) const;
+  // Whether every file is as expected.
+  bool as_expected() const;
 
  private:
   FileVerdict judge_file(std::string_view name) const;
@@ -57,6 +61,6 @@ class SweepResult {
 };
 
 // Whether a corpus entry leaves the verdict of the sweep as it is.
-bool is_good(CorpusResult result);
+bool is_passing(CorpusResult result);
 
 }  // namespace ballast

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sim/base/assert.h"
 #include "sim/base/read.h"
 #include "sim/base/text.h"
 #include "sim/output/result.h"
@@ -13,18 +14,19 @@ namespace ballast {
 namespace {
 
 // Keeps the example with the lower run number.
-void keep_first(std::optional<Example>& kept, const std::optional<Example>& other) {
+void keep_earliest(std::optional<Example>& kept, const std::optional<Example>& other) {
   if (other && (!kept || other->run < kept->run)) kept = other;
 }
 
 // Lists the kinds of faults that fired, in order. Random faults are too many to list.
 std::string fired_faults(const RunOutcome& outcome, bool random_faults) {
   if (random_faults) return "random faults";
-  std::string how;
+  std::string fault_kinds;
   for (const FiredFault& each : outcome.faults) {
-    if (each.fired) how += (how.empty() ? "" : ", ") + std::string(name_of(each.fault.action));
+    if (each.fired)
+      fault_kinds += (fault_kinds.empty() ? "" : ", ") + std::string(name_of(each.fault.action));
   }
-  return how.empty() ? "no fault" : how;
+  return fault_kinds.empty() ? "no fault" : fault_kinds;
 }
 
 ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutcome& outcome) {
@@ -87,7 +89,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   if (outcome.verdict == Verdict::violated) {
     const Violation& first = outcome.violations.front();
     row.property = first.property;
-    row.how = fired_faults(outcome, random_faults);
+    row.fault_kinds = fired_faults(outcome, random_faults);
     row.failure = failure_id(cause_of(scenario, outcome));
     row.sentence = first.sentence.brief(scenario.server_count());
   } else if (outcome.verdict == Verdict::inconclusive) {
@@ -108,13 +110,13 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.dropped = outcome.counters.all_dropped();
   for (const FiredFault& fault : outcome.faults) row.faults += fault.fired;
   row.as_expected = outcome.as_expected;
-  if (!outcome.missed.empty()) row.missed = outcome.missed.front();
+  if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front();
   row.has_idle_faults = outcome.idle_faults > 0;
   row.metrics.add(plan.metrics, metrics_of(outcome), run / plan.cells.size());
   row.failovers = outcome.failovers;
   row.ends_in_failover = outcome.ends_in_failover;
   row.ends_in_outage = outcome.ends_in_outage;
-  row.outage = outcome.outage;
+  row.longest_outage = outcome.outage;
   row.recovery = outcome.recovery;
   row.goals = outcome.goals;
   row.warnings = outcome.warnings;
@@ -134,20 +136,20 @@ void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more) 
     }
     known->runs += each.runs;
     known->count += each.count;
-    known->open += each.open;
+    known->reachable_runs += each.reachable_runs;
     known->demanded = known->demanded || each.demanded;
   }
 }
 
-void CellTotals::add_program_notes(const std::vector<std::string>& their_warnings,
-                                   const std::vector<std::string>& their_unused) {
-  for (const std::string& warning : their_warnings) {
+void CellTotals::add_program_notes(const std::vector<std::string>& new_warnings,
+                                   const std::vector<std::string>& new_unused) {
+  for (const std::string& warning : new_warnings) {
     const auto place = std::ranges::lower_bound(warnings, warning);
     if (place == warnings.end() || *place != warning) warnings.insert(place, warning);
   }
-  if (runs() == 0) unused = their_unused;
-  std::erase_if(
-      unused, [&](const std::string& each) { return std::ranges::count(their_unused, each) == 0; });
+  if (runs() == 0) unused = new_unused;
+  std::erase_if(unused,
+                [&](const std::string& each) { return std::ranges::count(new_unused, each) == 0; });
 }
 
 void CellTotals::add(const SweepRow& row) {
@@ -158,18 +160,18 @@ void CellTotals::add(const SweepRow& row) {
       break;
     case Verdict::violated:
       ++violated;
-      keep_first(first_violated, example_of(row));
+      keep_earliest(first_violated, example_of(row));
       break;
     case Verdict::inconclusive:
       ++inconclusive;
       starved += row.starved;
-      keep_first(row.starved ? first_starved : first_inconclusive, example_of(row));
+      keep_earliest(row.starved ? first_starved : first_inconclusive, example_of(row));
       break;
   }
   as_expected += row.as_expected;
-  if (!row.missed.empty()) {
+  if (!row.missed_bound.empty()) {
     ++missed;
-    keep_first(first_missed, Example{row.run, row.seed, row.missed, {}});
+    keep_earliest(first_missed, Example{row.run, row.seed, row.missed_bound, {}});
   }
   events += row.events;
   sim_ns += row.sim_ns;
@@ -181,36 +183,40 @@ void CellTotals::add(const SweepRow& row) {
   crashes += row.crashes;
   dropped += row.dropped;
   faults += row.faults;
-  with_idle_faults += row.has_idle_faults;
+  runs_with_idle_faults += row.has_idle_faults;
   metrics.add(row.metrics);
   failovers.add(row.failovers);
-  open_failovers += row.ends_in_failover;
-  if (row.outage) {
+  runs_ending_in_failover += row.ends_in_failover;
+  if (row.longest_outage) {
     Histogram one;
-    one.record(row.outage->downtime());
+    one.record(row.longest_outage->downtime());
     add_outages(one, Example{row.run, row.seed, {}, {}});
-    final_outages += row.ends_in_outage;
+    runs_ending_in_outage += row.ends_in_outage;
   }
   if (row.recovery) recoveries.record(*row.recovery);
   for (const CheckTally& each : row.undecided) {
     add_undecided({each.property, 1, {row.run, row.seed, each.why_undecided, {}}});
   }
+  // All runs of a cell list their goals in the same order, so the index identifies a goal.
   if (goals.empty()) {
     for (const GoalTally& each : row.goals) {
-      goals.push_back(
-          {std::string(each.algorithm), std::string(each.goal), 0, 0, 0, each.demanded});
+      goals.push_back({.algorithm = std::string(each.algorithm),
+                       .goal = std::string(each.goal),
+                       .demanded = each.demanded});
     }
   }
   for (std::size_t i = 0; i < row.goals.size(); ++i) {
     goals[i].runs += row.goals[i].count > 0;
     goals[i].count += row.goals[i].count;
-    goals[i].open += row.goals[i].open;
+    goals[i].reachable_runs += row.goals[i].open;
   }
 }
 
 void CellTotals::add_outages(const Histogram& more, const std::optional<Example>& worst) {
+  // Among equally long outages, the earliest run wins, so that the order of the parts does
+  // not matter.
   if (more.max() > outages.max()) worst_outage.reset();
-  if (more.max() >= outages.max()) keep_first(worst_outage, worst);
+  if (more.max() >= outages.max()) keep_earliest(worst_outage, worst);
   outages.add(more);
 }
 
@@ -234,7 +240,7 @@ void CellTotals::add(const CellTotals& other) {
   starved += other.starved;
   as_expected += other.as_expected;
   missed += other.missed;
-  keep_first(first_missed, other.first_missed);
+  keep_earliest(first_missed, other.first_missed);
   events += other.events;
   sim_ns += other.sim_ns;
   invoked += other.invoked;
@@ -245,16 +251,16 @@ void CellTotals::add(const CellTotals& other) {
   crashes += other.crashes;
   dropped += other.dropped;
   faults += other.faults;
-  keep_first(first_violated, other.first_violated);
-  keep_first(first_inconclusive, other.first_inconclusive);
-  keep_first(first_starved, other.first_starved);
+  keep_earliest(first_violated, other.first_violated);
+  keep_earliest(first_inconclusive, other.first_inconclusive);
+  keep_earliest(first_starved, other.first_starved);
   for (const UndecidedTotal& each : other.undecided) add_undecided(each);
-  with_idle_faults += other.with_idle_faults;
+  runs_with_idle_faults += other.runs_with_idle_faults;
   metrics.add(other.metrics);
   failovers.add(other.failovers);
   add_outages(other.outages, other.worst_outage);
-  final_outages += other.final_outages;
-  open_failovers += other.open_failovers;
+  runs_ending_in_outage += other.runs_ending_in_outage;
+  runs_ending_in_failover += other.runs_ending_in_failover;
   recoveries.add(other.recoveries);
   add_goals(goals, other.goals);
 }
@@ -267,21 +273,23 @@ void SweepTotals::add(const SweepRow& row) {
   if (FailureKind* known = find(row.failure)) {
     ++known->runs;
   } else {
-    kinds.push_back({row.failure, row.property, row.how, 1, row.cell, example_of(row), {}});
+    kinds.push_back({row.failure, row.property, row.fault_kinds, 1, row.cell, example_of(row), {}});
   }
 }
 
 FailureKind* SweepTotals::find(const std::string& id) {
-  for (std::size_t i = places_.size(); i < kinds.size(); ++i) places_.emplace(kinds[i].id, i);
-  const auto place = places_.find(id);
-  return place == places_.end() ? nullptr : &kinds[place->second];
+  for (std::size_t i = index_by_id_.size(); i < kinds.size(); ++i)
+    index_by_id_.emplace(kinds[i].id, i);
+  const auto place = index_by_id_.find(id);
+  return place == index_by_id_.end() ? nullptr : &kinds[place->second];
 }
 
 void SweepTotals::add(const SweepTotals& other) {
+  SIM_ASSERT(cells.size() == other.cells.size(), "the parts of a sweep have the same cells");
   for (std::size_t i = 0; i < cells.size(); ++i) cells[i].add(other.cells[i]);
   repeated += other.repeated;
   diverged += other.diverged;
-  keep_first(first_diverged, other.first_diverged);
+  keep_earliest(first_diverged, other.first_diverged);
   for (const FailureKind& kind : other.kinds) {
     FailureKind* known = find(kind.id);
     if (known == nullptr) {
@@ -295,12 +303,12 @@ void SweepTotals::add(const SweepTotals& other) {
   std::stable_sort(kinds.begin(), kinds.end(), [](const FailureKind& a, const FailureKind& b) {
     return a.first.run < b.first.run;
   });
-  places_.clear();
+  index_by_id_.clear();
 }
 
 void SweepTotals::note_divergence(const Example& example) {
   ++diverged;
-  keep_first(first_diverged, example);
+  keep_earliest(first_diverged, example);
 }
 
 CellTotals SweepTotals::sum() const {
@@ -315,16 +323,16 @@ std::vector<GoalTotal> SweepTotals::goals() const {
   return all;
 }
 
-void SweepTotals::join_same_kinds() {
-  if (written() < kinds.size()) return;
-  places_.clear();
+void SweepTotals::join_kinds_by_signature() {
+  if (recorded_kinds() < kinds.size()) return;
+  index_by_id_.clear();
   for (FailureKind& kind : std::exchange(kinds, {})) {
     const auto first = std::ranges::find(kinds, kind.signature, &FailureKind::signature);
     if (first == kinds.end() || kind.signature.empty()) {
       kinds.push_back(std::move(kind));
     } else {
       first->runs += kind.runs;
-      first->same.push_back(kind.id);
+      first->joined_ids.push_back(kind.id);
     }
   }
 }

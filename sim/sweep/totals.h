@@ -16,40 +16,49 @@ namespace ballast {
 
 // The summary of one run.
 struct SweepRow {
-  std::uint64_t run = 0;  // see SweepRuns
+  std::uint64_t run = 0;  // See SweepRuns.
   std::uint64_t cell = 0;
   std::uint64_t seed = 0;
   Verdict verdict = Verdict::inconclusive;
-  std::string failure;      // the failure_id() of a violation
-  std::string property;     // the first violated property
-  std::string how;          // the kinds of faults that fired
-  std::string sentence;     // the violation, or why the run is inconclusive
-  std::string missed;       // the first bound of `expect` that the run has missed
-  std::string csv;          // the row from the column `seed` on, with a newline
-  bool as_expected = true;  // by the scenario
-  bool starved = false;     // see RunOutcome::is_starved()
+  std::string failure;  // A violated run has its failure_id() here.
+  // A violated run names its first violated property, and the kinds of faults that fired:
+  // "partition, crash", "random faults" or "no fault".
+  std::string property;
+  std::string fault_kinds;
+  // The sentence describes the violation, or says why the run is inconclusive.
+  std::string sentence;
+  // Describes the first bound of `expect` that the run has missed, if there is one.
+  std::string missed_bound;
+  // Holds the line of runs.csv from the column `seed` on, with its newline.
+  std::string csv;
+  // Whether the run has the verdict that its scenario expects.
+  bool as_expected = true;
+  bool starved = false;  // See RunOutcome::is_starved().
+  // Some runs are executed twice to check determinism. They have diverged if the two lines of
+  // runs.csv differ.
   bool repeated = false;
-  bool diverged = false;  // the repetition had another outcome
+  bool diverged = false;
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
-  std::uint64_t open = 0;  // at the end of a run
+  std::uint64_t open = 0;  // These operations had no outcome when their run ended.
   std::uint64_t elections = 0;
   std::uint64_t decisions = 0;
   std::uint64_t crashes = 0;
   std::uint64_t dropped = 0;
   std::uint64_t faults = 0;
-  bool has_idle_faults = false;  // see RunOutcome::idle_faults
-  MetricTotals metrics;          // those of SweepPlan::metrics
+  bool has_idle_faults = false;  // See RunOutcome::idle_faults.
+  MetricTotals metrics;          // The order is that of SweepPlan::metrics.
   Histogram failovers;
   bool ends_in_failover = false;
   bool ends_in_outage = false;
-  std::optional<Outage> outage;  // the longest
+  std::optional<Outage> longest_outage;
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
-  std::vector<CheckTally> undecided;          // the checks that decided nothing, and say why
-  std::vector<std::string> warnings, unused;  // see RunOutcome
+  // These checks have decided nothing in this run, and give a reason.
+  std::vector<CheckTally> undecided;
+  std::vector<std::string> warnings, unused;  // See RunOutcome.
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
@@ -63,26 +72,27 @@ struct Example {
   std::uint64_t run = 0;
   std::uint64_t seed = 0;
   std::string sentence;
-  std::string failure;  // the failure_id() of a violation
+  std::string failure;  // A violated run has its failure_id() here.
   static constexpr auto fields = Fields{
       field("run", &Example::run).needed(), field("seed", &Example::seed).needed(),
       field("sentence", &Example::sentence).needed(), field("failure", &Example::failure).needed()};
 };
 
-// The totals of one coverage goal.
+// The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's
+// options may rule a goal out, so it counts as missed only if some run could have reached it.
 struct GoalTotal {
   std::string algorithm;
   std::string goal;
-  std::uint64_t runs = 0;   // runs that reached the goal
-  std::uint64_t count = 0;  // times reached, over all runs
-  std::uint64_t open = 0;   // runs whose options made the goal reachable
-  bool demanded = true;     // see GoalTally
-  bool is_missed() const { return count == 0 && open > 0; }
+  std::uint64_t runs = 0;
+  std::uint64_t count = 0;
+  std::uint64_t reachable_runs = 0;
+  bool demanded = true;  // See GoalTally.
+  bool is_missed() const { return count == 0 && reachable_runs > 0; }
   static constexpr auto fields = Fields{field("algorithm", &GoalTotal::algorithm).needed(),
                                         field("goal", &GoalTotal::goal).needed(),
                                         field("runs", &GoalTotal::runs).needed(),
                                         field("count", &GoalTotal::count).needed(),
-                                        field("open", &GoalTotal::open).needed(),
+                                        field("open", &GoalTotal::reachable_runs).needed(),
                                         field("demanded", &GoalTotal::demanded).needed()};
 };
 // Adds `more` to `sum`, matching the goals by algorithm and name.
@@ -98,18 +108,22 @@ struct UndecidedTotal {
                                         field("first", &UndecidedTotal::first).needed()};
 };
 
+// The totals over the runs of one cell, or of several cells together.
 struct CellTotals {
+  // The first six members count runs. Each run is held, violated or inconclusive. `starved` is a
+  // part of `inconclusive`. `as_expected` counts the runs with the verdict that their scenario
+  // expects, and `missed` those that missed a bound of `expect`.
   std::uint64_t held = 0;
   std::uint64_t violated = 0;
   std::uint64_t inconclusive = 0;
-  std::uint64_t starved = 0;      // of the inconclusive runs
-  std::uint64_t as_expected = 0;  // runs with the verdict that their scenario expects
-  std::uint64_t missed = 0;       // runs that missed a bound of `expect`
+  std::uint64_t starved = 0;
+  std::uint64_t as_expected = 0;
+  std::uint64_t missed = 0;
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
-  std::uint64_t open = 0;  // at the end of a run
+  std::uint64_t open = 0;  // These operations had no outcome when their run ended.
   std::uint64_t elections = 0;
   std::uint64_t decisions = 0;
   std::uint64_t crashes = 0;
@@ -117,30 +131,36 @@ struct CellTotals {
   std::uint64_t faults = 0;
   std::optional<Example> first_violated;
   std::optional<Example> first_missed;
-  std::optional<Example> first_inconclusive;  // of those that were not starved
+  std::optional<Example> first_inconclusive;  // It is never a starved run.
   std::optional<Example> first_starved;
-  std::vector<UndecidedTotal> undecided;  // sorted by check
-  std::uint64_t with_idle_faults = 0;     // runs
-  MetricTotals metrics;                   // those of SweepPlan::metrics
+  std::vector<UndecidedTotal> undecided;  // They are sorted by the name of the check.
+  std::uint64_t runs_with_idle_faults = 0;
+  MetricTotals metrics;  // The order is that of SweepPlan::metrics.
   Histogram failovers;
-  Histogram outages;                 // the longest of each run
-  std::uint64_t final_outages = 0;   // runs that ended during an outage
-  std::uint64_t open_failovers = 0;  // runs that ended during a failover
+  Histogram outages;  // Each run contributes its longest outage.
+  std::uint64_t runs_ending_in_outage = 0;
+  std::uint64_t runs_ending_in_failover = 0;
   std::optional<Example> worst_outage;
-  Histogram recoveries;  // from healing to the first answer in the liveness check
+  Histogram recoveries;  // See RunOutcome::recovery.
   std::vector<GoalTotal> goals;
-  std::vector<std::string> warnings;  // of any run, sorted
-  std::vector<std::string> unused;    // in every run
+  // Programs and real servers report these. A warning is kept, in sorted order, if any run has it.
+  // A file or pattern counts as unused only if it was unused in every run.
+  std::vector<std::string> warnings;
+  std::vector<std::string> unused;
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
   std::uint64_t judged() const { return held + violated; }
   // Without a fault, a failed request or a failover, the outages are only the usual waits.
   bool had_trouble() const {
-    return faults + metrics.requests.failed.count() + failovers.count() + open_failovers > 0;
+    return faults + metrics.requests.failed.count() + failovers.count() + runs_ending_in_failover >
+           0;
   }
-  // The first run that keeps this cell from a pass without being violated; nothing if there is
-  // none. A starved run is one only if no run has shown the work that it lacks.
-  const std::optional<Example>& doubt() const {
+  // Returns the first run that makes this cell inconclusive, if there is one.
+  //
+  // A starved run did too little work for a verdict, which random faults cause now and then. So a
+  // cell with 99 held runs and a starved one holds, but a cell with only starved runs does not. A
+  // single run that is inconclusive for any other reason is enough.
+  const std::optional<Example>& why_inconclusive() const {
     return first_inconclusive || judged() > 0 ? first_inconclusive : first_starved;
   }
   void add(const SweepRow& row);
@@ -168,11 +188,11 @@ struct CellTotals {
              field("first_inconclusive", &CellTotals::first_inconclusive).needed(),
              field("first_starved", &CellTotals::first_starved).needed(),
              field("undecided", &CellTotals::undecided).needed(),
-             field("with_idle_faults", &CellTotals::with_idle_faults).needed(),
+             field("with_idle_faults", &CellTotals::runs_with_idle_faults).needed(),
              field("failovers", &CellTotals::failovers).needed(),
              field("outages", &CellTotals::outages).needed(),
-             field("final_outages", &CellTotals::final_outages).needed(),
-             field("open_failovers", &CellTotals::open_failovers).needed(),
+             field("final_outages", &CellTotals::runs_ending_in_outage).needed(),
+             field("open_failovers", &CellTotals::runs_ending_in_failover).needed(),
              field("worst_outage", &CellTotals::worst_outage).needed(),
              field("recoveries", &CellTotals::recoveries).needed(),
              field("coverage", &CellTotals::goals).needed(),
@@ -183,62 +203,72 @@ struct CellTotals {
  private:
   void add_outages(const Histogram& more, const std::optional<Example>& worst);
   // REQUIRES that the new runs are not counted yet.
-  void add_program_notes(const std::vector<std::string>& their_warnings,
-                         const std::vector<std::string>& their_unused);
+  void add_program_notes(const std::vector<std::string>& new_warnings,
+                         const std::vector<std::string>& new_unused);
   void add_undecided(const UndecidedTotal& more);
 };
 
-// A distinct failure: all violated runs with one cause. `how`, `cell` and `shrunk` describe the
-// first of these runs.
+// A distinct failure: all violated runs with one cause. All members but `runs` and `joined_ids`
+// describe the first of these runs.
 struct FailureKind {
   std::string id;
   std::string property;
-  std::string how;
+  std::string fault_kinds;
   std::uint64_t runs = 0;
   std::uint64_t cell = 0;
   Example first;
-  std::string shrunk;                   // the smallest schedule found, in words
-  std::string signature = {};           // of that schedule; see shrunk_signature()
-  std::vector<std::string> same = {};   // the ids of the kinds that have joined this one
-  std::vector<std::string> story = {};  // of real servers, in short
+  // Describes the smallest schedule found. It is empty if the failure was not shrunk.
+  std::string shrunk;
+  // Holds the shrunk_signature(), if the run had random faults and shrinking has finished.
+  std::string signature = {};
+  // SweepTotals::join_kinds_by_signature() has merged these kinds into this one.
+  std::vector<std::string> joined_ids = {};
+  // A failure of real servers has a short story here, which the terminal shows.
+  std::vector<std::string> story = {};
 
   static constexpr auto fields = Fields{field("id", &FailureKind::id).needed(),
                                         field("property", &FailureKind::property).needed(),
-                                        field("how", &FailureKind::how).needed(),
+                                        field("how", &FailureKind::fault_kinds).needed(),
                                         field("runs", &FailureKind::runs).needed(),
                                         field("cell", &FailureKind::cell).needed(),
                                         field("first", &FailureKind::first).needed(),
                                         field("shrunk", &FailureKind::shrunk).needed(),
                                         field("signature", &FailureKind::signature),
-                                        field("same", &FailureKind::same),
+                                        field("same", &FailureKind::joined_ids),
                                         field("story", &FailureKind::story)};
 };
 
 // The totals of a sweep. Rows must be added in run order; parts may be added in any order.
 struct SweepTotals {
-  // At most this many distinct failures get a directory.
-  static constexpr std::size_t max_written = 20;
+  // Only the first distinct failures are recorded and shrunk, because each costs a directory and up
+  // to the whole time limit of shrinking.
+  static constexpr std::size_t max_recorded_kinds = 20;
 
   std::vector<CellTotals> cells;
-  std::vector<FailureKind> kinds;  // in the order of their first runs
+  std::vector<FailureKind> kinds;  // They are sorted by their first runs.
   std::uint64_t repeated = 0;
-  std::uint64_t diverged = 0;  // repeated runs that had another outcome
+  std::uint64_t diverged = 0;  // See SweepRow::diverged.
   std::optional<Example> first_diverged;
 
   void add(const SweepRow& row);
-  void add(const SweepTotals& other);  // REQUIRES the same number of cells
+  void add(const SweepTotals& other);  // REQUIRES the same number of cells.
   // Counts a run whose repetition had another outcome.
   void note_divergence(const Example& example);
 
-  // Joins each kind to the first one with its signature, unless some kinds were not shrunk for
-  // their number. Comes last: runs.csv keeps the ids that the runs had before shrinking.
-  void join_same_kinds();
+  // One bug may fail with several ids, whose runs then shrink to the same signature. This function
+  // merges each kind into the first one with its signature. It does nothing if there are more than
+  // max_recorded_kinds, since the others were not shrunk. Call it after the last add(): rows and
+  // runs.csv keep the ids that the runs had before shrinking.
+  void join_kinds_by_signature();
 
   CellTotals sum() const;
-  std::vector<GoalTotal> goals() const;  // of all cells together
-  // The kind with this id, or null.
+  // Adds up the coverage goals of all cells.
+  std::vector<GoalTotal> goals() const;
+  // Returns the kind with this id, or null.
   FailureKind* find(const std::string& id);
-  std::size_t written() const { return kinds.size() < max_written ? kinds.size() : max_written; }
+  std::size_t recorded_kinds() const {
+    return kinds.size() < max_recorded_kinds ? kinds.size() : max_recorded_kinds;
+  }
 
   static constexpr auto fields = Fields{
       field("cells", &SweepTotals::cells).needed(), field("kinds", &SweepTotals::kinds).needed(),
@@ -247,8 +277,8 @@ struct SweepTotals {
       field("first_diverged", &SweepTotals::first_diverged).needed()};
 
  private:
-  std::map<std::string, std::size_t>
-      places_;  // indexes into `kinds` by id, filled lazily by find()
+  // find() extends this index of `kinds` lazily. Code that reorders `kinds` must clear it.
+  std::map<std::string, std::size_t> index_by_id_;
 };
 
 // Returns the folder of a failure, relative to the directory of the sweep.

@@ -16,7 +16,7 @@ SweepPart empty_part() {
   SweepPart part;
   part.plan.tool = "ballast 0";
   part.plan.seeds = "1..40";
-  part.plan.place = "a/sweep-1..40";
+  part.plan.result_folder = "a/sweep-1..40";
   part.plan.paths = {"network.loss"};
   for (const char* loss : {"0", "1%", "2%"}) {
     part.plan.cells.push_back({"a.json", {loss}, "a", {}, "", Verdict::held, ""});
@@ -34,8 +34,9 @@ SweepRow row_of(std::uint64_t run) {
                 : run % 11 == 3 ? Verdict::inconclusive
                                 : Verdict::held;
   row.property = "agreement";
-  row.how = run % 2 == 0 ? "crash" : "partition, crash";
-  row.failure = row.verdict == Verdict::violated ? failure_id({"raft", row.property, row.how}) : "";
+  row.fault_kinds = run % 2 == 0 ? "crash" : "partition, crash";
+  row.failure =
+      row.verdict == Verdict::violated ? failure_id({"raft", row.property, row.fault_kinds}) : "";
   row.sentence = "run " + std::to_string(run);
   row.events = run * run;
   row.ok = run;
@@ -96,7 +97,7 @@ TEST_CASE("failures are grouped by id and counted") {
   totals.cells.resize(cells);
   for (std::uint64_t run = 0; run < 120; ++run) totals.add(row_of(run));
   REQUIRE(totals.kinds.size() == 2);
-  CHECK(totals.kinds[0].how == "crash");
+  CHECK(totals.kinds[0].fault_kinds == "crash");
   CHECK(totals.kinds[0].first.run == 2);
   CHECK(totals.kinds[1].first.run == 7);
   CHECK(totals.kinds[0].runs + totals.kinds[1].runs == 24);

@@ -23,7 +23,7 @@ std::string github_annotations(const SweepResult& result) {
   std::string text;
   std::size_t written = 0;
   for (const CorpusCase& each : result.part().corpus) {
-    if (is_good(each.result) || written == max_annotations) continue;
+    if (is_passing(each.result) || written == max_annotations) continue;
     text += annotation(each.file, "corpus", to_text(each));
     ++written;
   }
@@ -39,7 +39,7 @@ std::string github_annotations(const SweepResult& result) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
     if (written++ >= max_annotations) break;
-    text += annotation(cell.file, kind.property + " after " + kind.how,
+    text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,
                        kind.first.sentence + "\n" + failure_share_text(kind, result.sum()) + "\n" +
                            run_command(cell, kind.first.seed));
   }

@@ -101,7 +101,7 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
                   [](const Scenario& each) { return !programs_digest(each).empty(); });
   const JobScheduler scheduler = *command.emit;
   const auto escaped = [&](const std::string& text) { return escaped_for(scheduler, text); };
-  const std::string out = command.out.empty() ? "results/" + plan.place : command.out;
+  const std::string out = command.out.empty() ? "results/" + plan.result_folder : command.out;
   const std::string parts = out + ".parts";
   std::string program = own_path();
   if (program.empty() || visible(program) != program) program = "ballast";  // make cannot quote it

@@ -37,11 +37,11 @@ ExitCode execute_merge(const Arguments& arguments) {
   allow_many_files();
   std::vector<std::string> folders;
   for (const FoundPart& each : found.parts) folders.push_back(each.folder);
-  ResultDirectory directory(out.empty() ? in_results(whole.plan.place) : out, folders);
+  ResultDirectory directory(out.empty() ? in_results(whole.plan.result_folder) : out, folders);
   const std::string error = write_merged(found.parts, whole, directory);
   if (!error.empty()) return refuse({error});
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
-  if (out.empty()) point_at("results/latest", whole.plan.place);
+  if (out.empty()) point_at("results/latest", whole.plan.result_folder);
   return show_sweep(SweepResult(whole), directory.path(), format, arguments.has("--quiet"), paint);
 }
 

@@ -37,7 +37,8 @@ class SweepProgressLine final : public ProgressDisplay {
 
 // Returns the result directory to use without --out.
 std::string default_directory(const SweepCommand& command, const SweepPlan& plan) {
-  return in_results(command.shard ? plan.place + ".parts/" + command.shard->name() : plan.place);
+  return in_results(command.shard ? plan.result_folder + ".parts/" + command.shard->name()
+                                  : plan.result_folder);
 }
 
 // Returns the checkpoint for --resume, and tells the user whether one exists.
@@ -113,7 +114,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   }
   if (!command.quiet) mention_previous(directory);
   if (command.shard) return finish_shard(part, directory.path(), command);
-  if (command.out.empty()) point_at("results/latest", loaded.plan.place);
+  if (command.out.empty()) point_at("results/latest", loaded.plan.result_folder);
   return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,
                     Painter(command.color), command.consent, command.plot);
 }

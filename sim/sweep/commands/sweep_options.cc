@@ -50,7 +50,7 @@ Shard parse_shard(std::string_view text) {
   const std::string index(text.substr(0, slash));
   const std::optional<std::uint64_t> count =
       slash == std::string_view::npos ? std::nullopt : parse_seed(text.substr(slash + 1));
-  if (!count || *count < 1 || *count > Shard::most) {
+  if (!count || *count < 1 || *count > Shard::max_count) {
     throw UsageError{"--shard: " + in_quotes(text) +
                      " is not a shard; expected I/N or auto/N, such as 3/8"};
   }
@@ -86,7 +86,7 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
     command.shards = 0;
   } else if (command.emit) {
     // GitHub allows at most 256 jobs in a matrix.
-    const std::uint64_t most = *command.emit == JobScheduler::github ? 256 : Shard::most;
+    const std::uint64_t most = *command.emit == JobScheduler::github ? 256 : Shard::max_count;
     command.shards = arguments.number("--shards", 1, most)
                          .value_or(std::min<std::uint64_t>(command.seeds.size(), 8));
   } else if (arguments.has("--shards")) {

@@ -27,16 +27,16 @@ void add_corpus(const SweepPart& part, const std::string& consent, std::vector<R
   std::uint64_t good = 0;
   for (const CorpusCase& each : part.corpus) {
     repeated += !each.tests_nothing();
-    good += !each.tests_nothing() && is_good(each.result);
+    good += !each.tests_nothing() && is_passing(each.result);
   }
   lines.push_back(
       {"corpus", formatted("{} repeated: {} as expected{}", counted(repeated, "earlier failure"),
                            with_commas(good),
                            good == repeated ? "" : formatted(", {} NOT", repeated - good))});
   for (const CorpusCase& each : part.corpus) {
-    if (each.tests_nothing() || !is_good(each.result))
+    if (each.tests_nothing() || !is_passing(each.result))
       lines.push_back({"corpus", formatted("{}: {}", visible(each.file), to_text(each))});
-    if (!is_good(each.result))
+    if (!is_passing(each.result))
       lines.push_back({"corpus", each.command() + consent, /*is_verbatim=*/true});
   }
 }
@@ -90,8 +90,9 @@ std::string sweep_headline(const SweepResult& result) {
        sum.violated > 0 && result.as_expected() ? "as expected" : "",
        result.part().ended == SweepEnd::interrupted ? "INCOMPLETE: it was interrupted" : "",
        sum.missed > 0 && result.verdict() == Verdict::violated ? "NOT AS EXPECTED" : "",
-       result.too_few() ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
-                        : "",
+       result.has_too_few_runs()
+           ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
+           : "",
        result.lacks_goals() ? counted(result.missed_goals(), "coverage goal") + " never reached"
                             : ""});
 }
@@ -105,15 +106,16 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     lines.push_back({"", text, is_command});
   };
   for (const SweepResult::File& file : result.files()) {
-    if (file.verdict != SweepResult::FileVerdict::held_instead) continue;
+    if (file.verdict != SweepResult::FileVerdict::held_unexpectedly) continue;
     say(formatted("NOT AS EXPECTED: no run of {} is violated, but the scenario expects it",
                   visible(file.name)));
   }
-  for (const FailureKind& kind : std::span(totals.kinds).first(totals.written())) {
+  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kinds())) {
     const SweepCell& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
-    say(formatted("{} after {}", kind.property, kind.how));
+    say(formatted("{} after {}", kind.property, kind.fault_kinds));
     say(formatted("  {}, first {}seed {}", failure_share_text(kind, result.sum()),
-                  plan.single() ? "" : visible(label(plan, cell)) + ", ", kind.first.seed));
+                  plan.is_single_scenario() ? "" : visible(label(plan, cell)) + ", ",
+                  kind.first.seed));
     say("  " + kind.first.sentence);
     if (!kind.shrunk.empty()) say("  smallest schedule found: " + kind.shrunk);
     // Unless the run was shrunk, its story begins with the sentence above.
@@ -128,9 +130,9 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
                   fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus), consent),
         true);
   }
-  if (totals.written() < totals.kinds.size()) {
+  if (totals.recorded_kinds() < totals.kinds.size()) {
     say(formatted("and {} of failure, not recorded; runs.csv has their seeds",
-                  counted(totals.kinds.size() - totals.written(), "more kind")));
+                  counted(totals.kinds.size() - totals.recorded_kinds(), "more kind")));
   }
   for (const std::string& each : reservations(result)) say(visible(each));
   return lines;
@@ -161,17 +163,19 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
   const bool tells_outages = profile.empty() && sweep.sum().had_trouble();
   if (tells_outages) result.explanation.push_back({"", outage_sentence(sweep)});
   if (quiet) return result;
-  result.title =
-      plan.single() ? plan.cells[0].name : counted(plan.cells.size(), "cell") + " of a grid";
-  result.method = joined({plan.single() ? plan.cells[0].file : "", "seeds " + plan.seeds, profile});
+  result.title = plan.is_single_scenario() ? plan.cells[0].name
+                                           : counted(plan.cells.size(), "cell") + " of a grid";
+  result.method =
+      joined({plan.is_single_scenario() ? plan.cells[0].file : "", "seeds " + plan.seeds, profile});
   result.details = sweep_details(sweep, consent);
-  if (!plan.single()) result.tables.push_back(cell_table(sweep, max_cells_shown));
+  if (!plan.is_single_scenario()) result.tables.push_back(cell_table(sweep, max_cells_shown));
   result.tables.push_back(metric_table(sweep, max_cells_shown));
-  if (!plan.single()) {
+  if (!plan.is_single_scenario()) {
     for (const std::string& told : result.tables.front().footnotes)
       std::erase(result.tables.back().footnotes, told);
   }
-  if (plan.single() && tells_outages) result.tables.push_back(outage_table(sweep.sum()));
+  if (plan.is_single_scenario() && tells_outages)
+    result.tables.push_back(outage_table(sweep.sum()));
   std::vector<LabelledNotes> notes;
   for (const SweepCell& cell : plan.cells) notes.push_back({label(plan, cell), cell.notes});
   result.notes = distinct_notes(notes);
@@ -183,10 +187,10 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
 ExitCode exit_code(const SweepResult& result) {
   if (result.part().ended == SweepEnd::interrupted) return ExitCode::interrupted;
   ExitCode code = result.part().totals.diverged > 0 ? ExitCode::diverged : ExitCode::held;
-  if (result.too_few() || result.sum().runs() == 0 || result.lacks_goals())
+  if (result.has_too_few_runs() || result.sum().runs() == 0 || result.lacks_goals())
     code = worse(code, ExitCode::inconclusive);
   for (const CorpusCase& each : result.part().corpus) {
-    if (is_good(each.result)) continue;
+    if (is_passing(each.result)) continue;
     const bool back = each.result == CorpusResult::regression;
     code = worse(code, back ? ExitCode::violated : ExitCode::inconclusive);
   }
@@ -197,10 +201,10 @@ ExitCode exit_code(const SweepResult& result) {
       case SweepResult::FileVerdict::violated:
         code = worse(code, ExitCode::violated);
         break;
-      case SweepResult::FileVerdict::missed:
+      case SweepResult::FileVerdict::missed_bound:
         code = worse(code, ExitCode::too_slow);
         break;
-      case SweepResult::FileVerdict::held_instead:
+      case SweepResult::FileVerdict::held_unexpectedly:
         code = worse(code,
                      result.plan().expect_violation ? ExitCode::violated : ExitCode::inconclusive);
         break;
@@ -224,7 +228,7 @@ ExitCode show_sweep(const SweepResult& result, const std::string& path, Format f
                     const Painter& paint, const std::string& consent, bool plot) {
   Result shown = sweep_result(result, path, quiet, consent);
   const bool has_outages =
-      result.plan().single() && result.sum().had_trouble() && result.sum().worst_outage;
+      result.plan().is_single_scenario() && result.sum().had_trouble() && result.sum().worst_outage;
   const ExitCode drawn = plot || result.sum().ok > 0
                              ? add_picture(shown, path, has_outages ? "outages" : "metrics", plot)
                              : ExitCode::held;

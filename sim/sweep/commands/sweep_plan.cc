@@ -43,7 +43,7 @@ class Planner {
     plan.min_runs = command_.min_runs;
     plan.trace = command_.trace;
     plan.trace_cap = command_.trace_cap;
-    plan.place = place();
+    plan.result_folder = place();
     return std::move(out_);
   }
 
@@ -149,7 +149,7 @@ class Planner {
     const std::string& seeds = plan.seeds;
     std::string name = stem_of(plan.cells.front().file) + "/sweep-" +
                        (seeds.size() <= longest ? seeds : to_hex(ballast::digest(seeds)));
-    if (plan.single() && !changed_) return name;
+    if (plan.is_single_scenario() && !changed_) return name;
     std::string all;
     for (const SweepCell& cell : plan.cells)
       all += cell.file + shell_arguments(cell.arguments) + cell.digest;

@@ -21,20 +21,21 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     const Interval interval = failure_probability(kind.runs, result.sum().judged());
-    rows.push_back({{"id", kind.id},
-                    {"property", kind.property},
-                    {"how", kind.how},
-                    {"runs", kind.runs},
-                    {"at_least", percent(interval.low, Bound::lower)},
-                    {"at_most", percent(interval.high, Bound::upper)},
-                    {"first_seed", kind.first.seed},
-                    {"cell", kind.cell + 1},
-                    {"sentence", kind.first.sentence},
-                    {"shrunk", kind.shrunk},
-                    {"joined_ids", json_cell(to_json(kind.same))},
-                    {"replay_command", run_command(cell, kind.first.seed)},
-                    {"directory", rows.size() < result.totals().written() ? failure_folder(kind)
-                                                                          : ResultCell()}});
+    rows.push_back(
+        {{"id", kind.id},
+         {"property", kind.property},
+         {"how", kind.fault_kinds},
+         {"runs", kind.runs},
+         {"at_least", percent(interval.low, Bound::lower)},
+         {"at_most", percent(interval.high, Bound::upper)},
+         {"first_seed", kind.first.seed},
+         {"cell", kind.cell + 1},
+         {"sentence", kind.first.sentence},
+         {"shrunk", kind.shrunk},
+         {"joined_ids", json_cell(to_json(kind.joined_ids))},
+         {"replay_command", run_command(cell, kind.first.seed)},
+         {"directory",
+          rows.size() < result.totals().recorded_kinds() ? failure_folder(kind) : ResultCell()}});
   }
   return rows;
 }
@@ -53,11 +54,11 @@ std::string goals_md(const SweepResult& result) {
 std::string failures_md(const SweepResult& result) {
   const SweepTotals& totals = result.totals();
   std::string text;
-  for (const FailureKind& kind : std::span(totals.kinds).first(totals.written())) {
+  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kinds())) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
-    text +=
-        formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property), markdown(kind.how),
-                  failure_share_text(kind, result.sum()), markdown(kind.first.sentence));
+    text += formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property),
+                      markdown(kind.fault_kinds), failure_share_text(kind, result.sum()),
+                      markdown(kind.first.sentence));
     if (!kind.shrunk.empty())
       text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk));
     text += formatted("```\n{}\n```\n\nRecorded in `{}/violation.md`.\n",
@@ -138,7 +139,7 @@ std::string sweep_md(const SweepResult& result) {
   std::string text = formatted("## {}: {}\n\n", verdict_word(result), markdown(claim(result)));
   const std::string early_stop = early_stop_text(result.part());
   if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);
-  if (result.too_few())
+  if (result.has_too_few_runs())
     text += formatted("Too few runs: at least {} were asked for.\n\n",
                       with_commas(result.plan().min_runs));
   if (result.totals().diverged > 0) {

@@ -64,9 +64,9 @@ void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
   const SweepPlan& plan = result.plan();
   const SweepCell& cell = plan.cells[i];
   const CellTotals& totals = result.totals().cells[i];
-  const std::string name = plan.single() ? cell.name : label(plan, cell);
+  const std::string name = plan.is_single_scenario() ? cell.name : label(plan, cell);
   const SweepResult::FileVerdict verdict = result.verdict_of(cell);
-  if (verdict == SweepResult::FileVerdict::held_instead) {
+  if (verdict == SweepResult::FileVerdict::held_unexpectedly) {
     const std::string why = of_runs(totals) + "; the scenario expects a violation";
     return plan.expect_violation ? suite.failure(cell.file, name, why, "")
                                  : suite.error(cell.file, name, why, "");
@@ -75,7 +75,7 @@ void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
     return suite.failure(cell.file, name, of_runs(totals),
                          of_example(cell, *totals.first_violated));
   }
-  if (totals.first_missed && verdict == SweepResult::FileVerdict::missed) {
+  if (totals.first_missed && verdict == SweepResult::FileVerdict::missed_bound) {
     return suite.failure(cell.file, name, counted(totals.missed, "run") + " missed a bound",
                          of_example(cell, *totals.first_missed));
   }
@@ -84,8 +84,9 @@ void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
   if (verdict == SweepResult::FileVerdict::as_expected && to_violate) {
     return suite.good(cell.file, name);
   }
-  if (totals.doubt()) {
-    return suite.error(cell.file, name, of_runs(totals), of_example(cell, *totals.doubt()));
+  if (totals.why_inconclusive()) {
+    return suite.error(cell.file, name, of_runs(totals),
+                       of_example(cell, *totals.why_inconclusive()));
   }
   if (totals.runs() == 0) return suite.error(cell.file, name, "no run was made", "");
   suite.good(cell.file, name);
@@ -99,7 +100,7 @@ std::string junit_xml(const SweepResult& result) {
     const std::string again = each.command();
     if (each.tests_nothing()) {
       suite.skipped("corpus", each.file, each.sentence);
-    } else if (is_good(each.result)) {
+    } else if (is_passing(each.result)) {
       suite.good("corpus", each.file);
     } else if (each.result == CorpusResult::regression) {
       suite.failure("corpus", each.file, to_text(each), again);
@@ -108,7 +109,7 @@ std::string junit_xml(const SweepResult& result) {
     }
   }
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) add_cell(result, i, suite);
-  if (result.too_few()) {
+  if (result.has_too_few_runs()) {
     suite.error("sweep", "enough runs",
                 formatted("{} of at least {} runs", with_commas(result.sum().runs()),
                           with_commas(result.plan().min_runs)),

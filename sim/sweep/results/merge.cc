@@ -223,7 +223,7 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
 // string.
 std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals& totals,
                           const ResultDirectory& directory) {
-  for (std::size_t i = 0; i < totals.written(); ++i) {
+  for (std::size_t i = 0; i < totals.recorded_kinds(); ++i) {
     const FailureKind& kind = totals.kinds[i];
     for (const FoundPart& each : parts) {
       for (const FailureKind& theirs : each.part.totals.kinds) {
@@ -261,7 +261,7 @@ SweepPart join_parts(const std::vector<FoundPart>& parts) {
     whole.totals.add(parts[i].part.totals);
     whole.rows += parts[i].part.rows;
   }
-  whole.totals.join_same_kinds();
+  whole.totals.join_kinds_by_signature();
   return whole;
 }
 
@@ -271,7 +271,7 @@ std::string write_merged(const std::vector<FoundPart>& parts, const SweepPart& w
   if (error.empty()) error = copy_failures(parts, whole.totals, directory);
   if (!error.empty()) return error;
   write_sweep(SweepResult(whole), "", directory);
-  if (whole.plan.single()) {
+  if (whole.plan.is_single_scenario()) {
     directory.copy((fs::path(parts.front().folder) / "scenario.resolved.json").string(),
                    "scenario.resolved.json");
   }

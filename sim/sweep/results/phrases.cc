@@ -91,7 +91,7 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<std::strin
                                                               *sum.first_inconclusive));
   }
   if (!sum.first_starved) return;
-  const std::optional<Example> example = result.doubt();
+  const std::optional<Example> example = result.why_inconclusive();
   if (example && !sum.first_inconclusive) {
     sentences.push_back("inconclusive: " + count_with_example(sum.starved, *example));
   } else {
@@ -141,7 +141,7 @@ std::string claim(const SweepResult& result) {
   }
   std::string corpus_failures;
   for (const CorpusCase& each : result.part().corpus) {
-    if (is_good(each.result)) continue;
+    if (is_passing(each.result)) continue;
     corpus_failures +=
         "the corpus entry " + visible(each.file) +
         (each.result == CorpusResult::regression ? " violates a property; " : " is inconclusive; ");
@@ -164,10 +164,10 @@ std::vector<std::string> reservations(const SweepResult& result) {
   mention_undecided_checks(result, sentences);
   mention_unstated_decisions(result, sentences);
   mention_program_notes(result, sentences);
-  if (sum.with_idle_faults > 0) {
+  if (sum.runs_with_idle_faults > 0) {
     sentences.push_back(
         formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",
-                  with_commas(sum.with_idle_faults), counted(sum.runs(), "run")));
+                  with_commas(sum.runs_with_idle_faults), counted(sum.runs(), "run")));
   }
   // The headline states either a missed bound or the failure probability. The other one goes here.
   if (leads_with_missed_bound(result)) {
@@ -195,22 +195,23 @@ std::string exercised_text(const CellTotals& totals) {
 std::string outage_sentence(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   const std::string leaderless =
-      sum.open_failovers == 0
+      sum.runs_ending_in_failover == 0
           ? ""
           : formatted("{} ended without a leader, so failover_time is only a lower bound.",
-                      counted(sum.open_failovers, "run"));
+                      counted(sum.runs_ending_in_failover, "run"));
   if (!sum.worst_outage) return leaderless;
   const SweepPlan& plan = result.plan();
   const std::string cell =
-      plan.single() ? ""
-                    : visible(label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
-  const std::string outages =
-      formatted("The longest outage of a run had a median of {} and a maximum of {} ({}).{}",
-                rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
-                joined({cell, formatted("seed {}", sum.worst_outage->seed)}),
-                sum.final_outages == 0
-                    ? ""
-                    : formatted(" {} ended in an outage.", counted(sum.final_outages, "run")));
+      plan.is_single_scenario()
+          ? ""
+          : visible(label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
+  const std::string outages = formatted(
+      "The longest outage of a run had a median of {} and a maximum of {} ({}).{}",
+      rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
+      joined({cell, formatted("seed {}", sum.worst_outage->seed)}),
+      sum.runs_ending_in_outage == 0
+          ? ""
+          : formatted(" {} ended in an outage.", counted(sum.runs_ending_in_outage, "run")));
   return joined({outages, leaderless}, " ");
 }
 
@@ -261,7 +262,7 @@ ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
     for (std::size_t k = 0; k < plan.paths.size(); ++k)
       row.push_back({plan.paths[k], "", cell.values[k]});
     row.insert(row.end(),
-               {{"", "cell", plan.single() ? cell.name : label(plan, cell)},
+               {{"", "cell", plan.is_single_scenario() ? cell.name : label(plan, cell)},
                 {"runs", "runs", sum.runs()},
                 {"held", "held", sum.held},
                 {"violated", "violated", sum.violated},
@@ -304,10 +305,11 @@ ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
     if (!is_worth_showing(result, k)) continue;
     for (std::size_t i = 0; i < std::min(plan.cells.size(), max_cells); ++i) {
       const MetricEstimate value = result.totals().cells[i].metrics.estimate(plan.metrics, k);
-      table.rows.push_back({{"", "metric", i == 0 ? metric.name : ""},
-                            {"", plan.single() ? "" : "cell", label(plan, plan.cells[i])},
-                            {"", "value", estimate_cell(metric.unit, value)},
-                            {"", "runs", value.runs}});
+      table.rows.push_back(
+          {{"", "metric", i == 0 ? metric.name : ""},
+           {"", plan.is_single_scenario() ? "" : "cell", label(plan, plan.cells[i])},
+           {"", "value", estimate_cell(metric.unit, value)},
+           {"", "runs", value.runs}});
     }
   }
   table.add_caveats_of_cells();

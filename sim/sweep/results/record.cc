@@ -36,7 +36,7 @@ void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& 
 void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
                     const std::string& manifest, const ResultDirectory& directory) {
   SweepTotals& totals = part.totals;
-  for (std::size_t i = 0; i < totals.written(); ++i) {
+  for (std::size_t i = 0; i < totals.recorded_kinds(); ++i) {
     FailureKind& kind = totals.kinds[i];
     const Scenario failing = loaded.scenario(kind.cell, kind.first.seed);
     const std::string folder = failure_folder(kind) + "/";
@@ -56,7 +56,7 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
 }
 
 std::string resolved_scenario(const LoadedPlan& loaded) {
-  return loaded.plan.single() ? resolved_json(loaded.scenarios[0]) : "";
+  return loaded.plan.is_single_scenario() ? resolved_json(loaded.scenarios[0]) : "";
 }
 
 SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
@@ -87,14 +87,15 @@ SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
   SweepPart final_part = part;  // a checkpoint must not include the results of write_failures()
   write_failures(loaded, final_part, options, manifest, directory);
   if (!options.shard) {
-    final_part.totals.join_same_kinds();
+    final_part.totals.join_kinds_by_signature();
     for (const FailureKind& kind : final_part.totals.kinds) {
-      for (const std::string& id : kind.same)
+      for (const std::string& id : kind.joined_ids)
         std::filesystem::remove_all(directory.place("failures/" + id));
     }
     write_sweep(SweepResult(final_part), resolved_scenario(loaded), directory);
   } else {
-    if (loaded.plan.single()) directory.write("scenario.resolved.json", resolved_scenario(loaded));
+    if (loaded.plan.is_single_scenario())
+      directory.write("scenario.resolved.json", resolved_scenario(loaded));
     if (part.complete) directory.replace(part_file, part_json(final_part));
   }
   if (part.ended == SweepEnd::interrupted && !was_interrupted(directory.path()))
