@@ -23,70 +23,80 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       : loaded_(loaded),
         options_(options),
         runs_(loaded.runs()),
-        total_(runs_.size(part.shard)),
+        total_rows_(runs_.size(part.shard)),
         resumed_rows_(part.rows),
         part_(part),
         sink_(sink),
-        next_(part.next_run),
-        taken_(part.rows) {}
+        next_run_(part.next_run),
+        claimed_rows_(part.rows) {}
 
   void run_all() {
     unsigned jobs = options_.jobs != 0 ? options_.jobs : std::thread::hardware_concurrency();
-    const std::uint64_t left = std::max<std::uint64_t>(1, total_ - part_.rows);
+    const std::uint64_t left = std::max<std::uint64_t>(1, total_rows_ - part_.rows);
     jobs = std::max(1U, static_cast<unsigned>(std::min<std::uint64_t>(jobs, left)));
-    working_ = jobs;
+    active_workers_ = jobs;
     try {
       for (unsigned i = 0; i < jobs; ++i)
         options_.abandoned->workers.emplace_back([self = shared_from_this()] { self->work(); });
       supervise();
     } catch (...) {
-      stop(std::current_exception());
+      stop_with_error(std::current_exception());
     }
     const std::scoped_lock lock(mutex_);
-    is_over_ = true;
-    if (failed_) std::rethrow_exception(failed_);
+    has_returned_ = true;
+    if (error_) std::rethrow_exception(error_);
     finish();
   }
 
  private:
-  // Workers pause when this many rows are waiting for a slow predecessor.
-  static constexpr std::uint64_t max_pending = 1024;
+  // Rows are stored in order, so one slow run holds back all later ones. Workers pause when they
+  // are this far ahead of it. A higher limit keeps them busy for longer, but costs memory.
+  static constexpr std::uint64_t max_pending_rows = 1024;
+  // The supervisor polls for an interrupt, because a signal handler cannot notify it.
+  static constexpr std::chrono::milliseconds poll_interval{50};
+  // A killed sweep loses the work since its last checkpoint, but no row is stored while one is
+  // written. So the gap after a checkpoint is at least a second, and at least 20 times as long as
+  // the checkpoint took, which keeps their cost below 5 %.
+  static constexpr std::uint64_t min_checkpoint_gap_ms = 1'000;
+  static constexpr std::uint64_t checkpoint_gap_factor = 20;
 
   void work() {
     try {
-      for (std::uint64_t place = 0, run = 0; take(place, run);) {
-        if (std::optional<SweepRow> row = execute(run)) deliver(place, std::move(*row));
+      for (std::uint64_t row_number = 0, run = 0; claim_run(row_number, run);) {
+        if (std::optional<SweepRow> row = execute(run)) deliver(row_number, std::move(*row));
       }
     } catch (...) {
-      stop(std::current_exception());
+      stop_with_error(std::current_exception());
     }
     const std::scoped_lock lock(mutex_);
-    --working_;
-    done_.notify_all();
+    --active_workers_;
+    worker_finished_.notify_all();
   }
 
-  void stop(std::exception_ptr failed) {
+  void stop_with_error(std::exception_ptr error) {
     const std::scoped_lock lock(mutex_);
-    failed_ = std::move(failed);
-    stop_ = true;
-    room_.notify_all();
+    error_ = std::move(error);
+    stop_claiming_ = true;
+    may_claim_.notify_all();
   }
 
-  // Claims the next run of this part. `place` is its row number.
-  bool take(std::uint64_t& place, std::uint64_t& run) {
+  // Claims the next run of this shard, and its row in the shard's runs.csv. Returns false if the
+  // worker should stop.
+  bool claim_run(std::uint64_t& row_number, std::uint64_t& run) {
     std::unique_lock lock(mutex_);
-    room_.wait(lock, [this] { return stop_ || taken_ - part_.rows < max_pending; });
-    if (stop_ || is_interrupted() || time_is_over()) return false;
-    while (next_ < runs_.size() && !runs_.belongs(next_, part_.shard)) ++next_;
-    if (next_ >= runs_.size()) return false;
-    run = next_++;
-    place = taken_++;
-    begun_[run] = wall_milliseconds();
+    may_claim_.wait(
+        lock, [this] { return stop_claiming_ || claimed_rows_ - part_.rows < max_pending_rows; });
+    if (stop_claiming_ || is_interrupted() || time_is_over()) return false;
+    while (next_run_ < runs_.size() && !runs_.belongs(next_run_, part_.shard)) ++next_run_;
+    if (next_run_ >= runs_.size()) return false;
+    run = next_run_++;
+    row_number = claimed_rows_++;
+    start_times_[run] = wall_milliseconds();
     return true;
   }
 
   // The totals are small enough to check after every row.
-  static bool covers_all(const SweepTotals& totals) {
+  static bool covers_all_goals(const SweepTotals& totals) {
     const std::vector<GoalTotal> goals = totals.goals();
     return !goals.empty() && std::all_of(goals.begin(), goals.end(),
                                          [](const GoalTotal& goal) { return !goal.is_missed(); });
@@ -97,26 +107,26 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   bool time_is_over() const {
-    return options_.time_over && wall_milliseconds() >= *options_.time_over;
+    return options_.deadline && wall_milliseconds() >= *options_.deadline;
   }
 
   // Returns nothing if the run was abandoned.
   std::optional<SweepRow> execute(std::uint64_t run) const {
     const std::uint64_t cell = runs_.cell(run);
-    const std::string again =
+    const std::string replay_command =
         run_command(loaded_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
-    set_replay_command(again.c_str());
+    set_replay_command(replay_command.c_str());
     const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const bool random_faults = loaded_.has_random_faults(cell);
-    const auto once = [&]() -> std::optional<SweepRow> {
-      const RunOutcome outcome = ballast::run(scenario, {.interrupted = &abandon_});
-      if (abandon_ != 0 && (outcome.cut_short || outcome.verdict == Verdict::inconclusive))
+    const auto run_once = [&]() -> std::optional<SweepRow> {
+      const RunOutcome outcome = ballast::run(scenario, {.interrupted = &abandon_runs_});
+      if (abandon_runs_ != 0 && (outcome.cut_short || outcome.verdict == Verdict::inconclusive))
         return std::nullopt;
       return sweep_row(loaded_.plan, run, cell, scenario, outcome, random_faults);
     };
-    std::optional<SweepRow> row = once();
+    std::optional<SweepRow> row = run_once();
     if (row && runs_.is_repeated(run)) {
-      const std::optional<SweepRow> second = once();
+      const std::optional<SweepRow> second = run_once();
       row->repeated = true;
       row->diverged = second && second->csv != row->csv;
       if (!second) row.reset();
@@ -132,13 +142,14 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   // Buffers the row, then stores all rows that are next in order.
-  void deliver(std::uint64_t place, SweepRow row) {
+  void deliver(std::uint64_t row_number, SweepRow row) {
     const std::scoped_lock lock(mutex_);
-    if (is_over_) return;
-    begun_.erase(row.run);
-    pending_.emplace(place, std::move(row));
-    for (auto first = pending_.begin(); first != pending_.end() && first->first == part_.rows;
-         first = pending_.erase(first)) {
+    if (has_returned_) return;
+    start_times_.erase(row.run);
+    pending_rows_.emplace(row_number, std::move(row));
+    for (auto first = pending_rows_.begin();
+         first != pending_rows_.end() && first->first == part_.rows;
+         first = pending_rows_.erase(first)) {
       if (part_.ended == SweepEnd::at_failure || part_.ended == SweepEnd::covered) return;
       const SweepRow& ready = first->second;
       sink_.append(csv_prefix(part_.plan, ready.cell) + ready.csv);
@@ -146,39 +157,39 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       part_.next_run = ready.run + 1;
       ++part_.rows;
       events_ += ready.events;
-      if (part_.plan.until_covered && covers_all(part_.totals)) {
+      if (part_.plan.until_covered && covers_all_goals(part_.totals)) {
         part_.ended = SweepEnd::covered;
-        stop_ = true;
+        stop_claiming_ = true;
       }
       if (part_.plan.fail_fast && ready.verdict == Verdict::violated) {
         part_.ended = SweepEnd::at_failure;
-        stop_ = true;
+        stop_claiming_ = true;
       }
     }
-    room_.notify_all();
+    may_claim_.notify_all();
   }
 
   // Reports progress and writes checkpoints until all workers are done, or the user interrupts.
   void supervise() {
     const std::uint64_t begun = wall_milliseconds();
-    std::uint64_t save_at = begun + 1'000;
+    std::uint64_t next_checkpoint = begun + min_checkpoint_gap_ms;
     std::unique_lock lock(mutex_);
-    while (working_ > 0) {
-      done_.wait_for(lock, std::chrono::milliseconds(50), [this] { return working_ == 0; });
+    while (active_workers_ > 0) {
+      worker_finished_.wait_for(lock, poll_interval, [this] { return active_workers_ == 0; });
       if (is_interrupted() || time_is_over()) {
-        abandon_ = 1;
-        stop_ = true;
-        room_.notify_all();
+        abandon_runs_ = 1;
+        stop_claiming_ = true;
+        may_claim_.notify_all();
       }
       if (is_interrupted()) return;
       const std::uint64_t now = wall_milliseconds();
-      if (now >= save_at && working_ > 0) {
+      if (now >= next_checkpoint && active_workers_ > 0) {
         sink_.save();
-        // Spend at most 5 % of the time on checkpoints.
-        const std::uint64_t after = wall_milliseconds();
-        save_at = after + std::max<std::uint64_t>(1'000, 20 * (after - now));
+        const std::uint64_t saved_at = wall_milliseconds();
+        next_checkpoint =
+            saved_at + std::max(min_checkpoint_gap_ms, checkpoint_gap_factor * (saved_at - now));
       }
-      if (options_.display != nullptr && working_ > 0)
+      if (options_.display != nullptr && active_workers_ > 0)
         options_.display->update(progress(now - begun));
     }
   }
@@ -186,60 +197,72 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   SweepProgress progress(std::uint64_t milliseconds) const {
     std::uint64_t violated = 0;
     for (const FailureKind& kind : part_.totals.kinds) violated += kind.runs;
-    SweepProgress progress{part_.rows, total_,      violated, part_.rows - resumed_rows_,
-                           events_,    milliseconds};
-    if (!begun_.empty()) {
-      progress.oldest_seed = runs_.seed(begun_.begin()->first);
-      progress.oldest_milliseconds = wall_milliseconds() - begun_.begin()->second;
+    SweepProgress progress{.runs = part_.rows,
+                           .total = total_rows_,
+                           .violated = violated,
+                           .new_runs = part_.rows - resumed_rows_,
+                           .events = events_,
+                           .milliseconds = milliseconds};
+    if (!start_times_.empty()) {
+      progress.oldest_seed = runs_.seed(start_times_.begin()->first);
+      progress.oldest_milliseconds = wall_milliseconds() - start_times_.begin()->second;
     }
     return progress;
   }
 
+  // Notes why the sweep has ended, and rescues new failures from the rows that were never stored.
   void finish() {
-    if (part_.rows == total_) part_.next_run = runs_.size();
+    if (part_.rows == total_rows_) part_.next_run = runs_.size();
     if (part_.ended != SweepEnd::at_failure && part_.ended != SweepEnd::covered) {
-      part_.ended = part_.rows == total_ ? SweepEnd::all_made
-                    : is_interrupted()   ? SweepEnd::interrupted
-                                         : SweepEnd::time_over;
+      part_.ended = part_.rows == total_rows_ ? SweepEnd::all_made
+                    : is_interrupted()        ? SweepEnd::interrupted
+                                              : SweepEnd::time_over;
     }
     part_.complete = part_.ended == SweepEnd::all_made || part_.ended == SweepEnd::at_failure ||
                      part_.ended == SweepEnd::covered;
     if (part_.complete) return;
-    std::vector<SweepRow>& finds = options_.abandoned->finds;
-    for (const auto& [place, row] : pending_) {
+    std::vector<SweepRow>& uncounted_failures = options_.abandoned->uncounted_failures;
+    for (const auto& [row_number, row] : pending_rows_) {
       if (row.verdict == Verdict::violated && part_.totals.find(row.failure) == nullptr &&
-          std::ranges::count(finds, row.failure, &SweepRow::failure) == 0)
-        finds.push_back(row);
+          std::ranges::count(uncounted_failures, row.failure, &SweepRow::failure) == 0)
+        uncounted_failures.push_back(row);
     }
   }
 
   const LoadedPlan& loaded_;
   const EngineOptions options_;
   const SweepRuns runs_;
-  const std::uint64_t total_;  // how many runs the part has
+  const std::uint64_t total_rows_;
   const std::uint64_t resumed_rows_;
-  volatile int abandon_ = 0;  // ends the runs under way, as a signal does; never reset
+  // The runs under way poll this flag as their RunOptions::interrupted. It is never reset.
+  volatile int abandon_runs_ = 0;
 
-  std::mutex mutex_;              // guards the members below
-  std::condition_variable room_;  // signals room in pending_, or a stop
-  std::condition_variable done_;  // signals that a worker has finished
+  // The mutex guards all members below.
+  std::mutex mutex_;
+  // Wakes the workers when rows have been stored, or when they must stop.
+  std::condition_variable may_claim_;
+  std::condition_variable worker_finished_;
   SweepPart& part_;
   RowSink& sink_;
-  std::uint64_t next_;   // the first run that take() has not examined
-  std::uint64_t taken_;  // runs started
+  std::uint64_t next_run_;
+  std::uint64_t claimed_rows_;
   std::uint64_t events_ = 0;
-  unsigned working_ = 0;
-  bool stop_ = false;
-  bool is_over_ = false;                          // From then on, part_ and sink_ may be gone.
-  std::map<std::uint64_t, SweepRow> pending_;     // by row number
-  std::map<std::uint64_t, std::uint64_t> begun_;  // the wall_milliseconds() of the runs under way
-  std::exception_ptr failed_;
+  unsigned active_workers_ = 0;
+  bool stop_claiming_ = false;
+  // Once run_all() has returned, part_ and sink_ may be gone, so a late worker must drop its row.
+  bool has_returned_ = false;
+  // Finished rows wait here, under their row numbers, until all earlier rows are stored.
+  std::map<std::uint64_t, SweepRow> pending_rows_;
+  // Maps each run under way to the wall_milliseconds() at which it began.
+  std::map<std::uint64_t, std::uint64_t> start_times_;
+  std::exception_ptr error_;
 };
 
 }  // namespace
 
 void run_sweep(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
                RowSink& sink) {
+  SIM_ASSERT(options.abandoned != nullptr, "the caller of a sweep owns its workers");
   if (part.complete) return;
   part.ended = SweepEnd::running;
   std::make_shared<SweepEngine>(loaded, options, part, sink)->run_all();

@@ -19,7 +19,7 @@ class RowSink {
 };
 
 struct SweepProgress {
-  std::uint64_t runs = 0;  // finished, including the runs before a resume
+  std::uint64_t runs = 0;  // Counts the finished runs, including those before a resume.
   std::uint64_t total = 0;
   std::uint64_t violated = 0;
   // The remaining figures cover this process only.
@@ -43,23 +43,23 @@ struct AbandonedRuns {
   // After an interrupt, the engine does not wait for a worker whose handler is slow to return. The
   // destructor does, so this object must not outlive the LoadedPlan.
   std::vector<std::jthread> workers;
-  // Runs that are not counted, because an earlier one was abandoned, but have found a failure that
-  // no counted run has. There is one for each failure.
-  std::vector<SweepRow> finds;
+  // A run is not counted if an earlier one was abandoned. It may still have found a failure that no
+  // counted run has, and the user should hear of that. One row is kept for each such failure.
+  std::vector<SweepRow> uncounted_failures;
 };
 
 struct EngineOptions {
-  std::uint32_t jobs = 0;                  // 0 means one per CPU
-  std::optional<std::uint64_t> time_over;  // the wall_milliseconds() at which the sweep ends
+  std::uint32_t jobs = 0;                 // 0 means one per CPU.
+  std::optional<std::uint64_t> deadline;  // The sweep ends when wall_milliseconds() reaches it.
   const volatile int* interrupted = nullptr;
   ProgressDisplay* display = nullptr;
-  AbandonedRuns* abandoned = nullptr;  // must be set
+  AbandonedRuns* abandoned = nullptr;  // It must not be null.
 };
 
-// Continues from part.next_run until all runs are done, time runs out, the user interrupts, or the
-// plan's stop condition holds. The first two abandon the runs under way. Those runs and all later
+// Continues from part.next_run until all runs are done, the plan's stop condition holds, time runs
+// out, or the user interrupts. The last two abandon the runs under way. Those runs and all later
 // ones are not counted, so the counted runs form a prefix of the plan. Sets part.ended and
-// part.complete.
+// part.complete. Rethrows an exception from a run or from the sink.
 void run_sweep(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
                RowSink& sink);
 

@@ -81,7 +81,7 @@ SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& lo
   SweepProgressLine progress;
   EngineOptions engine{command.jobs, std::nullopt, interrupted(),
                        command.quiet ? nullptr : &progress, &abandoned};
-  if (command.time) engine.time_over = wall_milliseconds() + whole_milliseconds(*command.time);
+  if (command.time) engine.deadline = wall_milliseconds() + whole_milliseconds(*command.time);
   return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
                       {engine, command.shard, command.shrink_milliseconds, command_line},
                       directory);
@@ -102,7 +102,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   const UnsavedResults unsaved;
   const SweepPart part =
       record_with_progress(command, loaded, corpus, command_line, directory, abandoned);
-  for (const SweepRow& row : abandoned.finds) {
+  for (const SweepRow& row : abandoned.uncounted_failures) {
     complain(formatted("ballast sweep: a run after the counted ones has violated {}:\n  {}{}\n",
                        row.property, run_command(loaded.plan.cells[row.cell], row.seed),
                        command.consent));
