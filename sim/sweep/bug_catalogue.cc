@@ -55,7 +55,7 @@ const MutantInfo* BugCatalogue::find(std::string_view id) const {
 }
 
 const Value* BugCatalogue::scenario_of(const MutantInfo& mutant, Problems& problems) const {
-  const std::string name = mutant.planted_in();
+  const std::string name = mutant.scenario_name();
   const auto at = std::find_if(scenarios_.begin(), scenarios_.end(),
                                [&](const Value& scenario) { return scenario.key == name; });
   if (at != scenarios_.end()) return &*at;
@@ -64,23 +64,25 @@ const Value* BugCatalogue::scenario_of(const MutantInfo& mutant, Problems& probl
   return nullptr;
 }
 
-std::optional<Scenario> BugCatalogue::planted(const MutantInfo& mutant, Problems& problems) const {
+std::optional<Scenario> BugCatalogue::with_mutant(const MutantInfo& mutant,
+                                                  Problems& problems) const {
   const Value* found = scenario_of(mutant, problems);
   if (found == nullptr) return std::nullopt;
   Value scenario = *found;
-  const bool is_word = mutant.option == "bug";
+  const bool is_bug_option = mutant.option == "bug";
   const std::string algorithm = mutant.id.substr(0, mutant.id.find('.'));
   Value& option = member_or_new(config_of(scenario, algorithm), mutant.option,
-                                is_word ? Value::Kind::string : Value::Kind::boolean);
-  if (is_word) {
-    option.text = mutant.word();
+                                is_bug_option ? Value::Kind::string : Value::Kind::boolean);
+  if (is_bug_option) {
+    option.text = mutant.bug_name();
   } else {
     option.truth = true;
   }
   return read_scenario(scenario, problems);
 }
 
-std::optional<Scenario> BugCatalogue::correct(const MutantInfo& mutant, Problems& problems) const {
+std::optional<Scenario> BugCatalogue::without_mutant(const MutantInfo& mutant,
+                                                     Problems& problems) const {
   const Value* found = scenario_of(mutant, problems);
   return found == nullptr ? std::nullopt : read_scenario(*found, problems);
 }

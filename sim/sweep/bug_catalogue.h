@@ -26,7 +26,7 @@ struct MutantInfo {
   std::string source;
   std::string property;
   std::vector<std::string> needs;
-  std::uint32_t smallest = 3;
+  std::uint32_t min_nodes = 3;
   Rarity rarity = Rarity::e5;
   bool equivalent = false;
   bool survives = false;
@@ -36,10 +36,11 @@ struct MutantInfo {
   std::string why;
 
   // Returns the name of the mutant's scenario, which defaults to the name of its algorithm.
-  std::string planted_in() const {
+  std::string scenario_name() const {
     return scenario.empty() ? id.substr(0, id.find('.')) : scenario;
   }
-  std::string word() const { return id.substr(id.find('.') + 1); }
+  // Returns the id without its algorithm, which is the value for the option `bug`.
+  std::string bug_name() const { return id.substr(id.find('.') + 1); }
 
   static constexpr std::string_view name = "mutant";
   static constexpr auto fields = Fields{
@@ -49,7 +50,7 @@ struct MutantInfo {
       field("property", &MutantInfo::property, "The violated property; empty if harmless.")
           .needed(),
       field("needs", &MutantInfo::needs, "The faults and options that expose the bug."),
-      field("smallest", &MutantInfo::smallest, "The fewest nodes with which it shows."),
+      field("smallest", &MutantInfo::min_nodes, "The fewest nodes with which it shows."),
       field("class", &MutantInfo::rarity,
             "A bound on the median number of events until it is found."),
       field("equivalent", &MutantInfo::equivalent,
@@ -75,14 +76,15 @@ class BugCatalogue {
   const std::vector<MutantInfo>& mutants() const { return mutants_; }
   const MutantInfo* find(std::string_view id) const;
 
-  // Load the mutant's scenario with or without the mutant; nothing if it is invalid.
-  std::optional<Scenario> planted(const MutantInfo& mutant, Problems& problems) const;
-  std::optional<Scenario> correct(const MutantInfo& mutant, Problems& problems) const;
+  // These load the mutant's scenario. If it is missing or invalid, they add to `problems` and
+  // return nothing.
+  std::optional<Scenario> with_mutant(const MutantInfo& mutant, Problems& problems) const;
+  std::optional<Scenario> without_mutant(const MutantInfo& mutant, Problems& problems) const;
 
  private:
   const Value* scenario_of(const MutantInfo& mutant, Problems& problems) const;
 
-  std::vector<Value> scenarios_;  // by their keys
+  std::vector<Value> scenarios_;  // Value::key holds the name of each.
   std::vector<MutantInfo> mutants_;
 };
 

@@ -7,37 +7,45 @@
 namespace ballast {
 namespace {
 
-void restrict_checks(SeenBy checks, Scenario& s) {
+// The first seeds of the trials are this far apart, so that the trials share no seed.
+constexpr std::uint64_t seeds_per_trial = 1'000'000;
+// run_control() checks its budget between batches. Larger batches keep the jobs busier, but
+// overshoot the budget by more.
+constexpr std::size_t control_batch_runs_per_job = 8;
+
+void restrict_checks(SeenBy checks, Scenario& scenario) {
   switch (checks) {
     case SeenBy::all:
       break;
     case SeenBy::clients:
-      s.check.safety = {"agreement", "validity", "election_safety", "state_machine_safety",
-                        "conservation"};
+      scenario.check.safety = {"agreement", "validity", "election_safety", "state_machine_safety",
+                               "conservation"};
       break;
     case SeenBy::history:
-      s.check.safety = std::vector<std::string>{};
+      scenario.check.safety = std::vector<std::string>{};
       break;
   }
 }
 
 // Runs one trial. A failing seed runs twice, to confirm that it replays.
-MutationTrial hunt(const Scenario& base, const Profile& profile, std::uint64_t first,
-                   std::uint64_t budget, const Trials& trials) {
+MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
+                                 std::uint64_t first_seed, std::uint64_t budget,
+                                 const Trials& trials) {
   MutationTrial trial;
   const CalmRuns calm;
-  const RunOptions options{nullptr, true, trials.interrupted(), {}};
-  for (std::uint64_t seed = first; trial.events < budget && !trials.out_of_time(); ++seed) {
+  const RunOptions options{.interrupted = trials.interrupted()};
+  for (std::uint64_t seed = first_seed; trial.events < budget && !trials.out_of_time(); ++seed) {
     Scenario scenario = with_random_faults(base, profile, seed, calm);
     // A single run in a retry storm must not cost many times the budget of its trial.
-    constexpr std::uint64_t longest_usual_run = 1'000'000;
-    scenario.budget.events = std::min(scenario.budget.events, std::max(budget, longest_usual_run));
+    constexpr std::uint64_t max_events_of_usual_run = 1'000'000;
+    scenario.budget.events =
+        std::min(scenario.budget.events, std::max(budget, max_events_of_usual_run));
     const RunOutcome outcome = run(scenario, options);
-    ++trial.seeds;
+    ++trial.runs;
     trial.events += outcome.counters.events;
     if (outcome.verdict != Verdict::violated) continue;
     trial.found = true;
-    trial.seed = seed;
+    trial.failing_seed = seed;
     trial.property = outcome.violations.front().property;
     trial.replayed = run(scenario, options).fingerprint == outcome.fingerprint;
     break;
@@ -54,10 +62,11 @@ std::uint64_t percentile(std::vector<std::uint64_t> values, std::size_t percent)
 bool is_as_expected(const MutantResult& result, SeenBy checks) {
   const MutantInfo& mutant = *result.mutant;
   if (!result.replayed) return false;
-  if (mutant.equivalent) return result.killed == 0;
+  if (mutant.equivalent) return result.killing_trials == 0;
   if (checks != SeenBy::all) return true;
-  if (mutant.survives) return 2 * result.killed <= result.trials.size();  // else the mark is stale
-  if (mutant.rarity <= Rarity::e5) return result.killed == result.trials.size();
+  // If most trials find a mutant that is marked as a survivor, the mark is out of date.
+  if (mutant.survives) return !result.found_in_most_trials();
+  if (mutant.rarity <= Rarity::e5) return result.killing_trials == result.trials.size();
   return result.found_in_most_trials();
 }
 
@@ -73,27 +82,30 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   MutantResult result{&mutant};
   result.trials.resize(options.trials);
   trials.all(options.trials, [&](std::size_t i) {
-    // The first seeds are far apart, so that trials share none.
-    result.trials[i] = hunt(base, profile, 1 + i * 1'000'000, options.budget, trials);
+    result.trials[i] = run_mutation_trial(base, profile, 1 + i * seeds_per_trial,
+                                          options.events_per_trial, trials);
   });
   std::vector<std::uint64_t> events;
   for (const MutationTrial& trial : result.trials) {
     events.push_back(trial.events);
     if (!trial.found) continue;
-    ++result.killed;
+    ++result.killing_trials;
     ++result.properties[trial.property];
     result.replayed = result.replayed && trial.replayed;
   }
-  result.median = percentile(events, 50);
-  result.p95 = percentile(events, 95);
+  result.median_events = percentile(events, 50);
+  result.p95_events = percentile(events, 95);
   result.milliseconds = wall_milliseconds() - begin;
   result.as_expected = is_as_expected(result, options.checks);
   const MutationTrial& first = result.trials.front();
   if (first.found && options.shrink_milliseconds > 0) {
-    const Scenario failing = with_random_faults(base, profile, first.seed);
+    const Scenario failing = with_random_faults(base, profile, first.failing_seed);
     const Shrunk shrunk = shrink(failing, run(failing),
-                                 {trials.jobs(), options.shrink_milliseconds, trials.interrupted(),
-                                  /*explain=*/false, &base});
+                                 {.jobs = trials.jobs(),
+                                  .milliseconds = options.shrink_milliseconds,
+                                  .interrupted = trials.interrupted(),
+                                  .explain = false,
+                                  .written = &base});
     result.shrunk = {shrunk.before, shrunk.after};
   }
   return result;
@@ -106,7 +118,7 @@ ControlResult run_control(Scenario base, std::uint64_t events, const MutationTes
   const CalmRuns calm;
   std::uint64_t seed = 0;
   while (all.events < events && !trials.out_of_time()) {
-    std::vector<RunOutcome> outcomes(std::size_t{8} * trials.jobs());
+    std::vector<RunOutcome> outcomes(control_batch_runs_per_job * trials.jobs());
     trials.all(outcomes.size(), [&](std::size_t i) {
       outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, calm));
     });

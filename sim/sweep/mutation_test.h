@@ -23,33 +23,39 @@ struct MutationTestOptions {
   Profile profile;
   SeenBy checks = SeenBy::all;
   std::uint64_t trials = 21;
-  std::uint64_t budget = 10'000'000;      // events per trial
-  std::uint64_t shrink_milliseconds = 0;  // per mutant; 0 disables shrinking
+  std::uint64_t events_per_trial = 10'000'000;
+  // The failure of each mutant's first trial is shrunk for this long. Zero disables shrinking.
+  std::uint64_t shrink_milliseconds = 0;
 };
 
 // A trial runs one seed after another until it finds a violation or has spent its budget.
 struct MutationTrial {
   bool found = false;
-  std::uint64_t seeds = 0;
+  std::uint64_t runs = 0;
   std::uint64_t events = 0;
-  std::uint64_t seed = 0;
+  std::uint64_t failing_seed = 0;
   std::string property = {};
+  // Whether a second run of the failing seed had the same fingerprint.
   bool replayed = false;
 };
 
 struct MutantResult {
   const MutantInfo* mutant = nullptr;
   std::vector<MutationTrial> trials = {};
-  std::uint64_t killed = 0;
-  std::uint64_t median = 0;  // events per trial, including trials that found nothing
-  std::uint64_t p95 = 0;
+  // A trial kills the mutant if it finds a violation.
+  std::uint64_t killing_trials = 0;
+  // These percentiles cover all trials, including those that found nothing.
+  std::uint64_t median_events = 0;
+  std::uint64_t p95_events = 0;
   std::uint64_t milliseconds = 0;
-  std::map<std::string, std::uint64_t> properties = {};  // trials by first violated property
+  // Counts the killing trials by the first property that they violated.
+  std::map<std::string, std::uint64_t> properties = {};
   bool replayed = true;
-  std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};  // before and after
+  // Holds the sizes before and after shrinking.
+  std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};
   bool as_expected = false;
 
-  bool found_in_most_trials() const { return 2 * killed > trials.size(); }
+  bool found_in_most_trials() const { return 2 * killing_trials > trials.size(); }
 };
 
 // Searches for a violation in `base`, the scenario that runs the mutant.

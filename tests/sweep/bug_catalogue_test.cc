@@ -22,10 +22,10 @@ TEST_CASE("the scenario of every mutant is valid, with and without the mutant") 
     CHECK_FALSE(mutant.source.empty());
     CHECK(mutant.property.empty() == mutant.equivalent);
     Problems problems;
-    const std::optional<Scenario> wrong = catalogue.planted(mutant, problems);
+    const std::optional<Scenario> wrong = catalogue.with_mutant(mutant, problems);
     REQUIRE_MESSAGE(wrong.has_value(), problems.to_text());
     if (mutant.option != "bug") continue;
-    const std::optional<Scenario> right = catalogue.correct(mutant, problems);
+    const std::optional<Scenario> right = catalogue.without_mutant(mutant, problems);
     REQUIRE_MESSAGE(right.has_value(), problems.to_text());
     CHECK(resolved_json(*wrong) != resolved_json(*right));
   }
@@ -69,6 +69,6 @@ TEST_CASE("an error in a catalogue is reported with its position") {
   Problems of_scenario;
   REQUIRE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "property": "d" } ] })",
                         "mine.json", of_scenario));
-  CHECK_FALSE(catalogue.planted(*catalogue.find("a.b"), of_scenario).has_value());
+  CHECK_FALSE(catalogue.with_mutant(*catalogue.find("a.b"), of_scenario).has_value());
   CHECK(of_scenario.to_text().find("\"a.b\" is planted in \"a\"") != std::string::npos);
 }

@@ -17,20 +17,21 @@ namespace {
 BALLAST_ENUM(BugsAction, list, run, show);
 
 struct BugsCommand {
-  std::vector<std::string> ids;  // or their prefixes; empty selects all mutants
-  MutationTestOptions hunt;
+  // Each is the id of a mutant or a prefix of ids. An empty list selects all mutants.
+  std::vector<std::string> ids;
+  MutationTestOptions test_options;
   std::string profile = "default";
-  Rarity up_to = Rarity::e7;
-  std::uint64_t correct = 0;  // events to run of each correct algorithm
+  Rarity max_rarity = Rarity::e7;
+  // Each correct algorithm runs for this many events, to detect false alarms.
+  std::uint64_t control_events = 0;
   std::uint32_t jobs = 0;
   Format format = Format::text;
 };
 
-// The width of the column of ids.
-constexpr std::size_t id_width = 54;
+constexpr std::size_t id_column_width = 54;
 
 // Pads the text to the width, with at least one trailing space.
-std::string filled(std::string text, std::size_t width) {
+std::string pad_column(std::string text, std::size_t width) {
   text.resize(std::max(width, text.size() + 1), ' ');
   return text;
 }
@@ -39,22 +40,24 @@ std::string as_seconds(std::uint64_t milliseconds) {
   return std::to_string(milliseconds / 1000) + "." + std::to_string(milliseconds / 100 % 10) + " s";
 }
 
-std::string line(const MutantResult& result) {
+std::string mutant_line(const MutantResult& result) {
   const MutantInfo& mutant = *result.mutant;
   std::string text = result.as_expected ? "passed " : "FAILED ";
-  text += filled(mutant.id, id_width) +
-          filled(std::to_string(result.killed) + "/" + std::to_string(result.trials.size()), 6);
   text +=
-      filled(formatted("events {} (p95 {})", with_commas(result.median), with_commas(result.p95)),
-             36) +
-      filled(as_seconds(result.milliseconds), 9);
+      pad_column(mutant.id, id_column_width) +
+      pad_column(std::to_string(result.killing_trials) + "/" + std::to_string(result.trials.size()),
+                 6);
+  text += pad_column(formatted("events {} (p95 {})", with_commas(result.median_events),
+                               with_commas(result.p95_events)),
+                     36) +
+          pad_column(as_seconds(result.milliseconds), 9);
   std::string properties;
   for (const auto& [property, count] : result.properties) {
     properties += (properties.empty() ? "" : " ") + property;
   }
   text += properties;
   if (mutant.equivalent) text += "equivalent";
-  if (result.killed > 0 && !result.replayed) text += "; NOT REPLAYED";
+  if (result.killing_trials > 0 && !result.replayed) text += "; NOT REPLAYED";
   if (result.shrunk) {
     text += formatted("; shrunk to {} of {} items", result.shrunk->second.items(),
                       result.shrunk->first.items());
@@ -69,7 +72,7 @@ ResultRow mutant_row(const MutantInfo& mutant) {
           {"survives", mutant.survives},
           {"property", mutant.property},
           {"needs", json_cell(to_json(mutant.needs))},
-          {"smallest", mutant.smallest},
+          {"smallest", mutant.min_nodes},
           {"source", mutant.source}};
 }
 
@@ -78,14 +81,14 @@ ResultRow mutant_row(const MutantResult& result) {
   for (const auto& [property, count] : result.properties) properties.push_back({property, count});
   std::vector<std::uint64_t> seeds;
   for (const MutationTrial& trial : result.trials) {
-    if (trial.found) seeds.push_back(trial.seed);
+    if (trial.found) seeds.push_back(trial.failing_seed);
   }
   ResultRow row = mutant_row(*result.mutant);
   row.insert(row.end(), {{"trials", std::uint64_t{result.trials.size()}},
-                         {"killed", result.killed},
+                         {"killed", result.killing_trials},
                          {"as_expected", result.as_expected},
-                         {"median_events", result.median},
-                         {"p95_events", result.p95},
+                         {"median_events", result.median_events},
+                         {"p95_events", result.p95_events},
                          {"milliseconds", result.milliseconds},
                          {"first_properties", object_cell(properties)},
                          {"seeds", json_cell(to_json(seeds))},
@@ -101,7 +104,7 @@ ExitCode list_mutants(const std::vector<const MutantInfo*>& chosen, Format forma
   std::vector<ResultRow> rows;
   for (const MutantInfo* mutant : chosen) {
     rows.push_back(mutant_row(*mutant));
-    text += formatted("{}{}  {}{}\n{}", filled(mutant->id, id_width), mutant->rarity,
+    text += formatted("{}{}  {}{}\n{}", pad_column(mutant->id, id_column_width), mutant->rarity,
                       mutant->equivalent ? "breaks nothing" : mutant->property,
                       mutant->needs.empty() ? "" : "; needs " + joined(mutant->needs),
                       wrap("    ", mutant->source, 4));
@@ -109,19 +112,24 @@ ExitCode list_mutants(const std::vector<const MutantInfo*>& chosen, Format forma
   return print_text(format == Format::json ? list_cell(rows).json + "\n" : text);
 }
 
+enum class AlgorithmVersion : std::uint8_t { mutated, correct };
+
 // Loads the scenario with or without the mutant, and prints any errors.
-std::optional<Scenario> planted(const BugCatalogue& catalogue, const MutantInfo& mutant,
-                                bool with) {
+std::optional<Scenario> load_from_catalogue(const BugCatalogue& catalogue, const MutantInfo& mutant,
+                                            AlgorithmVersion version) {
   Problems problems;
-  std::optional<Scenario> scenario =
-      with ? catalogue.planted(mutant, problems) : catalogue.correct(mutant, problems);
+  std::optional<Scenario> scenario = version == AlgorithmVersion::mutated
+                                         ? catalogue.with_mutant(mutant, problems)
+                                         : catalogue.without_mutant(mutant, problems);
   if (!scenario) complain(problems.to_text());
   return scenario;
 }
 
-ExitCode show_planted(const BugCatalogue& catalogue, const std::vector<const MutantInfo*>& chosen) {
+ExitCode show_mutant_scenarios(const BugCatalogue& catalogue,
+                               const std::vector<const MutantInfo*>& chosen) {
   for (const MutantInfo* mutant : chosen) {
-    const std::optional<Scenario> scenario = planted(catalogue, *mutant, true);
+    const std::optional<Scenario> scenario =
+        load_from_catalogue(catalogue, *mutant, AlgorithmVersion::mutated);
     if (!scenario) return ExitCode::invalid_scenario;
     if (!print(minimal_json(*scenario, {mutant->id + ": " + mutant->source}))) {
       return ExitCode::io_error;
@@ -135,62 +143,66 @@ class BugsSession {
   BugsSession(const BugsCommand& command, const BugCatalogue& catalogue)
       : command_(command), catalogue_(catalogue), trials_(command.jobs, 0, interrupted()) {}
 
-  ExitCode go(const std::vector<const MutantInfo*>& chosen) {
+  ExitCode test_all(const std::vector<const MutantInfo*>& chosen) {
     for (const MutantInfo* mutant : chosen) {
-      const std::optional<Scenario> scenario = planted(catalogue_, *mutant, true);
+      const std::optional<Scenario> scenario =
+          load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::mutated);
       if (!scenario) return ExitCode::invalid_scenario;
       const MutantResult result = test_mutant(*mutant, *scenario, options_for(*mutant), trials_);
       if (*interrupted() != 0) break;
-      good_ = good_ && result.as_expected;
-      killed_ += !mutant->equivalent && result.found_in_most_trials();
-      real_ += !mutant->equivalent;
-      bugs_.push_back(mutant_row(result));
-      if (!tell(line(result))) return ExitCode::io_error;
+      all_as_expected_ = all_as_expected_ && result.as_expected;
+      killed_mutants_ += !mutant->equivalent && result.found_in_most_trials();
+      harmful_mutants_ += !mutant->equivalent;
+      mutant_rows_.push_back(mutant_row(result));
+      if (!print_progress(mutant_line(result))) return ExitCode::io_error;
     }
-    if (command_.correct > 0 && !run_correct(chosen)) return ExitCode::invalid_scenario;
+    if (command_.control_events > 0 && !run_controls(chosen)) return ExitCode::invalid_scenario;
     return finish();
   }
 
  private:
   bool is_json() const { return command_.format == Format::json; }
 
-  // A line comes as soon as it is known. Beside JSON, it is progress.
-  bool tell(const std::string& text) const {
+  // Prints a result as soon as it is known. With --json it goes to stderr, so that stdout stays
+  // valid JSON. Returns false if stdout cannot be written.
+  bool print_progress(const std::string& text) const {
     if (is_json()) complain(text);
     return is_json() || print(text);
   }
 
   MutationTestOptions options_for(const MutantInfo& mutant) const {
-    MutationTestOptions options = command_.hunt;
+    MutationTestOptions options = command_.test_options;
     if (!mutant.profile.empty() && options.profile.title == "default")
       options.profile = require_profile(mutant.profile);
     return options;
   }
 
-  // Runs each scenario once, however many mutants share it.
-  bool run_correct(const std::vector<const MutantInfo*>& chosen) {
+  // Runs each scenario without its mutant, once however many mutants share it. Returns false if a
+  // scenario is invalid.
+  bool run_controls(const std::vector<const MutantInfo*>& chosen) {
     std::vector<std::string> done;
     for (const MutantInfo* mutant : chosen) {
-      const std::string name = mutant->planted_in();
-      const bool again = std::find(done.begin(), done.end(), name) != done.end();
-      if (mutant->option != "bug" || again || *interrupted() != 0) continue;
+      const std::string name = mutant->scenario_name();
+      const bool is_done = std::find(done.begin(), done.end(), name) != done.end();
+      if (mutant->option != "bug" || is_done || *interrupted() != 0) continue;
       done.push_back(name);
-      const std::optional<Scenario> scenario = planted(catalogue_, *mutant, false);
+      const std::optional<Scenario> scenario =
+          load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::correct);
       if (!scenario) return false;
       const ControlResult all =
-          run_control(*scenario, command_.correct, options_for(*mutant), trials_);
-      good_ = good_ && all.false_alarms.empty();
-      std::string text = (all.false_alarms.empty() ? "passed " : "FAILED ") +
-                         filled(name, id_width) + " correct: " + with_commas(all.events) +
-                         " events, " + with_commas(all.runs) + " runs, " +
-                         with_commas(all.inconclusive) + " inconclusive, " +
-                         with_commas(all.false_alarms.size()) + " false alarms\n";
+          run_control(*scenario, command_.control_events, options_for(*mutant), trials_);
+      all_as_expected_ = all_as_expected_ && all.false_alarms.empty();
+      std::string text =
+          (all.false_alarms.empty() ? "passed " : "FAILED ") + pad_column(name, id_column_width) +
+          " correct: " + with_commas(all.events) + " events, " + with_commas(all.runs) + " runs, " +
+          with_commas(all.inconclusive) + " inconclusive, " + with_commas(all.false_alarms.size()) +
+          " false alarms\n";
       for (const std::string& each : all.false_alarms) text += wrap("    ", each, 4);
-      correct_.push_back({{"scenario", name},
-                          {"events", all.events},
-                          {"runs", all.runs},
-                          {"false_alarms", std::uint64_t{all.false_alarms.size()}}});
-      tell(text);
+      control_rows_.push_back({{"scenario", name},
+                               {"events", all.events},
+                               {"runs", all.runs},
+                               {"false_alarms", std::uint64_t{all.false_alarms.size()}}});
+      print_progress(text);
     }
     return true;
   }
@@ -198,33 +210,35 @@ class BugsSession {
   ExitCode finish() {
     const ResultRow all{{"version", tool_version()},
                         {"profile", command_.profile},
-                        {"checks", name_of(command_.hunt.checks)},
-                        {"trials", command_.hunt.trials},
-                        {"budget", command_.hunt.budget},
-                        {"bugs", list_cell(bugs_)},
-                        {"correct", list_cell(correct_)},
-                        {"killed", killed_},
-                        {"real", real_}};
+                        {"checks", name_of(command_.test_options.checks)},
+                        {"trials", command_.test_options.trials},
+                        {"budget", command_.test_options.events_per_trial},
+                        {"bugs", list_cell(mutant_rows_)},
+                        {"correct", list_cell(control_rows_)},
+                        {"killed", killed_mutants_},
+                        {"real", harmful_mutants_}};
     if (!print(is_json() ? row_json(all)
-                         : formatted("{} of {} mutants found in most trials\n", killed_, real_)))
+                         : formatted("{} of {} mutants found in most trials\n", killed_mutants_,
+                                     harmful_mutants_)))
       return ExitCode::io_error;
     if (*interrupted() != 0) return ExitCode::interrupted;
-    return good_ ? ExitCode::held : ExitCode::violated;
+    return all_as_expected_ ? ExitCode::held : ExitCode::violated;
   }
 
   const BugsCommand& command_;
   const BugCatalogue& catalogue_;
   Trials trials_;
-  std::vector<ResultRow> bugs_;
-  std::vector<ResultRow> correct_;
-  bool good_ = true;
-  std::uint64_t killed_ = 0;
-  std::uint64_t real_ = 0;
+  std::vector<ResultRow> mutant_rows_;
+  std::vector<ResultRow> control_rows_;
+  bool all_as_expected_ = true;
+  std::uint64_t killed_mutants_ = 0;
+  std::uint64_t harmful_mutants_ = 0;
 };
 
 // Selects mutants by id or by prefix, such as "raft." or "raft.commit". A complete id is not a
 // prefix.
-std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsCommand& command) {
+std::vector<const MutantInfo*> select_mutants(const BugCatalogue& catalogue,
+                                              const BugsCommand& command) {
   std::vector<const MutantInfo*> chosen;
   for (const MutantInfo& mutant : catalogue.mutants()) {
     const bool named =
@@ -232,52 +246,55 @@ std::vector<const MutantInfo*> choose(const BugCatalogue& catalogue, const BugsC
         std::any_of(command.ids.begin(), command.ids.end(), [&](const auto& id) {
           return catalogue.find(id) != nullptr ? mutant.id == id : mutant.id.starts_with(id);
         });
-    if (named && mutant.rarity <= command.up_to) chosen.push_back(&mutant);
+    if (named && mutant.rarity <= command.max_rarity) chosen.push_back(&mutant);
   }
-  std::string wrong;
+  std::string errors;
   for (const std::string& id : command.ids) {
     const bool known = std::any_of(catalogue.mutants().begin(), catalogue.mutants().end(),
                                    [&](const auto& mutant) { return mutant.id.starts_with(id); });
     if (known) continue;
     std::vector<std::string_view> ids;
     for (const MutantInfo& mutant : catalogue.mutants()) ids.push_back(mutant.id);
-    const std::string_view meant = closest(id, ids);
-    wrong += (wrong.empty() ? "\"" : "\n\"") + id + "\" is not a known mutant" +
-             (meant.empty() ? "; " + own_command("bugs") + "list shows them"
-                            : "; did you mean " + std::string(meant) + "?");
+    const std::string_view suggestion = closest(id, ids);
+    errors += (errors.empty() ? "\"" : "\n\"") + id + "\" is not a known mutant" +
+              (suggestion.empty() ? "; " + own_command("bugs") + "list shows them"
+                                  : "; did you mean " + std::string(suggestion) + "?");
   }
-  if (!wrong.empty()) throw UsageError{wrong};
+  if (!errors.empty()) throw UsageError{errors};
   return chosen;
 }
 
 BugsCommand read_bugs_options(const Arguments& arguments) {
+  using namespace literals;
   constexpr std::uint64_t max_events = 1'000'000'000'000;
-  BugsCommand c;
-  c.ids = arguments.all("ID");
-  c.hunt.trials = arguments.number("--trials", 1, 1'000'000).value_or(c.hunt.trials);
-  c.hunt.budget = arguments.number("--budget", 1, max_events).value_or(c.hunt.budget);
-  c.hunt.checks = arguments.choice("--checks", c.hunt.checks);
-  c.hunt.shrink_milliseconds =
-      whole_milliseconds(arguments.duration("--shrink", Duration{1'000'000}).value_or(Duration{}));
-  if (arguments.has("--profile")) c.profile = arguments.text("--profile");
-  c.up_to = arguments.choice("--up-to", c.up_to);
-  c.correct = arguments.number("--correct", 1, max_events).value_or(0);
-  c.jobs = jobs_of(arguments);
-  c.format = format_of(arguments);
-  return c;
+  BugsCommand command;
+  command.ids = arguments.all("ID");
+  command.test_options.trials =
+      arguments.number("--trials", 1, 1'000'000).value_or(command.test_options.trials);
+  command.test_options.events_per_trial =
+      arguments.number("--budget", 1, max_events).value_or(command.test_options.events_per_trial);
+  command.test_options.checks = arguments.choice("--checks", command.test_options.checks);
+  command.test_options.shrink_milliseconds =
+      whole_milliseconds(arguments.duration("--shrink", 1_ms).value_or(Duration{}));
+  if (arguments.has("--profile")) command.profile = arguments.text("--profile");
+  command.max_rarity = arguments.choice("--up-to", command.max_rarity);
+  command.control_events = arguments.number("--correct", 1, max_events).value_or(0);
+  command.jobs = jobs_of(arguments);
+  command.format = format_of(arguments);
+  return command;
 }
 
 ExitCode execute_bugs(const Arguments& arguments) {
   const BugsAction action = arguments.choice("ACTION", BugsAction::list);
   BugsCommand command = read_bugs_options(arguments);
   const BugCatalogue catalogue = built_in_bugs();
-  const std::vector<const MutantInfo*> chosen = choose(catalogue, command);
+  const std::vector<const MutantInfo*> chosen = select_mutants(catalogue, command);
   if (action == BugsAction::list) return list_mutants(chosen, command.format);
-  if (action == BugsAction::show) return show_planted(catalogue, chosen);
+  if (action == BugsAction::show) return show_mutant_scenarios(catalogue, chosen);
   const std::optional<Profile> ablated = ablated_profile(command.profile);
-  command.hunt.profile = ablated ? *ablated : require_profile(command.profile);
+  command.test_options.profile = ablated ? *ablated : require_profile(command.profile);
   catch_interrupts();
-  return BugsSession(command, catalogue).go(chosen);
+  return BugsSession(command, catalogue).test_all(chosen);
 }
 
 }  // namespace
