@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Returns the path of the output files, without extensions.
-std::string place_of(const std::string& input, const fs::path& out, bool is_scenario) {
+std::string output_path_stem(const std::string& input, const fs::path& out, bool is_scenario) {
   if (!out.empty()) {
     if (out.extension() == ".json") return (out.parent_path() / out.stem()).string();
     return (out / "shrunk").string();
@@ -33,18 +33,18 @@ std::string place_of(const std::string& input, const fs::path& out, bool is_scen
 }
 
 // Lists the output files, each with the prefix that marks an existing file as safe to replace.
-std::vector<OutputFile> output_files(const std::string& place, const std::string& out,
+std::vector<OutputFile> output_files(const std::string& path_stem, const std::string& out,
                                      const std::string& property, const ShrunkFiles& files,
                                      const std::string& page) {
-  const std::string repro = place + ".repro.json";
+  const std::string repro = path_stem + ".repro.json";
   std::error_code ignored;
   // A story beside an earlier repro.json may be about any property.
   const std::string story =
       fs::exists(repro, ignored) ? "# " : "# " + markdown(property) + " is violated\n";
   return {{repro, files.repro, std::string(repro_begins), false},
-          {place + ".json", files.scenario, "// Violates ", place + ".json" == out},
-          {place + ".md", files.story, story, false},
-          {place + ".html", page, std::string(report_begins), false}};
+          {path_stem + ".json", files.scenario, "// Violates ", path_stem + ".json" == out},
+          {path_stem + ".md", files.story, story, false},
+          {path_stem + ".html", page, std::string(report_begins), false}};
 }
 
 ResultCell size_cell(const ScheduleSize& size) {
@@ -56,27 +56,28 @@ ResultCell size_cell(const ScheduleSize& size) {
                       {"duration_ns", size.duration}});
 }
 
-Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::string& place,
+Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::string& path_stem,
                      const std::string& consent) {
   const std::string& property = shrunk.outcome.violations.front().property;
-  const std::string repro = place + ".repro.json";
+  const std::string repro = path_stem + ".repro.json";
   Result result{
-      .title = place + ".json",
+      .title = path_stem + ".json",
       .tables = {{"ablation"}},
       .headline = formatted("SHRUNK  {}: {}", property, to_text(shrunk.after, shrunk.before))};
-  for (const Ablation& need : shrunk.ablation) {
-    result.tables[0].rows.push_back({{"item", need.item}, {"verdict_without", to_text(need)}});
-    result.explanation.push_back({"", need.item});
-    result.explanation.push_back({"", "  without it: " + to_text(need)});
+  for (const Ablation& ablation : shrunk.ablation) {
+    result.tables[0].rows.push_back(
+        {{"item", ablation.item}, {"verdict_without", to_text(ablation)}});
+    result.explanation.push_back({"", ablation.item});
+    result.explanation.push_back({"", "  without it: " + to_text(ablation)});
   }
   result.next = {
       {"searched", formatted("{} runs, {} failed with another cause; {}", with_commas(shrunk.runs),
                              with_commas(shrunk.diverged),
                              shrunk.complete ? "nothing more can be removed" : "time ran out")},
       {"failure id", id},
-      {"scenario", place + ".json"},
-      {"story", place + ".md"},
-      {"page", place + ".html"},
+      {"scenario", path_stem + ".json"},
+      {"story", path_stem + ".md"},
+      {"page", path_stem + ".html"},
       {"replay", own_command("replay") + shell_quoted(repro) + consent},
       {"when fixed", shrunk.scenario.expect ? "" : fixed_command(repro) + consent}};
   result.data = {{"id", id},
@@ -108,9 +109,9 @@ ExitCode execute_shrink(const Arguments& arguments) {
     return ExitCode::diverged;
   }
   const std::string out = arguments.text("--out");
-  const std::string place = place_of(path, out, !given.repro);
+  const std::string path_stem = output_path_stem(path, out, !given.repro);
   const std::string& property = outcome.violations.front().property;
-  for (const OutputFile& file : output_files(place, out, property, {}, {})) {
+  for (const OutputFile& file : output_files(path_stem, out, property, {}, {})) {
     check_output(file, {path});
   }
   catch_interrupts();
@@ -122,11 +123,11 @@ ExitCode execute_shrink(const Arguments& arguments) {
              outcome.violations.front().property + "\n");
     return ExitCode::diverged;
   }
-  const ShrunkFiles files = shrunk_files(shrunk, place);
+  const ShrunkFiles files = shrunk_files(shrunk, path_stem);
   const PageRun full = page_run_of(given, path);
   const std::string page = run_page({&full, &files.page}, invocation());
   try {
-    write_files(output_files(place, out, property, files, page), {path});
+    write_files(output_files(path_stem, out, property, files, page), {path});
   } catch (const OutputError&) {
     print(files.scenario);  // do not lose the result of a long search
     throw;
@@ -134,7 +135,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   complain("ballast shrink: " + with_commas(wall_milliseconds() - begun) + " ms\n");
   if (format_of(arguments) == Format::text && !print(files.scenario + "\n"))
     return ExitCode::io_error;
-  return show_result(shrink_result(shrunk, files.id, place, consent_arguments(arguments)),
+  return show_result(shrink_result(shrunk, files.id, path_stem, consent_arguments(arguments)),
                      arguments, *interrupted() != 0 ? ExitCode::interrupted : ExitCode::held);
 }
 

@@ -12,9 +12,12 @@
 namespace ballast {
 namespace {
 
-// Keeps summary.md well below GitHub's limit of 1 MiB.
-constexpr std::size_t max_rows = 500;
-constexpr std::size_t max_metric_cells = 40;
+// These limits keep summary.md well below GitHub's limit of 1 MiB. The table of metrics shows fewer
+// cells, because it has several rows for each.
+constexpr std::size_t max_markdown_cells = 500;
+constexpr std::size_t max_markdown_metric_cells = 40;
+
+constexpr std::uint64_t sweep_summary_format = 3;
 
 std::vector<ResultRow> failure_rows(const SweepResult& result) {
   std::vector<ResultRow> rows;
@@ -96,7 +99,7 @@ std::string sweep_json(const SweepResult& result) {
                            {"p50", sum.recoveries.quantile({1, 2})},
                            {"p99", sum.recoveries.quantile({99, 100})},
                            {"max", sum.recoveries.max()}};
-  return row_json({{"format", std::uint64_t{3}},
+  return row_json({{"format", sweep_summary_format},
                    {"tool", plan.tool},
                    {"seeds", plan.seeds},
                    {"complete", result.part().ended != SweepEnd::interrupted},
@@ -151,9 +154,10 @@ std::string sweep_md(const SweepResult& result) {
     text += formatted("- {}: {}\n", markdown(each.file), markdown(to_text(each)));
   if (!result.part().corpus.empty()) text += "\n";
   for (const std::string& each : reservations(result)) text += markdown(each) + ".\n\n";
-  text += joined({table_markdown(cell_table(result, max_rows)),
-                  table_markdown(metric_table(result, max_metric_cells)), goals_md(result)},
-                 "\n");
+  text +=
+      joined({table_markdown(cell_table(result, max_markdown_cells)),
+              table_markdown(metric_table(result, max_markdown_metric_cells)), goals_md(result)},
+             "\n");
   return formatted("{}{}\nSeeds {}; exercised: {}.\n", text, failures_md(result),
                    result.plan().seeds, exercised_text(result.sum()));
 }
@@ -167,11 +171,11 @@ void write_sweep(const SweepResult& result, const std::string& resolved,
   directory.write("grid.csv", grid);
   directory.write("report.html", sweep_page(summary, grid, result.sum().recoveries));
   directory.write("junit.xml", junit_xml(result));
-  const auto latencies = [](const CellTotals& cell, const std::string& before) {
-    return latency_rows(cell.metrics.requests.answered, cell.metrics.requests.failed, before);
+  const auto latencies = [](const CellTotals& cell, const std::string& row_prefix) {
+    return latency_rows(cell.metrics.requests.answered, cell.metrics.requests.failed, row_prefix);
   };
-  const auto elections = [](const CellTotals& cell, const std::string& before) {
-    return histogram_rows(cell.failovers, before);
+  const auto elections = [](const CellTotals& cell, const std::string& row_prefix) {
+    return histogram_rows(cell.failovers, row_prefix);
   };
   write_histogram(result, "latency.csv", latency_columns, latencies, directory);
   write_histogram(result, "elections.csv", histogram_columns, elections, directory);

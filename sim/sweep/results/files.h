@@ -9,10 +9,14 @@
 
 namespace ballast {
 
-std::string sweep_json(const SweepResult& result);  // summary.json
-std::string grid_csv(const SweepResult& result);    // one row for each cell
-std::string sweep_md(const SweepResult& result);    // summary.md, for the job page of a CI
-std::string junit_xml(const SweepResult& result);   // one test case for each cell, and the corpus
+// Returns summary.json.
+std::string sweep_json(const SweepResult& result);
+// Returns grid.csv, which has a row for each cell.
+std::string grid_csv(const SweepResult& result);
+// Returns summary.md, which suits the page of a CI job.
+std::string sweep_md(const SweepResult& result);
+// Returns junit.xml, which has a test case for each cell and each corpus entry.
+std::string junit_xml(const SweepResult& result);
 
 // Writes these four files, report.html, the histograms, and scenario.resolved.json unless
 // `resolved` is empty.

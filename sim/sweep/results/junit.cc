@@ -6,22 +6,22 @@
 namespace ballast {
 namespace {
 
-class Suite {
+class JunitSuite {
  public:
-  void good(std::string_view group, std::string_view name) { add(group, name, "/>\n"); }
+  void passed(std::string_view group, std::string_view name) { add(group, name, "/>\n"); }
   void skipped(std::string_view group, std::string_view name, std::string_view message) {
-    bad(group, name, "skipped", message, "");
+    add_with_message(group, name, "skipped", message, "");
   }
   // In JUnit's terms, a violation is a failure and an inconclusive result is an error.
   void failure(std::string_view group, std::string_view name, std::string_view message,
                std::string_view text) {
     ++failures_;
-    bad(group, name, "failure", message, text);
+    add_with_message(group, name, "failure", message, text);
   }
   void error(std::string_view group, std::string_view name, std::string_view message,
              std::string_view text) {
     ++errors_;
-    bad(group, name, "error", message, text);
+    add_with_message(group, name, "error", message, text);
   }
   std::string text(std::string_view name) const {
     const std::string counts =
@@ -36,9 +36,9 @@ class Suite {
     ++tests_;
     cases_ += formatted("  <testcase classname=\"{}\" name=\"{}\"{}", xml(group), xml(name), rest);
   }
-  void bad(std::string_view group, std::string_view name, std::string_view what,
-           std::string_view message, std::string_view text) {
-    const std::string tag(what);
+  void add_with_message(std::string_view group, std::string_view name, std::string_view element,
+                        std::string_view message, std::string_view text) {
+    const std::string tag(element);
     add(group, name,
         formatted(">\n   <{} message=\"{}\">{}</{}>\n  </testcase>\n", tag, xml(message), xml(text),
                   tag));
@@ -50,62 +50,62 @@ class Suite {
   std::uint64_t errors_ = 0;
 };
 
-std::string of_runs(const CellTotals& totals) {
+std::string verdict_counts_text(const CellTotals& totals) {
   return formatted("{} runs: {} held, {} violated, {} inconclusive", with_commas(totals.runs()),
                    with_commas(totals.held), with_commas(totals.violated),
                    with_commas(totals.inconclusive));
 }
 
-std::string of_example(const SweepCell& cell, const Example& example) {
+std::string example_with_command(const SweepCell& cell, const Example& example) {
   return example.sentence + "\n" + run_command(cell, example.seed);
 }
 
-void add_cell(const SweepResult& result, std::size_t i, Suite& suite) {
+void add_cell(const SweepResult& result, std::size_t i, JunitSuite& suite) {
   const SweepPlan& plan = result.plan();
   const SweepCell& cell = plan.cells[i];
   const CellTotals& totals = result.totals().cells[i];
   const std::string name = plan.is_single_scenario() ? cell.name : label(plan, cell);
   const SweepResult::FileVerdict verdict = result.verdict_of(cell);
   if (verdict == SweepResult::FileVerdict::held_unexpectedly) {
-    const std::string why = of_runs(totals) + "; the scenario expects a violation";
+    const std::string why = verdict_counts_text(totals) + "; the scenario expects a violation";
     return plan.expect_violation ? suite.failure(cell.file, name, why, "")
                                  : suite.error(cell.file, name, why, "");
   }
   if (totals.violated > 0 && verdict == SweepResult::FileVerdict::violated) {
-    return suite.failure(cell.file, name, of_runs(totals),
-                         of_example(cell, *totals.first_violated));
+    return suite.failure(cell.file, name, verdict_counts_text(totals),
+                         example_with_command(cell, *totals.first_violated));
   }
   if (totals.first_missed && verdict == SweepResult::FileVerdict::missed_bound) {
     return suite.failure(cell.file, name, counted(totals.missed, "run") + " missed a bound",
-                         of_example(cell, *totals.first_missed));
+                         example_with_command(cell, *totals.first_missed));
   }
   // If a violation is expected, one violated cell of the file is enough.
-  const bool to_violate = plan.expect_violation || cell.expect == Verdict::violated;
-  if (verdict == SweepResult::FileVerdict::as_expected && to_violate) {
-    return suite.good(cell.file, name);
+  const bool expects_violation = plan.expect_violation || cell.expect == Verdict::violated;
+  if (verdict == SweepResult::FileVerdict::as_expected && expects_violation) {
+    return suite.passed(cell.file, name);
   }
   if (totals.why_inconclusive()) {
-    return suite.error(cell.file, name, of_runs(totals),
-                       of_example(cell, *totals.why_inconclusive()));
+    return suite.error(cell.file, name, verdict_counts_text(totals),
+                       example_with_command(cell, *totals.why_inconclusive()));
   }
   if (totals.runs() == 0) return suite.error(cell.file, name, "no run was made", "");
-  suite.good(cell.file, name);
+  suite.passed(cell.file, name);
 }
 
 }  // namespace
 
 std::string junit_xml(const SweepResult& result) {
-  Suite suite;
+  JunitSuite suite;
   for (const CorpusCase& each : result.part().corpus) {
-    const std::string again = each.command();
+    const std::string replay_command = each.command();
     if (each.tests_nothing()) {
       suite.skipped("corpus", each.file, each.sentence);
     } else if (is_passing(each.result)) {
-      suite.good("corpus", each.file);
+      suite.passed("corpus", each.file);
     } else if (each.result == CorpusResult::regression) {
-      suite.failure("corpus", each.file, to_text(each), again);
+      suite.failure("corpus", each.file, to_text(each), replay_command);
     } else {
-      suite.error("corpus", each.file, to_text(each), again);
+      suite.error("corpus", each.file, to_text(each), replay_command);
     }
   }
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) add_cell(result, i, suite);

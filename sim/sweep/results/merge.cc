@@ -40,14 +40,14 @@ class PartCollector {
     std::error_code ignored;
     const bool is_part = fs::exists(fs::symlink_status(file, ignored));
     if (std::string link = is_part ? link_error_inside(folder) : ""; !link.empty())
-      return wrong(link);
+      return add_problem(link);
     const FileText text = read_file(file, result_file_bytes);
-    if (text.status != FileStatus::complete) return wrong(text.why);
+    if (text.status != FileStatus::complete) return add_problem(text.why);
     Problems problems;
     std::optional<SweepPart> part = read_part(text.text, file, problems);
     if (!part) {
       const std::vector<Problem> why = problems.sorted();
-      wrong(file + ": " + (why.empty() ? "not a part of a sweep" : why.front().sentence));
+      add_problem(file + ": " + (why.empty() ? "not a part of a sweep" : why.front().sentence));
       return;
     }
     parts_.push_back({folder, std::move(*part)});
@@ -66,66 +66,72 @@ class PartCollector {
     for (const FoundPart& each : parts_) {
       const auto [before, is_new] = seen.emplace(each.part.shard.index, each.folder);
       if (!is_new) {
-        wrong(formatted("{}: shard {} is there twice; also {}", each.folder, each.part.shard.index,
-                        before->second));
+        add_problem(formatted("{}: shard {} is there twice; also {}", each.folder,
+                              each.part.shard.index, before->second));
       }
     }
     std::string missing;
-    std::uint64_t more = count - std::min<std::uint64_t>(count, seen.size());
-    for (std::uint64_t i = 1, named = 0; i <= count && named < max_named; ++i) {
+    std::uint64_t unlisted = count - std::min<std::uint64_t>(count, seen.size());
+    for (std::uint64_t i = 1, named = 0; i <= count && named < max_listed_shards; ++i) {
       if (seen.count(i) != 0) continue;
       missing += (missing.empty() ? "" : ", ") + std::to_string(i);
       ++named;
-      if (more > 0) --more;
+      if (unlisted > 0) --unlisted;
     }
-    if (more > 0 && !missing.empty()) missing += " and " + with_commas(more) + " more";
+    if (unlisted > 0 && !missing.empty()) missing += " and " + with_commas(unlisted) + " more";
     if (!missing.empty()) {
-      wrong(formatted("missing of {} shards: {}", count, missing));
+      add_problem(formatted("missing of {} shards: {}", count, missing));
     }
   }
 
   const std::vector<FoundPart>& parts() const { return parts_; }
-  const std::vector<std::string>& problems() const { return wrong_; }
-  void wrong(std::string sentence) { wrong_.push_back(std::move(sentence)); }
+  const std::vector<std::string>& problems() const { return problems_; }
+  void add_problem(std::string sentence) { problems_.push_back(std::move(sentence)); }
 
  private:
   void compare(const FoundPart& first, const FoundPart& each) {
-    const SweepPlan& a = first.part.plan;
-    const SweepPlan& b = each.part.plan;
-    const std::string other = ", unlike " + first.folder;
+    const SweepPlan& expected = first.part.plan;
+    const SweepPlan& actual = each.part.plan;
+    const std::string unlike_first = ", unlike " + first.folder;
     if (each.part.shard.count != first.part.shard.count) {
-      wrong(formatted("{}: one of {} shards{}", each.folder, each.part.shard.count, other));
+      add_problem(
+          formatted("{}: one of {} shards{}", each.folder, each.part.shard.count, unlike_first));
     }
-    if (a.tool != b.tool) wrong(each.folder + ": made by " + b.tool + other);
-    if (a.tool == b.tool && a.build != b.build) {
-      wrong(each.folder + ": made by another build of " + b.tool + other);
+    if (expected.tool != actual.tool)
+      add_problem(each.folder + ": made by " + actual.tool + unlike_first);
+    if (expected.tool == actual.tool && expected.build != actual.build) {
+      add_problem(each.folder + ": made by another build of " + actual.tool + unlike_first);
     }
-    if (a.seeds != b.seeds) wrong(each.folder + ": has the seeds " + b.seeds + other);
-    if (a.paths != b.paths || a.cells.size() != b.cells.size()) {
-      wrong(each.folder + ": has another grid or other files" + other);
+    if (expected.seeds != actual.seeds)
+      add_problem(each.folder + ": has the seeds " + actual.seeds + unlike_first);
+    if (expected.paths != actual.paths || expected.cells.size() != actual.cells.size()) {
+      add_problem(each.folder + ": has another grid or other files" + unlike_first);
     } else {
-      for (std::size_t i = 0; i < a.cells.size(); ++i) {
-        if (a.cells[i] == b.cells[i]) continue;
-        wrong(each.folder + ": has another scenario " + label(b, b.cells[i]) + other);
+      for (std::size_t i = 0; i < expected.cells.size(); ++i) {
+        if (expected.cells[i] == actual.cells[i]) continue;
+        add_problem(each.folder + ": has another scenario " + label(actual, actual.cells[i]) +
+                    unlike_first);
       }
     }
-    SweepPlan rest = b;
-    rest.tool = a.tool;
-    rest.build = a.build;
-    rest.seeds = a.seeds;
-    rest.paths = a.paths;
-    rest.cells = a.cells;
-    if (plan_json(rest) != plan_json(a))
-      wrong(each.folder + ": was made with other options" + other);
+    // Mask the members that were compared above, so that no difference is reported twice.
+    SweepPlan rest = actual;
+    rest.tool = expected.tool;
+    rest.build = expected.build;
+    rest.seeds = expected.seeds;
+    rest.paths = expected.paths;
+    rest.cells = expected.cells;
+    if (plan_json(rest) != plan_json(expected))
+      add_problem(each.folder + ": was made with other options" + unlike_first);
     if (!each.part.complete) {
-      wrong(each.folder + ": not complete; its shard made " + early_stop_text(each.part));
+      add_problem(each.folder + ": not complete; its shard made " + early_stop_text(each.part));
     }
   }
 
-  static constexpr std::uint64_t max_named = 20;  // missing shards to list in a message
+  // Thousands of shards may be missing, so the message lists only the first ones.
+  static constexpr std::uint64_t max_listed_shards = 20;
 
   std::vector<FoundPart> parts_;
-  std::vector<std::string> wrong_;
+  std::vector<std::string> problems_;
 };
 
 // Reads runs.csv of one part.
@@ -159,17 +165,17 @@ class VerdictCounts {
   // `rest` is the part of the row after the seed.
   void add(std::uint64_t cell, std::string_view rest) {
     const std::string_view verdict = rest.substr(0, rest.find(','));
-    for (std::size_t i = 0; i < 3; ++i) {
-      const bool is_it = verdict == name_of(static_cast<Verdict>(i));
-      counted_[static_cast<std::size_t>(cell)][i] += is_it;
+    for (std::size_t i = 0; i < verdict_count; ++i) {
+      const bool matches = verdict == name_of(static_cast<Verdict>(i));
+      counted_[static_cast<std::size_t>(cell)][i] += matches;
     }
   }
   bool agrees(const SweepTotals& totals) const {
     for (std::size_t i = 0; i < counted_.size(); ++i) {
-      const auto of = [&](Verdict v) { return counted_[i][static_cast<std::size_t>(v)]; };
+      const auto count_of = [&](Verdict v) { return counted_[i][static_cast<std::size_t>(v)]; };
       const CellTotals& cell = totals.cells[i];
-      if (of(Verdict::held) != cell.held || of(Verdict::violated) != cell.violated ||
-          of(Verdict::inconclusive) != cell.inconclusive) {
+      if (count_of(Verdict::held) != cell.held || count_of(Verdict::violated) != cell.violated ||
+          count_of(Verdict::inconclusive) != cell.inconclusive) {
         return false;
       }
     }
@@ -177,7 +183,9 @@ class VerdictCounts {
   }
 
  private:
-  std::vector<std::array<std::uint64_t, 3>> counted_;
+  static constexpr std::size_t verdict_count = 3;  // A run is held, violated or inconclusive.
+
+  std::vector<std::array<std::uint64_t, verdict_count>> counted_;
 };
 
 // Interleaves the rows of all parts in run order. Returns an error message or an empty string.
@@ -191,8 +199,9 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
   std::vector<VerdictCounts> tallies(parts.size(), VerdictCounts(plan.cells.size()));
   std::string row;
   for (const FoundPart& each : parts) {
-    RowReader& of = rows.emplace_back(each);
-    if (!of.next(row) || row != csv_header(plan)) return of.folder() + ": runs.csv has no header";
+    RowReader& reader = rows.emplace_back(each);
+    if (!reader.next(row) || row != csv_header(plan))
+      return reader.folder() + ": runs.csv has no header";
   }
   out << csv_header(plan);
   for (std::uint64_t run = 0; run < runs.size(); ++run) {
@@ -247,7 +256,7 @@ FoundParts find_parts(const std::vector<std::string>& folders) {
     if (inner.empty()) found.add(named);
     for (const std::string& folder : inner) {
       const std::string link = link_error(folder);
-      link.empty() ? found.add(folder) : found.wrong(link);
+      link.empty() ? found.add(folder) : found.add_problem(link);
     }
   }
   found.check();

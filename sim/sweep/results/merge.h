@@ -15,14 +15,14 @@ struct FoundPart {
 };
 
 struct FoundParts {
-  std::vector<FoundPart> parts;       // ordered by shard
-  std::vector<std::string> problems;  // empty if the parts form one complete sweep
+  std::vector<FoundPart> parts;       // They are sorted by shard.
+  std::vector<std::string> problems;  // There are none if the parts form one complete sweep.
 };
 
 // Reads the parts in the folders. A folder without a part.json stands for its subfolders.
 FoundParts find_parts(const std::vector<std::string>& folders);
 
-// Adds up the totals of all parts.
+// Adds up the totals of all parts. REQUIRES that find_parts() has found no problem.
 SweepPart join_parts(const std::vector<FoundPart>& parts);
 
 // Writes all files of the joined sweep except the manifest. Returns an error message if the files

@@ -13,14 +13,23 @@
 namespace ballast {
 namespace {
 
-// Shrinks a failure and writes the result into its folder.
+// Real servers run more slowly than models, so shrinking gets more time. The help text of --shrink
+// states this factor.
+constexpr std::uint64_t real_server_shrink_factor = 3;
+
+// Shrinks a failure and writes the result into its folder. `written` is the user's scenario, and
+// `failing` is that scenario with the seed and the random faults of the run.
 void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     const ResultDirectory& directory) {
-  const std::uint64_t time = options.shrink_milliseconds * (failing.has_real_servers() ? 3 : 1);
-  const Shrunk shrunk =
-      shrink(failing, recorded.outcome,
-             {options.engine.jobs, time, options.engine.interrupted, /*explain=*/true, &written});
+  const std::uint64_t time =
+      options.shrink_milliseconds * (failing.has_real_servers() ? real_server_shrink_factor : 1);
+  const Shrunk shrunk = shrink(failing, recorded.outcome,
+                               {.jobs = options.engine.jobs,
+                                .milliseconds = time,
+                                .interrupted = options.engine.interrupted,
+                                .explain = true,
+                                .written = &written});
   if (!shrunk.reproduced) return;
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
@@ -45,11 +54,12 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
         directory, folder);
     directory.write(folder + "manifest.json", manifest);
     // The recorded run must reproduce the failure that the sweep counted.
-    const bool same = recorded.outcome.verdict == Verdict::violated && !recorded.diverged &&
-                      failure_id(cause_of(failing, recorded.outcome)) == kind.id;
+    const bool is_reproduced = recorded.outcome.verdict == Verdict::violated &&
+                               !recorded.diverged &&
+                               failure_id(cause_of(failing, recorded.outcome)) == kind.id;
     if (recorded.story && failing.has_real_servers()) kind.story = in_short(*recorded.story);
-    if (!same) totals.note_divergence(kind.first);
-    if (same && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
+    if (!is_reproduced) totals.note_divergence(kind.first);
+    if (is_reproduced && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
       shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, directory);
     }
   }
@@ -67,9 +77,10 @@ SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
   return part;
 }
 
-// Replays the kept tests, and notes the swept file that has configured the real servers of each.
-std::vector<CorpusCase> replay_kept_tests(const Corpus& corpus, const SweepPlan& plan,
-                                          const volatile int* interrupted) {
+// Replays the corpus. An entry with real servers takes their configuration from a swept file, so
+// its result names that file for the command that repeats it.
+std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const SweepPlan& plan,
+                                               const volatile int* interrupted) {
   std::vector<CorpusCase> cases = replay_corpus(corpus, interrupted);
   for (const Corpus::Entry& entry : corpus.entries) {
     const auto replayed = std::ranges::find(cases, entry.file, &CorpusCase::file);
@@ -84,7 +95,8 @@ std::vector<CorpusCase> replay_kept_tests(const Corpus& corpus, const SweepPlan&
 SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
                        const SweepRecordOptions& options, const std::string& manifest,
                        ResultDirectory& directory) {
-  SweepPart final_part = part;  // a checkpoint must not include the results of write_failures()
+  // Work on a copy, because a checkpoint must not include the results of write_failures().
+  SweepPart final_part = part;
   write_failures(loaded, final_part, options, manifest, directory);
   if (!options.shard) {
     final_part.totals.join_kinds_by_signature();
@@ -100,6 +112,7 @@ SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
   }
   if (part.ended == SweepEnd::interrupted && !was_interrupted(directory.path()))
     directory.keep_previous();
+  // part.json stays only if `ballast merge` or --resume will need it.
   directory.commit(manifest, options.shard || !part.complete ? "" : part_file);
   if (part.complete) remove_checkpoints(directory, loaded.plan, part.shard);
   return final_part;
@@ -113,16 +126,17 @@ SweepPart record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
   const std::uint64_t begun = wall_milliseconds();
   SweepPart part =
       checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
-  SweepLog journal(directory, part, checkpoint);
+  SweepLog sweep_log(directory, part, checkpoint);
   try {
     if (part.shard.index == 1)
-      part.corpus = replay_kept_tests(corpus, loaded.plan, options.engine.interrupted);
-    run_sweep(loaded, options.engine, part, journal);
-    journal.close();
+      part.corpus = replay_corpus_of_sweep(corpus, loaded.plan, options.engine.interrupted);
+    run_sweep(loaded, options.engine, part, sweep_log);
+    sweep_log.close();
     const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
     return write_result(loaded, part, options, manifest, directory);
   } catch (OutputError& error) {
-    std::uint64_t rows = journal.saved_rows();
+    // Keep the checkpoint that has come furthest, whether it is ours or that of an earlier process.
+    std::uint64_t rows = sweep_log.saved_rows();
     const std::optional<SweepCheckpoint> other =
         find_checkpoint(directory, loaded.plan, part.shard);
     if (other && other->part.rows >= rows) {

@@ -11,10 +11,14 @@
 namespace ballast {
 
 struct SweepRecordOptions {
-  EngineOptions engine;                   // `interrupted` must be set
-  std::optional<Shard> shard;             // none for a whole sweep
-  std::uint64_t shrink_milliseconds = 0;  // for each distinct failure; 0 disables shrinking
-  std::string command_line;               // for the manifest
+  // engine.interrupted must not be null.
+  EngineOptions engine;
+  // Without a shard, the whole sweep runs.
+  std::optional<Shard> shard;
+  // Each distinct failure is shrunk for at most this long. Zero disables shrinking.
+  std::uint64_t shrink_milliseconds = 0;
+  // The manifest records the command line.
+  std::string command_line;
 };
 
 // Replays the corpus, runs the sweep from the checkpoint if there is one, and commits the

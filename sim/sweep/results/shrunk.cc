@@ -19,22 +19,22 @@ std::string ordinal(std::uint64_t n) {
 }
 
 std::string fault_text(const Fault& fault, const Scenario& scenario) {
-  const auto span = [&](std::optional<Duration> time) {
+  const auto duration_suffix = [&](std::optional<Duration> time) {
     return time ? Names(scenario).brief({" for {}", *time}) : "";
   };
   if (const auto* crash = fault.action.get_if<CrashAtWrite>()) {
     return formatted(
         "crash {}{} during its {} disk write after {}{}",
-        options_text(CrashAtWrite{crash->nodes}, scenario), span(crash->down), ordinal(crash->nth),
-        to_brief_text(fault.at),
+        options_text(CrashAtWrite{crash->nodes}, scenario), duration_suffix(crash->down),
+        ordinal(crash->nth), to_brief_text(fault.at),
         crash->keep == 0 ? "" : ", which saves up to " + counted(crash->keep, "record"));
   }
   const std::string options = options_text(fault.action, scenario);
   return formatted("{}{}{} at {}{}", name_of(fault.action), options.empty() ? "" : " ", options,
-                   to_brief_text(fault.at), span(fault.lasts));
+                   to_brief_text(fault.at), duration_suffix(fault.lasts));
 }
 
-std::string smallest(const Shrunk& shrunk, const std::string& place) {
+std::string smallest_schedule_md(const Shrunk& shrunk, const std::string& path_stem) {
   std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
   const std::string schedule = schedule_text(shrunk.scenario);
   text += schedule.empty() ? ": no faults, only the random choices of seed " +
@@ -42,12 +42,13 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
                            : ": " + markdown(schedule) + ".\n";
   if (!shrunk.ablation.empty()) {
     text += "\n| item | without it |\n|---|---|\n";
-    for (const Ablation& need : shrunk.ablation) {
-      text += "| " + markdown_code(need.item) + " | " + markdown(to_text(need)) + " |\n";
+    for (const Ablation& ablation : shrunk.ablation) {
+      text += "| " + markdown_code(ablation.item) + " | " + markdown(to_text(ablation)) + " |\n";
     }
   }
-  // A sweep names the files from their own folder, where a relative path misses the program.
-  const bool from_folder = place == "./shrunk";
+  // The commands in a sweep's story run in the folder of the failure. After the `cd`, a relative
+  // path such as build/ballast no longer finds the program, so it gets the prefix $OLDPWD.
+  const bool from_folder = path_stem == "./shrunk";
   const bool is_relative =
       invocation().find('/') != std::string::npos && !invocation().starts_with('/');
   const auto command = [&](const std::string& verb) {
@@ -55,27 +56,27 @@ std::string smallest(const Shrunk& shrunk, const std::string& place) {
   };
   if (from_folder) text += "\nAfter `cd` to the folder of this file:\n";
   text += formatted("\n```sh\n{}{}   # see it again, bit for bit\n", command("replay"),
-                    shell_quoted(place + ".repro.json"));
-  text += command("run") + shell_quoted(place + ".json") +
+                    shell_quoted(path_stem + ".repro.json"));
+  text += command("run") + shell_quoted(path_stem + ".json") +
           " --trace full   # open it: trace, history, metrics\n```\n";
   return text;
 }
 
 }  // namespace
 
-std::string to_text(const Ablation& need) {
-  switch (need.answer) {
+std::string to_text(const Ablation& ablation) {
+  switch (ablation.answer) {
     case Ablation::Answer::holds:
       return "holds";
     case Ablation::Answer::another:
-      if (need.property.empty()) return "fails with another cause";
-      return "violates " + need.property + " instead";
+      if (ablation.property.empty()) return "fails with another cause";
+      return "violates " + ablation.property + " instead";
     case Ablation::Answer::violated:
       break;
   }
   std::string text = "still violated";
-  for (std::size_t i = 0; i < need.jointly.size(); ++i) {
-    text += (i == 0 ? ", but not without " : " or ") + need.jointly[i];
+  for (std::size_t i = 0; i < ablation.jointly.size(); ++i) {
+    text += (i == 0 ? ", but not without " : " or ") + ablation.jointly[i];
   }
   return text;
 }
@@ -85,9 +86,10 @@ std::string schedule_text(const Scenario& scenario) {
   std::string text;
   const auto add = [&](const std::string& item) { text += (text.empty() ? "" : "; ") + item; };
   for (const Fault& fault : scenario.faults) add(fault_text(fault, scenario));
-  constexpr std::size_t max_listed = 12;  // a shrink that ran out of time may leave hundreds
+  // A search that ran out of time may leave hundreds of requests, too many for one line.
+  constexpr std::size_t max_listed_requests = 12;
   const bool has_script = scenario.workload && scenario.workload->script;
-  if (has_script && scenario.workload->script->size() > max_listed) {
+  if (has_script && scenario.workload->script->size() > max_listed_requests) {
     add(counted(scenario.workload->script->size(), "request"));
   } else if (has_script) {
     for (const ScriptedOperation& each : *scenario.workload->script) {
@@ -110,24 +112,25 @@ std::string schedule_text(const Scenario& scenario) {
   return text;
 }
 
-ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place) {
+ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& path_stem) {
   ShrunkFiles files;
   files.scenario = minimal_json(shrunk.scenario, remarks(shrunk));
   files.repro = repro_json(shrunk.scenario, shrunk.outcome);
   files.id = failure_id(cause_of(shrunk.scenario, shrunk.outcome));
   Recording recording(RecordingOptions{});
-  StoryBuilder teller(shrunk.scenario);
-  RecorderPair both(recording, teller);
+  StoryBuilder story_builder(shrunk.scenario);
+  RecorderPair both(recording, story_builder);
   const RunOutcome outcome = run(shrunk.scenario, {&both});
   const std::optional<Story> story =
-      outcome.violations.empty() ? std::nullopt : std::optional(teller.tell(outcome));
-  if (story) files.story = violation_md(shrunk.scenario, *story, smallest(shrunk, place));
+      outcome.violations.empty() ? std::nullopt : std::optional(story_builder.tell(outcome));
+  if (story)
+    files.story = violation_md(shrunk.scenario, *story, smallest_schedule_md(shrunk, path_stem));
   if (story) files.in_short = in_short(*story);
-  const Story* told = story ? &*story : nullptr;
+  const Story* story_or_null = story ? &*story : nullptr;
   files.page = recording.trace().left_out() > 0
-                   ? page_run_around(shrunk.scenario, told)
-                   : page_run(shrunk.scenario, outcome, told, recording);
-  files.page.path = place.substr(place.rfind('/') + 1) + ".repro.json";
+                   ? page_run_around(shrunk.scenario, story_or_null)
+                   : page_run(shrunk.scenario, outcome, story_or_null, recording);
+  files.page.path = path_stem.substr(path_stem.rfind('/') + 1) + ".repro.json";
   return files;
 }
 

@@ -10,16 +10,20 @@
 namespace ballast {
 
 struct ShrunkFiles {
-  std::string scenario;               // shrunk.json: read back it is the same run, bit for bit
-  std::string repro;                  // shrunk.repro.json
-  std::string story;                  // shrunk.md, or violation.md of a failure that was shrunk
-  std::string id;                     // see failure_id()
-  std::vector<std::string> in_short;  // the story, for a terminal
-  PageRun page;                       // for the page that shows it beside the full run
+  // The text of shrunk.json gives the same run, bit for bit, when it is read back.
+  std::string scenario;
+  std::string repro;
+  // `ballast shrink` writes the story to shrunk.md, and record_shrunk() to violation.md.
+  std::string story;
+  std::string id;  // See failure_id().
+  // A terminal shows these lines instead of the whole story.
+  std::vector<std::string> in_short;
+  // The HTML report shows this run beside the full one.
+  PageRun page;
 };
-// `place` is the path of the files without their endings, such as results/latest/shrunk, for the
-// commands that the story gives.
-ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& place);
+// Runs the shrunk scenario again to build its files. `path_stem` is their path without extensions,
+// such as results/latest/shrunk. The commands in the story refer to it.
+ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& path_stem);
 
 // Writes shrunk.json and shrunk.repro.json beside the failure below `prefix` (empty, or a folder
 // ending in "/"), and puts the shrunk story into violation.md and both runs into report.html.
@@ -28,10 +32,11 @@ std::vector<std::string> record_shrunk(const Shrunk& shrunk, const PageRun& full
                                        const ResultDirectory& directory, const std::string& prefix,
                                        const std::string& path);
 
-// "crash n3 at 0.187 s; write 7 by c1 at 0.2 s": the schedule in one line.
+// Lists the faults, the scripted requests and the scripted messages in one line, separated
+// by semicolons.
 std::string schedule_text(const Scenario& scenario);
 
 // The verdict without this item, such as "holds", and any items that are needed jointly with it.
-std::string to_text(const Ablation& need);
+std::string to_text(const Ablation& ablation);
 
 }  // namespace ballast

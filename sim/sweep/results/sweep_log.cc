@@ -29,20 +29,21 @@ bool has_rows(const std::string& folder, const SweepPart& part) {
   std::error_code ignored;
   if (!fs::is_regular_file(file, ignored)) return false;
   std::ifstream in(file, std::ios::binary);
-  std::array<char, 65'536> piece{};
-  std::uint64_t left = part.bytes;
+  std::array<char, 65'536> buffer{};
+  std::uint64_t bytes_left = part.bytes;
   std::uint64_t lines = 0;
   char last = '\0';
-  while (left > 0 && in) {
-    in.read(piece.data(),
-            static_cast<std::streamsize>(std::min<std::uint64_t>(left, piece.size())));
-    const auto got = static_cast<std::size_t>(in.gcount());
-    if (got == 0) return false;
-    lines += static_cast<std::uint64_t>(std::count(piece.data(), piece.data() + got, '\n'));
-    last = piece[got - 1];
-    left -= got;
+  while (bytes_left > 0 && in) {
+    in.read(buffer.data(),
+            static_cast<std::streamsize>(std::min<std::uint64_t>(bytes_left, buffer.size())));
+    const auto bytes_read = static_cast<std::size_t>(in.gcount());
+    if (bytes_read == 0) return false;
+    lines +=
+        static_cast<std::uint64_t>(std::count(buffer.data(), buffer.data() + bytes_read, '\n'));
+    last = buffer[bytes_read - 1];
+    bytes_left -= bytes_read;
   }
-  return left == 0 && last == '\n' && lines == part.rows + 1;
+  return bytes_left == 0 && last == '\n' && lines == part.rows + 1;  // One is the header.
 }
 
 }  // namespace
@@ -89,7 +90,7 @@ SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
     }
     std::error_code error;
     fs::resize_file(directory.place(rows), part.bytes, error);
-    if (error) throw OutputError{false, directory.shown(rows) + ": " + error.message()};
+    if (error) throw OutputError{.sentence = directory.shown(rows) + ": " + error.message()};
     rows_.open(directory.place(rows), std::ios::binary | std::ios::app);
   } else {
     rows_ = directory.open(rows_file);
@@ -102,17 +103,17 @@ SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
 
 void SweepLog::append(std::string_view row) {
   rows_.write(row.data(), static_cast<std::streamsize>(row.size()));
-  check();
+  throw_if_write_failed();
   part_.bytes += row.size();
 }
 
-void SweepLog::check() {
+void SweepLog::throw_if_write_failed() {
   if (!rows_) close_or_throw(rows_, directory_.shown(rows_file));
 }
 
 void SweepLog::save() {
   rows_.flush();
-  check();
+  throw_if_write_failed();
   directory_.replace(part_file, part_json(part_));
   saved_rows_ = part_.rows;
 }

@@ -17,7 +17,7 @@ namespace ballast {
 // The saved state of an earlier process, in the result directory or in a leftover folder beside it.
 struct SweepCheckpoint {
   SweepPart part;
-  std::string folder;  // holds runs.csv, which is valid up to part.bytes
+  std::string folder;  // Its runs.csv is valid up to part.bytes.
 };
 // Returns the checkpoint with the most rows. Ignores the folders of running processes.
 std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
@@ -47,7 +47,7 @@ class SweepLog final : public RowSink {
   std::uint64_t saved_rows() const { return saved_rows_; }
 
  private:
-  void check();
+  void throw_if_write_failed();
 
   const ResultDirectory& directory_;
   SweepPart& part_;
