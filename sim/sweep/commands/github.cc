@@ -9,6 +9,7 @@
 namespace ballast {
 namespace {
 
+// GitHub shows at most this many error annotations for one step.
 constexpr std::size_t max_annotations = 10;
 
 std::string annotation(const std::string& file, const std::string& title,

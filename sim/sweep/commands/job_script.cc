@@ -21,25 +21,27 @@ std::string sweep_arguments(const SweepCommand& command, const std::string& seed
     for (const std::string& value : axis.values) values += (values.empty() ? "" : ",") + value;
     text += " --vary " + shell_quoted(axis.path + "=" + values);
   }
-  if (command.time) text += " --for " + to_text(*command.time);
+  if (command.time_limit) text += " --for " + to_text(*command.time_limit);
   if (command.min_runs != 1) text += " --min-runs " + std::to_string(command.min_runs);
   if (!command.metrics.empty()) text += " --metrics " + shell_quoted(command.metrics);
   if (command.corpus) {
     text += " --corpus " + (command.corpus->empty() ? "none" : shell_quoted(*command.corpus));
   }
   if (command.expect_violation) text += " --expect violation";
-  const SweepCommand usual;
-  if (command.shrink_milliseconds != usual.shrink_milliseconds) {
+  const SweepCommand defaults;
+  if (command.shrink_milliseconds != defaults.shrink_milliseconds) {
     text += " --shrink " + std::to_string(command.shrink_milliseconds) + "ms";
   }
-  if (command.trace != usual.trace) text += " --trace " + std::string(name_of(command.trace));
-  if (command.trace_cap != usual.trace_cap) {
+  if (command.trace != defaults.trace) text += " --trace " + std::string(name_of(command.trace));
+  if (command.trace_cap != defaults.trace_cap) {
     text += " --trace-cap " + std::to_string(command.trace_cap);
   }
   return text;
 }
 
-// The seeds, moved by the shell variable `offset`. An offset of `span` gives none of them again.
+// A nightly job should try new seeds every night. So `text` adds the shell variable `offset` to
+// each number: 1..100 becomes "$((offset + 1))..$((offset + 100))". Two nights share no seed if
+// their offsets differ by at least `span`, which is 100 here.
 struct NightlySeeds {
   std::string text;
   std::uint64_t span = 0;
@@ -48,19 +50,19 @@ struct NightlySeeds {
 NightlySeeds nightly_seeds(const SeedList& seeds) {
   const std::string& list = seeds.text();
   std::string text;
-  std::uint64_t least = ~std::uint64_t{0}, most = 0;
+  std::uint64_t lowest = ~std::uint64_t{0}, highest = 0;
   for (std::size_t i = 0; i < list.size();) {
     const std::string number = list.substr(i, list.find_first_of(".,", i) - i);
     if (number.empty()) {
       text += list[i++];
       continue;
     }
-    least = std::min(least, *parse_seed(number));
-    most = std::max(most, *parse_seed(number));
+    lowest = std::min(lowest, *parse_seed(number));
+    highest = std::max(highest, *parse_seed(number));
     text += "$((offset + " + number + "))";
     i += number.size();
   }
-  return {'"' + text + '"', most - least + 1};
+  return {'"' + text + '"', highest - lowest + 1};
 }
 
 // Protects shell text from the scheduler's own expansions.
@@ -78,7 +80,7 @@ struct Placeholder {
 };
 
 // Makes one pass, so that a file named like a placeholder keeps its name.
-std::string filled(std::string_view form, std::span<const Placeholder> placeholders) {
+std::string fill_placeholders(std::string_view form, std::span<const Placeholder> placeholders) {
   std::string text;
   while (!form.empty()) {
     const Placeholder* found = nullptr;
@@ -104,7 +106,8 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
   const std::string out = command.out.empty() ? "results/" + plan.result_folder : command.out;
   const std::string parts = out + ".parts";
   std::string program = own_path();
-  if (program.empty() || visible(program) != program) program = "ballast";  // make cannot quote it
+  // A Makefile cannot quote control characters, so such a path is left to the search in PATH.
+  if (program.empty() || visible(program) != program) program = "ballast";
   std::string shards = "1";
   for (std::uint64_t i = 2; i <= command.shards; ++i) shards += ", " + std::to_string(i);
   const NightlySeeds nightly = nightly_seeds(command.seeds);
@@ -122,10 +125,10 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
       {"@out@", escaped(shell_quoted(out))},
       {"@parts@", escaped(shell_quoted(parts))},
       {"@merge@", formatted("merge {} --out {}", shell_quoted(parts), shell_quoted(out))},
-      {"@logs@", shell_quoted(replaced(parts, "%", "%%"))}};  // Slurm expands % in a log's name
+      {"@logs@", shell_quoted(replaced(parts, "%", "%%"))}};  // Slurm expands % in a log's name.
   const std::string form = "sim/sweep/jobs/" + std::string(name_of(scheduler)) +
                            (command.shards == 0 ? "_pull_request." : ".");
-  return filled(embedded_files(form).front().text, placeholders);
+  return fill_placeholders(embedded_files(form).front().text, placeholders);
 }
 
 }  // namespace ballast

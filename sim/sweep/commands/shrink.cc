@@ -41,10 +41,19 @@ std::vector<OutputFile> output_files(const std::string& path_stem, const std::st
   // A story beside an earlier repro.json may be about any property.
   const std::string story =
       fs::exists(repro, ignored) ? "# " : "# " + markdown(property) + " is violated\n";
-  return {{repro, files.repro, std::string(repro_begins), false},
-          {path_stem + ".json", files.scenario, "// Violates ", path_stem + ".json" == out},
-          {path_stem + ".md", files.story, story, false},
-          {path_stem + ".html", page, std::string(report_begins), false}};
+  return {{.path = repro,
+           .text = files.repro,
+           .begins = std::string(repro_begins),
+           .named_by_user = false},
+          {.path = path_stem + ".json",
+           .text = files.scenario,
+           .begins = "// Violates ",
+           .named_by_user = path_stem + ".json" == out},
+          {.path = path_stem + ".md", .text = files.story, .begins = story, .named_by_user = false},
+          {.path = path_stem + ".html",
+           .text = page,
+           .begins = std::string(report_begins),
+           .named_by_user = false}};
 }
 
 ResultCell size_cell(const ScheduleSize& size) {
@@ -92,10 +101,10 @@ Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::str
 }
 
 ExitCode execute_shrink(const Arguments& arguments) {
+  using namespace literals;
   const std::string path = follow_to_earlier(arguments.text("PATH"), /*needs_failure=*/true);
   const std::uint32_t jobs = jobs_of(arguments);
-  const Duration limit =
-      arguments.duration("--for", Duration{1'000'000}).value_or(Duration{30'000'000'000});
+  const Duration limit = arguments.duration("--for", 1_ms).value_or(30_s);
   const NamedRun given = find_run(path, arguments);
   const RunOutcome outcome = run(given.scenario);
   if (outcome.verdict != Verdict::violated) {
@@ -116,8 +125,11 @@ ExitCode execute_shrink(const Arguments& arguments) {
   }
   catch_interrupts();
   const std::uint64_t begun = wall_milliseconds();
-  const Shrunk shrunk =
-      shrink(given.scenario, outcome, {jobs, whole_milliseconds(limit), interrupted(), true});
+  const Shrunk shrunk = shrink(given.scenario, outcome,
+                               {.jobs = jobs,
+                                .milliseconds = whole_milliseconds(limit),
+                                .interrupted = interrupted(),
+                                .explain = true});
   if (!shrunk.reproduced) {
     complain("ballast shrink: a replay with the recorded faults does not violate " +
              outcome.violations.front().property + "\n");
@@ -129,7 +141,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   try {
     write_files(output_files(path_stem, out, property, files, page), {path});
   } catch (const OutputError&) {
-    print(files.scenario);  // do not lose the result of a long search
+    print(files.scenario);  // The result of a long search must not be lost.
     throw;
   }
   complain("ballast shrink: " + with_commas(wall_milliseconds() - begun) + " ms\n");

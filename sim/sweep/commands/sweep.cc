@@ -15,23 +15,30 @@ namespace {
 
 class SweepProgressLine final : public ProgressDisplay {
  public:
-  void update(const SweepProgress& p) override {
-    if (!line_.is_due(p.milliseconds)) return;
-    std::string text =
-        formatted("{} of {} runs, {}/s, {} events/s, {} violated", with_commas(p.runs),
-                  with_commas(p.total), with_commas(p.new_runs * 1000 / p.milliseconds),
-                  with_commas(p.events * 1000 / p.milliseconds), with_commas(p.violated));
-    if (p.oldest_milliseconds >= 3'000) {
-      text += formatted("; seed {} has run for {} s", p.oldest_seed,
-                        with_commas(p.oldest_milliseconds / 1000));
-    } else if (p.new_runs > 0) {
-      text +=
-          ", " + with_commas((p.total - p.runs) * p.milliseconds / p.new_runs / 1000) + " s left";
+  void update(const SweepProgress& progress) override {
+    if (!line_.is_due(progress.milliseconds)) return;
+    std::string text = formatted("{} of {} runs, {}/s, {} events/s, {} violated",
+                                 with_commas(progress.runs), with_commas(progress.total),
+                                 with_commas(progress.new_runs * 1000 / progress.milliseconds),
+                                 with_commas(progress.events * 1000 / progress.milliseconds),
+                                 with_commas(progress.violated));
+    if (progress.oldest_milliseconds >= slow_run_ms) {
+      text += formatted("; seed {} has run for {} s", progress.oldest_seed,
+                        with_commas(progress.oldest_milliseconds / 1000));
+    } else if (progress.new_runs > 0) {
+      text += ", " +
+              with_commas((progress.total - progress.runs) * progress.milliseconds /
+                          progress.new_runs / 1000) +
+              " s left";
     }
     line_.show(text);
   }
 
  private:
+  // A slow run holds back the count of all later ones, and the sweep seems to hang. From this age
+  // on, the line names the run instead of estimating the time left.
+  static constexpr std::uint64_t slow_run_ms = 3'000;
+
   ProgressLine line_;
 };
 
@@ -46,13 +53,13 @@ std::optional<SweepCheckpoint> resume_point(const SweepCommand& command, const L
                                             const ResultDirectory& directory) {
   std::optional<SweepCheckpoint> checkpoint =
       find_checkpoint(directory, loaded.plan, command.shard.value_or(Shard{}));
-  const std::string before = checkpoint ? with_commas(checkpoint->part.rows) + " runs" : "";
+  const std::string saved_runs = checkpoint ? with_commas(checkpoint->part.rows) + " runs" : "";
   std::string message;
   if (command.resume) {
-    message = checkpoint ? "resuming after " + before
+    message = checkpoint ? "resuming after " + saved_runs
                          : "no checkpoint found; starting from the beginning";
   } else if (checkpoint && !checkpoint->part.complete) {
-    message = "starting over; --resume would continue after " + before + " of an earlier sweep";
+    message = "starting over; --resume would continue after " + saved_runs + " of an earlier sweep";
   }
   if (!message.empty() && !command.quiet) complain("ballast sweep: " + message + "\n");
   return command.resume ? std::move(checkpoint) : std::nullopt;
@@ -79,9 +86,13 @@ SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& lo
                                const Corpus& corpus, const std::string& command_line,
                                ResultDirectory& directory, AbandonedRuns& abandoned) {
   SweepProgressLine progress;
-  EngineOptions engine{command.jobs, std::nullopt, interrupted(),
-                       command.quiet ? nullptr : &progress, &abandoned};
-  if (command.time) engine.deadline = wall_milliseconds() + whole_milliseconds(*command.time);
+  EngineOptions engine{.jobs = command.jobs,
+                       .deadline = std::nullopt,
+                       .interrupted = interrupted(),
+                       .display = command.quiet ? nullptr : &progress,
+                       .abandoned = &abandoned};
+  if (command.time_limit)
+    engine.deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
   return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
                       {engine, command.shard, command.shrink_milliseconds, command_line},
                       directory);

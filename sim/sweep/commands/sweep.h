@@ -14,29 +14,34 @@ namespace ballast {
 // The schedulers for which --emit writes scripts; see sim/sweep/commands/job_script.h.
 BALLAST_ENUM(JobScheduler, slurm, parallel, make, github, kubernetes);
 
+// Most members hold the option of the same name, which sweep_spec() describes.
 struct SweepCommand {
   std::vector<std::string> files;
-  ScenarioOptions scenario;  // changes to every file; `file` is unused
-  std::string consent;       // see consent_arguments()
+  // These changes apply to every file. ScenarioOptions::file is unused.
+  ScenarioOptions scenario;
+  std::string consent;  // See consent_arguments().
   std::vector<GridAxis> grid;
   SeedList seeds;
-  std::uint32_t jobs = 0;             // 0 means one per CPU
-  std::optional<Duration> time;       // no run starts after this much wall-clock time
-  std::optional<Shard> shard;         // none for the whole sweep
-  std::uint64_t min_runs = 1;         // a sweep with fewer runs is inconclusive
-  std::optional<std::string> corpus;  // empty for none; defaults to tests/corpus
+  std::uint32_t jobs = 0;  // 0 means one per CPU.
+  // --for limits the wall-clock time of the runs.
+  std::optional<Duration> time_limit;
+  std::optional<Shard> shard;
+  std::uint64_t min_runs = 1;
+  // An empty string disables the corpus. Without a value, tests/corpus is used if it exists.
+  std::optional<std::string> corpus;
   bool resume = false;
-  std::optional<JobScheduler> emit;  // only print a job script
-  std::uint64_t shards = 1;          // in that script; 0 for the workflow of pull requests
+  std::optional<JobScheduler> emit;
+  // The script of --emit runs this many shards. Zero selects GitHub's workflow for pull requests.
+  std::uint64_t shards = 1;
   TraceLevel trace = TraceLevel::messages;
   std::uint64_t trace_cap = 200'000;
   std::string out;
   Format format = Format::text;
   bool expect_violation = false;
   bool fail_fast = false;
-  bool until_covered = false;                  // stop once every goal was reached
-  std::uint64_t shrink_milliseconds = 10'000;  // per distinct failure; 0 disables shrinking
-  std::string metrics;                         // the value of --metrics
+  bool until_covered = false;
+  std::uint64_t shrink_milliseconds = 10'000;
+  std::string metrics;
   bool plot = false;
   bool quiet = false;
   ColorChoice color = ColorChoice::automatic;

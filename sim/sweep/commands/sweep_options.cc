@@ -11,6 +11,15 @@
 namespace ballast {
 namespace {
 
+// The help texts in sweep_spec() state these defaults. A sweep with --for gets so many seeds that
+// its time normally runs out first.
+constexpr std::uint64_t default_seed_count = 100;
+constexpr std::uint64_t default_seed_count_with_time_limit = 1'000'000;
+constexpr std::uint64_t default_shard_count = 8;
+
+// GitHub allows at most this many jobs in a matrix.
+constexpr std::uint64_t max_github_shards = 256;
+
 // A scheduler's environment variable for the task index, and the index of its first task.
 struct ArrayJob {
   const char* variable;
@@ -63,7 +72,8 @@ void read_grid(const Arguments& arguments, SweepCommand& command) {
   std::uint64_t cells = command.files.size();
   for (const std::string& word : arguments.all("--vary")) {
     GridAxis axis = parse_grid(word);
-    cells = std::min<std::uint64_t>(cells * axis.values.size(), 1'000'000);
+    // The product saturates above the limit, so that many axes cannot overflow it.
+    cells = std::min<std::uint64_t>(cells * axis.values.size(), GridAxis::max_cells + 1);
     command.grid.push_back(std::move(axis));
   }
   if (cells > GridAxis::max_cells) {
@@ -85,10 +95,11 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
   if (command.emit == JobScheduler::github && !arguments.has("--shards")) {
     command.shards = 0;
   } else if (command.emit) {
-    // GitHub allows at most 256 jobs in a matrix.
-    const std::uint64_t most = *command.emit == JobScheduler::github ? 256 : Shard::max_count;
-    command.shards = arguments.number("--shards", 1, most)
-                         .value_or(std::min<std::uint64_t>(command.seeds.size(), 8));
+    const std::uint64_t max_shards =
+        *command.emit == JobScheduler::github ? max_github_shards : Shard::max_count;
+    command.shards =
+        arguments.number("--shards", 1, max_shards)
+            .value_or(std::min<std::uint64_t>(command.seeds.size(), default_shard_count));
   } else if (arguments.has("--shards")) {
     throw UsageError{"--shards goes with --emit; use --shard I/N to run one shard"};
   }
@@ -104,44 +115,47 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
 }
 
 ExitCode execute_sweep(const Arguments& arguments) {
-  SweepCommand c;
+  SweepCommand command;
   for (const std::string& file : arguments.all("FILES")) {
-    if (std::find(c.files.begin(), c.files.end(), file) != c.files.end()) {
+    if (std::find(command.files.begin(), command.files.end(), file) != command.files.end()) {
       throw UsageError{in_quotes(file) + " is named twice"};
     }
-    c.files.push_back(file);
+    command.files.push_back(file);
   }
-  c.scenario = scenario_options(arguments, "");
-  c.scenario.profile = arguments.text("--profile");
-  c.consent = consent_arguments(arguments);
-  c.jobs = jobs_of(arguments);
-  c.time = arguments.duration("--for", Duration{1});
-  c.min_runs = arguments.number("--min-runs", 1, 1'000'000'000'000).value_or(c.min_runs);
-  const std::uint64_t usual_runs = std::max<std::uint64_t>(c.time ? 1'000'000 : 100, c.min_runs);
-  c.seeds = seeds_of(arguments, "1.." + std::to_string(usual_runs));
+  command.scenario = scenario_options(arguments, "");
+  command.scenario.profile = arguments.text("--profile");
+  command.consent = consent_arguments(arguments);
+  command.jobs = jobs_of(arguments);
+  command.time_limit = arguments.duration("--for", Duration{1});
+  command.min_runs =
+      arguments.number("--min-runs", 1, 1'000'000'000'000).value_or(command.min_runs);
+  const std::uint64_t default_runs = std::max<std::uint64_t>(
+      command.time_limit ? default_seed_count_with_time_limit : default_seed_count,
+      command.min_runs);
+  command.seeds = seeds_of(arguments, "1.." + std::to_string(default_runs));
   if (const auto time = arguments.duration("--shrink", Duration{})) {
-    c.shrink_milliseconds = whole_milliseconds(*time);
+    command.shrink_milliseconds = whole_milliseconds(*time);
   }
   const std::string corpus = arguments.text("--corpus");
-  if (!corpus.empty()) c.corpus = corpus == "none" ? "" : corpus;
-  c.fail_fast = arguments.has("--fail-fast");
-  c.until_covered = arguments.has("--until-covered");
-  c.resume = arguments.has("--resume");
-  if (arguments.has("--emit")) c.emit = arguments.choice("--emit", JobScheduler{});
-  c.trace = trace_of(arguments);
-  c.trace_cap = trace_cap_of(arguments);
-  c.out = arguments.text("--out");
-  c.expect_violation = expects_violation(arguments);
-  c.metrics = arguments.text("--metrics");
-  c.plot = arguments.has("--plot");
-  if (c.plot && (arguments.has("--shard") || arguments.has("--emit")))
+  if (!corpus.empty()) command.corpus = corpus == "none" ? "" : corpus;
+  command.fail_fast = arguments.has("--fail-fast");
+  command.until_covered = arguments.has("--until-covered");
+  command.resume = arguments.has("--resume");
+  if (arguments.has("--emit")) command.emit = arguments.choice("--emit", JobScheduler{});
+  command.trace = trace_of(arguments);
+  command.trace_cap = trace_cap_of(arguments);
+  command.out = arguments.text("--out");
+  command.expect_violation = expects_violation(arguments);
+  command.metrics = arguments.text("--metrics");
+  command.plot = arguments.has("--plot");
+  if (command.plot && (arguments.has("--shard") || arguments.has("--emit")))
     throw UsageError{"--plot needs the whole sweep; merge the shards, and then use ballast plot"};
-  c.quiet = arguments.has("--quiet");
-  c.format = format_of(arguments);
-  c.color = arguments.choice("--color", c.color);
-  read_grid(arguments, c);
-  read_shards(arguments, c);
-  return execute(c, arguments.command_line());
+  command.quiet = arguments.has("--quiet");
+  command.format = format_of(arguments);
+  command.color = arguments.choice("--color", command.color);
+  read_grid(arguments, command);
+  read_shards(arguments, command);
+  return execute(command, arguments.command_line());
 }
 
 }  // namespace

@@ -19,20 +19,21 @@
 namespace ballast {
 namespace {
 
+// A longer table would flood the terminal. grid.csv has all cells.
 constexpr std::size_t max_cells_shown = 40;
 
 void add_corpus(const SweepPart& part, const std::string& consent, std::vector<ResultLine>& lines) {
   if (part.corpus.empty()) return;
   std::uint64_t repeated = 0;
-  std::uint64_t good = 0;
+  std::uint64_t passed = 0;
   for (const CorpusCase& each : part.corpus) {
     repeated += !each.tests_nothing();
-    good += !each.tests_nothing() && is_passing(each.result);
+    passed += !each.tests_nothing() && is_passing(each.result);
   }
   lines.push_back(
       {"corpus", formatted("{} repeated: {} as expected{}", counted(repeated, "earlier failure"),
-                           with_commas(good),
-                           good == repeated ? "" : formatted(", {} NOT", repeated - good))});
+                           with_commas(passed),
+                           passed == repeated ? "" : formatted(", {} NOT", repeated - passed))});
   for (const CorpusCase& each : part.corpus) {
     if (each.tests_nothing() || !is_passing(each.result))
       lines.push_back({"corpus", formatted("{}: {}", visible(each.file), to_text(each))});
@@ -67,11 +68,12 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
   add_coverage(sum, lines);
-  if (const Histogram& h = sum.recoveries; h.count() > 0) {
+  if (const Histogram& recoveries = sum.recoveries; recoveries.count() > 0) {
     lines.push_back(
-        {"recovery", formatted("p50 {}, p99 {}, max {} from healing to the first answer, {}",
-                               rounded(h.quantile({1, 2})), rounded(h.quantile({99, 100})),
-                               rounded(h.max()), counted(h.count(), "run"))});
+        {"recovery",
+         formatted("p50 {}, p99 {}, max {} from healing to the first answer, {}",
+                   rounded(recoveries.quantile({1, 2})), rounded(recoveries.quantile({99, 100})),
+                   rounded(recoveries.max()), counted(recoveries.count(), "run"))});
   }
   lines.push_back(
       {"repeated",
@@ -102,8 +104,9 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   const SweepPlan& plan = result.plan();
   const SweepTotals& totals = result.totals();
   std::vector<ResultLine> lines;
-  const auto say = [&](const std::string& text, bool is_command = false) {
-    lines.push_back({"", text, is_command});
+  const auto say = [&](const std::string& text) { lines.push_back({"", text}); };
+  const auto say_verbatim = [&](const std::string& text) {
+    lines.push_back({.label = "", .text = text, .is_verbatim = true});
   };
   for (const SweepResult::File& file : result.files()) {
     if (file.verdict != SweepResult::FileVerdict::held_unexpectedly) continue;
@@ -123,12 +126,12 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
       say("    " + kind.story[i]);
     const std::string folder = formatted("{}/{}", results, failure_folder(kind));
     if (const std::string log = program_log_in(folder); !log.empty())
-      say("log: " + visible(log), true);
-    say(own_command("replay") + shell_quoted(folder) + consent, true);
+      say_verbatim("log: " + visible(log));
+    say_verbatim(own_command("replay") + shell_quoted(folder) + consent);
     if (plan.expect_violation || cell.expect == Verdict::violated) continue;
-    say(formatted("when fixed: {}{}",
-                  fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus), consent),
-        true);
+    say_verbatim(formatted("when fixed: {}{}",
+                           fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus),
+                           consent));
   }
   if (totals.recorded_kinds() < totals.kinds.size()) {
     say(formatted("and {} of failure, not recorded; runs.csv has their seeds",
@@ -139,7 +142,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
 }
 
 // Names the profile whose faults the sweep has added, because the user may not have asked for one.
-std::string random_faults(const SweepPlan& plan) {
+std::string random_faults_text(const SweepPlan& plan) {
   for (const SweepCell& cell : plan.cells) {
     Problems ignored;
     const std::optional<Value> profile = parse_json(cell.profile, "", ignored);
@@ -159,9 +162,9 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
       .explanation = failure_lines(sweep, results, consent),
       .next = {{"results", visible(results)}, {"page", visible(results) + "/report.html"}}};
   // Random faults are there to find bugs, and their outages say little about the system.
-  const std::string profile = random_faults(plan);
-  const bool tells_outages = profile.empty() && sweep.sum().had_trouble();
-  if (tells_outages) result.explanation.push_back({"", outage_sentence(sweep)});
+  const std::string profile = random_faults_text(plan);
+  const bool reports_outages = profile.empty() && sweep.sum().had_trouble();
+  if (reports_outages) result.explanation.push_back({"", outage_sentence(sweep)});
   if (quiet) return result;
   result.title = plan.is_single_scenario() ? plan.cells[0].name
                                            : counted(plan.cells.size(), "cell") + " of a grid";
@@ -171,10 +174,10 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
   if (!plan.is_single_scenario()) result.tables.push_back(cell_table(sweep, max_cells_shown));
   result.tables.push_back(metric_table(sweep, max_cells_shown));
   if (!plan.is_single_scenario()) {
-    for (const std::string& told : result.tables.front().footnotes)
-      std::erase(result.tables.back().footnotes, told);
+    for (const std::string& footnote : result.tables.front().footnotes)
+      std::erase(result.tables.back().footnotes, footnote);
   }
-  if (plan.is_single_scenario() && tells_outages)
+  if (plan.is_single_scenario() && reports_outages)
     result.tables.push_back(outage_table(sweep.sum()));
   std::vector<LabelledNotes> notes;
   for (const SweepCell& cell : plan.cells) notes.push_back({label(plan, cell), cell.notes});
@@ -191,8 +194,8 @@ ExitCode exit_code(const SweepResult& result) {
     code = worse(code, ExitCode::inconclusive);
   for (const CorpusCase& each : result.part().corpus) {
     if (is_passing(each.result)) continue;
-    const bool back = each.result == CorpusResult::regression;
-    code = worse(code, back ? ExitCode::violated : ExitCode::inconclusive);
+    const bool is_regression = each.result == CorpusResult::regression;
+    code = worse(code, is_regression ? ExitCode::violated : ExitCode::inconclusive);
   }
   for (const SweepResult::File& file : result.files()) {
     switch (file.verdict) {
@@ -229,9 +232,10 @@ ExitCode show_sweep(const SweepResult& result, const std::string& path, Format f
   Result shown = sweep_result(result, path, quiet, consent);
   const bool has_outages =
       result.plan().is_single_scenario() && result.sum().had_trouble() && result.sum().worst_outage;
-  const ExitCode drawn = plot || result.sum().ok > 0
-                             ? add_picture(shown, path, has_outages ? "outages" : "metrics", plot)
-                             : ExitCode::held;
+  const ExitCode plot_code =
+      plot || result.sum().ok > 0
+          ? add_picture(shown, path, has_outages ? "outages" : "metrics", plot)
+          : ExitCode::held;
   const std::string text = format == Format::json ? sweep_json(result) : result_text(shown, paint);
   add_step_summary(sweep_md(result));
   if (!print(text)) return ExitCode::io_error;
@@ -239,7 +243,7 @@ ExitCode show_sweep(const SweepResult& result, const std::string& path, Format f
   if (on_github() && format == Format::text && !print_commands(github_annotations(result))) {
     return ExitCode::io_error;
   }
-  return exit_code(result) == ExitCode::held ? drawn : exit_code(result);
+  return exit_code(result) == ExitCode::held ? plot_code : exit_code(result);
 }
 
 }  // namespace ballast

@@ -9,6 +9,8 @@
 
 namespace ballast {
 
+// Returns the worst code among the files, the corpus and the checks of the sweep itself. Unlike
+// SweepResult::verdict(), it counts an expected violation as a success.
 ExitCode exit_code(const SweepResult& result);
 
 // Prints the result as text or JSON, with annotations in GitHub Actions. Returns the exit code.

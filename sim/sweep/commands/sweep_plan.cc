@@ -19,7 +19,7 @@ class Planner {
   explicit Planner(const SweepCommand& command) : command_(command) {}
 
   LoadedPlan make() {
-    out_.seeds = command_.seeds;
+    loaded_.seeds = command_.seeds;
     for (const std::string& file : command_.files) add_file(file);
     if (!problems_.empty() || error_.code != ExitCode::held) {
       // A missing file takes priority over an invalid one.
@@ -27,7 +27,7 @@ class Planner {
       if (error_.code == ExitCode::held) error_.code = ExitCode::invalid_scenario;
       throw error_;
     }
-    SweepPlan& plan = out_.plan;
+    SweepPlan& plan = loaded_.plan;
     for (std::size_t axis = 0; axis < plan.paths.size(); ++axis) check_axis(axis);
     plan.tool = tool_version();
     plan.build = build_digest();
@@ -43,8 +43,8 @@ class Planner {
     plan.min_runs = command_.min_runs;
     plan.trace = command_.trace;
     plan.trace_cap = command_.trace_cap;
-    plan.result_folder = place();
-    return std::move(out_);
+    plan.result_folder = result_folder();
+    return std::move(loaded_);
   }
 
  private:
@@ -52,15 +52,15 @@ class Planner {
     const FileText text = read_scenario_file(file);
     if (text.status != FileStatus::complete) {
       error_.text += "ballast: " + text.why + "\n";
-      const bool large = text.status == FileStatus::too_large;
+      const bool is_too_large = text.status == FileStatus::too_large;
       if (error_.code != ExitCode::no_input) {
-        error_.code = large ? ExitCode::invalid_scenario : ExitCode::no_input;
+        error_.code = is_too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
       }
       return;
     }
     ScenarioOptions options = command_.scenario;
     options.file = file;
-    changed_ = changed_ || changes(options, text.text);
+    options_change_scenario_ = options_change_scenario_ || changes_scenario(options, text.text);
     for (const std::vector<std::string>& values : grid_points(command_.grid)) {
       options.varied.clear();
       for (std::size_t i = 0; i < values.size(); ++i) {
@@ -76,7 +76,7 @@ class Planner {
 
   // The results name an axis by its full path, unless that path differs between the cells.
   void name_axes(const std::vector<std::string>& paths) {
-    std::vector<std::string>& names = out_.plan.paths;
+    std::vector<std::string>& names = loaded_.plan.paths;
     if (names.empty()) names = paths;
     for (std::size_t i = 0; i < paths.size(); ++i) {
       if (names[i] != paths[i]) names[i] = command_.grid[i].path;
@@ -85,16 +85,19 @@ class Planner {
 
   // Refuses an axis whose values would label runs that did not use them.
   void check_axis(std::size_t axis) const {
-    const std::vector<std::string>& paths = out_.plan.paths;
+    const std::vector<std::string>& paths = loaded_.plan.paths;
     if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
       throw UsageError{"--vary names " + paths[axis] + " twice"};
     }
     if (command_.grid[axis].values.size() < 2) return;
-    std::map<std::vector<std::string>, std::string> digests;  // by file and other values
-    for (const SweepCell& cell : out_.plan.cells) {
-      std::vector<std::string> line = cell.values;
-      line[axis] = cell.file;
-      if (digests.emplace(std::move(line), cell.digest).first->second != cell.digest) return;
+    // The axis has an effect if two cells that differ only along it have different digests. The key
+    // holds the values of the other axes, and the file in place of this axis.
+    std::map<std::vector<std::string>, std::string> digests;
+    for (const SweepCell& cell : loaded_.plan.cells) {
+      std::vector<std::string> other_coordinates = cell.values;
+      other_coordinates[axis] = cell.file;
+      if (digests.emplace(std::move(other_coordinates), cell.digest).first->second != cell.digest)
+        return;
     }
     throw UsageError{"--vary " + command_.grid[axis].path +
                      " has no effect: all its values give the same scenario; another option or "
@@ -122,11 +125,11 @@ class Planner {
     cell.file = options.file;
     cell.values = values;
     cell.arguments = scenario_words(options);
-    out_.add_cell(std::move(cell), std::move(scenario), std::move(profile));
+    loaded_.add_cell(std::move(cell), std::move(scenario), std::move(profile));
   }
 
   // Whether --set, --until or --program changes the scenario.
-  static bool changes(const ScenarioOptions& options, const std::string& text) {
+  static bool changes_scenario(const ScenarioOptions& options, const std::string& text) {
     if (!options.program.empty()) return true;
     if (options.set.empty() && !options.until) return false;
     Problems ignored;
@@ -143,13 +146,15 @@ class Planner {
   }
 
   // Returns "partition_minority/sweep-1..200", with a digest if there are several cells or changes.
-  std::string place() const {
-    constexpr std::size_t longest = 60;
-    const SweepPlan& plan = out_.plan;
+  std::string result_folder() const {
+    // A long list of seeds is replaced by its digest, because the length of a file name is limited.
+    constexpr std::size_t max_seeds_characters = 60;
+    const SweepPlan& plan = loaded_.plan;
     const std::string& seeds = plan.seeds;
-    std::string name = stem_of(plan.cells.front().file) + "/sweep-" +
-                       (seeds.size() <= longest ? seeds : to_hex(ballast::digest(seeds)));
-    if (plan.is_single_scenario() && !changed_) return name;
+    std::string name =
+        stem_of(plan.cells.front().file) + "/sweep-" +
+        (seeds.size() <= max_seeds_characters ? seeds : to_hex(ballast::digest(seeds)));
+    if (plan.is_single_scenario() && !options_change_scenario_) return name;
     std::string all;
     for (const SweepCell& cell : plan.cells)
       all += cell.file + shell_arguments(cell.arguments) + cell.digest;
@@ -158,9 +163,10 @@ class Planner {
 
   const SweepCommand& command_;
   Problems problems_;
+  // Collects the errors of all files. ExitCode::held means that there is none so far.
   InputError error_{"", ExitCode::held};
-  LoadedPlan out_;
-  bool changed_ = false;
+  LoadedPlan loaded_;
+  bool options_change_scenario_ = false;
 };
 
 }  // namespace
