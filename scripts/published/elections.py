@@ -223,7 +223,7 @@ REFLOATED = {(150, 151): 2500, (150, 155): 581, (150, 200): 186, (150, 300): 194
              (50, 100): 88, (100, 200): 141}
 
 # Removes the latency after the new leader's first nine replies, so that it is not deposed.
-CALM = {"at": "9002us", "when": {"what": "received", "of": "AppendReply", "nth": 9},
+NO_DELAY = {"at": "9002us", "when": {"what": "received", "of": "AppendReply", "nth": 9},
         "latency": {"factor": 0}, "optional": True}
 
 
@@ -240,8 +240,8 @@ def refloated(ballast, full):
     for (low, high), paper in REFLOATED.items():
         sets = {**timeouts(low, high), "duration": "60s" if high < 155 else "15s"}
         if (low, high) == (12, 24):
-            sets = {"faults": json.dumps(ballast.faults("raft_refloated.json") + [CALM]), **sets,
-                    "duration": "500ms"}
+            sets = {"faults": json.dumps(ballast.faults("raft_refloated.json") + [NO_DELAY]),
+                    **sets, "duration": "500ms"}
         rows = ballast.sweep("raft_refloated.json", trials, sets)
         group.within(f"{low}-{high} ms: mean", paper, mean(milliseconds(rows, "followed_ns")), 0.15,
                      ballast.commands[-1])

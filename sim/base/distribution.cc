@@ -13,7 +13,7 @@ namespace {
 quantile::Bounds bounds(Duration min, const std::optional<Duration>& max) {
   return {min.ns, max.value_or(Duration::max()).ns};
 }
-std::optional<quantile::Normal> quantile_of(const law::Normal& p) {
+std::optional<quantile::Normal> quantile_of(const distributions::Normal& p) {
   return quantile::Normal::within(bounds(p.min, p.max), p.mean.ns, p.deviation.ns);
 }
 
@@ -41,7 +41,7 @@ std::string first_of(Texts... problems) {
 
 }  // namespace
 
-namespace law {
+namespace distributions {
 
 std::string Constant::problem() const { return negative("value", value); }
 
@@ -151,44 +151,46 @@ std::string Recorded::problem() const {
   return {};
 }
 
-}  // namespace law
+}  // namespace distributions
 
 namespace {
 
 // --- From parameters to functions ----------------------------------------------------------------
 
-quantile::Function function_of(const law::Constant& p) { return quantile::Constant{p.value.ns}; }
-quantile::Function function_of(const law::Uniform& p) {
+quantile::Function function_of(const distributions::Constant& p) {
+  return quantile::Constant{p.value.ns};
+}
+quantile::Function function_of(const distributions::Uniform& p) {
   return quantile::Uniform::over({p.range.min.ns, p.range.max.ns});
 }
-quantile::Function function_of(const law::Exponential& p) {
+quantile::Function function_of(const distributions::Exponential& p) {
   return quantile::Exponential{p.mean.ns, bounds(p.min, p.max)};
 }
-quantile::Function function_of(const law::Normal& p) { return *quantile_of(p); }
-quantile::Function function_of(const law::Lognormal& p) {
+quantile::Function function_of(const distributions::Normal& p) { return *quantile_of(p); }
+quantile::Function function_of(const distributions::Lognormal& p) {
   return quantile::Lognormal::of(p.median.ns, p.sigma, bounds(p.min, p.max));
 }
-quantile::Function function_of(const law::Pareto& p) {
+quantile::Function function_of(const distributions::Pareto& p) {
   return quantile::Pareto::over({p.min.ns, p.max.ns}, p.alpha);
 }
-quantile::Function function_of(const law::Bimodal& p) {
+quantile::Function function_of(const distributions::Bimodal& p) {
   return quantile::Bimodal{p.fast.ns, p.slow.ns, p.slow_share};
 }
-quantile::Function function_of(const law::Empirical& p) {
+quantile::Function function_of(const distributions::Empirical& p) {
   std::vector<quantile::Empirical::Point> points;
-  const std::uint64_t from = p.mean ? law::mean_through(p.points) : 1;
+  const std::uint64_t from = p.mean ? distributions::mean_through(p.points) : 1;
   const std::uint64_t to = p.mean ? static_cast<std::uint64_t>(p.mean->ns) : 1;
-  for (const law::Point& point : p.points) {
+  for (const distributions::Point& point : p.points) {
     const Wide scaled = Wide{static_cast<std::uint64_t>(point.value.ns)} * to / from;
     const auto longest = static_cast<Wide>(Duration::max().ns);
     points.push_back({point.quantile, static_cast<std::int64_t>(std::min(scaled, longest))});
   }
   return quantile::Empirical::through(points);
 }
-quantile::Function function_of(const law::Hyperexponential& p) {
+quantile::Function function_of(const distributions::Hyperexponential& p) {
   return quantile::Hyperexponential::of(p.mean.ns, p.scv);
 }
-quantile::Function function_of(const law::Recorded& p) {
+quantile::Function function_of(const distributions::Recorded& p) {
   std::vector<std::int64_t> values;
   for (const Duration value : p.values) values.push_back(value.ns);
   sort_ascending(values);
@@ -206,35 +208,37 @@ std::string Distribution::problem(const Parameters& parameters) {
   return std::visit([](const auto& p) { return p.problem(); }, parameters);
 }
 
-Distribution Distribution::constant(Duration value) { return Distribution(law::Constant{value}); }
+Distribution Distribution::constant(Duration value) {
+  return Distribution(distributions::Constant{value});
+}
 Distribution Distribution::uniform(Duration min, Duration max) {
-  return Distribution(law::Uniform{{min, max}});
+  return Distribution(distributions::Uniform{{min, max}});
 }
 Distribution Distribution::exponential(Duration mean, Duration min, std::optional<Duration> max) {
-  return Distribution(law::Exponential{mean, min, max});
+  return Distribution(distributions::Exponential{mean, min, max});
 }
 Distribution Distribution::normal(Duration mean, Duration deviation, Duration min,
                                   std::optional<Duration> max) {
-  return Distribution(law::Normal{mean, deviation, min, max});
+  return Distribution(distributions::Normal{mean, deviation, min, max});
 }
 Distribution Distribution::lognormal(Duration median, Ratio sigma, Duration min,
                                      std::optional<Duration> max) {
-  return Distribution(law::Lognormal{median, sigma, min, max});
+  return Distribution(distributions::Lognormal{median, sigma, min, max});
 }
 Distribution Distribution::pareto(Duration min, Duration max, Ratio alpha) {
-  return Distribution(law::Pareto{min, max, alpha});
+  return Distribution(distributions::Pareto{min, max, alpha});
 }
 Distribution Distribution::bimodal(Duration fast, Duration slow, Ratio slow_share) {
-  return Distribution(law::Bimodal{fast, slow, slow_share});
+  return Distribution(distributions::Bimodal{fast, slow, slow_share});
 }
-Distribution Distribution::empirical(std::vector<law::Point> points) {
-  return Distribution(law::Empirical{std::move(points)});
+Distribution Distribution::empirical(std::vector<distributions::Point> points) {
+  return Distribution(distributions::Empirical{std::move(points)});
 }
 Distribution Distribution::hyperexponential(Duration mean, Ratio scv) {
-  return Distribution(law::Hyperexponential{mean, scv});
+  return Distribution(distributions::Hyperexponential{mean, scv});
 }
 Distribution Distribution::recorded(std::vector<Duration> values) {
-  return Distribution(law::Recorded{std::move(values)});
+  return Distribution(distributions::Recorded{std::move(values)});
 }
 
 Distribution::Distribution() = default;
@@ -247,7 +251,7 @@ Distribution& Distribution::operator=(Distribution&&) noexcept = default;
 Distribution::~Distribution() = default;
 
 Duration Distribution::quantile_at(std::uint64_t word) const {
-  return {std::visit([word](const auto& law) { return law.at(word); }, function_)};
+  return {std::visit([word](const auto& function) { return function.at(word); }, function_)};
 }
 
 bool Distribution::operator==(const Distribution& other) const {

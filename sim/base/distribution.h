@@ -26,7 +26,7 @@ struct Type;
 
 // The parameters of each distribution, as a scenario states them. Durations are not negative.
 // problem() returns an error message for invalid parameters, or an empty string.
-namespace law {
+namespace distributions {
 
 struct Constant {
   Duration value;
@@ -197,7 +197,7 @@ struct Recorded {
   friend bool operator==(const Recorded&, const Recorded&) = default;
 };
 
-}  // namespace law
+}  // namespace distributions
 
 // A distribution of non-negative durations, ready for sampling. The default is the constant 0.
 class Distribution {
@@ -215,8 +215,10 @@ class Distribution {
     recorded
   };
   using Parameters =
-      std::variant<law::Constant, law::Uniform, law::Exponential, law::Normal, law::Lognormal,
-                   law::Pareto, law::Bimodal, law::Empirical, law::Hyperexponential, law::Recorded>;
+      std::variant<distributions::Constant, distributions::Uniform, distributions::Exponential,
+                   distributions::Normal, distributions::Lognormal, distributions::Pareto,
+                   distributions::Bimodal, distributions::Empirical,
+                   distributions::Hyperexponential, distributions::Recorded>;
 
   // Defined out of line, so that they are compiled once.
   Distribution();
@@ -239,7 +241,7 @@ class Distribution {
                                 std::optional<Duration> max = {});
   static Distribution pareto(Duration min, Duration max, Ratio alpha);
   static Distribution bimodal(Duration fast, Duration slow, Ratio slow_share);
-  static Distribution empirical(std::vector<law::Point> points);
+  static Distribution empirical(std::vector<distributions::Point> points);
   static Distribution hyperexponential(Duration mean, Ratio scv);
   static Distribution recorded(std::vector<Duration> values);
 
@@ -288,8 +290,8 @@ bool read(const Value& v, Distribution& out, Reader& r, const Limits& limits = {
 TypeInfo make_type_info(Type<Distribution>, const Limits&);
 
 // A point is a pair: {"empirical": [["50%", "1ms"], ["100%", "20ms"]]}.
-void write_json(JsonWriter& w, const law::Point& point);
-bool read(const Value& v, law::Point& out, Reader& r, const Limits& limits = {});
-TypeInfo make_type_info(Type<law::Point>, const Limits&);
+void write_json(JsonWriter& w, const distributions::Point& point);
+bool read(const Value& v, distributions::Point& out, Reader& r, const Limits& limits = {});
+TypeInfo make_type_info(Type<distributions::Point>, const Limits&);
 
 }  // namespace ballast

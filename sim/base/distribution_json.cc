@@ -21,16 +21,16 @@ void write_short(JsonWriter& w, std::string_view name, const T& value) {
 BALLAST_SHARED_LIST(Duration);
 
 void write_json(JsonWriter& w, const Distribution& d) {
-  if (const auto* constant = std::get_if<law::Constant>(&d.parameters())) {
+  if (const auto* constant = std::get_if<distributions::Constant>(&d.parameters())) {
     write_json(w, constant->value);
-  } else if (const auto* uniform = std::get_if<law::Uniform>(&d.parameters())) {
-    write_short(w, law::Uniform::name, uniform->range);
-  } else if (const auto* empirical = std::get_if<law::Empirical>(&d.parameters());
+  } else if (const auto* uniform = std::get_if<distributions::Uniform>(&d.parameters())) {
+    write_short(w, distributions::Uniform::name, uniform->range);
+  } else if (const auto* empirical = std::get_if<distributions::Empirical>(&d.parameters());
              empirical != nullptr && !empirical->mean) {
-    write_short(w, law::Empirical::name, empirical->points);
-  } else if (const auto* recorded = std::get_if<law::Recorded>(&d.parameters());
+    write_short(w, distributions::Empirical::name, empirical->points);
+  } else if (const auto* recorded = std::get_if<distributions::Recorded>(&d.parameters());
              recorded != nullptr && recorded->values.size() <= longest_plain_list) {
-    write_short(w, law::Recorded::name, recorded->values);
+    write_short(w, distributions::Recorded::name, recorded->values);
   } else {
     write_json(w, d.parameters());
   }
@@ -41,7 +41,7 @@ bool read(const Value& v, Distribution& out, Reader& r, const Limits& limits) {
   if (v.is(Value::Kind::string)) {
     Duration value;
     if (!read(v, value, r, limits)) return false;
-    parameters = law::Constant{value};
+    parameters = distributions::Constant{value};
   } else if (v.is(Value::Kind::object)) {
     if (!read(v, parameters, r)) return false;
   } else {
@@ -63,14 +63,14 @@ TypeInfo make_type_info(Type<Distribution>, const Limits& limits) {
   return info;
 }
 
-void write_json(JsonWriter& w, const law::Point& point) {
+void write_json(JsonWriter& w, const distributions::Point& point) {
   w.begin_array();
   write_json(w, point.quantile);
   write_json(w, point.value);
   w.end_array();
 }
 
-bool read(const Value& v, law::Point& out, Reader& r, const Limits&) {
+bool read(const Value& v, distributions::Point& out, Reader& r, const Limits&) {
   if (!v.is(Value::Kind::array) || v.children.size() != 2) {
     return r.wrong(v, "a quantile and its value, such as [\"50%\", \"1ms\"]");
   }
@@ -83,7 +83,7 @@ bool read(const Value& v, law::Point& out, Reader& r, const Limits&) {
   return read(v.children[1], out.value, r) && good;
 }
 
-TypeInfo make_type_info(Type<law::Point>, const Limits&) {
+TypeInfo make_type_info(Type<distributions::Point>, const Limits&) {
   return TypeInfo::list_of(TypeInfo::one_of({type_info<Ratio>(), type_info<Duration>()}));
 }
 

@@ -7,6 +7,6 @@ namespace ballast {
 
 // Integrates numerically, to about 0.1 %, and rounds down. For heavy tails, the remaining tail is
 // halved repeatedly and each piece gets the same number of samples.
-Duration mean_of(const Distribution& law);
+Duration mean_of(const Distribution& distribution);
 
 }  // namespace ballast

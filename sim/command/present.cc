@@ -117,9 +117,10 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
 void add_values(const RunMetrics& metrics, std::span<const Metric> asked,
                 std::vector<ResultLine>& lines) {
   for (const auto& [info, value] : metrics.others.all()) {
-    const bool is_dull = is_shown_on_request(info.name) ||
-                         value == (info.name == "availability" ? scale_of(info.unit) : 0);
-    if (is_dull && index_of(asked, info.name) == asked.size()) continue;
+    const bool is_hidden_by_default =
+        is_shown_on_request(info.name) ||
+        value == (info.name == "availability" ? scale_of(info.unit) : 0);
+    if (is_hidden_by_default && index_of(asked, info.name) == asked.size()) continue;
     lines.push_back({"metrics", joined({std::string(info.name), metric_words(info.unit, value),
                                         std::string(info.per)},
                                        " ")});

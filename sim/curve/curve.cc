@@ -121,10 +121,10 @@ class CurveMeasurer {
 
   // A single client finds a light load. A fault might block that client, so the run has none.
   LoadRun run_alone(std::size_t line) {
-    Scenario calm = variants_[line];
-    calm.faults.clear();
+    Scenario fault_free = variants_[line];
+    fault_free.faults.clear();
     const OfferedLoad alone{.clients = 1};
-    const LoadRun run = run_once(calm, alone, seeds_[0], 100);
+    const LoadRun run = run_once(fault_free, alone, seeds_[0], 100);
     note_trouble(line, alone, seeds_[0], run);
     return run;
   }

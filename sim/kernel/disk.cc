@@ -14,9 +14,9 @@ void Disk::write(const Journal& journal, const Effects& step) {
   journal.bytes_of_all += step.record_bytes;
 }
 
-Time Disk::end_of_flush(const Distribution* law) const {
-  if (law == nullptr) return begun_;
-  const Time end = saturating_add(begun_, law->at(random_word_));
+Time Disk::end_of_flush(const Distribution* flush_time) const {
+  if (flush_time == nullptr) return begun_;
+  const Time end = saturating_add(begun_, flush_time->at(random_word_));
   return spec_.bandwidth ? saturating_add(end, spec_.bandwidth->time_of(flush_bytes_)) : end;
 }
 
@@ -36,18 +36,18 @@ std::uint64_t Disk::take_background(Time now) {
   return taken;
 }
 
-Duration Disk::begin_flush(Time now, std::uint64_t bytes, const Distribution* law) {
+Duration Disk::begin_flush(Time now, std::uint64_t bytes, const Distribution* flush_time) {
   random_word_ = draws_.next();
   if (background_ > 0) bytes += take_background(now);
   flush_bytes_ = bytes;
   begun_ = now;
-  due_ = end_of_flush(law);
+  due_ = end_of_flush(flush_time);
   if (!spec_.group_commit) return due_ - now;
   return spec_.bandwidth ? spec_.bandwidth->time_of(bytes) : Duration{};
 }
 
-bool Disk::retime_flush(Time now, const Distribution* law) {
-  const Time due = std::max(end_of_flush(law), now);
+bool Disk::retime_flush(Time now, const Distribution* flush_time) {
+  const Time due = std::max(end_of_flush(flush_time), now);
   return std::exchange(due_, due) != due;
 }
 

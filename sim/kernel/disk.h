@@ -35,13 +35,13 @@ class Disk {
   void write(const Journal& journal, const Effects& step);
   // Counts the records of a step that has ended its process.
   void abandon(const Effects& step) { written_ += step.records; }
-  // `law` is the present flush time; null while the disk lies. Returns the time for Usage::disk.
-  Duration begin_flush(Time now, std::uint64_t bytes, const Distribution* law);
+  // `flush_time` is null while the disk lies. Returns the time for Usage::disk.
+  Duration begin_flush(Time now, std::uint64_t bytes, const Distribution* flush_time);
   // Writes whenever the disk is idle. A flush waits for the megabyte that is being written. The
   // data replaces any that is unfinished.
   void write_in_background(Time now, std::uint64_t bytes);
   // Gives the flush another speed. Returns whether its end has moved.
-  bool retime_flush(Time now, const Distribution* law);
+  bool retime_flush(Time now, const Distribution* flush_time);
   Time flush_begun() const { return begun_; }
   Time flush_due() const { return due_; }
   // The disk reports the first `records` records as durable. They are, unless it lies.
@@ -73,7 +73,7 @@ class Disk {
   static constexpr std::uint64_t none = ~std::uint64_t{0};
 
   std::uint64_t take_background(Time now);
-  Time end_of_flush(const Distribution* law) const;
+  Time end_of_flush(const Distribution* flush_time) const;
   void truncate(const Journal& journal, std::uint64_t records);
   void drop_replaced(const Journal& journal);
   void recount(const Journal& journal);

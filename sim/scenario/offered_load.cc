@@ -90,8 +90,10 @@ std::string apply_load(Scenario& scenario) {
   const Wide wanted = capacity * 1'000'000 / (Wide{workload.operations.work} * workload.fan_out) *
                       workload.operations.total() * load.numerator / load.denominator;
   const Wide mean = mean_rate(workload.arrivals);
-  const bool has_usual_rate = std::visit(
-      [&]<class Law>(const Law&) { return mean == mean_rate(Law{}); }, workload.arrivals);
+  const bool has_usual_rate =
+      std::visit([&]<class ArrivalProcess>(
+                     const ArrivalProcess&) { return mean == mean_rate(ArrivalProcess{}); },
+                 workload.arrivals);
   // The two rates of bursts still give their proportion.
   if (!has_usual_rate && !std::holds_alternative<Bursts>(workload.arrivals)) {
     scenario.notes.push_back(

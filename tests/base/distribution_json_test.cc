@@ -11,29 +11,29 @@ namespace {
 using namespace literals;
 
 TEST_CASE("each distribution is read in the forms of the scenario format") {
-  const auto law = [](std::string_view text) {
+  const auto parsed = [](std::string_view text) {
     const auto reading = read_text<Distribution>(text, {}, Distribution::constant(99_s));
     CAPTURE(text);
     CHECK(reading.problems.empty());
     return reading.value;
   };
-  CHECK(law(R"("5ms")") == Distribution::constant(5_ms));
-  CHECK(law(R"({"constant": "5ms"})") == Distribution::constant(5_ms));
-  CHECK(law(R"({"uniform": ["1ms", "20ms"]})") == Distribution::uniform(1_ms, 20_ms));
-  CHECK(law(R"({"exponential": "10ms"})") == Distribution::exponential(10_ms));
-  CHECK(law(R"({"exponential": {"mean": "10ms", "min": "1ms", "max": "1s"}})") ==
+  CHECK(parsed(R"("5ms")") == Distribution::constant(5_ms));
+  CHECK(parsed(R"({"constant": "5ms"})") == Distribution::constant(5_ms));
+  CHECK(parsed(R"({"uniform": ["1ms", "20ms"]})") == Distribution::uniform(1_ms, 20_ms));
+  CHECK(parsed(R"({"exponential": "10ms"})") == Distribution::exponential(10_ms));
+  CHECK(parsed(R"({"exponential": {"mean": "10ms", "min": "1ms", "max": "1s"}})") ==
         Distribution::exponential(10_ms, 1_ms, 1_s));
-  CHECK(law(R"({"normal": {"mean": "10ms", "deviation": "2ms", "min": "1ms", "max": "1s"}})") ==
+  CHECK(parsed(R"({"normal": {"mean": "10ms", "deviation": "2ms", "min": "1ms", "max": "1s"}})") ==
         Distribution::normal(10_ms, 2_ms, 1_ms, 1_s));
-  CHECK(law(R"({"lognormal": {"median": "5ms", "sigma": "1/2"}})") ==
+  CHECK(parsed(R"({"lognormal": {"median": "5ms", "sigma": "1/2"}})") ==
         Distribution::lognormal(5_ms, {1, 2}));
-  CHECK(law(R"({"lognormal": {"median": "5ms", "sigma": 1.5}})") ==
+  CHECK(parsed(R"({"lognormal": {"median": "5ms", "sigma": 1.5}})") ==
         Distribution::lognormal(5_ms, {3, 2}));
-  CHECK(law(R"({"pareto": {"min": "1ms", "max": "1s", "alpha": "1.1"}})") ==
+  CHECK(parsed(R"({"pareto": {"min": "1ms", "max": "1s", "alpha": "1.1"}})") ==
         Distribution::pareto(1_ms, 1_s, {11, 10}));
-  CHECK(law(R"({"bimodal": {"fast": "1ms", "slow": "1s", "slow_share": "1%"}})") ==
+  CHECK(parsed(R"({"bimodal": {"fast": "1ms", "slow": "1s", "slow_share": "1%"}})") ==
         Distribution::bimodal(1_ms, 1_s, {1, 100}));
-  CHECK(law(R"({"empirical": [["50%", "1ms"], ["99%", "9ms"], ["100%", "20ms"]]})") ==
+  CHECK(parsed(R"({"empirical": [["50%", "1ms"], ["99%", "9ms"], ["100%", "20ms"]]})") ==
         Distribution::empirical({{{1, 2}, 1_ms}, {{99, 100}, 9_ms}, {{1, 1}, 20_ms}}));
 }
 
@@ -84,12 +84,12 @@ TEST_CASE("each distribution reports invalid parameters with its own message") {
 }
 
 TEST_CASE("a distribution is written in its short form and reads back unchanged") {
-  const auto round_trip = [](const Distribution& law) {
-    const std::string text = to_json(law);
+  const auto round_trip = [](const Distribution& distribution) {
+    const std::string text = to_json(distribution);
     CAPTURE(text);
     const auto reading = read_text<Distribution>(text);
     CHECK(reading.problems.empty());
-    CHECK(reading.value == law);
+    CHECK(reading.value == distribution);
     return text;
   };
   CHECK(round_trip(Distribution::constant(5_ms)) == "\"5ms\"");

@@ -145,14 +145,14 @@ Exact bimodal(std::int64_t fast, std::int64_t slow, Ratio slow_share) {
 
 Exact empirical() {
   // A jump at the start, a line, a gap, a flat piece and a steep end.
-  const std::vector<law::Point> points = {{{1, 10}, {1'000'000}},    {{2, 5}, {5'000'000}},
-                                          {{2, 5}, {20'000'000}},    {{9, 10}, {20'000'000}},
-                                          {{99, 100}, {90'000'000}}, {{1, 1}, {800'000'000}}};
+  const std::vector<distributions::Point> points = {
+      {{1, 10}, {1'000'000}},  {{2, 5}, {5'000'000}},     {{2, 5}, {20'000'000}},
+      {{9, 10}, {20'000'000}}, {{99, 100}, {90'000'000}}, {{1, 1}, {800'000'000}}};
   double mean = 0;
   double square = 0;
   double from = 0;
   double low = 1e6;
-  for (const law::Point& p : points) {
+  for (const distributions::Point& p : points) {
     const double to =
         static_cast<double>(p.quantile.numerator) / static_cast<double>(p.quantile.denominator);
     const auto high = static_cast<double>(p.value.ns);
@@ -176,7 +176,7 @@ Exact empirical() {
           [](double) { return 1e-3; }};
 }
 
-std::vector<Exact> laws() {
+std::vector<Exact> exact_distributions() {
   return {uniform(1'000'000, 20'000'000),
           exponential(5'000'000'000),
           normal(10'000'000'000, 2'000'000'000, 0, 1'000'000'000'000),
@@ -267,7 +267,7 @@ std::vector<std::uint64_t> delicate_words() {
 
 TEST_CASE("each distribution has its exact mean and variance, integrated over all words") {
   constexpr int bits = 20;
-  for (const Exact& exact : laws()) {
+  for (const Exact& exact : exact_distributions()) {
     CAPTURE(exact.name);
     CAPTURE(exact.mean);
     double sum = 0;
@@ -286,7 +286,7 @@ TEST_CASE("each distribution has its exact mean and variance, integrated over al
 
 TEST_CASE("each distribution has its exact quantiles, far into its tails") {
   const std::vector<std::uint64_t> words = delicate_words();
-  for (const Exact& exact : laws()) {
+  for (const Exact& exact : exact_distributions()) {
     CAPTURE(exact.name);
     CAPTURE(exact.mean);
     double worst = 0;
@@ -313,7 +313,7 @@ TEST_CASE("a million keyed draws of each distribution agree with it" *
           doctest::test_suite("long")) {
   constexpr int draws = 1'000'000;
   constexpr double n = draws;
-  for (const Exact& exact : laws()) {
+  for (const Exact& exact : exact_distributions()) {
     CAPTURE(exact.name);
     CAPTURE(exact.mean);
     // Compare the empirical distribution function at twenty quantiles.
@@ -350,7 +350,7 @@ TEST_CASE("a million keyed draws of each distribution agree with it" *
 
 TEST_CASE("a greater word never gives a smaller value, and all lie between min and max") {
   std::vector<Distribution> all = extremes();
-  for (const Exact& exact : laws()) all.push_back(exact.distribution);
+  for (const Exact& exact : exact_distributions()) all.push_back(exact.distribution);
   const std::vector<std::uint64_t> words = delicate_words();
   for (std::size_t i = 0; i < all.size(); ++i) {
     CAPTURE(i);
@@ -414,30 +414,34 @@ TEST_CASE("a uniform distribution gives each of few values equally often") {
 
 TEST_CASE("invalid parameters are reported") {
   const auto problem = [](const Distribution::Parameters& p) { return Distribution::problem(p); };
-  CHECK(problem(law::Constant{{-1}}) == "value is negative: -1ns");
-  CHECK(problem(law::Uniform{{{5}, {4}}}) ==
+  CHECK(problem(distributions::Constant{{-1}}) == "value is negative: -1ns");
+  CHECK(problem(distributions::Uniform{{{5}, {4}}}) ==
         "the lower bound is 5ns, which is more than the upper bound, 4ns");
-  CHECK(problem(law::Exponential{{-5}, {}, {}}) == "mean is negative: -5ns");
-  CHECK(problem(law::Exponential{{5}, {7}, Duration{6}}) ==
+  CHECK(problem(distributions::Exponential{{-5}, {}, {}}) == "mean is negative: -5ns");
+  CHECK(problem(distributions::Exponential{{5}, {7}, Duration{6}}) ==
         "min is 7ns, which is more than max, 6ns");
-  CHECK(problem(law::Normal{{5}, {0}, {}, {}}) == "deviation is 0s; it must be positive");
-  CHECK(problem(law::Normal{{5}, {1}, {15}, {}}) ==
+  CHECK(problem(distributions::Normal{{5}, {0}, {}, {}}) == "deviation is 0s; it must be positive");
+  CHECK(problem(distributions::Normal{{5}, {1}, {15}, {}}) ==
         "min and max leave less than one part in 10^12 of the distribution");
-  CHECK(problem(law::Normal{{50}, {1}, {}, Duration{40}}) ==
+  CHECK(problem(distributions::Normal{{50}, {1}, {}, Duration{40}}) ==
         "min and max leave less than one part in 10^12 of the distribution");
-  CHECK(problem(law::Lognormal{{5}, {0, 1}, {}, {}}) == "sigma is 0; it must be positive");
-  CHECK(problem(law::Lognormal{{5}, {9, 1}, {}, {}}) == "sigma is 9; it is at most 8");
-  CHECK(problem(law::Pareto{{0}, {5}, {1, 1}}) == "min is 0s; it must be positive");
-  CHECK(problem(law::Pareto{{6}, {5}, {1, 1}}) == "min is 6ns, which is more than max, 5ns");
-  CHECK(problem(law::Pareto{{1}, {5}, {0, 1}}) == "alpha is 0; it must lie between 1/100 and 100");
-  CHECK(problem(law::Bimodal{{6}, {5}, {1, 2}}) == "fast is 6ns, which is more than slow, 5ns");
-  CHECK(problem(law::Bimodal{{1}, {5}, {3, 2}}) == "slow_share is 3/2, more than 1");
-  CHECK(problem(law::Empirical{}) == "there are no points");
-  CHECK(problem(law::Empirical{{{{1, 2}, {5}}, {{1, 4}, {6}}, {{1, 1}, {7}}}}) ==
+  CHECK(problem(distributions::Lognormal{{5}, {0, 1}, {}, {}}) ==
+        "sigma is 0; it must be positive");
+  CHECK(problem(distributions::Lognormal{{5}, {9, 1}, {}, {}}) == "sigma is 9; it is at most 8");
+  CHECK(problem(distributions::Pareto{{0}, {5}, {1, 1}}) == "min is 0s; it must be positive");
+  CHECK(problem(distributions::Pareto{{6}, {5}, {1, 1}}) ==
+        "min is 6ns, which is more than max, 5ns");
+  CHECK(problem(distributions::Pareto{{1}, {5}, {0, 1}}) ==
+        "alpha is 0; it must lie between 1/100 and 100");
+  CHECK(problem(distributions::Bimodal{{6}, {5}, {1, 2}}) ==
+        "fast is 6ns, which is more than slow, 5ns");
+  CHECK(problem(distributions::Bimodal{{1}, {5}, {3, 2}}) == "slow_share is 3/2, more than 1");
+  CHECK(problem(distributions::Empirical{}) == "there are no points");
+  CHECK(problem(distributions::Empirical{{{{1, 2}, {5}}, {{1, 4}, {6}}, {{1, 1}, {7}}}}) ==
         "the quantile of point 2, 1/4, is less than the one before it, 1/2");
-  CHECK(problem(law::Empirical{{{{0, 1}, {5}}, {{1, 1}, {4}}}}) ==
+  CHECK(problem(distributions::Empirical{{{{0, 1}, {5}}, {{1, 1}, {4}}}}) ==
         "the value of point 2, 4ns, is less than the one before it, 5ns");
-  CHECK(problem(law::Empirical{{{{0, 1}, {5}}, {{1, 2}, {6}}}}) ==
+  CHECK(problem(distributions::Empirical{{{{0, 1}, {5}}, {{1, 2}, {6}}}}) ==
         "the last quantile is 1/2; it must be 1");
   for (const Distribution& d : extremes()) CHECK(problem(d.parameters()).empty());
 }

@@ -12,11 +12,11 @@ using namespace ballast;
 
 namespace {
 
-bool has_mean(const std::string& law, std::int64_t wanted_ns) {
-  const auto reading = read_text<Distribution>(law);
+bool has_mean(const std::string& distribution, std::int64_t wanted_ns) {
+  const auto reading = read_text<Distribution>(distribution);
   REQUIRE(reading.problems == "");
   const std::int64_t got = mean_of(reading.value).ns;
-  INFO(law, ": ", got);
+  INFO(distribution, ": ", got);
   const bool near = got >= wanted_ns - wanted_ns / 500 && got <= wanted_ns + wanted_ns / 500;
   CHECK(near);
   return near;

@@ -46,7 +46,7 @@ struct Mixture {
 TEST_CASE("hyperexponential quantiles are as near the exact ones as promised") {
   constexpr double mean = 1e9;
   for (const std::uint64_t scv : {1u, 2u, 4u, 25u, 1000u}) {
-    const Distribution law = Distribution::hyperexponential({1'000'000'000}, {scv, 1});
+    const Distribution distribution = Distribution::hyperexponential({1'000'000'000}, {scv, 1});
     const Mixture exact(mean, static_cast<double>(scv));
     double worst = 0;
     Stream words(7, Purpose::work, scv);
@@ -55,7 +55,7 @@ TEST_CASE("hyperexponential quantiles are as near the exact ones as promised") {
       const std::uint64_t word = words.next();
       const std::uint64_t tried = i % 2 == 0 ? word : ~(word >> (i / 2 % 50));
       const double above = std::ldexp(static_cast<double>(~tried) + 0.5, -64);
-      const auto value = static_cast<double>(law.at(tried).ns);
+      const auto value = static_cast<double>(distribution.at(tried).ns);
       worst = std::max(worst, std::abs(value - exact.quantile(above)));
     }
     CAPTURE(scv);
@@ -64,13 +64,13 @@ TEST_CASE("hyperexponential quantiles are as near the exact ones as promised") {
 }
 
 TEST_CASE("a hyperexponential distribution has its mean and its variability") {
-  const Distribution law = Distribution::hyperexponential({10'000'000}, {4, 1});
+  const Distribution distribution = Distribution::hyperexponential({10'000'000}, {4, 1});
   constexpr int slices = 1 << 20;
   double sum = 0;
   double squares = 0;
   for (int i = 0; i < slices; ++i) {
-    const auto value =
-        static_cast<double>(law.at((std::uint64_t{2} * static_cast<unsigned>(i) + 1) << 43).ns);
+    const auto value = static_cast<double>(
+        distribution.at((std::uint64_t{2} * static_cast<unsigned>(i) + 1) << 43).ns);
     sum += value;
     squares += value * value;
   }
@@ -80,25 +80,27 @@ TEST_CASE("a hyperexponential distribution has its mean and its variability") {
 }
 
 TEST_CASE("hyperexponential values rise with the word, and short means stay exact") {
-  for (const Distribution& law : {Distribution::hyperexponential({1'000}, {9, 2}),
-                                  Distribution::hyperexponential({1'000'000}, {100'000, 1})}) {
+  for (const Distribution& distribution :
+       {Distribution::hyperexponential({1'000}, {9, 2}),
+        Distribution::hyperexponential({1'000'000}, {100'000, 1})}) {
     Duration last;
     for (int i = 0; i < 5000; ++i) {
       const auto word = static_cast<std::uint64_t>(i) * (~std::uint64_t{0} / 4999);
-      CHECK(law.at(word) >= last);
-      last = law.at(word);
+      CHECK(distribution.at(word) >= last);
+      last = distribution.at(word);
     }
-    CHECK(law.max() >= last);
+    CHECK(distribution.max() >= last);
   }
 }
 
 TEST_CASE("a hyperexponential sample passes the test of Kolmogorov and Smirnov") {
-  const Distribution law = Distribution::hyperexponential({5'000'000}, {4, 1});
+  const Distribution distribution = Distribution::hyperexponential({5'000'000}, {4, 1});
   const Mixture exact(5e6, 4);
   constexpr int size = 20'000;
   std::vector<double> sample;
   Stream words(11, Purpose::work, 0);
-  for (int i = 0; i < size; ++i) sample.push_back(static_cast<double>(law.at(words.next()).ns));
+  for (int i = 0; i < size; ++i)
+    sample.push_back(static_cast<double>(distribution.at(words.next()).ns));
   std::sort(sample.begin(), sample.end());
   double distance = 0;
   for (int i = 0; i < size; ++i) {
@@ -109,21 +111,22 @@ TEST_CASE("a hyperexponential sample passes the test of Kolmogorov and Smirnov")
 }
 
 TEST_CASE("each recorded value is equally likely, in the order of its size") {
-  const Distribution law = Distribution::recorded({{30}, {10}, {20}, {20}});
-  CHECK(law.min() == Duration{10});
-  CHECK(law.max() == Duration{30});
-  CHECK(law.at((std::uint64_t{1} << 62) - 1) == Duration{10});
-  CHECK(law.at(std::uint64_t{1} << 62) == Duration{20});
-  CHECK(law.at((std::uint64_t{3} << 62) - 1) == Duration{20});
-  CHECK(law.at(std::uint64_t{3} << 62) == Duration{30});
+  const Distribution distribution = Distribution::recorded({{30}, {10}, {20}, {20}});
+  CHECK(distribution.min() == Duration{10});
+  CHECK(distribution.max() == Duration{30});
+  CHECK(distribution.at((std::uint64_t{1} << 62) - 1) == Duration{10});
+  CHECK(distribution.at(std::uint64_t{1} << 62) == Duration{20});
+  CHECK(distribution.at((std::uint64_t{3} << 62) - 1) == Duration{20});
+  CHECK(distribution.at(std::uint64_t{3} << 62) == Duration{30});
 }
 
 TEST_CASE("impossible parameters of both distributions are named") {
-  CHECK(Distribution::problem(law::Hyperexponential{{5}, {1, 2}}) ==
+  CHECK(Distribution::problem(distributions::Hyperexponential{{5}, {1, 2}}) ==
         "scv is 1/2; it must be at least 1, the value of the exponential distribution");
-  CHECK(Distribution::problem(law::Hyperexponential{{-5}, {2, 1}}) == "mean is negative: -5ns");
-  CHECK(Distribution::problem(law::Recorded{}) == "there are no values");
-  CHECK(Distribution::problem(law::Recorded{{{1}, {-1}}}) == "value 2 is negative: -1ns");
+  CHECK(Distribution::problem(distributions::Hyperexponential{{-5}, {2, 1}}) ==
+        "mean is negative: -5ns");
+  CHECK(Distribution::problem(distributions::Recorded{}) == "there are no values");
+  CHECK(Distribution::problem(distributions::Recorded{{{1}, {-1}}}) == "value 2 is negative: -1ns");
 }
 
 }  // namespace mixture_test

@@ -73,7 +73,7 @@ class Pair {
 };
 
 // Distributions of the time between an event and the one that it causes.
-struct Law {
+struct DelayDistribution {
   const char* name;
   std::int64_t (*increment)(Stream&);
 };
@@ -85,7 +85,7 @@ std::int64_t exponential(Stream& s) {
   return static_cast<std::int64_t>(doublings * 700'000 + s.below(700'000));
 }
 
-const Law laws[] = {
+const DelayDistribution delay_distributions[] = {
     {"exponential", exponential},
     {"bimodal",
      [](Stream& s) -> std::int64_t {
@@ -125,22 +125,22 @@ std::uint32_t tie_of(Ties ties, Stream& s) {
 
 TEST_CASE("the hold model pops the same sequence as std::priority_queue, whatever the times are" *
           doctest::test_suite("long")) {
-  for (const Law& law : laws) {
+  for (const DelayDistribution& delays : delay_distributions) {
     for (const Ties ties : {Ties::none, Ties::random, Ties::few}) {
       for (const std::size_t pending : {1u, 2u, 16u, 17u, 100u, 2'048u, 2'049u, 5'000u, 60'000u}) {
         if (sanitized && pending > 5'000) continue;
-        CAPTURE(law.name);
+        CAPTURE(delays.name);
         CAPTURE(static_cast<int>(ties));
         CAPTURE(pending);
         Stream s(pending, Purpose::delay, static_cast<std::uint64_t>(ties));
         Pair pair;
         for (std::size_t i = 0; i < pending; ++i) {
-          const std::int64_t at = law.increment(s);
+          const std::int64_t at = delays.increment(s);
           pair.push(at, tie_of(ties, s));
         }
         for (std::size_t i = 0; i < 4'000 + 2 * pending; ++i) {
           pair.pop();
-          const std::int64_t at = pair.now() + law.increment(s);
+          const std::int64_t at = pair.now() + delays.increment(s);
           pair.push(at, tie_of(ties, s));
         }
         pair.drain();
@@ -156,12 +156,13 @@ TEST_CASE("a queue that grows and shrinks, is peeked at and is pushed to before 
     Stream s(seed, Purpose::operation, 0);
     Pair pair;
     for (int phase = 0; phase < 12; ++phase) {
-      const Law& law = laws[s.below(std::size(laws))];
+      const DelayDistribution& delays =
+          delay_distributions[s.below(std::size(delay_distributions))];
       const std::uint64_t pushes_of_ten = 1 + s.below(9);
       const std::uint64_t steps = s.below(6'000);
       for (std::uint64_t i = 0; i < steps; ++i) {
         if (s.below(10) < pushes_of_ten || pair.size() == 0) {
-          const std::int64_t at = pair.now() + law.increment(s);
+          const std::int64_t at = pair.now() + delays.increment(s);
           pair.push(at, tie_of(seed % 2 == 0 ? Ties::none : Ties::random, s));
         } else {
           if (s.below(3) == 0) pair.peek();

@@ -124,8 +124,8 @@ TEST_CASE("a curve that repeats begins again") {
 }
 
 TEST_CASE("a diurnal rate has the configured mean and peak time") {
-  const Diurnal law{{1000, 1_s}, {1, 2}, 24_s, 18_s};
-  const auto times = arrivals(Pacer(law, 1), 48_s);
+  const Diurnal process{{1000, 1_s}, {1, 2}, 24_s, 18_s};
+  const auto times = arrivals(Pacer(process, 1), 48_s);
   const double turn = 2 * std::acos(-1.0) / 24;
   const auto integral = [&](double t) {
     return 1000 * t + 500 / turn * (std::sin(turn * (t - 18)) - std::sin(turn * -18));
@@ -135,9 +135,10 @@ TEST_CASE("a diurnal rate has the configured mean and peak time") {
 }
 
 TEST_CASE("nothing comes between bursts if rest is 0, and all clients see the same bursts") {
-  const Bursts law{{2000, 1_s}, {}, Distribution::constant(100_ms), Distribution::constant(300_ms)};
+  const Bursts process{
+      {2000, 1_s}, {}, Distribution::constant(100_ms), Distribution::constant(300_ms)};
   for (std::uint32_t client = 0; client < 3; ++client) {
-    for (const Duration time : arrivals(Pacer(law, 3), 20_s, 5, client)) {
+    for (const Duration time : arrivals(Pacer(process, 3), 20_s, 5, client)) {
       CHECK(time.ns % 400'000'000 <= 100'000'000);
     }
   }
@@ -157,8 +158,8 @@ TEST_CASE("nothing comes between bursts if rest is 0, and all clients see the sa
 
 TEST_CASE("the states of an MMPP have their shares of time, and their rates") {
   // Two states: the share of the first is 1 / (1 + 3) of the time.
-  const Mmpp law{{{{4000, 1_s}, 10_ms}, {{0, 1_s}, 30_ms}}};
-  const auto times = arrivals(Pacer(law, 1), 400_s);
+  const Mmpp process{{{{4000, 1_s}, 10_ms}, {{0, 1_s}, 30_ms}}};
+  const auto times = arrivals(Pacer(process, 1), 400_s);
   const auto mean = static_cast<double>(times.size()) / 400;
   CHECK(mean == doctest::Approx(1000).epsilon(0.03));
   // The variance of counts in windows much longer than a cycle, as a share of the mean:
@@ -175,25 +176,25 @@ TEST_CASE("the states of an MMPP have their shares of time, and their rates") {
 }
 
 TEST_CASE("every state of an MMPP is visited, and none twice in a row") {
-  const Mmpp law{{{{1000, 1_s}, 20_ms}, {{0, 1_s}, 20_ms}, {{9000, 1_s}, 20_ms}}};
-  const auto times = arrivals(Pacer(law, 1), 100_s);
+  const Mmpp process{{{{1000, 1_s}, 20_ms}, {{0, 1_s}, 20_ms}, {{9000, 1_s}, 20_ms}}};
+  const auto times = arrivals(Pacer(process, 1), 100_s);
   CHECK(static_cast<double>(times.size()) / 100 == doctest::Approx(10'000.0 / 3).epsilon(0.05));
 }
 
 TEST_CASE("twice the pace is twice the arrivals, in the same bursts") {
-  const Bursts law{{1000, 1_s}, {}, Distribution::constant(1_s), Distribution::constant(1_s)};
-  const auto once = arrivals(Pacer(law, 1), 40_s);
-  const auto twice = arrivals(Pacer(law, 1), 40_s, 1, 0, {2, 1});
+  const Bursts process{{1000, 1_s}, {}, Distribution::constant(1_s), Distribution::constant(1_s)};
+  const auto once = arrivals(Pacer(process, 1), 40_s);
+  const auto twice = arrivals(Pacer(process, 1), 40_s, 1, 0, {2, 1});
   CHECK(static_cast<double>(twice.size()) ==
         doctest::Approx(2.0 * static_cast<double>(once.size())).epsilon(0.03));
   for (const Duration time : twice) CHECK(time.ns % 2'000'000'000 <= 1'000'000'000);
 }
 
 TEST_CASE("arrivals depend on the seed, and a late start sees the rest of the curve") {
-  const Bursts law{
+  const Bursts process{
       {1000, 1_s}, {10, 1_s}, Distribution::exponential(1_s), Distribution::exponential(1_s)};
-  CHECK(arrivals(Pacer(law, 1), 10_s, 1) == arrivals(Pacer(law, 1), 10_s, 1));
-  CHECK(arrivals(Pacer(law, 1), 10_s, 1) != arrivals(Pacer(law, 1), 10_s, 2));
+  CHECK(arrivals(Pacer(process, 1), 10_s, 1) == arrivals(Pacer(process, 1), 10_s, 1));
+  CHECK(arrivals(Pacer(process, 1), 10_s, 1) != arrivals(Pacer(process, 1), 10_s, 2));
   Pacer late(curve({{0_s, {1000, 1_s}}, {5_s, {1000, 1_s}}, {5_s, {0, 1_s}}}), 1);
   late.reseed(1);
   const auto first = late.next(4_s, 1, usual);

@@ -67,12 +67,12 @@ TEST_CASE("minimal form: every shipped scenario reads back" * needs({"paxos"})) 
 
 // A search that runs out of time returns such a scenario.
 TEST_CASE("minimal form: the explicit schedule of a run with random faults reads back") {
-  const Scenario calm = scenario_of(
+  const Scenario fault_free = scenario_of(
       three_nodes, {"duration=1s", "network.loss=5%", "network.duplicate=5%",
                     R"(workload={"clients": 2, "keys": 2, "arrivals": {"poisson": "40/s"}})"});
   for (const NamedProfile& each : built_in_profiles()) {
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-      Scenario drawn = with_random_faults(calm, *find_profile(each.name), seed);
+      Scenario drawn = with_random_faults(fault_free, *find_profile(each.name), seed);
       check_round_trip(drawn);
       drawn.check.liveness.reset();  // these checks add operations after the end
       Scenario happened = as_it_happened(drawn, run(drawn));

@@ -135,8 +135,9 @@ TEST_CASE("variance hurts round robin more than least loaded, but constant jobs 
 }
 
 TEST_CASE("bursts have another tail than the same mean load without them") {
-  const Duration calm = p99(curves + "bursts.json", {R"(workload.arrivals={"poisson": "600/s"})"});
-  CHECK(p99(curves + "bursts.json", {}) > calm * 2);
+  const Duration without_bursts =
+      p99(curves + "bursts.json", {R"(workload.arrivals={"poisson": "600/s"})"});
+  CHECK(p99(curves + "bursts.json", {}) > without_bursts * 2);
 }
 
 TEST_CASE("a hundred servers make 1 % slow answers 63 %, and hedging makes them 1 % again") {

@@ -27,7 +27,7 @@ class SplitVotes(unittest.TestCase):
 
     def test_by_integration_over_the_first_timeout(self):
         # The first of s timeouts is at x, and j of the others come within p of it. Up to 1 - p that
-        # is a binomial law in what is left of the range; after it all of them do.
+        # is a binomial distribution in what is left of the range; after it all of them do.
         for servers, alive, latency, _ in elections.SPLITS:
             least, p = alive - servers // 2, Fraction(latency)
             split = sum(alive * comb(alive - 1, j) * p**j * (1 - p)**(alive - j) / (alive - j)
@@ -52,5 +52,5 @@ class ElectionTimes(unittest.TestCase):
     def test_mean_terms_of_a_coin(self):
         self.assertEqual(formulas.terms(Fraction(1, 2)), 2)
 
-    def test_variance_of_the_only_timeout_is_that_of_a_uniform_law(self):
+    def test_variance_of_the_only_timeout_is_that_of_a_uniform_distribution(self):
         self.assertEqual(formulas.first_timeout_variance(1), Fraction(1, 12))

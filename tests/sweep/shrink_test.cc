@@ -71,15 +71,15 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
 }
 
 TEST_CASE("random faults shrink to a few lines, if necessary under another seed") {
-  Scenario calm = shipped("bugs/raft_vote_not_persisted.json");
-  calm.faults.clear();
-  calm.expect.reset();
+  Scenario fault_free = shipped("bugs/raft_vote_not_persisted.json");
+  fault_free.faults.clear();
+  fault_free.expect.reset();
   const Profile profile = *find_profile("default");
   Scenario drawn;
   RunOutcome outcome;
   for (std::uint64_t seed = 1; outcome.violations.empty(); ++seed) {
     REQUIRE(seed < 1000);
-    drawn = with_random_faults(calm, profile, seed);
+    drawn = with_random_faults(fault_free, profile, seed);
     outcome = run(drawn);
   }
   const Shrunk shrunk = shrink(drawn, outcome, {0, 0, nullptr, false});

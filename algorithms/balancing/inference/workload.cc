@@ -19,7 +19,7 @@ struct LognormalCount {
                  .at_most(CountDistribution::most)
                  .needed(),
              field("sigma", &LognormalCount::sigma, "The standard deviation of the logarithm.")
-                 .at_most(law::Lognormal::greatest_sigma)
+                 .at_most(distributions::Lognormal::greatest_sigma)
                  .needed(),
              field("max", &LognormalCount::max, "Greater values are clamped to this.")
                  .at_least(1)
@@ -35,20 +35,20 @@ bool read_count_distribution(std::string_view name, const Value& body,
   if (name == "exponential") {
     std::int64_t mean = 0;
     if (!read(body, mean, r, {1, limits.max})) return false;
-    out = law::Exponential{{mean}, {}, {}};
+    out = distributions::Exponential{{mean}, {}, {}};
   } else if (name == "lognormal") {
     LognormalCount given;
     if (!read(body, given, r)) return false;
-    out = law::Lognormal{{given.median}, given.sigma, {}, Duration{given.max}};
+    out = distributions::Lognormal{{given.median}, given.sigma, {}, Duration{given.max}};
   } else {
     std::vector<std::uint32_t> counts;
     if (!read(body, counts, r, limits)) return false;
     std::vector<Duration> values;
     for (const std::uint32_t count : counts) values.push_back({count});
     if (name == "recorded") {
-      out = law::Recorded{std::move(values)};
+      out = distributions::Recorded{std::move(values)};
     } else if (counts.size() == 2 && counts[0] <= counts[1]) {
-      out = law::Uniform{{{counts[0]}, {counts[1]}}};
+      out = distributions::Uniform{{{counts[0]}, {counts[1]}}};
     } else {
       return r.wrong(body, "the smallest and the largest value, such as [100, 300]");
     }
@@ -86,18 +86,19 @@ bool read(const Value& v, CountDistribution& out, Reader& r, const Limits& limit
 
 void write_json(JsonWriter& w, const CountDistribution& v) {
   const Distribution::Parameters& parameters = v.distribution.parameters();
-  if (const auto* constant = std::get_if<law::Constant>(&parameters))
+  if (const auto* constant = std::get_if<distributions::Constant>(&parameters))
     return write_json(w, constant->value.ns);
   w.begin_object().key(name_of(v.distribution.kind()));
-  if (const auto* exponential = std::get_if<law::Exponential>(&parameters)) {
+  if (const auto* exponential = std::get_if<distributions::Exponential>(&parameters)) {
     w.value(exponential->mean.ns);
-  } else if (const auto* lognormal = std::get_if<law::Lognormal>(&parameters)) {
+  } else if (const auto* lognormal = std::get_if<distributions::Lognormal>(&parameters)) {
     write_json(w, LognormalCount{lognormal->median.ns, lognormal->sigma, lognormal->max->ns});
-  } else if (const auto* uniform = std::get_if<law::Uniform>(&parameters)) {
+  } else if (const auto* uniform = std::get_if<distributions::Uniform>(&parameters)) {
     w.begin_array().value(uniform->range.min.ns).value(uniform->range.max.ns).end_array();
   } else {
     w.begin_array();
-    for (const Duration each : std::get<law::Recorded>(parameters).values) w.value(each.ns);
+    for (const Duration each : std::get<distributions::Recorded>(parameters).values)
+      w.value(each.ns);
     w.end_array();
   }
   w.end_object();

@@ -81,17 +81,17 @@ class TimelyRecovery final : public DeadlineCheck {
     // A member that does not list the observer owes it no sign of life.
     if (!truth_->view(member, observer).belief) return std::nullopt;
     const GroundTruth::View view = truth_->view(observer, member);
-    const Time calm =
+    const Time undisturbed_since =
         std::max({a.healthy_since, b.healthy_since, truth_->connected_since(observer, member)});
-    if (!has_passed(bound, calm, now)) return std::nullopt;
+    if (!has_passed(bound, undisturbed_since, now)) return std::nullopt;
     if (view.belief->status == Status::alive) {
       if (observer != member) decided();
       return std::nullopt;
     }
     if (!has_passed(bound, view.not_alive_since, now)) return std::nullopt;
     return Sentence(
-        "both have been healthy and connected since {} and recovery should take at most {}", calm,
-        bound);
+        "both have been healthy and connected since {} and recovery should take at most {}",
+        undisturbed_since, bound);
   }
 };
 

@@ -199,9 +199,10 @@ class PageDelivered final : public Checker {
       // A "resolved" that the log has missed, through a fault, stands until the next repeat.
       const auto told = told_until_.find({alert.pager, key.second});
       if (told != told_until_.end() &&
-          (told->second >= entry.since || !truth_->calm(truth_->alerting(), told->second - limit)))
+          (told->second >= entry.since ||
+           !truth_->undisturbed_since(truth_->alerting(), told->second - limit)))
         continue;
-      if (!truth_->calm({heard.node, alert.pager}, heard.at - limit)) continue;
+      if (!truth_->undisturbed_since({heard.node, alert.pager}, heard.at - limit)) continue;
       return raise(heard,
                    Sentence("{} has been active at {} since {}, but {} was not told within {}",
                             alert.alert, heard.node, entry.since, alert.pager, alert.within),
@@ -243,7 +244,7 @@ class PageOnce final : public Checker {
     const Logged& last = log_[page.group];
     if (!last.by || last.page.firing != page.firing || last.page.at <= page.repeats_until) return;
     if (heard.at <= last.at + truth_->slowest() + processing_) return;
-    if (!truth_->calm({last.by, heard.node}, last.at)) return;
+    if (!truth_->undisturbed_since({last.by, heard.node}, last.at)) return;
     raise(
         heard,
         Sentence(

@@ -41,7 +41,7 @@ void GroundTruth::subscribe(Subscriptions& to) {
 }
 
 // A steady drift is left to keeps_time().
-bool GroundTruth::calm(const std::vector<NodeId>& nodes, Time since) const {
+bool GroundTruth::undisturbed_since(const std::vector<NodeId>& nodes, Time since) const {
   for (const NodeId from : nodes) {
     for (const NodeId to : nodes) {
       if (faults_ != nullptr &&
@@ -66,7 +66,7 @@ void GroundTruth::clock_changed(NodeId node, const ClockChange& change) {
 void GroundTruth::sent(NodeId from, NodeId to, Time at, std::optional<Time> arrives) {
   if (!among(alerting_, from) || !among(alerting_, to)) return;
   if (arrives && *arrives - at <= slowest_) return;
-  if (arrives && calm({from, to}, at)) {
+  if (arrives && undisturbed_since({from, to}, at)) {
     slowest_ = *arrives - at;
   } else {
     Time& until = late_until_[{from, to}];

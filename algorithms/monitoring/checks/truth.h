@@ -25,8 +25,8 @@ class GroundTruth final : public FactListener {
   // All monitors and pagers.
   const std::vector<NodeId>& alerting() const { return alerting_; }
   // Whether these nodes and the links between them have had no fault and no loss since then.
-  bool calm(const std::vector<NodeId>& nodes, Time since) const;
-  // The longest delay so far on a calm link between monitors and pagers.
+  bool undisturbed_since(const std::vector<NodeId>& nodes, Time since) const;
+  // The longest delay so far on an undisturbed link between monitors and pagers.
   Duration slowest() const { return slowest_; }
   // Whether the node's clock has always run within 10% of the true rate, without a jump.
   bool keeps_time(NodeId node) const;

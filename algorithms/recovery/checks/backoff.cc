@@ -34,9 +34,9 @@ class RestartBackoff final : public Checker {
     const Duration lasted = heard.at - before.since;
     const Duration slack = options->renewal() / 5;  // a fact may wait for the disk
     // A fact that has waited for a stalled disk comes after the end of the stall.
-    const Time calm_since = before.since - std::max(options->backoff, slack);
+    const Time fault_window_start = before.since - std::max(options->backoff, slack);
     const bool timely = before.attempt == now.attempt &&
-                        !faults_->held_since(heard.node, {}, calm_since) &&
+                        !faults_->held_since(heard.node, {}, fault_window_start) &&
                         std::count(untimely_.begin(), untimely_.end(), heard.node) == 0;
     if (now.status == Status::backing_off) {
       // A run that may have been long enough counts as a reset.

@@ -56,7 +56,7 @@ class Reconciled final : public Checker {
     if (const std::optional<Time> due = deadline(); !due || heard.at <= *due) return;
     raise(heard,
           Sentence("the cluster still changes, although nothing has disturbed it since {}: {}",
-                   calm_since_, change));
+                   undisturbed_since_, change));
   }
 
   void finish(Time at, EventId last) override {
@@ -71,15 +71,16 @@ class Reconciled final : public Checker {
     decided();
     const Sentence wrong = first_difference();
     if (wrong.empty()) return;
-    raise({nullptr, last, {}, at, store_, {}},
-          Sentence("nothing has disturbed the cluster since {}, but {}", calm_since_, wrong));
+    raise(
+        {nullptr, last, {}, at, store_, {}},
+        Sentence("nothing has disturbed the cluster since {}, but {}", undisturbed_since_, wrong));
   }
   void cut_short(Time at, EventId) override {
     if (store_) undecided(Sentence("the run was cut short at {}", at));
   }
 
  private:
-  void disturb(Time at) { calm_since_ = std::max(calm_since_, at); }
+  void disturb(Time at) { undisturbed_since_ = std::max(undisturbed_since_, at); }
   bool is_down(NodeId node) const { return std::count(down_.begin(), down_.end(), node) > 0; }
   std::optional<Duration> budget(const Machine& machine) const {
     return ledger_->policy.budget(ledger_->cluster, machine.zone);
@@ -92,7 +93,7 @@ class Reconciled final : public Checker {
     const Duration bound = ledger_->policy.settles_within;
     if (!controlled || is_down(store_) || faults_ != 0 || !paused_.empty() || bound.ns == 0)
       return std::nullopt;
-    Time due = saturating_add(calm_since_, bound);
+    Time due = saturating_add(undisturbed_since_, bound);
     for (const Machine& machine : ledger_->cluster.machines) {
       if (!machine.unknown()) continue;
       const Duration wait = budget(machine).value_or(Duration{}) + ledger_->policy.monitor_period;
@@ -166,7 +167,7 @@ class Reconciled final : public Checker {
   bool has_workers_ = false;
   std::uint32_t max_unavailable_ = 0;
   int faults_ = 0;
-  Time calm_since_;
+  Time undisturbed_since_;
 };
 const RegisterCheck<Reconciled> reconciled_check(
     {.name = "reconciled",

@@ -30,7 +30,8 @@ class AnomalySearch {
       found = in_queue();
     }
     return found.value_or(named(ObjectAnomaly::unnamed,
-                                deed(op_) + ", which no order of the operations explains", {}));
+                                outcome_text(op_) + ", which no order of the operations explains",
+                                {}));
   }
 
  private:
@@ -70,9 +71,10 @@ class AnomalySearch {
     if (writers.empty() && !initial) {
       const std::vector<Word> failed = who_.failed(op_.object);
       return std::count(failed.begin(), failed.end(), value) > 0
-                 ? named(ObjectAnomaly::aborted_read, deed(op_) + ", whose write had failed", {})
-                 : named(ObjectAnomaly::garbage_read, deed(op_) + ", which no write has stored",
-                         {});
+                 ? named(ObjectAnomaly::aborted_read,
+                         outcome_text(op_) + ", whose write had failed", {})
+                 : named(ObjectAnomaly::garbage_read,
+                         outcome_text(op_) + ", which no write has stored", {});
     }
     std::erase_if(writers, [&](const Op* each) { return precedes(op_, *each); });
     // Every write of the value has taken effect when `settled` returns.
@@ -109,7 +111,8 @@ class AnomalySearch {
         !who_.crashed(over, op_.ended) && !is_seen_again(missed)) {
       return named(ObjectAnomaly::duplicate_execution,
                    request(*writers[0]) + " of " + who_.client(*writers[0]) +
-                       " took effect before and again after " + request(over) + ", so " + deed(op_),
+                       " took effect before and again after " + request(over) + ", so " +
+                       outcome_text(op_),
                    {writers[0], settled, &over});
     }
     return after_missing(missed);
@@ -143,8 +146,9 @@ class AnomalySearch {
     const Op &first = *missed[0], &proof = *newer[*shown(first)];
     const bool is_write = leaves(first);
     return named(is_write ? ObjectAnomaly::stale_read : ObjectAnomaly::non_monotonic_read,
-                 deed(op_) + ", " + gap(first) + "after " +
-                     (is_write ? acknowledgement(first, " had") : deed(first)) + older_value(),
+                 outcome_text(op_) + ", " + gap(first) + "after " +
+                     (is_write ? acknowledgement(first, " had") : outcome_text(first)) +
+                     older_value(),
                  {&first, &proof, &settled});
   }
 
@@ -161,7 +165,8 @@ class AnomalySearch {
       if (proofs.empty() || times_written(rival->argument) != 1) continue;
       return named(ObjectAnomaly::lost_write,
                    request(*rival) + " and " + request(cas) + " both replaced " +
-                       who_.value(cas.expected) + ": " + deed(*proofs[0]) + ", and " + deed(op_),
+                       who_.value(cas.expected) + ": " + outcome_text(*proofs[0]) + ", and " +
+                       outcome_text(op_),
                    {rival, proofs[0], &cas});
     }
     return std::nullopt;
@@ -175,8 +180,8 @@ class AnomalySearch {
     if (before.empty()) return std::nullopt;
     const Op& first = *before[0];
     return named(ObjectAnomaly::stale_read,
-                 deed(op_) + ", " + gap(first) + "after " +
-                     (leaves(first) ? acknowledgement(first, " had") : deed(first)),
+                 outcome_text(op_) + ", " + gap(first) + "after " +
+                     (leaves(first) ? acknowledgement(first, " had") : outcome_text(first)),
                  {&first});
   }
 
@@ -220,7 +225,7 @@ class AnomalySearch {
     const std::vector<Word> failed = who_.failed(op_.object);
     if (std::count(failed.begin(), failed.end(), surplus) > 0) {
       return named(ObjectAnomaly::aborted_read,
-                   deed(op_) + ", which counts the failed add " + who_.value(surplus), {});
+                   outcome_text(op_) + ", which counts the failed add " + who_.value(surplus), {});
     }
     // Failed additions may make up the surplus as well as repeated ones.
     if (std::any_of(failed.begin(), failed.end(), [&](Word each) { return each < surplus; })) {
@@ -232,19 +237,22 @@ class AnomalySearch {
     std::erase_if(adds, [&](const Op* each) { return each->argument < surplus; });
     if (adds.empty() || certain != most) {
       return named(ObjectAnomaly::duplicate_execution,
-                   deed(op_) + ", at least " + who_.value(*seen(op_) - most) +
+                   outcome_text(op_) + ", at least " + who_.value(*seen(op_) - most) +
                        " more than the additions explain",
                    {});
     }
     return named(ObjectAnomaly::duplicate_execution,
-                 deed(op_) + ", which counts " + request(*adds.back()) + " twice", {adds.back()});
+                 outcome_text(op_) + ", which counts " + request(*adds.back()) + " twice",
+                 {adds.back()});
   }
 
   std::optional<Headline> after_newer_read(const Ops& newer) const {
     if (newer.empty()) return std::nullopt;
     const Op& read = *newer.back();
-    return named(ObjectAnomaly::non_monotonic_read,
-                 deed(op_) + ", " + gap(read) + "after " + deed(read) + older_value(), {&read});
+    return named(
+        ObjectAnomaly::non_monotonic_read,
+        outcome_text(op_) + ", " + gap(read) + "after " + outcome_text(read) + older_value(),
+        {&read});
   }
 
   bool is_seen_again(const Ops& writes) const {
@@ -275,13 +283,13 @@ class AnomalySearch {
     const bool confirmed = !later.empty() && seen(*later.back()) == seen(op_) &&
                            (crashed || place(*later.back()) != place(op_));
     if ((!is_final && !confirmed) || is_seen_again(missed)) {
-      return named(
-          ObjectAnomaly::stale_read,
-          deed(op_) + ", " + gap(write) + "after " + acknowledgement(write, " had") + older_value(),
-          {&write});
+      return named(ObjectAnomaly::stale_read,
+                   outcome_text(op_) + ", " + gap(write) + "after " +
+                       acknowledgement(write, " had") + older_value(),
+                   {&write});
     }
     return named(ObjectAnomaly::lost_write,
-                 acknowledgement(write, "") + ", but " + gap(write) + "later " + deed(op_) +
+                 acknowledgement(write, "") + ", but " + gap(write) + "later " + outcome_text(op_) +
                      ", and nobody saw the write again",
                  {&write, is_final ? &op_ : later.back()});
   }
@@ -299,7 +307,7 @@ class AnomalySearch {
     std::map<Word, const Op*> lacking = appends;
     const Op* latest = nullptr;  // by its call, among the appends of the list so far
     for (const Word element : history_.values.elements(op_.result)) {
-      const std::string holds = deed(op_) + ", which holds " + who_.value(element);
+      const std::string holds = outcome_text(op_) + ", which holds " + who_.value(element);
       if (!appends.contains(element)) {
         return std::ranges::count(who_.failed(op_.object), element) > 0
                    ? named(ObjectAnomaly::aborted_read, holds + ", whose append had failed", {})
@@ -310,8 +318,8 @@ class AnomalySearch {
         return named(ObjectAnomaly::duplicate_execution, holds + " twice", {append});
       if (latest != nullptr && precedes(*append, *latest)) {
         return named(ObjectAnomaly::reordered_writes,
-                     deed(op_) + ", although " + acknowledgement(*append, " had") + " before " +
-                         request(*latest) + " began",
+                     outcome_text(op_) + ", although " + acknowledgement(*append, " had") +
+                         " before " + request(*latest) + " began",
                      {append, latest});
       }
       if (latest == nullptr || append->called > latest->called) latest = append;
@@ -319,15 +327,16 @@ class AnomalySearch {
     for (const auto& [element, append] : lacking) {
       if (latest == nullptr || !precedes(*append, *latest)) continue;
       return named(ObjectAnomaly::lost_write,
-                   acknowledgement(*append, "") + ", but " + deed(op_) +
+                   acknowledgement(*append, "") + ", but " + outcome_text(op_) +
                        ", which lacks it and holds the later " + request(*latest),
                    {append, latest});
     }
     for (const auto& [element, append] : lacking) {
       if (!precedes(*append, op_)) continue;
-      return named(ObjectAnomaly::stale_read,
-                   deed(op_) + ", " + gap(*append) + "after " + acknowledgement(*append, " had"),
-                   {append});
+      return named(
+          ObjectAnomaly::stale_read,
+          outcome_text(op_) + ", " + gap(*append) + "after " + acknowledgement(*append, " had"),
+          {append});
     }
     return after_other_list(appends);
   }
@@ -344,7 +353,7 @@ class AnomalySearch {
       return named(ours == own.end() ? ObjectAnomaly::non_monotonic_read
                    : is_moved        ? ObjectAnomaly::reordered_writes
                                      : ObjectAnomaly::lost_write,
-                   deed(*read) + ", but then " + deed(op_) +
+                   outcome_text(*read) + ", but then " + outcome_text(op_) +
                        (is_moved ? ", which misplaces " : ", which lacks ") + who_.value(*theirs),
                    {appends.at(*theirs), read});
     }
@@ -374,14 +383,16 @@ class AnomalySearch {
       const Op& grant = **at;
       const bool rival = grant.owner != op_.owner;
       if (rival && !may_release_between(grant, op_) && !may_release_between(op_, grant)) {
-        return named(ObjectAnomaly::two_holders,
-                     deed(op_) + ", although " + deed(grant) + " and had not released it",
-                     {&grant});
+        return named(
+            ObjectAnomaly::two_holders,
+            outcome_text(op_) + ", although " + outcome_text(grant) + " and had not released it",
+            {&grant});
       }
       const bool goes_back = op_.result < grant.result || (rival && op_.result == grant.result);
       if (model_ == Model::fenced_lock && goes_back && precedes(grant, op_)) {
         return named(ObjectAnomaly::stale_token,
-                     deed(op_) + ", " + gap(grant) + "after " + deed(grant), {&grant});
+                     outcome_text(op_) + ", " + gap(grant) + "after " + outcome_text(grant),
+                     {&grant});
       }
     }
     return std::nullopt;
@@ -399,9 +410,10 @@ class AnomalySearch {
         taken.empty()) {
       return std::nullopt;
     }
-    return named(ObjectAnomaly::duplicate_delivery,
-                 deed(*taken[0]) + " and " + deed(op_) + ", but it was enqueued once",
-                 {enqueues[0], taken[0]});
+    return named(
+        ObjectAnomaly::duplicate_delivery,
+        outcome_text(*taken[0]) + " and " + outcome_text(op_) + ", but it was enqueued once",
+        {enqueues[0], taken[0]});
   }
 
   // --- Words -------------------------------------------------------------------------------------
@@ -424,8 +436,8 @@ class AnomalySearch {
     return headline;
   }
 
-  // "c2 read 0 from n3"
-  std::string deed(const Op& op) const {
+  // Says what an operation did: "c2 read 0 from n3".
+  std::string outcome_text(const Op& op) const {
     const auto by = [&](const std::string& what, const char* preposition) {
       const std::string server = who_.server(op);
       return who_.client(op) + " " + what + (server.empty() ? "" : preposition + server);

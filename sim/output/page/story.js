@@ -8,7 +8,7 @@ const SCENE_WEIGHTS = new Map(Object.entries({
   truncated: 65, elected: 60, crashed: 50, paused: 50, damaged: 50, fault: 45, booted: 40,
   invoked: 10, returned: 10, received: 5, fired: 5,
 }));
-const isMishap = (row) => ["crashed", "paused", "fault"].includes(row.kind);
+const isFaultRow = (row) => ["crashed", "paused", "fault"].includes(row.kind);
 
 // Returns the record of a row of the story, or -1.
 function recordOfRow({ trace, story }, row) {
@@ -42,7 +42,7 @@ function weighedRows(run) {
     const disputed = row.kind === "appended" && record >= 0 &&
       run.trace.fields(record).index === run.story.entry;
     let weight = disputed ? 70 : SCENE_WEIGHTS.get(row.kind) ?? 30;
-    if (told.has(row.text + row.detail) && !isMishap(row)) weight = Math.min(weight, 10);
+    if (told.has(row.text + row.detail) && !isFaultRow(row)) weight = Math.min(weight, 10);
     told.add(row.text + row.detail);
     if (row.named && row.kind === "returned") weight = 80;
     if (row.clashes) weight = 100;
@@ -83,7 +83,7 @@ function chooseScenes(rows) {
   return scenes.sort((a, b) => a.event - b.event).map((scene, i) => {
     const main = rows.filter((row) => row === scene ||
       (row.event === scene.event && row.weight > 50));
-    const then = rows.filter((row) => isMishap(row) && row !== scene &&
+    const then = rows.filter((row) => isFaultRow(row) && row !== scene &&
       row.event >= scene.event && row.event < scenes[i + 1]?.event);
     return { ...scene, number: i + 1, main: main.slice(-3), then: then.slice(0, 2) };
   });

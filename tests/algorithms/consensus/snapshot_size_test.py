@@ -69,10 +69,10 @@ class SnapshotSize(Case):
             self.assertLess(self.installs(scenario, network={"loss": "5%"})[0], 8)
 
     def test_a_large_chunk_delays_heartbeats(self):
-        for chunk, is_calm in (100_000, True), (5_000_000, False):
+        for chunk, keeps_leader in (100_000, True), (5_000_000, False):
             self.play(lagging("raft", snapshot_size=20_000_000, chunk_size=chunk), 0)
             elections = (self.folder / "out/trace.jsonl").read_text().count('"name":"elected"')
-            self.assertEqual(elections == 1, is_calm)
+            self.assertEqual(elections == 1, keeps_leader)
 
     def test_an_installed_snapshot_waits_for_the_disk_and_an_own_one_shares_it(self):
         for algorithm in "raft", "multi_paxos":

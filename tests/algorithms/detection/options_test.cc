@@ -134,10 +134,10 @@ doctest::Approx roughly(double rate) { return doctest::Approx(rate).epsilon(0.05
 
 TEST_CASE("an MMPP divides its time among its states by their `holding_time`") {
   const auto rate = [](const std::string& option) {
-    const auto law = options_of<Mmpp>(R"("states": [{"rate": "0/s", "holding_time": "10ms"},
+    const auto process = options_of<Mmpp>(R"("states": [{"rate": "0/s", "holding_time": "10ms"},
                                                     {"rate": "400/s", )" +
-                                      option + "}]");
-    return mean_rate(Pacer(law, 1), 0_s, 100_s);
+                                          option + "}]");
+    return mean_rate(Pacer(process, 1), 0_s, 100_s);
   };
   CHECK(rate(R"("holding_time": "10ms")") == roughly(200));
   CHECK(rate(R"("holding_time": "30ms")") == roughly(300));
@@ -145,9 +145,9 @@ TEST_CASE("an MMPP divides its time among its states by their `holding_time`") {
 
 TEST_CASE("a diurnal rate rises and falls by `amplitude` times its mean") {
   const auto rate_around = [](Duration time, const std::string& option) {
-    const auto law =
+    const auto process =
         options_of<Diurnal>(R"("mean": "1000/s", "period": "1000s", "peak": "100s", )" + option);
-    return mean_rate(Pacer(law, 1), time - 10_s, time + 10_s);
+    return mean_rate(Pacer(process, 1), time - 10_s, time + 10_s);
   };
   CHECK(rate_around(100_s, R"("amplitude": 0.2)") == roughly(1'200));
   CHECK(rate_around(600_s, R"("amplitude": 0.2)") == roughly(800));

@@ -144,7 +144,8 @@ struct Spread final : Recorder {
   std::vector<Time> times;
 };
 
-// The paper's n / (1 + (n - 1) e^-(2 - 1/n)t) is a mean-field law, so only its slope is compared.
+// The paper's n / (1 + (n - 1) e^-(2 - 1/n)t) is a mean-field approximation, so only its slope
+// is compared.
 TEST_CASE("oracle: an update spreads along SWIM's logistic curve") {
   for (const std::size_t n : {32U, 100U}) {
     Scenario scenario =

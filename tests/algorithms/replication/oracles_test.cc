@@ -54,7 +54,7 @@ class Wars {
   static constexpr NodeId client{5};
 
   double uniform() { return static_cast<double>(random_.below(1 << 30) + 1) / (1 << 30); }
-  // The paper's fit of LinkedIn's latencies: a mixture of a Pareto and an exponential law.
+  // The paper's fit of LinkedIn's latencies: a mixture of a Pareto and an exponential distribution.
   double delay(double weight, double least, double alpha, double rate) {
     return uniform() < weight ? least * std::pow(uniform(), -1 / alpha)
                               : -std::log(uniform()) / rate;

@@ -52,14 +52,14 @@ class AnomalySearch {
         onset_(telemetry.interval_of(incident.from)),
         evident_(telemetry.interval_of(incident.evident)),
         intervals_(telemetry.interval_of(telemetry.end) + 1),
-        // Without a calm beginning, only a comparison with the peers is left.
-        calm_(onset_ < 5 ? intervals_
-              : lags_    ? onset_ / 2
-                         : onset_ - 1),
+        // Without a healthy beginning, only a comparison with the peers is left.
+        baseline_end_(onset_ < 5 ? intervals_
+                      : lags_    ? onset_ / 2
+                                 : onset_ - 1),
         absent_(cell({static_cast<std::uint32_t>(telemetry.programs.size()) + 1}, 0)),
         clock_steps_(absent_.size()) {
     for (const Metric& metric : telemetry.metrics) {
-      add_calm_values(metric, peers_[peer_key(metric)]);
+      add_baseline_values(metric, peers_[peer_key(metric)]);
       if (metric.signal == Signal::clock_step) mark(metric, clock_steps_);
       if (metric.signal == Signal::down || metric.signal == Signal::restarts) mark(metric, absent_);
     }
@@ -71,7 +71,7 @@ class AnomalySearch {
 
   Anomaly weightiest(const Metric& metric) const {
     Baseline own;
-    add_calm_values(metric, own);
+    add_baseline_values(metric, own);
     std::vector<std::int64_t>& values = own.values;
     std::stable_sort(values.begin(), values.end());
     const bool has_history = onset_ >= 5 && values.size() >= 5;
@@ -97,7 +97,7 @@ class AnomalySearch {
     Anomaly state = weightiest(metric, others);
     state.among_peers = true;
     // A difference that begins only with the incident is a change, which the history judges better.
-    const bool is_standing = !has_history || state.first + 5 <= calm_;
+    const bool is_standing = !has_history || state.first + 5 <= baseline_end_;
     return is_standing && state.weight > change.weight ? state : change;
   }
 
@@ -161,10 +161,10 @@ class AnomalySearch {
            telemetry_.programs[metric.node.value - 1];
   }
 
-  void add_calm_values(const Metric& metric, Baseline& baseline) const {
+  void add_baseline_values(const Metric& metric, Baseline& baseline) const {
     Point batch;  // a share needs more observations than an interval may have
     for (const Point& point : metric.points) {
-      if (point.interval >= calm_) break;
+      if (point.interval >= baseline_end_) break;
       batch.count += point.count;
       batch.sum += is_share(metric.signal) ? point.sum * 1000 : point.sum;
       if (is_share(metric.signal) && batch.count < 20) continue;
@@ -257,7 +257,7 @@ class AnomalySearch {
   std::int64_t onset_;
   std::int64_t evident_;
   std::int64_t intervals_;
-  std::int64_t calm_;                 // the intervals before this one make the baselines
+  std::int64_t baseline_end_;         // The intervals before this one make the baselines.
   std::vector<std::int64_t> absent_;  // by cell()
   std::vector<std::int64_t> clock_steps_;
   std::map<std::string, Baseline> peers_;  // by signal and program

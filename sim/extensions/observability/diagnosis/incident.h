@@ -15,7 +15,8 @@ struct Objective {
   // The latency is that of an answer's first part, and the others have their `allowed_rest`.
   bool is_for_streams = false;
 
-  // Derives the latency from the run: three times the slowest success of a calm tenth.
+  // Derives the latency from the run. Each tenth of the requests has a slowest success, and the
+  // latency is three times the lower quartile of those.
   static Objective usual(const Telemetry& telemetry);
   bool is_missed(const LoggedRequest& request, Time end) const;
   // Whether the requests of the whole run, taken together, miss the share.

@@ -57,9 +57,11 @@ static long place_mapping(long address, long size, int rights, int flags, int fi
   return start < 0 ? start : KERNEL(mmap, start, size, rights, flags | MAP_FIXED, file, offset);
 }
 
-// The simulator must compare a file that can change through memory, which is dear. So it hears of a
-// mapping for reading only when that changes, or when this table is full.
-static struct { long start, size, inode; } read_only[256];
+// The simulator must compare a file that can change through memory, which is expensive. So it hears
+// of a mapping for reading only when that changes, or when this table is full.
+static struct {
+  long start, size, inode;
+} read_only[256];
 static int read_only_count;
 
 static void note_mapping(long inode) {
