@@ -1,0 +1,36 @@
+#include "sim/load/extra_reads.h"
+
+#include <algorithm>
+
+namespace ballast {
+
+void ReadBackQueue::add(std::uint64_t key) {
+  for (std::uint32_t i = 0; i < std::min(target_count_, max_reads_per_key); ++i) keys_.push(key);
+}
+
+std::optional<PlannedRead> ReadBackQueue::take() {
+  if (keys_.empty()) return std::nullopt;
+  last_target_ = (last_target_ + 1) % target_count_;
+  const PlannedRead next{.key = keys_.front(), .target = last_target_};
+  keys_.pop();
+  return next;
+}
+
+Time FinalReadQueue::queue_due_turns(Time now) {
+  if (!schedule_) return Time::max();
+  for (; next_target_ < target_count_; ++next_target_) {
+    if (const Time turn = schedule_->turn(next_target_); turn > now) return turn;
+    for (const std::uint64_t key : changed_keys_) queued_.push({key, next_target_});
+  }
+  return Time::max();
+}
+
+std::optional<PlannedRead> FinalReadQueue::take() {
+  if (queued_.empty() || outstanding_ >= max_outstanding) return std::nullopt;
+  const PlannedRead next = queued_.front();
+  queued_.pop();
+  ++outstanding_;
+  return next;
+}
+
+}  // namespace ballast
