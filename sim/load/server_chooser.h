@@ -1,0 +1,99 @@
+// Chooses the server for each attempt of a client's requests. A "target" is a server that the
+// client knows from the start, and is identified by its index in ClientSettings::targets.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "sim/load/workload.h"
+
+namespace ballast {
+
+// Records where the attempts of one request have gone.
+struct RequestRoute {
+  std::uint32_t first_target = 0;
+  std::uint32_t current_target = 0;
+  // A target that is a proxy may redirect the client to a node behind it. That node then takes the
+  // place of `current_target` until the next retry.
+  NodeId node_behind_proxy = {};
+  // A script, spread_reads or a PlannedRead has dictated the first target. Neither the timely
+  // success nor the failure of such a request changes the preferred target.
+  bool is_dictated = false;
+};
+
+// New requests go to the preferred target, which is normally the server that answered last. A
+// sticky client changes its preference only after a failure, or when that server redirects it.
+class ServerChooser {
+ public:
+  // `client` counts from 0, and spreads the clients' first preferences over the targets. The nodes
+  // 1 to `server_count` are servers. REQUIRES at least one target.
+  ServerChooser(const Workload& workload, std::uint32_t client, std::vector<NodeId> targets,
+                std::uint32_t server_count);
+
+  std::uint32_t target_count() const { return static_cast<std::uint32_t>(targets_.size()); }
+  // Returns nothing for a node that is not a target.
+  std::optional<std::uint32_t> index_of(NodeId node) const;
+
+  // Routes a new request, to the `dictated` target if there is one. With spread_reads, consecutive
+  // values of `rotation` send reads to consecutive targets.
+  RequestRoute first_route(Operation operation, std::uint32_t rotation,
+                           std::optional<std::uint32_t> dictated) const {
+    if (!dictated && spreads_reads_ && operation == Operation::read) {
+      dictated = (rotation + client_) % target_count();
+    }
+    const std::uint32_t target = dictated.value_or(preferred_);
+    return {.first_target = target, .current_target = target, .is_dictated = dictated.has_value()};
+  }
+  NodeId destination(const RequestRoute& route) const {
+    return route.node_behind_proxy ? route.node_behind_proxy : targets_[route.current_target];
+  }
+  // Returns the server that gets the second copy of a request that a fault submits twice.
+  NodeId duplicate_destination(const RequestRoute& route, bool elsewhere) const {
+    return targets_[elsewhere ? target_after(route.current_target) : route.current_target];
+  }
+  // Call this only for a retry that is really sent. Otherwise note_failure() would skip a server
+  // that was never asked.
+  void move_to_next_target(RequestRoute& route) const {
+    route.node_behind_proxy = {};
+    route.current_target = target_after(route.current_target);
+  }
+  // Points the route at the `leader` that the server `from` has named. Returns false, and changes
+  // nothing, if `leader` is not a server.
+  bool follow_redirect(RequestRoute& route, NodeId from, NodeId leader);
+
+  // `from` differs from the current target if, for example, it answers an earlier attempt.
+  void note_success(const RequestRoute& route, NodeId from) {
+    if (route.is_dictated || is_sticky_) return;
+    preferred_ = route.current_target;
+    prefer(from);
+  }
+  // A success counts even after the client has given up. Otherwise a server that answers just after
+  // the timeout would always be tried last.
+  void note_late_success(NodeId from) {
+    if (!is_sticky_) prefer(from);
+  }
+  // The next request continues where this one has failed, unless the preference has changed in the
+  // meantime. If a request has tried n1 and n2, the next one begins with n3. Otherwise a client
+  // that gives up before it has tried all servers would always try the same ones.
+  void note_failure(const RequestRoute& route) {
+    if (route.first_target == preferred_ && !route.is_dictated) {
+      preferred_ = target_after(route.current_target);
+    }
+  }
+
+ private:
+  std::uint32_t target_after(std::uint32_t target) const { return (target + 1) % target_count(); }
+  void prefer(NodeId node) {
+    if (targets_[preferred_] != node) preferred_ = index_of(node).value_or(preferred_);
+  }
+
+  std::vector<NodeId> targets_;
+  std::uint32_t client_;
+  std::uint32_t server_count_;
+  bool is_sticky_;
+  bool spreads_reads_;
+  std::uint32_t preferred_ = 0;
+};
+
+}  // namespace ballast
