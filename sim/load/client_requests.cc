@@ -1,0 +1,283 @@
+// Follows a client's request from its first attempt, through redirects and retries, to its end.
+#include <algorithm>
+#include <cstddef>
+
+#include "sim/load/client.h"
+
+namespace ballast {
+namespace {
+
+// Redirects and connection errors make the client send again at once. Two servers that name each
+// other as the leader would keep that going, so after this many times the request waits for its
+// next deadline.
+constexpr std::uint32_t max_immediate_resends = 4;
+
+// An error can come back in almost no time, so a closed loop without think time would spin. A
+// longer pause would save more events, but the client would notice a recovery later.
+constexpr Duration reconnect_pause = 100_ms;
+
+// A refused read or job has changed no data, so it has simply failed. The outcome of a refused
+// update is unknown, because the network may have delivered a duplicate of it.
+Completion outcome_of_refusal(Operation operation) {
+  const bool has_no_effect = operation == Operation::read || operation == Operation::work;
+  return has_no_effect ? Completion::fail : Completion::info;
+}
+
+}  // namespace
+
+void Client::begin(std::uint32_t index, const Command& asked, StepContext& context,
+                   std::optional<std::uint32_t> dictated_target) {
+  ClientSession& session = sessions_[index];
+  Command& command = session.command;
+  command = asked;
+  if (jobs_) {
+    command = jobs_->ask(index, asked, context.local_now);
+    session.has_reply_begun = false;
+  }
+  if (const auto& change = workload_.substitution; change && change->key == asked.key) {
+    if (asked.value == change->value) command.value = change->by;
+    if (asked.expected == change->value) command.expected = change->by;
+  }
+  final_reads_.note_command(asked);
+  retry_limiter_.note_operation();
+
+  const bool is_job = command.operation == Operation::work;
+  session.is_busy = true;
+  session.is_retriable = workload_.retry_after && (!is_job || workload_.attempts > 1);
+  session.was_retry_due = false;
+  session.origin = RequestOrigin::workload;
+  // The parts of the previous request may have used up to `fan_out` sequence numbers.
+  session.sequence += session.sequence == 0 ? 1 : workload_.fan_out;
+  session.parts.reset(is_job ? workload_.fan_out : 1);
+  session.job_attempts = 1;
+  session.immediate_resends = 0;
+  const std::uint32_t rotation = index + static_cast<std::uint32_t>(session.sequence);
+  session.route = servers_.first_route(command.operation, rotation, dictated_target);
+
+  append(context.effects->facts,
+         Invoked{sessions_.request_id(context.self, index), command.operation, command.key,
+                 command.value, command.expected});
+  set_deadlines(index, context);
+  send(index, context);
+}
+
+[[gnu::always_inline]] inline void Client::set_deadlines(std::uint32_t index,
+                                                         StepContext& context) {
+  const ClientSession& session = sessions_[index];
+  const Time now = context.local_now;
+  const Time timeout = saturating_add(now, workload_.timeout);
+  // Dropping obsolete timeouts now keeps the queue short. The timer needs no change, because it is
+  // still early enough for the remaining ones.
+  while (!timeouts_.empty() && timeouts_.front().at <= timeout && is_obsolete(timeouts_.front())) {
+    timeouts_.pop();
+  }
+  timeouts_.push({timeout, index, session.sequence});
+  Time earliest = timeouts_.front().at;
+  if (session.is_retriable) {
+    retries_.push({saturating_add(now, *workload_.retry_after), index, session.sequence});
+    earliest = std::min(earliest, retries_.front().at);
+  }
+  wake_by(earliest, context);
+}
+
+// Sends each unanswered part of the request to the current server of its route.
+void Client::send(std::uint32_t index, StepContext& context) {
+  ClientSession& session = sessions_[index];
+  for (std::uint32_t part = 0; part < session.parts.count(); ++part) {
+    if (!session.parts.needs_answer(part)) continue;
+    Command command = session.command;
+    // The size of a part derives from that of the job, so a retry repeats the same size.
+    if (part > 0) command.work = draw(session.command.work, part);
+    const RequestId id = sessions_.request_id(context.self, index, part);
+    const PayloadRef payload{Pools::request_type,
+                             context.pools->requests().put(Request{id, command}, 1)};
+    session.connections.send(servers_.destination(session.route), payload, context);
+    if (!load_.twice.is_zero() && load_.twice.happens(duplicate_stream_.next())) {
+      context.pools->requests().retain(payload.slot, 1);
+      const NodeId server = servers_.duplicate_destination(session.route, load_.elsewhere);
+      session.connections.send(server, payload, context);
+    }
+  }
+}
+
+void Client::retry_within_budget(std::uint32_t index, StepContext& context) {
+  ClientSession& session = sessions_[index];
+  session.was_retry_due = true;
+  if (!retry_limiter_.try_spend()) return;
+  servers_.move_to_next_target(session.route);
+  send(index, context);
+}
+
+bool Client::awaits_value(const RequestId& request) const {
+  const std::uint32_t index = sessions_.index_of(request);
+  if (index >= sessions_.size()) return false;
+  const Operation operation = sessions_[index].command.operation;
+  return operation == Operation::read || operation == Operation::dequeue;
+}
+
+void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
+  if (const auto* error = context.pools->connection_error(payload)) {
+    return handle_connection_error(*error, context);
+  }
+  if (payload.type != Pools::answer_type) return handle_reply_begun(payload, context);
+  const Answer& answer = context.pools->answers()[payload.slot];
+  const Outcome outcome = answer.response.outcome;
+  const std::uint32_t index = sessions_.index_of(answer.request);
+  if (index >= sessions_.size()) return;  // The request is from before a crash.
+  ClientSession& session = sessions_[index];
+  if (!session.awaits(answer.request)) {  // The answer is late, or a duplicate.
+    const bool is_late = answer.request.sequence == session.abandoned_sequence;
+    if (is_late && outcome == Outcome::ok) servers_.note_late_success(from);
+    return;
+  }
+  session.connections.note_answer(from);
+  const bool leaves_server = leaves_after_errors_ && outcome != Outcome::ok;
+  const Duration min_think_time = leaves_server ? reconnect_pause : Duration{};
+  if (leaves_server) servers_.note_failure(session.route);
+  switch (outcome) {
+    case Outcome::ok:
+      last_success_ = context.local_now;
+      servers_.note_success(session.route, from);
+      if (!session.parts.mark_answered(answer.request.sequence - session.sequence)) return;
+      return end(index, Completion::ok, answer.response.value, context);
+    case Outcome::failed:
+      return end(index, Completion::fail, 0, context, min_think_time);
+    case Outcome::unknown:
+      if (session.is_retriable) return;  // A retry may still get a definite answer.
+      session.abandoned_sequence = session.sequence;
+      return end(index, Completion::info, 0, context, min_think_time);
+    case Outcome::overloaded:
+      return handle_overload(index, context);
+    case Outcome::redirect:
+      // If the server knows no leader, the request waits for its retry at the next server.
+      if (!servers_.follow_redirect(session.route, from, answer.response.leader)) return;
+      if (session.immediate_resends++ < max_immediate_resends) send(index, context);
+      return;
+  }
+}
+
+void Client::handle_reply_begun(PayloadRef payload, StepContext& context) {
+  if ((*context.pools)[payload].message_type() != typeid(ReplyBegun)) {  // The sender has a bug.
+    context.effects->broken_rule = "clients are sent nothing but answers";
+    return;
+  }
+  const RequestId request = context.pools->typed<ReplyBegun>(payload.type)[payload.slot].request;
+  const std::uint32_t index = sessions_.index_of(request);
+  if (index >= sessions_.size()) return;
+  ClientSession& session = sessions_[index];
+  if (!session.is_busy || session.has_reply_begun || session.sequence != request.sequence) return;
+  session.has_reply_begun = true;
+  if (jobs_) jobs_->reply_begun(request, context);
+}
+
+// A request whose server was killed goes to the next server at once, or ends if the client does not
+// retry. A job waits for its retry deadline, where its attempts are counted.
+void Client::handle_connection_error(const ConnectionError& error, StepContext& context) {
+  // Over TCP, an error concerns one connection. Over datagrams, a reset concerns every request to
+  // that server, and any other error concerns one request.
+  const bool concerns_all = !error.connection && error.failure == ConnectionFailure::reset;
+  const bool concerns_one_request = !error.connection && !concerns_all;
+  const std::uint32_t first = concerns_all ? 0 : sessions_.index_of(error.request);
+  const std::size_t limit =
+      concerns_all ? sessions_.size() : std::min<std::size_t>(first + 1, sessions_.size());
+  for (std::uint32_t index = first; index < limit; ++index) {
+    ClientSession& session = sessions_[index];
+    if (error.connection && !session.connections.remove(error.connection)) continue;
+    if (!session.is_busy || servers_.destination(session.route) != error.peer) continue;
+    if (concerns_one_request && !session.awaits(error.request)) continue;
+    servers_.note_failure(session.route);
+    const Operation operation = session.command.operation;
+    if (!session.is_retriable || workload_.retry_after >= workload_.timeout) {
+      session.abandoned_sequence = session.sequence;
+      end(index, outcome_of_refusal(operation), 0, context, reconnect_pause);
+    } else if (operation != Operation::work &&
+               session.immediate_resends++ < max_immediate_resends) {
+      retry_within_budget(index, context);
+    }
+  }
+}
+
+// A working system that refuses a request is shedding load, so the client ends the request. A
+// retriable request stays outstanding in two cases:
+// - Nothing has succeeded recently. The server may be a deposed leader, and another one may work.
+// - The refusal may be that of a retry, while the first attempt can still succeed.
+void Client::handle_overload(std::uint32_t index, StepContext& context) {
+  const ClientSession& session = sessions_[index];
+  const Duration window = session.is_retriable ? *workload_.retry_after : workload_.timeout;
+  const bool has_recent_success = last_success_ && context.local_now - *last_success_ < window;
+  if (session.is_retriable && (session.was_retry_due || !has_recent_success)) return;
+  if (!has_recent_success) servers_.note_failure(session.route);
+  end(index, outcome_of_refusal(session.command.operation), 0, context);
+}
+
+// Timeouts come first, so that a request is not retried at the instant at which it times out.
+void Client::handle_deadlines(StepContext& context) {
+  const Time now = context.local_now;
+  while (!timeouts_.empty() && (timeouts_.front().at <= now || is_obsolete(timeouts_.front()))) {
+    const Deadline due = timeouts_.front();
+    timeouts_.pop();
+    if (is_obsolete(due)) continue;
+    ClientSession& session = sessions_[due.session];
+    servers_.note_failure(session.route);
+    session.abandoned_sequence = due.sequence;
+    end(due.session, Completion::info, 0, context);
+  }
+  while (!retries_.empty() && (retries_.front().at <= now || is_obsolete(retries_.front()))) {
+    const Deadline due = retries_.front();
+    retries_.pop();
+    if (is_obsolete(due)) continue;
+    ClientSession& session = sessions_[due.session];
+    const bool is_job = session.command.operation == Operation::work;
+    if (!is_job || ++session.job_attempts < workload_.attempts) {
+      retries_.push({saturating_add(now, *workload_.retry_after), due.session, due.sequence});
+    }
+    session.immediate_resends = 0;
+    retry_within_budget(due.session, context);
+  }
+  Time earliest = Time::max();
+  if (!timeouts_.empty()) earliest = std::min(earliest, timeouts_.front().at);
+  if (!retries_.empty()) earliest = std::min(earliest, retries_.front().at);
+  wake_by(earliest, context);
+}
+
+// The reads that follow an operation begin 1 ns after its end. At the same instant, they would
+// count as concurrent with it, and would be allowed to return the old value.
+void Client::end(std::uint32_t index, Completion outcome, std::int64_t value, StepContext& context,
+                 Duration min_think_time) {
+  ClientSession& session = sessions_[index];
+  const Time now = context.local_now;
+  session.is_busy = false;
+  if (session.origin == RequestOrigin::final_read) {
+    final_reads_.note_read_ended();
+    if (!final_reads_.empty()) wake_by(now + 1_ns, context);
+  }
+  // After a timeout or a retry, the client closes the connections that still owe an answer.
+  if (context.sockets != nullptr && (outcome == Completion::info || session.was_retry_due)) {
+    session.connections.close_unanswered(context);
+  }
+  if (outcome == Completion::ok && commands_.tracks_values()) {
+    const bool is_new_value = commands_.track_value(session.command, value);
+    if (is_new_value && workload_.read_back && session.origin == RequestOrigin::workload) {
+      read_backs_.add(session.command.key);
+      wake_by(now + 1_ns, context);
+    }
+  }
+  if (outcome == Completion::ok && jobs_) {
+    // The end of an answer may overtake its beginning.
+    if (!session.has_reply_begun) {
+      jobs_->reply_begun(sessions_.request_id(context.self, index), context);
+    }
+    jobs_->answered(index, now);
+    if (is_partly_open()) wake_by(std::max(jobs_->next_ready(), now), context);
+  }
+  append(context.effects->facts,
+         Returned{sessions_.request_id(context.self, index), outcome, value});
+  if (index < sessions_.reserved_count()) {
+    const Duration think_time = std::max(arrivals_.think_time(load_.pace), min_think_time);
+    set_timer(first_think_timer + index, think_time, context);
+  } else {
+    sessions_.release(index);
+  }
+}
+
+}  // namespace ballast
