@@ -33,7 +33,7 @@ std::string RateCurve::problem() const {
   if (std::all_of(points.begin(), points.end(), [](const auto& p) { return p.rate.is_zero(); })) {
     return "every point has a rate of 0: nothing would ever come";
   }
-  if (repeat && points.back().at < Duration{1'000'000}) {
+  if (repeat && points.back().at < min_rate_period) {
     return "a curve that repeats lasts a millisecond or more, not " + to_text(points.back().at);
   }
   return {};

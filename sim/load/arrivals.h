@@ -1,4 +1,5 @@
 // Arrivals whose rate changes with time, and arrivals that were recorded. All are open loops.
+// Each problem() returns why the options are invalid, or an empty string if they are valid.
 #pragma once
 
 #include <array>
@@ -14,13 +15,18 @@
 
 namespace ballast {
 
-// These are Poisson processes between rate changes. The changes depend only on the seed, and happen
-// at the same times for all clients.
+// The Pacer steps through every change of the rate, even if no request arrives in between. These
+// limits bound that work for each simulated second.
+inline constexpr Duration min_holding_time = 1_us;
+inline constexpr Duration min_rate_period = 1_ms;
+
+// Bursts and Mmpp are Poisson processes between rate changes. The changes depend only on the seed,
+// and happen at the same times for all clients.
 struct Bursts {
-  Rate rate{100, {1'000'000'000}};
+  Rate rate{100, 1_s};
   Rate base_rate;
-  Distribution on = Distribution::exponential({100'000'000});
-  Distribution off = Distribution::exponential({900'000'000});
+  Distribution on = Distribution::exponential(100_ms);
+  Distribution off = Distribution::exponential(900_ms);
   static constexpr std::string_view name = "bursts";
   static constexpr std::string_view doc =
       "A Poisson process that alternates between two rates, starting with a burst.";
@@ -34,13 +40,13 @@ struct Bursts {
 
 struct MmppState {
   Rate rate;
-  Duration holding_time{1'000'000'000};
+  Duration holding_time = 1_s;
   static constexpr std::string_view name = "state";
   static constexpr std::string_view doc = "A state of a Markov-modulated Poisson process.";
   static constexpr auto fields = Fields{
       field("rate", &MmppState::rate, "The total arrival rate in this state.").needed(),
       field("holding_time", &MmppState::holding_time, "The mean of the exponential holding time.")
-          .at_least(1'000)
+          .at_least(min_holding_time.ns)
           .needed()};
 };
 
@@ -80,10 +86,10 @@ struct RateCurve {
 };
 
 struct Diurnal {
-  Rate mean{100, {1'000'000'000}};
+  Rate mean{100, 1_s};
   Ratio amplitude{1, 2};
-  Duration period{86'400'000'000'000};
-  Duration peak{43'200'000'000'000};
+  Duration period = 24 * 3600_s;
+  Duration peak = 12 * 3600_s;
   static constexpr std::string_view name = "diurnal";
   static constexpr std::string_view doc =
       "A Poisson process with a daily cycle: mean * (1 + amplitude * cos(2 pi (t - peak) / "
@@ -92,7 +98,7 @@ struct Diurnal {
   static constexpr auto fields =
       Fields{field("mean", &Diurnal::mean, "The mean arrival rate of all clients together."),
              field("amplitude", &Diurnal::amplitude, "The amplitude, as a share of the mean."),
-             field("period", &Diurnal::period, "The length of a day.").at_least(1'000'000),
+             field("period", &Diurnal::period, "The length of a day.").at_least(min_rate_period.ns),
              field("peak", &Diurnal::peak,
                    "The time of the highest rate, from the start of the workload.")};
   std::string problem() const;
@@ -122,7 +128,7 @@ constexpr auto enumerators(LoggedKey) {
 
 struct Replay {
   SharedList<ReplayedRequest> requests;
-  // These four act when a file is read; see embed_recordings().
+  // The next four options matter only while a file is read; see embed_recordings().
   LoggedKey key = LoggedKey::path;
   std::optional<std::uint32_t> workers = {};
   std::vector<std::string> servers = {};
@@ -151,7 +157,7 @@ struct Replay {
             "The formats of an access log, as in nginx's log_format, HAProxy's log-format or "
             "Envoy's format strings. JSON and the standard formats need none.")};
   std::string problem() const;
-  // The service times that are given, ascending.
+  // Returns the service times of the requests that have one, in ascending order.
   SharedList<Duration> service_times() const;
 };
 

@@ -15,58 +15,66 @@ namespace ballast {
 
 namespace pacing {
 
-// An interval with a linear rate. Rates are arrivals of one client per nanosecond, in Q64.
+// Within a segment, the rate changes linearly. Rates are arrivals of one client per nanosecond in
+// Q64, that is, multiplied by 2^64. Times count from the start of the segment.
 struct Segment {
   Duration length;
-  std::uint64_t first = 0;
-  std::uint64_t last = 0;
-  std::uint64_t at(Duration place) const;
-  Wide mass(Duration from, Duration to) const;
-  Duration solve(Duration from, Wide mass) const;
+  std::uint64_t start_rate = 0;
+  std::uint64_t end_rate = 0;
+
+  std::uint64_t rate_at(Duration offset) const;
+  // Returns the integral of the rate, in Q64.
+  Wide expected_arrivals(Duration from, Duration to) const;
+  // Returns the first time after `from` at which expected_arrivals() reaches `wanted`. REQUIRES
+  // that this time lies in the segment.
+  Duration time_to_reach(Duration from, Wide wanted) const;
 };
 
-struct Fixed {
+// The segments of a RateCurve or a Diurnal are known in advance.
+struct Curve {
   std::vector<Segment> segments;
   bool repeat = false;
 };
 
-struct Switching {
+// Bursts and Mmpp move between states. Each visit to a state is a segment with a constant rate and
+// a random length. Both vectors have an entry for each state.
+struct RandomStates {
   std::vector<std::uint64_t> rates;
-  std::vector<Distribution> stays;
+  std::vector<Distribution> holding_times;
   std::size_t state = 0;
 };
 
 }  // namespace pacing
 
-// A Poisson process with a changing rate, by inversion: the integral of the rate from one arrival
-// to the next is exponential with mean 1, and one word decides it. The rate is a straight line in
-// each segment; random segments are keyed by the seed and their number alone, so that all clients
-// see the same ones. Times count from the start of the workload. Integers throughout.
+// Generates a Poisson process with a changing rate, by inversion: the integral of the rate from one
+// arrival to the next is exponential with mean 1, so each arrival needs one random word. A random
+// segment depends only on the seed and its number, so all clients see the same bursts. Times count
+// from the start of the workload.
 class Pacer {
  public:
   // The clients share the rate equally.
-  Pacer(const Bursts& law, std::uint32_t clients);
-  Pacer(const Mmpp& law, std::uint32_t clients);
-  Pacer(const RateCurve& law, std::uint32_t clients);
-  Pacer(const Diurnal& law, std::uint32_t clients);
+  Pacer(const Bursts& process, std::uint32_t clients);
+  Pacer(const Mmpp& process, std::uint32_t clients);
+  Pacer(const RateCurve& process, std::uint32_t clients);
+  Pacer(const Diurnal& process, std::uint32_t clients);
 
-  // Uses this seed for all segments that have not begun yet.
+  // Uses this seed for all segments that have not begun yet. Call it before the first next().
   void reseed(std::uint64_t seed);
-  // The first arrival after `from`, given a uniform random word; nothing if no more arrive. `pace`
-  // multiplies the rate. REQUIRES that `from` never decreases.
+  // Returns the first arrival after `from` for a uniform random word, or nothing if no more arrive.
+  // `pace` multiplies the rate. REQUIRES that `from` never decreases.
   std::optional<Duration> next(Duration from, std::uint64_t word, const Ratio& pace);
 
  private:
-  static pacing::Fixed lines(const std::vector<RatePoint>& points, bool repeat,
-                             std::uint32_t clients);
-  void enter();  // loads the segment `number_`
-  bool leave();  // moves to the next segment; false if there is none
+  static pacing::Curve curve_through(const std::vector<RatePoint>& points, bool repeat,
+                                     std::uint32_t clients);
+  void load_segment();
+  bool advance_segment();  // Returns false if there is no further segment.
 
-  std::variant<pacing::Fixed, pacing::Switching> law_;
-  std::uint64_t stay_key_ = 0;
-  std::uint64_t jump_key_ = 0;
-  std::uint64_t number_ = 0;
-  Duration begin_;
+  std::variant<pacing::Curve, pacing::RandomStates> rates_;
+  std::uint64_t holding_time_key_ = 0;
+  std::uint64_t transition_key_ = 0;
+  std::uint64_t segment_number_ = 0;
+  Duration segment_start_;
   pacing::Segment segment_;
 };
 

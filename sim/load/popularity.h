@@ -49,14 +49,15 @@ class KeyPicker {
  public:
   KeyPicker() = default;
   KeyPicker(const Popularity& popularity, std::uint64_t keys);
+  // Returns a key from 0 to keys - 1.
   std::uint64_t pick(std::uint64_t word) const;
 
  private:
-  std::uint64_t keys_ = 1;
-  std::uint64_t hot_keys_ = 0;
-  std::uint64_t hot_words_ = 0;  // words below this select a hot key
-  // Zipf: the cumulative weights of the keys, shared by copies of a client.
-  std::shared_ptr<const std::vector<std::uint64_t>> sums_;
+  std::uint64_t key_count_ = 1;
+  std::uint64_t hot_key_count_ = 0;
+  std::uint64_t hot_threshold_ = 0;  // Random words below this select a hot key.
+  // Only a Zipf distribution needs this table. It has an entry for each key, so copies share it.
+  std::shared_ptr<const std::vector<std::uint64_t>> cumulative_weights_;
 };
 
 }  // namespace ballast
