@@ -35,8 +35,8 @@ void Client::begin(std::uint32_t index, const Command& asked, StepContext& conte
     session.has_reply_begun = false;
   }
   if (const auto& change = workload_.substitution; change && change->key == asked.key) {
-    if (asked.value == change->value) command.value = change->by;
-    if (asked.expected == change->value) command.expected = change->by;
+    if (asked.value == change->value) command.value = change->replacement;
+    if (asked.expected == change->value) command.expected = change->replacement;
   }
   final_reads_.note_command(asked);
   retry_limiter_.note_operation();

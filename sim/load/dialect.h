@@ -15,28 +15,30 @@ namespace ballast {
 
 // A message between a client and a server, in Ballast's terms.
 struct ClientMessage {
-  Request request;         // the command is known only if the client is the sender
-  Response response = {};  // only if the server is the sender
-  bool is_final = false;   // asked by a check after the workload has ended
-  NodeId server = {};      // that the client has chosen, if the message goes to another node first
+  Request request;         // The command is set only if the client is the sender.
+  Response response = {};  // The response is set only if the server is the sender.
+  bool is_final = false;   // A check has asked for this request after the end of the workload.
+  // If the message goes to another node first, this names the server that the client has chosen.
+  NodeId server = {};
 };
 
 class ClientDialect {
  public:
-  // The word that a scenario gives.
+  // Returns the name by which a scenario selects this dialect.
   virtual std::string_view name() const = 0;
-  // Whether each client keeps to one server, whatever the workload says.
+  // Returns whether each client keeps to one server, whatever the workload says.
   virtual bool pins_clients() const = 0;
-  // The delay of a client's messages, if network.latency applies only between servers.
+  // Returns the delay of a client's messages, if network.latency applies only between servers.
   virtual std::optional<Duration> client_latency() const { return {}; }
-  // The further metrics of a run.
+  // Returns the metrics that this dialect adds to those of every run.
   virtual std::span<const MetricInfo> metrics() const { return {}; }
 
-  // Nothing if the message that is sent or received is no client's request or reply.
+  // Decodes a message that is sent or received. Returns nothing unless it is a client's request or
+  // the reply to one.
   virtual std::optional<ClientMessage> translate(const Occurrence& message,
                                                  const World& world) const = 0;
-  // The JSON members that describe an operation in history.jsonl, from "f" to "value". Empty if
-  // those of Ballast's operation apply.
+  // Returns the JSON members that describe an operation in history.jsonl, from "f" to "value". An
+  // empty string selects the members of Ballast's own operation.
   virtual std::string history_members(const World& world, const RequestId& id,
                                       bool succeeded) const = 0;
 
@@ -44,8 +46,8 @@ class ClientDialect {
   ~ClientDialect() = default;
 };
 
-// Like ClientDialect::translate(), also for Ballast's own requests and answers. `dialect` may be
-// null.
+// Decodes Ballast's own requests and answers, and passes any other message to the dialect's
+// translate(). `dialect` may be null.
 std::optional<ClientMessage> client_message(const ClientDialect* dialect, const Occurrence& message,
                                             const World& world);
 

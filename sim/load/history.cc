@@ -6,102 +6,106 @@
 
 namespace ballast {
 
-[[gnu::always_inline]] inline HistoryRecorder::Session& HistoryRecorder::session(
+[[gnu::always_inline]] inline HistoryRecorder::Session& HistoryRecorder::session_of(
     const RequestId& request) {
   const std::size_t client = request.client.value;
-  if (client >= sessions_.size()) sessions_.resize(client + 1);
-  std::vector<Session>& of_client = sessions_[client];
-  if (request.session >= of_client.size()) {
-    session_count_ += request.session + 1 - of_client.size();
-    of_client.resize(request.session + 1);
+  if (client >= sessions_by_client_.size()) sessions_by_client_.resize(client + 1);
+  std::vector<Session>& sessions = sessions_by_client_[client];
+  if (request.session >= sessions.size()) {
+    session_count_ += request.session + 1 - sessions.size();
+    sessions.resize(request.session + 1);
   }
-  return of_client[request.session];
+  return sessions[request.session];
 }
 
 HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   if (const auto* begun = heard.fact->get_if<Invoked>()) {
-    Session& s = session(begun->request);
-    SIM_ASSERT(!s.open, "a session has one operation open at a time");
-    // Jepsen retires a process whose operation ended unknown: that operation may still be under
-    // way.
-    if (!s.has_process || s.current.outcome == Completion::info) {
-      s.current.process = next_process_++;
-      s.has_process = true;
+    Session& session = session_of(begun->request);
+    SIM_ASSERT(!session.open, "a session has one operation open at a time");
+    // An operation with an unknown outcome may still be under way, and a Jepsen process has only
+    // one operation at a time. So the session continues as a new process.
+    if (!session.has_process || session.current.outcome == Completion::info) {
+      session.current.process = next_process_++;
+      session.has_process = true;
     }
-    s.open = true;
-    s.relays.clear();
-    s.current.number = invoked_;
-    s.current.client = begun->request.client;
-    s.current.request = begun->request;
-    s.current.operation = begun->operation;
-    s.current.key = begun->key;
-    s.current.value = begun->value;
-    s.current.expected = begun->expected;
-    s.current.result = 0;
-    s.current.server = {};
-    s.current.invoked = heard.at;
-    s.current.returned = Time::max();
-    s.current.outcome = Completion::info;
+    session.open = true;
+    session.relays.clear();
+    session.current.number = invoked_;
+    session.current.client = begun->request.client;
+    session.current.request = begun->request;
+    session.current.operation = begun->operation;
+    session.current.key = begun->key;
+    session.current.value = begun->value;
+    session.current.expected = begun->expected;
+    session.current.result = 0;
+    session.current.server = {};
+    session.current.invoked = heard.at;
+    session.current.returned = Time::max();
+    session.current.outcome = Completion::info;
     ++invoked_;
     ++open_count_;
-    if (keep_) {
-      s.place = kept_.size();
-      kept_.push_back(s.current);
+    if (keeps_operations_) {
+      session.kept_index = kept_.size();
+      kept_.push_back(session.current);
     }
-    return {true, &s.current, heard.event};
+    return {.invocation = true, .operation = &session.current, .event = heard.event};
   }
-  const auto& over = heard.fact->get<Returned>();
-  Session& s = session(over.request);
-  SIM_ASSERT(s.open, "only an open operation returns");
-  for (auto end = s.relays.end(); end != s.relays.begin();) {
-    const auto relay = std::find_if(s.relays.begin(), end, [&](const Relay& each) {
-      return each.proxy == sender && each.value == over.value;
+  const auto& returned = heard.fact->get<Returned>();
+  Session& session = session_of(returned.request);
+  SIM_ASSERT(session.open, "only an open operation returns");
+  // Follow the answer back through the proxies. If the client has it from p1, p1 from p2, and p2
+  // from n3, the server is n3. Each step searches only earlier relays, so a cycle cannot trap it.
+  for (auto end = session.relays.end(); end != session.relays.begin();) {
+    const auto relay = std::find_if(session.relays.begin(), end, [&](const Relay& each) {
+      return each.proxy == sender && each.value == returned.value;
     });
     if (relay == std::exchange(end, relay)) break;
     sender = relay->from;
   }
-  if (over.outcome == Completion::ok) s.current.server = sender;
-  end(s, over.outcome, over.value, heard.at);
-  return {false, &s.current, heard.event};
+  if (returned.outcome == Completion::ok) session.current.server = sender;
+  end(session, returned.outcome, returned.value, heard.at);
+  return {.invocation = false, .operation = &session.current, .event = heard.event};
 }
 
 void HistoryRecorder::relayed(const RequestId& request, std::int64_t value, NodeId from,
                               NodeId proxy) {
   const std::size_t client = request.client.value;
-  if (client >= sessions_.size() || request.session >= sessions_[client].size()) return;
-  Session& s = session(request);
-  if (s.open && s.current.request == request) s.relays.push_back({value, from, proxy});
+  if (client >= sessions_by_client_.size() || request.session >= sessions_by_client_[client].size())
+    return;
+  Session& session = session_of(request);
+  if (session.open && session.current.request == request)
+    session.relays.push_back({value, from, proxy});
 }
 
-void HistoryRecorder::end(Session& s, Completion outcome, std::int64_t value, Time at) {
-  s.open = false;
-  s.current.outcome = outcome;
-  s.current.result = value;
-  s.current.returned = at;
+void HistoryRecorder::end(Session& session, Completion outcome, std::int64_t value, Time at) {
+  session.open = false;
+  session.current.outcome = outcome;
+  session.current.result = value;
+  session.current.returned = at;
   --open_count_;
-  ++ended_[static_cast<std::size_t>(outcome)];
-  const Duration waited = at - s.current.invoked;
-  (outcome == Completion::ok ? latencies_ : failures_).record(counted(outcome, waited));
+  ++ended_by_outcome_[static_cast<std::size_t>(outcome)];
+  const Duration waited = at - session.current.invoked;
+  (outcome == Completion::ok ? latencies_ : failure_latencies_).record(counted(outcome, waited));
   if (outcome == Completion::ok) last_ok_ = at;
-  if (!keep_) return;
-  ClientOperation& kept = kept_[s.place];
-  const std::uint32_t slot = kept.slot;  // see keep_only()
-  kept = s.current;
+  if (!keeps_operations_) return;
+  ClientOperation& kept = kept_[session.kept_index];
+  const std::uint32_t slot = kept.slot;  // keep_only() may have set the slot.
+  kept = session.current;
   kept.slot = slot;
 }
 
 std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
   std::vector<ClientOperation> cut_short;
-  if (client.value >= sessions_.size()) return cut_short;
-  for (Session& s : sessions_[client.value]) {
-    if (!s.open) continue;
-    end(s, Completion::info, 0, at);
-    cut_short.push_back(s.current);
+  if (client.value >= sessions_by_client_.size()) return cut_short;
+  for (Session& session : sessions_by_client_[client.value]) {
+    if (!session.open) continue;
+    end(session, Completion::info, 0, at);
+    cut_short.push_back(session.current);
   }
   return cut_short;
 }
 
-Wide HistoryRecorder::open_for(Time now) const {
+Wide HistoryRecorder::total_open_time(Time now) const {
   Wide sum = 0;
   for_each_open(
       [&](const ClientOperation& op) { sum += static_cast<std::uint64_t>((now - op.invoked).ns); });
@@ -109,14 +113,14 @@ Wide HistoryRecorder::open_for(Time now) const {
 }
 
 std::deque<ClientOperation> HistoryRecorder::take() {
-  keep_ = false;
+  keeps_operations_ = false;
   return std::exchange(kept_, {});
 }
 
 void HistoryRecorder::keep_only(std::deque<ClientOperation> operations) {
   kept_ = std::move(operations);
   for (std::size_t i = 0; i < kept_.size(); ++i) {
-    if (kept_[i].is_open()) session(kept_[i].request).place = i;
+    if (kept_[i].is_open()) session_of(kept_[i].request).kept_index = i;
   }
 }
 

@@ -15,7 +15,7 @@
 
 namespace ballast {
 
-// A line of the history.
+// Each operation has two lines in the history: its invocation and its return.
 struct HistoryLine {
   bool invocation = false;
   const ClientOperation* operation = nullptr;
@@ -30,55 +30,64 @@ struct HistoryLine {
   }
 };
 
-// Hears Invoked and Returned. Keeps counts and latencies in constant memory; keeps the operations
-// themselves only if it is asked to.
+// Builds the history from the facts Invoked and Returned. Counts and latencies take constant
+// memory. The operations themselves are stored only if `keep` is set.
 class HistoryRecorder {
  public:
-  explicit HistoryRecorder(bool keep, Duration timeout = {}) : keep_(keep), timeout_(timeout) {}
+  explicit HistoryRecorder(bool keep, Duration timeout = {})
+      : keeps_operations_(keep), client_timeout_(timeout) {}
 
-  // Records the fact and returns its line, which is valid until the next call. `sender` sent
-  // the message on which the client stated the fact.
+  // Records an Invoked or a Returned, and returns its line, which is valid until the next call. If
+  // the client stated the fact while it handled a message, `sender` is the source of that message.
   HistoryLine hear(const StatedFact& heard, NodeId sender = {});
-  // A proxy has received a successful answer. The operation then names the server behind it.
+  // Notes that `proxy` has received a successful answer from `from`. If that answer reaches the
+  // client, the history names the server behind the proxy as the one that answered.
   void relayed(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
-  // The open operations of a crashed client end as unknown; they are returned.
+  // Ends the open operations of a crashed client as unknown, and returns them.
   std::vector<ClientOperation> crashed(NodeId client, Time at);
 
-  bool keeps() const { return keep_; }
+  bool keeps() const { return keeps_operations_; }
   std::uint64_t invoked() const { return invoked_; }
   std::uint64_t ended(Completion outcome) const {
-    return ended_[static_cast<std::size_t>(outcome)];
+    return ended_by_outcome_[static_cast<std::size_t>(outcome)];
   }
   std::uint64_t open() const { return open_count_; }
-  // The latencies of successful operations.
+  // Returns the latencies of successful operations.
   const Histogram& latencies() const { return latencies_; }
-  // The latencies charged to failed operations; see measure/latency.h.
-  const Histogram& failures() const { return failures_; }
+  // Returns the latencies charged to failed operations; see measure/latency.h.
+  const Histogram& failures() const { return failure_latencies_; }
   // Calls `visit` with each open operation.
   void for_each_open(const auto& visit) const {
-    for (const auto& of_client : sessions_) {
-      for (const Session& s : of_client) {
-        if (s.open) visit(s.current);
+    for (const auto& sessions : sessions_by_client_) {
+      for (const Session& session : sessions) {
+        if (session.open) visit(session.current);
       }
     }
   }
-  // The latency charged to an operation. A failure costs at least the timeout.
+  // Returns the latency charged to an operation. A failure costs at least the timeout.
   Duration counted(Completion outcome, Duration waited) const {
-    return outcome == Completion::ok ? waited : std::max(waited, timeout_);
+    return outcome == Completion::ok ? waited : std::max(waited, client_timeout_);
   }
   Time last_ok() const { return last_ok_; }
-  // The total time that the open operations have waited.
-  Wide open_for(Time now) const;
+  // Returns the sum of the times that the open operations have waited, in nanoseconds.
+  Wide total_open_time(Time now) const;
 
   // Moves out all operations, open ones included, in invocation order, and stops keeping more. A
   // long run has no memory for a copy.
   std::deque<ClientOperation> take();
-  // The same operations, while the run goes on.
+  // Returns the operations that are stored so far, and goes on keeping them.
   const std::deque<ClientOperation>& kept() const { return kept_; }
-  // Replaces them. An open operation keeps its `slot` when it ends. REQUIRES that the open ones are
-  // among the `operations`.
+  // Replaces the stored operations, so that a check can drop those that it has judged. An open
+  // operation keeps the `slot` given here when it ends. REQUIRES that `operations` includes all
+  // open operations.
   void keep_only(std::deque<ClientOperation> operations);
-  std::uint64_t bytes_held() const { return kept_.size() * 96 + session_count_ * 112; }
+  // Estimates the memory in use. The memory budget can end a run, so the sizes are fixed numbers:
+  // sizeof could differ between platforms.
+  std::uint64_t bytes_held() const {
+    constexpr std::uint64_t bytes_per_operation = 96;
+    constexpr std::uint64_t bytes_per_session = 112;
+    return kept_.size() * bytes_per_operation + session_count_ * bytes_per_session;
+  }
 
  private:
   struct Relay {
@@ -88,32 +97,32 @@ class HistoryRecorder {
   };
   struct Session {
     ClientOperation current;
-    std::vector<Relay> relays;  // of the current operation
-    std::size_t place = 0;      // in kept_
+    std::vector<Relay> relays;  // These belong to `current`, and are in time order.
+    std::size_t kept_index = 0;
     bool open = false;
-    bool has_process = false;
+    bool has_process = false;  // The session has been given a Jepsen process number.
   };
-  Session& session(const RequestId& request);
+  Session& session_of(const RequestId& request);
   void end(Session& session, Completion outcome, std::int64_t value, Time at);
 
-  bool keep_;
-  Duration timeout_;  // of the clients
+  bool keeps_operations_;
+  Duration client_timeout_;
   std::uint64_t next_process_ = 0;
-  std::vector<std::vector<Session>> sessions_;  // by client node, then session
+  std::vector<std::vector<Session>> sessions_by_client_;
   std::uint64_t session_count_ = 0;
   std::deque<ClientOperation> kept_;
   Histogram latencies_;
-  Histogram failures_;  // of operations that are over
+  Histogram failure_latencies_;
   Time last_ok_;
   std::uint64_t invoked_ = 0;
   std::uint64_t open_count_ = 0;
-  std::array<std::uint64_t, 3> ended_{};
+  std::array<std::uint64_t, 3> ended_by_outcome_{};
 };
 
-// One line of history.jsonl, without the newline:
+// Writes one line of history.jsonl, without the newline:
 //   {"index":0,"process":3,"type":"invoke","f":"write","key":7,"value":5,"time":1204000000,
 //    "client":"c1","session":0,"event":9}
-// `client` is what people call the node. The JSON members in `operation`, if any, replace those
+// `client` is the name of the client's node. The JSON members in `operation`, if any, replace those
 // that describe the operation.
 void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
                 std::string_view client, std::string_view operation = {});

@@ -53,32 +53,34 @@ ScriptedOperation ScriptedOperation::of(Time at, std::uint32_t client, const Com
 Command ScriptedOperation::command() const {
   Command made;
   made.operation = static_cast<Operation>(action.index());
-  const auto take = [&](const auto& body) {
+  const auto copy_members = [&](const auto& body) {
     if constexpr (requires { body.key; }) made.key = body.key;
     if constexpr (requires { body.command; }) made.key = static_cast<std::uint64_t>(body.command);
     if constexpr (requires { body.value; }) made.value = body.value;
     if constexpr (requires { body.expected; }) made.expected = body.expected;
     if constexpr (requires { body.work; }) made.work = body.work;
   };
-  std::visit(take, action);
+  std::visit(copy_members, action);
   return made;
 }
 
 namespace {
 
+// Stores the member that names an operation in `named`. Returns null, or the surplus member if the
+// object names several operations. The last parameter only carries the types.
 template <class... Actions>
 const Value* take_action(ObjectReader& object, NamedBody& named, std::variant<Actions...>*) {
-  const Value* twice = nullptr;
+  const Value* surplus = nullptr;
   for (const std::string_view name : {Actions::name...}) {
     const Value* body = object.take(name);
     if (body == nullptr) continue;
-    if (named.body != nullptr) twice = body;
+    if (named.body != nullptr) surplus = body;
     named = {name, body, body->key_at};
   }
-  return twice;
+  return surplus;
 }
 
-constexpr scripted::Action* actions = nullptr;
+constexpr scripted::Action* action_types = nullptr;
 
 }  // namespace
 
@@ -88,9 +90,9 @@ bool read(const Value& v, ScriptedOperation& out, Reader& r, const Limits&) {
   object.may_have("client", out.client, {1, Limits{}.max});
   object.may_have("server", out.server, {1, Limits{}.max});
   NamedBody named;
-  if (const Value* twice = take_action(object, named, actions)) {
+  if (const Value* surplus = take_action(object, named, action_types)) {
     object.fail();
-    r.error(twice->key_at, "one entry is one operation");
+    r.error(surplus->key_at, "one entry is one operation");
   }
   if (named.body == nullptr) {
     if (v.is(Value::Kind::object) && object.finish()) {

@@ -72,11 +72,13 @@ struct Add {
   std::uint64_t key = 0;
   static constexpr std::string_view name = "add";
   static constexpr std::string_view doc = "Adds to a counter.";
-  // Small enough that the sums stay within the integer range of a history.
-  static constexpr std::int64_t most = 1'000'000'000'000;
-  static constexpr auto fields = Fields{
-      field("value", &Add::value, "The amount to add.").at_least(-most).at_most(most).needed(),
-      field("key", &Add::key, "The key of the counter.")};
+  // This limit keeps the sums within the integer range of a history.
+  static constexpr std::int64_t max_amount = 1'000'000'000'000;
+  static constexpr auto fields = Fields{field("value", &Add::value, "The amount to add.")
+                                            .at_least(-max_amount)
+                                            .at_most(max_amount)
+                                            .needed(),
+                                        field("key", &Add::key, "The key of the counter.")};
 };
 
 struct Enqueue {
@@ -132,17 +134,18 @@ struct Append {
       field("key", &Append::key, "The key of the list.")};
 };
 
-// In the order of Operation.
+// The order must be that of Operation, because command() converts the index into an Operation.
 using Action = std::variant<Read, Write, Cas, Propose, Work, Delete, Add, Enqueue, Dequeue, Acquire,
                             Release, Administer, Append>;
+static_assert(std::variant_size_v<Action> == enumerators(Operation{}).size());
 
 }  // namespace scripted
 
 struct ScriptedOperation {
-  Time at;                   // by the client's own clock
-  std::uint32_t client = 1;  // its number among the clients, from 1
+  Time at;                   // The client's own clock decides when this time has come.
+  std::uint32_t client = 1;  // A script numbers the clients from 1.
   scripted::Action action;
-  NodeId server = {};  // gets the first attempt; by default the client chooses
+  NodeId server = {};  // This server gets the first attempt. By default the client chooses.
 
   static ScriptedOperation of(Time at, std::uint32_t client, const Command& command);
   Command command() const;

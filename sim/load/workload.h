@@ -22,7 +22,7 @@ namespace ballast {
 // Open loop: requests come whether or not earlier ones were answered, so that a slow server is seen
 // as slow. Latency counts from the moment a request was due, which is when it is sent.
 struct Poisson {
-  Rate rate{10, {1'000'000'000}};
+  Rate rate{10, 1_s};
   static constexpr std::string_view name = "poisson";
   static constexpr std::string_view doc = "Requests arrive independently of each other.";
   static constexpr auto fields =
@@ -30,7 +30,7 @@ struct Poisson {
 };
 
 struct Periodic {
-  Rate rate{10, {1'000'000'000}};
+  Rate rate{10, 1_s};
   static constexpr std::string_view name = "periodic";
   static constexpr std::string_view doc = "Requests arrive at equal intervals.";
   static constexpr auto fields =
@@ -45,7 +45,8 @@ struct Closed {
   Distribution think;
   std::optional<std::uint32_t> total = {};
 
-  // The sessions of one of `clients` clients, counted from 0.
+  // Returns how many sessions a client has; `client` counts from 0. A `total` of 7 gives three
+  // clients 3, 2 and 2 sessions.
   std::uint32_t sessions_of(std::uint32_t client, std::uint32_t clients) const {
     return total ? (*total + clients - 1 - client) / clients : sessions;
   }
@@ -77,34 +78,35 @@ struct OperationMix {
   std::uint32_t acquire = 0;
   std::uint32_t release = 0;
   std::uint32_t append = 0;
+  static constexpr std::int64_t max_weight = 1'000'000;
   static constexpr std::string_view name = "operations";
   static constexpr auto fields = Fields{
-      field("read", &OperationMix::read, "Reads a register or a counter.").at_most(1'000'000),
+      field("read", &OperationMix::read, "Reads a register or a counter.").at_most(max_weight),
       field("write", &OperationMix::write, "Writes a value that no other write uses.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("cas", &OperationMix::cas,
             "Writes if the register still holds what this client last saw there.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("propose", &OperationMix::propose, "Proposes a value that no other client proposes.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("work", &OperationMix::work, "Submits a job to a server that the target chooses.")
-          .at_most(1'000'000),
-      field("delete", &OperationMix::delete_, "Deletes a key.").at_most(1'000'000),
-      field("add", &OperationMix::add, "Adds a unique number to a counter.").at_most(1'000'000),
+          .at_most(max_weight),
+      field("delete", &OperationMix::delete_, "Deletes a key.").at_most(max_weight),
+      field("add", &OperationMix::add, "Adds a unique number to a counter.").at_most(max_weight),
       field("enqueue", &OperationMix::enqueue, "Puts a unique value into a queue.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("dequeue", &OperationMix::dequeue, "Takes the oldest value out of a queue.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("acquire", &OperationMix::acquire, "Takes a lock for its session, if it is free.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("release", &OperationMix::release, "Releases a lock, if the session holds it.")
-          .at_most(1'000'000),
+          .at_most(max_weight),
       field("append", &OperationMix::append,
             "Appends to a list. Each list gets the elements 1 to 9 once, and then the clients go "
             "on to the next key, whatever `keys` says.")
-          .at_most(1'000'000)};
+          .at_most(max_weight)};
 
-  // By the number of the operation.
+  // The index is an Operation. The weight of `administer` is 0, because only scripts send it.
   using Weights = std::array<std::uint32_t, enumerators(Operation{}).size()>;
   Weights weights() const {
     return {read,    write,   cas,     propose, work, delete_, add,
@@ -119,21 +121,22 @@ struct OperationMix {
 
 // The job model of a workload, with its options.
 struct ChosenJobModel {
-  const JobModelInfo* info = nullptr;  // null for plain jobs
+  const JobModelInfo* info = nullptr;  // This is null if the workload has no job model.
   std::any config;
 
   explicit operator bool() const { return info != nullptr; }
   const JobModel* operator->() const { return &info->view(config); }
   std::string_view name() const { return info == nullptr ? std::string_view() : info->name; }
-  // "workload.NAME", for sentences.
+  // Returns "workload.NAME", by which messages refer to the model's options.
   std::string path() const { return "workload." + std::string(name()); }
   std::size_t recorded_count() const { return info == nullptr ? 0 : (*this)->recorded_count(); }
 };
 
 struct FinalReads {
   Time at;
-  Duration interval{1'000'000'000};
-  // The time at which a server is asked, counted from 0.
+  Duration interval = 1_s;
+  // Returns the time at which a server's turn begins; `server` counts from 0. With n servers,
+  // turn(n) is the end of the last turn.
   Time turn(std::size_t server) const {
     return saturating_add(at, interval * static_cast<std::int64_t>(server));
   }
@@ -142,15 +145,16 @@ struct FinalReads {
       Fields{field("at", &FinalReads::at, "The time at which the first server is asked.").needed(),
              field("interval", &FinalReads::interval, "The time from one server to the next.")
                  .at_least(1)
-                 .at_most(3'600'000'000'000)};
+                 .at_most((3600_s).ns)};
 };
 
-// Makes the clients write another value in place of one. A story repeats a run in this way: every
-// message and record that differs then carries that write.
+// Makes the clients use `replacement` wherever they would write or expect `value` at `key`. A story
+// follows one write by repeating the run in this way: the messages and records that differ between
+// the two runs are those that carry the write.
 struct Substitution {
   std::uint64_t key = 0;
   std::int64_t value = 0;
-  std::int64_t by = 0;
+  std::int64_t replacement = 0;
 };
 
 struct Workload {
@@ -169,35 +173,41 @@ struct Workload {
   Popularity popularity;
   std::uint64_t value_size = 0;
   std::uint32_t fan_out = 1;
-  Duration timeout{5'000'000'000};
+  Duration timeout = 5_s;
   std::optional<Duration> latency_limit;
-  std::optional<Duration> retry_after = Duration{250'000'000};
+  std::optional<Duration> retry_after = 250_ms;
   std::uint32_t attempts = 1;
   std::optional<Ratio> retry_budget;
   Duration start;
   std::optional<Duration> stop;
-  ChosenJobModel jobs;  // its key is the name of the model
-  // These two are written only if they have an effect.
-  Ratio speed{1, 1};                              // of a recording
-  SharedList<std::string> key_names = {};         // empty, or the text of each key
-  std::optional<Substitution> substitution = {};  // not part of the file
+  // The next three members are not in `fields`; workload.cc reads, writes and documents them. The
+  // JSON key of `jobs` is the model's name. The other two are written only if they have an effect.
+  ChosenJobModel jobs;
+  Ratio speed{1, 1};                       // A recording plays this many times as fast.
+  SharedList<std::string> key_names = {};  // If keys have names, key i is called key_names[i].
+  std::optional<Substitution> substitution = {};  // A scenario file cannot set this.
+  // A client may hold tables with an entry for each key, and KeyPicker's sums must fit in 64 bits.
   static constexpr std::uint64_t max_keys = 1'000'000;
 
-  // The requests of the job model's recording or else of the replay, and their times from `start`.
+  // Returns the number of recorded requests. A job model's recording overrides a Replay.
   std::size_t recorded_count() const;
+  // Returns the time of a recorded request since `start`, adjusted for `speed`. REQUIRES that
+  // index < recorded_count().
   Duration recorded_at(std::size_t index) const;
   bool has_retries_off() const {
     return !retry_after || *retry_after >= timeout || (retry_budget && retry_budget->is_zero());
   }
-  // Whether the clients go on to ever new keys.
+  // Returns whether updates keep moving to unused keys, instead of choosing among `keys`.
   bool has_fresh_keys() const { return write_once || operations.append > 0; }
-  // Whether the requests come to an end of their own.
+  // Returns whether the requests would end even if the run went on forever.
   bool is_finite() const { return may_be_over(Time::max()); }
-  // Whether the last request may have been sent by this time.
+  // Returns whether the last request may have been sent by this time. For a script or a recording,
+  // the answer is always yes.
   bool may_be_over(Time at) const {
     return script || (stop && *stop <= at - Time{}) || std::holds_alternative<Replay>(arrivals) ||
            jobs.recorded_count() > 0;
   }
+  // Returns why the options are invalid, or an empty string if they are valid.
   std::string problem() const;
   static constexpr std::string_view name = "workload";
   static constexpr auto fields = Fields{

@@ -83,7 +83,7 @@ bool ClientMetrics::is_consistent(Time at) const {
   const std::uint64_t ended = history_.ended(Completion::ok) + history_.ended(Completion::fail) +
                               history_.ended(Completion::info);
   return history_.invoked() == ended + history_.open() && occupancy_.there() == history_.open() &&
-         occupancy_.balances(at, history_.open_for(at));
+         occupancy_.balances(at, history_.total_open_time(at));
 }
 
 }  // namespace ballast
