@@ -71,7 +71,9 @@ class StallStoryBuilder {
     story_.sentences.push_back({names_.brief(sentence) + ".", about ? about->at : stall_.since,
                                 about ? about->event : EventId{}});
   }
-  void show(const TraceRecord* event, int weight) { story_.rows.push_back({event, weight}); }
+  void show(const TraceRecord* event, Relevance relevance) {
+    story_.rows.push_back({event, relevance});
+  }
 
   void tell_diagnosis(bool any_outage) {
     std::string obstacles;
@@ -156,7 +158,7 @@ class StallStoryBuilder {
           exchange.held = event;
       }
     }
-    show(&invoked, 95);
+    show(&invoked, Relevance::stalled_request);
     say({"The oldest unanswered request is {}, begun at {} and sent {}", request, invoked.at,
          counted(attempts, "time")},
         &invoked);
@@ -172,7 +174,7 @@ class StallStoryBuilder {
 
   void tell_exchange(NodeId server, const Exchange& exchange) {
     if (exchange.held != nullptr) {
-      show(exchange.held, 95);
+      show(exchange.held, Relevance::stalled_request);
       say({"{} received it at {} and has not replied: {}", server, exchange.held->at,
            waits_for(*exchange.held)},
           exchange.held);
@@ -229,7 +231,7 @@ class StallStoryBuilder {
     const TraceRecord* lost = nullptr;
     for (std::size_t i = 0; i < steps.size() && i < max_steps; ++i) {
       const TraceRecord& step = *steps[i];
-      show(&step, 85);
+      show(&step, Relevance::step_for_stalled_request);
       if (waits_for_disk(step)) {
         return {"the request waits for the disk of {}, which has completed no flush since",
                 step.node};
@@ -284,9 +286,9 @@ class StallStoryBuilder {
       if (event->at <= stall_.since && !names_.is_client(event->node))
         last_fact[event->node] = event;
     }
-    if (answer != nullptr) show(answer, 90);
-    if (election != nullptr) show(election, 90);
-    for (const auto& [node, event] : last_fact) show(event, 75);
+    if (answer != nullptr) show(answer, Relevance::last_progress);
+    if (election != nullptr) show(election, Relevance::last_progress);
+    for (const auto& [node, event] : last_fact) show(event, Relevance::last_fact_before_stall);
   }
 
   // Shows the first fact, timer and message of each kind at each server during the stall, with the
@@ -302,9 +304,9 @@ class StallStoryBuilder {
       const auto [row, is_new] =
           rows.try_emplace({event->node, event->what, kind}, story_.rows.size());
       if (is_new) {
-        show(event, event->fact ? 55 : 50);
+        show(event, event->fact ? Relevance::first_fact_in_stall : Relevance::first_step_in_stall);
       } else if (++story_.rows[row->second].repeats == 10) {
-        story_.rows[row->second].weight = 82;  // part of the loop in which the nodes are caught
+        story_.rows[row->second].relevance = Relevance::loop_in_stall;
       }
     }
   }

@@ -7,16 +7,17 @@
 #include <vector>
 
 #include "sim/output/record/event_log.h"
+#include "sim/output/story/relevance.h"
 #include "sim/output/story/story.h"
 #include "sim/output/text/names.h"
 
 namespace ballast {
 
 struct StallStory {
-  // An event for the story's table. Rows of lower weight are dropped first.
+  // An event for the story's table. Rows of lower relevance are dropped first.
   struct Row {
     const TraceRecord* event = nullptr;
-    int weight = 0;
+    Relevance relevance = Relevance::first_step_in_stall;
     std::uint64_t repeats = 0;  // later events of the same kind at the same node
   };
   std::vector<StoryLine> sentences;

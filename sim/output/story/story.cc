@@ -1,6 +1,7 @@
 #include "sim/output/story/story.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <map>
 #include <set>
@@ -19,7 +20,10 @@
 namespace ballast {
 namespace {
 
-constexpr int max_hops = 3;
+// A chain of causes goes back by one step for each of these levels. A longer chain would explain
+// more, but it has to fit into one sentence.
+constexpr std::array relevance_by_hop{Relevance::direct_cause, Relevance::cause_one_message_back,
+                                      Relevance::cause_two_messages_back};
 constexpr std::size_t max_losses = 4;
 constexpr std::ptrdiff_t max_quotes = 5;
 constexpr std::size_t max_before = 3;
@@ -27,7 +31,6 @@ constexpr std::size_t max_states = 9;
 constexpr std::size_t max_faults = 10;
 constexpr std::size_t longest_state = 220;
 constexpr std::size_t longest_final_state = 600;
-constexpr int clash = 100;  // the weight of a row that cannot be left out
 
 struct Property {
   std::string_view summary;
@@ -139,13 +142,13 @@ class StoryDraft {
         if (logged->fact) subjects_.add_witness(*logged->fact);
         if (!named.entries.empty()) subjects_.entries = named.entries;
         subjects_.nodes.insert(logged->node);
-        keep(logged, clash);
+        keep(logged, Relevance::witness);
       }
       if (const TraceRecord* step = log_.start_of(event);
           last == nullptr && fitting.empty() && step != nullptr && is_about_state()) {
         fitting.push_back(step);
         subjects_.nodes.insert(step->node);
-        keep(step, clash);
+        keep(step, Relevance::witness);
       }
       if (!fitting.empty()) witnesses_.push_back(fitting.back());
     }
@@ -157,7 +160,7 @@ class StoryDraft {
     story.causes = stall.sentences;
     if (violation_.at == outcome_.ended) story.event = violation_.event;
     for (const StallStory::Row& row : stall.rows) {
-      keep(row.event, row.weight);
+      keep(row.event, row.relevance);
       if (row.repeats > 0) repeats_[row.event->number] = row.repeats;
     }
     for (NodeId node{1}; !names_.is_client(node); ++node.value) subjects_.nodes.insert(node);
@@ -165,7 +168,8 @@ class StoryDraft {
 
   void involve(EventId event) {
     for (const TraceRecord* logged : log_.of(event)) {
-      if (logged->fact && subjects_.concern(*logged->fact)) keep(logged, 85);
+      if (logged->fact && subjects_.concern(*logged->fact))
+        keep(logged, Relevance::earlier_witness);
     }
   }
 
@@ -176,16 +180,17 @@ class StoryDraft {
                                  to_brief_text(witness.at), with_commas(witness.event.value));
     EventId step = step_of(witness);
     last_steps_.push_back(step);
-    for (int hop = 0; hop < max_hops; ++hop) {
+    for (std::size_t hop = 0; hop < relevance_by_hop.size(); ++hop) {
       const TraceRecord* start = log_.start_of(step);
       if (start == nullptr) break;
-      keep(start, 90 - hop);
+      keep(start, relevance_by_hop[hop]);
       if (hop == 0) with_state_.insert(start->number);
       if (start->what != OccurrenceKind::received)
         return text + " " + trigger_text(*start, names_) + ".";
       text += (hop == 0 ? ", " : " ") + trigger_text(*start, names_);
       const TraceRecord* sending = log_.sending(start->message);
-      if (sending == nullptr || hop + 1 == max_hops || is_answer_of_service(*start)) break;
+      if (sending == nullptr || hop + 1 == relevance_by_hop.size() || is_answer_of_service(*start))
+        break;
       text +=
           formatted(", which {} had {} at {}", names_.of(start->peer),
                     start->name == synced_message ? "called" : "sent", to_brief_text(sending->at));
@@ -229,16 +234,16 @@ class StoryDraft {
         });
     if (!shows_steps_) return;
     // The rows of the servers already name the requests and the answers.
-    std::erase_if(weights_, [&](const auto& row) {
-      return names_.is_client(log_[row.first].node) && row.second < 95;
+    std::erase_if(candidates_, [&](const auto& row) {
+      return names_.is_client(log_[row.first].node) && row.second < Relevance::named_operation;
     });
-    for (const TraceRecord* step : trail_.steps) keep(step, 88);
-    for (const auto& [number, weight] : weigh_past(log_, last_steps_, names_)) {
-      keep(&log_[number], weight);
+    for (const TraceRecord* step : trail_.steps) keep(step, Relevance::trail_step);
+    for (const auto& [number, relevance] : weigh_past(log_, last_steps_, names_)) {
+      keep(&log_[number], relevance);
       subjects_.nodes.insert(log_[number].node);
     }
     for (const EventId event : last_steps_) {
-      if (const TraceRecord* step = log_.start_of(event)) keep(step, 90);
+      if (const TraceRecord* step = log_.start_of(event)) keep(step, Relevance::direct_cause);
     }
   }
 
@@ -270,7 +275,10 @@ class StoryDraft {
       const bool is_new = shapes.emplace(is_involved ? logged.node : NodeId{}, shape).second ||
                           (is_involved && logged.is_notable);
       if (is_new || logged.is_notable)
-        keep(&logged, !is_new ? 71 : logged.is_notable ? 86 : is_involved ? 72 : 52);
+        keep(&logged, !is_new             ? Relevance::repeated_notable_log_line
+                      : logged.is_notable ? Relevance::notable_log_line
+                      : is_involved       ? Relevance::involved_log_line
+                                          : Relevance::bystander_log_line);
       if (is_new && (logged.is_notable || (!is_about_history() && is_involved)))
         quotes.push_back(&logged);
     }
@@ -291,7 +299,7 @@ class StoryDraft {
     for (const EventId event : outcome_.deliveries) {
       const TraceRecord* arrival = log_.start_of(event);
       if (arrival == nullptr) continue;
-      keep(arrival, clash);
+      keep(arrival, Relevance::witness);
       const bool is_first = event == outcome_.deliveries.front();
       story.causes.push_back(line_at(
           *arrival,
@@ -332,15 +340,15 @@ class StoryDraft {
           each.name == name_of(SegmentKind::Data))
         last = &each;
     }
-    if (last != nullptr) keep(last, 90);
+    if (last != nullptr) keep(last, Relevance::direct_cause);
   }
 
   // Returns the sending of the answer that ended the operation, if the log has it.
   const TraceRecord* tell_answer(const TraceRecord& end, Story& story) {
-    keep(&end, clash);
+    keep(&end, Relevance::witness);
     const TraceRecord* arrival = log_.start_of(end.cause);
     if (arrival == nullptr || arrival->what != OccurrenceKind::received) return nullptr;
-    keep(arrival, 90);
+    keep(arrival, Relevance::direct_cause);
     if (scenario_.has_real_servers()) keep_last_bytes(*arrival);
     subjects_.nodes.insert(arrival->peer);
     const TraceRecord* answer = log_.sending(arrival->message);
@@ -405,7 +413,7 @@ class StoryDraft {
                                       names_.of(answer.node), term, to_brief_text(elected->at))));
       return;
     }
-    keep(elected, 90);
+    keep(elected, Relevance::direct_cause);
     subjects_.nodes.insert(elected->node);
     const TraceRecord* known = log_.shown_before(answer, elected->node);
     story.causes.push_back(
@@ -426,9 +434,9 @@ class StoryDraft {
     return logged.fact ? fact_text(*logged.fact) : "failed the assertion \"" + logged.name + "\"";
   }
 
-  void keep(const TraceRecord* logged, int weight) {
-    int& known = weights_[logged->number];
-    known = std::max(known, weight);
+  void keep(const TraceRecord* logged, Relevance relevance) {
+    Relevance& known = candidates_.try_emplace(logged->number, relevance).first->second;
+    known = std::max(known, relevance);
   }
 
   // Gives weight to the facts that share a subject with the violation.
@@ -446,7 +454,7 @@ class StoryDraft {
         last_index[logged.node] = appended->index.value;
         // The preceding entry shows which log an entry continues.
         if (involved && !concerns && subjects_.entries.contains(appended->index.value + 1)) {
-          keep(&logged, 55);
+          keep(&logged, Relevance::preceding_entry);
         }
       } else if (const auto* truncated = logged.fact->get_if<Truncated>()) {
         concerns = crosses(truncated->last_kept.value, last_index[logged.node]);
@@ -462,13 +470,13 @@ class StoryDraft {
       if (const auto* begun = logged.fact->get_if<Invoked>(); begun != nullptr && concerns) {
         subjects_.add(begun->request);
       }
-      if (is_named_operation(logged)) keep(&logged, 95);
+      if (is_named_operation(logged)) keep(&logged, Relevance::named_operation);
       if (!concerns || stated_at_first_boot(logged)) continue;
-      keep(&logged, involved ? 70 : 50);
+      keep(&logged, involved ? Relevance::involved_fact : Relevance::bystander_fact);
       // The message that caused a truncation usually explains it.
       const TraceRecord* start = log_.start_of(logged.cause);
       if (involved && start != nullptr && logged.fact->is<Truncated>()) {
-        keep(start, 60);
+        keep(start, Relevance::truncation_trigger);
       }
       if (start != nullptr && (logged.fact->kind().is_vote || logged.fact->is<Truncated>())) {
         with_state_.insert(start->number);
@@ -502,7 +510,7 @@ class StoryDraft {
 
   // Gives weight to the crashes, pauses and disk faults of the nodes involved.
   void weigh_node_faults(Story& story) {
-    begin_ = weights_.empty() ? violation_.at : log_[weights_.begin()->first].at;
+    begin_ = candidates_.empty() ? violation_.at : log_[candidates_.begin()->first].at;
     for (const TraceRecord& logged : log_.all()) {
       if (logged.at > violation_.at) break;
       const bool reboot =
@@ -515,10 +523,10 @@ class StoryDraft {
       const bool changed_files = logged.what == OccurrenceKind::crashed && !logged.name.empty();
       const bool lasts = changed_files || logged.what == OccurrenceKind::damaged;
       if ((logged.at < begin_ && !lasts) || !subjects_.nodes.contains(logged.node)) {
-        if (is_about_history()) keep(&logged, 60);
+        if (is_about_history()) keep(&logged, Relevance::distant_fault);
         continue;
       }
-      keep(&logged, &logged == trail_.crash ? 90 : 80);
+      keep(&logged, &logged == trail_.crash ? Relevance::direct_cause : Relevance::involved_fault);
       // The last crashes before a wrong answer matter most.
       if (story.losses.size() >= max_losses && (shows_steps_ || scenario_.has_real_servers()))
         story.losses.erase(story.losses.begin());
@@ -640,8 +648,8 @@ class StoryDraft {
 
   void choose(Story& story) {
     // Among equal weights, prefer the events closest to the violation.
-    std::vector<std::pair<int, std::uint64_t>> ranked;
-    for (const auto& [number, weight] : weights_) ranked.emplace_back(weight, number);
+    std::vector<std::pair<Relevance, std::uint64_t>> ranked;
+    for (const auto& [number, relevance] : candidates_) ranked.emplace_back(relevance, number);
     std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
     std::vector<StoryRow> faults = fault_rows();
     const std::size_t room = StoryBuilder::max_rows - faults.size();
@@ -650,7 +658,7 @@ class StoryDraft {
       ranked.resize(room);
     }
     std::set<std::uint64_t> chosen;
-    for (const auto& [weight, number] : ranked) chosen.insert(number);
+    for (const auto& [relevance, number] : ranked) chosen.insert(number);
     auto fault = faults.begin();
     for (const std::uint64_t number : chosen) {
       const TraceRecord& logged = log_[number];
@@ -659,7 +667,7 @@ class StoryDraft {
         story.rows.push_back(std::move(*fault));
       }
       story.rows.push_back({logged.at, names_.of(logged.node), what(logged), logged.event,
-                            logged.cause, weights_[number] == clash,
+                            logged.cause, candidates_[number] == Relevance::witness,
                             std::string(logged.fact ? logged.fact->name() : name_of(logged.what)),
                             logged.fact && is_named_operation(logged), detail(logged)});
       if (repeats_.contains(number)) {
@@ -696,8 +704,8 @@ class StoryDraft {
   Property property_;
   Subjects subjects_;
   std::vector<const TraceRecord*> witnesses_;
-  std::map<std::uint64_t, int> weights_;  // by position in the log
-  std::set<std::uint64_t> with_state_;    // arrivals whose meaning depends on what the node knew
+  std::map<std::uint64_t, Relevance> candidates_;  // by position in the log
+  std::set<std::uint64_t> with_state_;  // arrivals whose meaning depends on what the node knew
   std::map<std::uint64_t, std::uint64_t> repeats_;  // see StallStory::Row
   std::vector<EventId> last_steps_;  // of the witnesses, or of the answers that conflict
   bool shows_steps_ = false;

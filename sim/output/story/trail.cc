@@ -227,14 +227,15 @@ Trail follow_update(const Scenario& scenario, const EventLog& log, RequestId upd
   return {};
 }
 
-std::map<std::uint64_t, int> weigh_past(const EventLog& log, const std::vector<EventId>& steps,
-                                        const Names& names) {
+std::map<std::uint64_t, Relevance> weigh_past(const EventLog& log,
+                                              const std::vector<EventId>& steps,
+                                              const Names& names) {
   constexpr std::size_t enough = 2000;
-  std::map<std::uint64_t, int> weights;
+  std::map<std::uint64_t, Relevance> candidates;
   std::set<EventId> needed(steps.begin(), steps.end());
   std::map<std::pair<NodeId, std::string>, std::uint64_t> arrivals;
   std::set<NodeId> involved;  // have a later step that is needed
-  for (auto each = log.all().rbegin(); each != log.all().rend() && weights.size() < enough;
+  for (auto each = log.all().rbegin(); each != log.all().rend() && candidates.size() < enough;
        ++each) {
     if (!begins_step(*each) || names.is_client(each->node)) continue;
     if (needed.contains(each->event)) involved.insert(each->node);
@@ -245,17 +246,17 @@ std::map<std::uint64_t, int> weigh_past(const EventLog& log, const std::vector<E
     if (change.text.empty() && each->message != 0) {
       const auto [later, is_new] =
           arrivals.try_emplace({each->node, each->name + each->json}, each->number);
-      if (!is_new) weights.erase(std::exchange(later->second, each->number));
+      if (!is_new) candidates.erase(std::exchange(later->second, each->number));
     }
     if (change.is_turn) {
-      weights[each->number] = 75;
+      candidates[each->number] = Relevance::state_transition;
     } else if (log.written_by(each->event) != nullptr) {
-      weights[each->number] = 65;
+      candidates[each->number] = Relevance::writing_step;
     } else if (!change.text.empty()) {
-      weights[each->number] = 62;
+      candidates[each->number] = Relevance::counting_step;
     }
   }
-  return weights;
+  return candidates;
 }
 
 std::string trigger_text(const TraceRecord& start, const Names& names) {

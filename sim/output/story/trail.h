@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/output/story/relevance.h"
 #include "sim/output/story/story.h"
 
 namespace ballast {
@@ -24,8 +25,9 @@ Trail follow_update(const Scenario& scenario, const EventLog& log, RequestId upd
 
 // Weighs the servers' steps that could have influenced those given, and that changed a state or
 // wrote a record. A change of role matters more than a counter that grows.
-std::map<std::uint64_t, int> weigh_past(const EventLog& log, const std::vector<EventId>& steps,
-                                        const Names& names);
+std::map<std::uint64_t, Relevance> weigh_past(const EventLog& log,
+                                              const std::vector<EventId>& steps,
+                                              const Names& names);
 
 // "on receiving Vote (term 2) from n3", "when its timer \"election\" fired"
 std::string trigger_text(const TraceRecord& start, const Names& names);
