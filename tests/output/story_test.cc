@@ -41,7 +41,7 @@ TEST_CASE("a forgotten vote is seen: two votes, the crash between them, and noth
   CHECK(told.story.property == "vote_once_per_term");
   CHECK(says(told, "A node votes for one candidate in a term"));
   const auto clashing = std::count_if(told.story.rows.begin(), told.story.rows.end(),
-                                      [](const StoryRow& row) { return row.clashes; });
+                                      [](const StoryRow& row) { return row.is_witness; });
   CHECK(clashing == 2);
   CHECK(says(told, "n3 voted for n1 in term 1 at"));
   CHECK(says(told, "n3 voted for n2 in term 1 at"));
@@ -62,7 +62,9 @@ TEST_CASE("a fact that stories usually leave out is told if it is the one that c
   while (run(scenario).violations.empty()) REQUIRE(++scenario.seed < 100);
   const Told told = tell(scenario);
   REQUIRE(told.story.property == "commit_monotonic");
-  const auto clashes = [](const StoryRow& row) { return row.clashes && row.kind == "committed"; };
+  const auto clashes = [](const StoryRow& row) {
+    return row.is_witness && row.kind == "committed";
+  };
   CHECK(std::count_if(told.story.rows.begin(), told.story.rows.end(), clashes) == 2);
 }
 
@@ -76,11 +78,11 @@ TEST_CASE("every planted mistake in reach tells a story of clashing facts, in or
     const std::vector<StoryRow>& rows = told.story.rows;
     CHECK(rows.size() >= 5);
     CHECK(rows.size() <= StoryBuilder::max_rows);
-    CHECK(std::any_of(rows.begin(), rows.end(), [](const StoryRow& r) { return r.clashes; }));
+    CHECK(std::any_of(rows.begin(), rows.end(), [](const StoryRow& r) { return r.is_witness; }));
     CHECK(std::is_sorted(rows.begin(), rows.end(),
                          [](const StoryRow& a, const StoryRow& b) { return a.event < b.event; }));
     CHECK_FALSE(told.story.causes.empty());
-    CHECK_FALSE(told.story.states.empty());
+    CHECK_FALSE(told.story.final_states.empty());
     CHECK(in_short(told.story).size() <= 10);
   }
 }
@@ -116,7 +118,7 @@ TEST_CASE("a story shows violations of checks that the scenario did not name" * 
   const Scenario scenario = shipped("bugs/paxos_no_ballots.json", {R"(check=["agreement"])"});
   const Told told = tell(scenario);
   CHECK(told.story.property == "agreement");
-  const auto& before = told.story.before;
+  const auto& before = told.story.earlier_violations;
   CHECK(std::any_of(before.begin(), before.end(), [](const StoryLine& line) {
     return line.text.starts_with("one_value_per_ballot at ");
   }));

@@ -25,11 +25,11 @@ void write_story_lines(JsonWriter& w, std::string_view key, const std::vector<St
 void write_story(JsonWriter& w, const Story& story) {
   w.begin_object().member("property", story.property).member("summary", story.summary);
   w.member("source", story.source).member("sentence", story.sentence).member("time", story.at.ns);
-  w.member("event", story.event.value).member("left_out", story.left_out);
-  w.member("entry", story.entry).member("explanation", story.explanation);
-  write_story_lines(w, "before", story.before);
+  w.member("event", story.event.value).member("left_out", story.rows_left_out);
+  w.member("entry", story.disputed_entry).member("explanation", story.explanation);
+  write_story_lines(w, "before", story.earlier_violations);
   write_story_lines(w, "causes", story.causes);
-  write_story_lines(w, "losses", story.losses);
+  write_story_lines(w, "losses", story.crashes);
   w.key("rows").begin_array();
   for (const StoryRow& row : story.rows) {
     w.begin_object()
@@ -37,7 +37,7 @@ void write_story(JsonWriter& w, const Story& story) {
         .member("detail", row.detail)
         .member("time", row.at.ns);
     w.member("event", row.event.value).member("node", row.node).member("kind", row.kind);
-    w.member("clashes", row.clashes).member("named", row.named).end_object();
+    w.member("clashes", row.is_witness).member("named", row.is_named_operation).end_object();
   }
   w.end_array().end_object();
 }

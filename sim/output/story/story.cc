@@ -80,14 +80,15 @@ class StoryDraft {
     subjects_.add(violation_.sentence.subjects());
     if (violation_.node) subjects_.nodes.insert(violation_.node);
     find_witnesses();
-    if (!subjects_.entries.empty()) story.entry = *subjects_.entries.begin();
+    if (!subjects_.entries.empty()) story.disputed_entry = *subjects_.entries.begin();
     for (const Violation& violation : log_.violations()) {
       if (violation.property == violation_.property || violation.event > violation_.event) continue;
-      if (story.before.size() == max_before) break;
-      story.before.push_back({violation.property + " at " + to_brief_text(violation.at) + ": " +
-                                  names_.brief(violation.sentence),
-                              violation.at, violation.event, violation.property,
-                              std::string(property_of(scenario_, violation.property).summary)});
+      if (story.earlier_violations.size() == max_before) break;
+      story.earlier_violations.push_back(
+          {violation.property + " at " + to_brief_text(violation.at) + ": " +
+               names_.brief(violation.sentence),
+           violation.at, violation.event, violation.property,
+           std::string(property_of(scenario_, violation.property).summary)});
       subjects_.add(violation.sentence.subjects());
       for (const EventId event : violation.witnesses) involve(event);
     }
@@ -105,14 +106,14 @@ class StoryDraft {
     if (scenario_.has_real_servers()) tell_logs(story);
     weigh_node_faults(story);
     if (scenario_.has_real_servers() && !outcome_.stall) {
-      std::ranges::move(std::exchange(story.losses, {}), std::back_inserter(story.causes));
+      std::ranges::move(std::exchange(story.crashes, {}), std::back_inserter(story.causes));
       std::ranges::stable_sort(story.causes, {}, &StoryLine::event);
     }
     for (const NodeId node : subjects_.nodes) {
-      if (story.states.size() == max_states || names_.is_client(node)) continue;
+      if (story.final_states.size() == max_states || names_.is_client(node)) continue;
       if (log_.state(node).empty()) continue;
       const std::string state = state_text(log_.state(node), names_, longest_final_state);
-      if (!state.empty()) story.states.push_back(names_.of(node) + ": " + state);
+      if (!state.empty()) story.final_states.push_back(names_.of(node) + ": " + state);
     }
     choose(story);
     return story;
@@ -285,7 +286,7 @@ class StoryDraft {
     std::ranges::stable_sort(quotes, {}, &TraceRecord::is_notable);
     quotes.erase(quotes.begin(), quotes.end() - std::min(std::ssize(quotes), max_quotes));
     std::ranges::stable_sort(quotes, {}, &TraceRecord::number);
-    story.quotes = quotes.size();
+    story.quote_count = quotes.size();
     for (const TraceRecord* each : quotes) {
       story.causes.push_back(line_at(*each, formatted("{} logged at {}: {}", names_.of(each->node),
                                                       to_brief_text(each->at), quote(each->name))));
@@ -528,25 +529,25 @@ class StoryDraft {
       }
       keep(&logged, &logged == trail_.crash ? Relevance::direct_cause : Relevance::involved_fault);
       // The last crashes before a wrong answer matter most.
-      if (story.losses.size() >= max_losses && (shows_steps_ || scenario_.has_real_servers()))
-        story.losses.erase(story.losses.begin());
-      if (story.losses.size() >= max_losses) continue;
+      if (story.crashes.size() >= max_losses && (shows_steps_ || scenario_.has_real_servers()))
+        story.crashes.erase(story.crashes.begin());
+      if (story.crashes.size() >= max_losses) continue;
       if (logged.what == OccurrenceKind::crashed)
-        story.losses.push_back(line_at(logged, loss(logged)));
+        story.crashes.push_back(line_at(logged, loss(logged)));
       if (reboot && !scenario_.has_real_servers()) {
         std::string state = state_text(logged.json, names_, longest_state);
         const TraceRecord* before = shows_steps_ ? log_.shown_before(logged, logged.node) : nullptr;
         if (before != nullptr && !state.empty() && before->state != logged.json)
           state += "; the crash changed " + state_change(before->state, logged.json, names_).text;
-        story.losses.push_back(line_at(
+        story.crashes.push_back(line_at(
             logged, formatted("{} started again at {}{}{}.", names_.of(logged.node),
                               to_brief_text(logged.at), state.empty() ? "" : " with ", state)));
       }
     }
     // The trail speaks of this crash, however many have followed it.
     if (const TraceRecord* crash = trail_.crash;
-        crash != nullptr && !story.losses.empty() && crash->at < story.losses.front().at)
-      story.losses.insert(story.losses.begin(), line_at(*crash, loss(*crash)));
+        crash != nullptr && !story.crashes.empty() && crash->at < story.crashes.front().at)
+      story.crashes.insert(story.crashes.begin(), line_at(*crash, loss(*crash)));
   }
 
   std::string loss(const TraceRecord& crash) const {
@@ -654,7 +655,7 @@ class StoryDraft {
     std::vector<StoryRow> faults = fault_rows();
     const std::size_t room = StoryBuilder::max_rows - faults.size();
     if (ranked.size() > room) {
-      story.left_out = ranked.size() - room;
+      story.rows_left_out = ranked.size() - room;
       ranked.resize(room);
     }
     std::set<std::uint64_t> chosen;

@@ -11,48 +11,64 @@
 
 namespace ballast {
 
+// One row of a story's timeline: an event at a node, or an injected fault.
 struct StoryRow {
   Time at;
-  std::string node;
-  std::string what;  // the main clause
+  std::string node = {};  // An injected fault has no node.
+  std::string what;       // The node is the subject of this clause: "was killed".
   EventId event;
-  EventId cause;               // the step or the sending from which it follows; 0 for none
-  bool clashes = false;        // the row is a witness
-  std::string kind = "fault";  // the name of the fact, or else of the OccurrenceKind
-  bool named = false;          // the row begins or ends an operation that the violation names
-  std::string detail = {};     // continues the main clause, with its own punctuation
+  // Identifies the step or the sending from which the event follows, or is 0.
+  EventId cause = {};
+  bool is_witness = false;
+  // Holds the name of the fact, or else of the OccurrenceKind.
+  std::string kind = "fault";
+  // Whether the row begins or ends an operation that the violation names.
+  bool is_named_operation = false;
+  // Continues `what`, and begins with its own punctuation: ", lost no record".
+  std::string detail = {};
 };
 
 // A sentence with its place in the run.
 struct StoryLine {
   std::string text;
   Time at;
-  EventId event;              // none if only the time is known
-  std::string property = {};  // of an earlier violation
-  std::string summary = {};   // that property as a sentence
+  EventId event;  // The event is 0 if only the time is known.
+  // Only the line of an earlier violation has these two. They mean the same as in Story.
+  std::string property = {};
+  std::string summary = {};
 };
 
 struct Story {
+  // These give the violated property's name, its meaning in one sentence, and where it is stated.
   std::string property;
-  std::string summary;      // the property as a sentence
-  std::string source;       // where it is stated
-  std::string sentence;     // the clash
-  std::string explanation;  // the exact argument, if the sentence only names an anomaly
+  std::string summary;
+  std::string source;
+  // The sentence says what conflicts. If it only names an anomaly of the history, the explanation
+  // has the exact argument.
+  std::string sentence;
+  std::string explanation;
   Time at;
-  EventId event;                    // none if it was found in the history of the whole run
-  std::vector<StoryLine> before;    // earlier violations of other properties
-  std::vector<StoryLine> causes;    // how each of the clashing facts came about
-  std::vector<StoryLine> losses;    // crashes of the nodes involved, and what they lost
-  std::vector<std::string> states;  // of the nodes involved, in the end
-  std::vector<StoryRow> rows;       // in the order of time
-  std::size_t quotes = 0;           // the causes that are lines of a server's log
-  std::uint64_t left_out = 0;       // rows that seemed to matter less
-  std::uint64_t entry = 0;          // the first log index or slot in dispute; 0 for none
+  // The event is 0 if the violation was found in the history of the whole run.
+  EventId event;
+  std::vector<StoryLine> earlier_violations;
+  // Tells how each of the conflicting facts came about.
+  std::vector<StoryLine> causes;
+  // Tells what the involved nodes lost in crashes, and with which state they restarted.
+  std::vector<StoryLine> crashes;
+  std::vector<std::string> final_states;
+  // The rows form the timeline, oldest first.
+  std::vector<StoryRow> rows;
+  // Counts those of the `causes` that quote the log of a real server.
+  std::size_t quote_count = 0;
+  std::uint64_t rows_left_out = 0;
+  // Holds the first log index or slot in dispute, or 0 if there is none.
+  std::uint64_t disputed_entry = 0;
 };
 
 // Listens to a run that ends in a violation and then tells its story.
 class StoryBuilder final : public Recorder {
  public:
+  // A longer timeline would miss fewer causes, but bury them among other events.
   static constexpr std::size_t max_rows = 40;
 
   explicit StoryBuilder(const Scenario& scenario) : scenario_(scenario), log_(scenario) {}
@@ -73,10 +89,11 @@ class StoryBuilder final : public Recorder {
 // Runs the scenario and tells the story of its violation, if it has one.
 std::optional<Story> story_of(const Scenario& scenario);
 
-// violation.md. `more` is put below the sentence that says what is violated.
+// Returns the text of violation.md. `more` is Markdown, and goes before the first section.
 std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more = {});
 
-// The same in at most `most` lines besides its quotes, for a terminal.
-std::vector<std::string> in_short(const Story& story, std::size_t most = 10);
+// Returns the first sentences of the story, for a terminal. Each quote from a log raises the limit
+// by one line.
+std::vector<std::string> in_short(const Story& story, std::size_t max_lines = 10);
 
 }  // namespace ballast

@@ -4,7 +4,7 @@
 namespace ballast {
 namespace {
 
-std::string list(std::string_view heading, const std::vector<std::string>& items) {
+std::string bullet_section(std::string_view heading, const std::vector<std::string>& items) {
   if (items.empty()) return {};
   std::string text = "\n## " + std::string(heading) + "\n\n";
   for (const std::string& item : items) text += "- " + markdown(item) + "\n";
@@ -16,21 +16,21 @@ void append_texts(std::vector<std::string>& texts, const std::vector<StoryLine>&
   for (const StoryLine& line : lines) texts.push_back(opening + line.text);
 }
 
-std::string table(const Story& story) {
+std::string timeline_section(const Story& story) {
   if (story.rows.empty()) return {};
   std::string text =
       "\n## Timeline\n\n"
       "Any facts that conflict are bold. The last column names the causing event.\n\n"
       "| time | node | what | event | cause |\n|--:|---|---|--:|--:|\n";
   for (const StoryRow& row : story.rows) {
-    const std::string mark = row.clashes ? "**" : "";
-    const bool own = row.cause == row.event || !row.cause;
-    text += "| " + to_brief_text(row.at) + " | " + markdown(row.node) + " | " + mark +
-            markdown(row.what + row.detail) + mark + " | " + with_commas(row.event.value) + " | " +
-            (own ? std::string() : with_commas(row.cause.value)) + " |\n";
+    const std::string emphasis = row.is_witness ? "**" : "";
+    const bool has_no_other_cause = row.cause == row.event || !row.cause;
+    text += "| " + to_brief_text(row.at) + " | " + markdown(row.node) + " | " + emphasis +
+            markdown(row.what + row.detail) + emphasis + " | " + with_commas(row.event.value) +
+            " | " + (has_no_other_cause ? std::string() : with_commas(row.cause.value)) + " |\n";
   }
-  if (story.left_out > 0) {
-    text += "\nLeft out: " + with_commas(story.left_out) + " more related events.\n";
+  if (story.rows_left_out > 0) {
+    text += "\nLeft out: " + with_commas(story.rows_left_out) + " more related events.\n";
   }
   return text;
 }
@@ -50,22 +50,22 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
   text += more;
   std::vector<std::string> causes;
   append_texts(causes, story.causes);
-  append_texts(causes, story.losses);
+  append_texts(causes, story.crashes);
   std::vector<std::string> before;
-  append_texts(before, story.before);
-  text += list("How it came about", causes);
-  text += list("Earlier violations of other properties", before);
-  text += table(story);
-  text += list("Final state of the nodes involved", story.states);
+  append_texts(before, story.earlier_violations);
+  text += bullet_section("How it came about", causes);
+  text += bullet_section("Earlier violations of other properties", before);
+  text += timeline_section(story);
+  text += bullet_section("Final state of the nodes involved", story.final_states);
   return text;
 }
 
-std::vector<std::string> in_short(const Story& story, std::size_t most) {
+std::vector<std::string> in_short(const Story& story, std::size_t max_lines) {
   std::vector<std::string> lines{story.sentence + "."};
-  append_texts(lines, story.before, "before: ");
+  append_texts(lines, story.earlier_violations, "before: ");
   append_texts(lines, story.causes);
-  append_texts(lines, story.losses);
-  if (lines.size() > most + story.quotes) lines.resize(most + story.quotes);
+  append_texts(lines, story.crashes);
+  if (lines.size() > max_lines + story.quote_count) lines.resize(max_lines + story.quote_count);
   return lines;
 }
 

@@ -13,7 +13,7 @@ void Subjects::add(Subject subject) {
   } else if (subject.is<Slot>()) {
     entries.insert(subject.number());
   } else if (!contains(subject)) {
-    others_.emplace(subject.number(), subject);
+    others_by_number_.emplace(subject.number(), subject);
   }
 }
 
@@ -29,7 +29,7 @@ void Subjects::add_witness(const Fact& fact) {
 bool Subjects::contains(Subject subject) const {
   if (subject.is<NodeId>()) return nodes.contains(as_node(subject));
   if (subject.is<Slot>()) return entries.contains(subject.number());
-  for (auto [at, end] = others_.equal_range(subject.number()); at != end; ++at) {
+  for (auto [at, end] = others_by_number_.equal_range(subject.number()); at != end; ++at) {
     if (at->second == subject) return true;
   }
   return false;

@@ -15,20 +15,22 @@ namespace ballast {
 class Subjects {
  public:
   std::set<NodeId> nodes;
-  std::set<std::uint64_t> entries;  // log indexes and slots
+  std::set<std::uint64_t> entries;  // An entry is a log index or a slot.
 
   void add(Subject subject);
   void add(const std::vector<Subject>& subjects);
+  // Adds the topics of the fact, and the subjects that its kind declares as related.
   void add_witness(const Fact& fact);
 
   bool contains(Subject subject) const;
   // Whether the fact belongs to a story with these subjects.
   bool concern(const Fact& fact) const;
-  // The same, but also for kinds of facts that stories usually leave out.
+  // Whether one of the fact's topics is a subject, or the fact has no topic. Unlike concern(), this
+  // ignores that some kinds of facts are always or never told.
   bool share_topic(const Fact& fact) const;
 
  private:
-  std::multimap<std::uint64_t, Subject> others_;  // by number
+  std::multimap<std::uint64_t, Subject> others_by_number_;
 };
 
 }  // namespace ballast
