@@ -10,7 +10,8 @@
 #include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/kernel/stream.h"
-#include "sim/output/story/stall_story.h"
+#include "sim/output/story/outages.h"
+#include "sim/output/story/stall_wording.h"
 #include "sim/output/story/subjects.h"
 #include "sim/output/story/trail.h"
 #include "sim/output/text/json_text.h"
@@ -157,10 +158,11 @@ class StoryDraft {
 
   // A stall has no clashing facts, and involves every server.
   void add_stall(Story& story) {
-    const StallStory stall = tell_stall(*outcome_.stall, violation_.at, log_, names_);
-    story.causes = stall.sentences;
+    const StallSelection stall = select_stall(*outcome_.stall, violation_.at, log_, names_);
+    story.causes =
+        word_stall(*outcome_.stall, stall, outages_at(log_.faults(), violation_.at), names_);
     if (violation_.at == outcome_.ended) story.event = violation_.event;
-    for (const StallStory::Row& row : stall.rows) {
+    for (const StallSelection::Row& row : stall.rows) {
       keep(row.event, row.relevance);
       if (row.repeats > 0) repeats_[row.event->number] = row.repeats;
     }
@@ -707,7 +709,7 @@ class StoryDraft {
   std::vector<const TraceRecord*> witnesses_;
   std::map<std::uint64_t, Relevance> candidates_;  // by position in the log
   std::set<std::uint64_t> with_state_;  // arrivals whose meaning depends on what the node knew
-  std::map<std::uint64_t, std::uint64_t> repeats_;  // see StallStory::Row
+  std::map<std::uint64_t, std::uint64_t> repeats_;  // see StallSelection::Row
   std::vector<EventId> last_steps_;  // of the witnesses, or of the answers that conflict
   bool shows_steps_ = false;
   Trail trail_;

@@ -1,0 +1,240 @@
+#include "sim/output/story/stall_selection.h"
+
+#include <algorithm>
+#include <map>
+#include <span>
+#include <tuple>
+
+namespace ballast {
+namespace {
+
+class StallSelector {
+ public:
+  StallSelector(const StallEvidence& stall, Time end, const EventLog& log, const Names& names)
+      : stall_(stall), log_(log), names_(names) {
+    for (const TraceRecord& event : log.all()) {
+      if (event.at <= end) events_.push_back(&event);
+    }
+  }
+
+  StallSelection select() {
+    if (const TraceRecord* invoked = oldest_unanswered();
+        invoked != nullptr && log_.knows_answers())
+      follow_request(*invoked);
+    find_most_dropped();
+    show_last_progress();
+    show_repetitions();
+    return std::move(selection_);
+  }
+
+ private:
+  using Attempt = StallSelection::Attempt;
+  using Wait = StallSelection::Wait;
+
+  // A client may have tried every server, and each server that is told takes a line.
+  static constexpr std::size_t max_servers = 3;
+  // Messages can cause each other forever, and each step that is followed competes for a row.
+  static constexpr std::size_t max_steps = 12;
+  // An event that recurs this often counts as part of a loop. A lower number would also promote
+  // ordinary retries, and a higher one would miss slow loops.
+  static constexpr std::uint64_t min_repeats_of_loop = 10;
+
+  void show(const TraceRecord* event, Relevance relevance) {
+    selection_.rows.push_back({event, relevance});
+  }
+
+  // Returns the invocation of the oldest request that is open, or that began and failed in the
+  // stall.
+  const TraceRecord* oldest_unanswered() const {
+    std::map<RequestId, const TraceRecord*> open;
+    for (const TraceRecord* event : events_) {
+      if (!names_.is_client(event->node)) continue;
+      if (event->what == OccurrenceKind::crashed) {
+        std::erase_if(open, [&](const auto& each) { return each.second->node == event->node; });
+      }
+      if (!event->fact) continue;
+      if (const auto* invoked = event->fact->get_if<Invoked>()) open[invoked->request] = event;
+      if (const auto* returned = event->fact->get_if<Returned>()) {
+        const TraceRecord* begun = open[returned->request];
+        if (returned->outcome != Completion::ok && begun != nullptr && begun->at >= stall_.since)
+          continue;
+        open.erase(returned->request);
+      }
+    }
+    const TraceRecord* oldest = nullptr;
+    for (const auto& [request, event] : open) {
+      if (oldest == nullptr || event->number < oldest->number) oldest = event;
+    }
+    return oldest;
+  }
+
+  // The exchange of one request between its client and one server.
+  struct Exchange {
+    const TraceRecord* last_sending = nullptr;
+    // Points to the first arrival since the server's last reply or crash.
+    const TraceRecord* held = nullptr;
+    const TraceRecord* last_reply = nullptr;
+  };
+
+  void follow_request(const TraceRecord& invoked) {
+    const RequestId request = invoked.fact->get<Invoked>().request;
+    const NodeId client = invoked.node;
+    std::map<NodeId, Exchange> exchanges;
+    for (const TraceRecord* event : events_) {
+      if (event->what == OccurrenceKind::crashed) exchanges[event->node].held = nullptr;
+      if (event->request != request) continue;
+      if (event->node == client && event->what == OccurrenceKind::sent) {
+        exchanges[event->peer].last_sending = event;
+        ++selection_.times_sent;
+      } else if (event->peer == client) {
+        Exchange& exchange = exchanges[event->node];
+        if (event->what == OccurrenceKind::sent) exchange = {exchange.last_sending, nullptr, event};
+        if (event->what == OccurrenceKind::received && exchange.held == nullptr)
+          exchange.held = event;
+      }
+    }
+    show(&invoked, Relevance::stalled_request);
+    selection_.oldest_request = &invoked;
+    // The servers that hold the request matter most, so they come first.
+    for (const bool holders : {true, false}) {
+      for (const auto& [server, exchange] : exchanges) {
+        if (exchange.last_sending == nullptr || (exchange.held != nullptr) != holders) continue;
+        if (selection_.attempts.size() == max_servers) return;
+        selection_.attempts.push_back(follow_attempt(server, exchange));
+      }
+    }
+  }
+
+  Attempt follow_attempt(NodeId server, const Exchange& exchange) {
+    if (exchange.held != nullptr) {
+      show(exchange.held, Relevance::stalled_request);
+      return {.kind = Attempt::Kind::held,
+              .server = server,
+              .record = exchange.held,
+              .wait = waits_for(*exchange.held)};
+    }
+    const Fate fate = fate_of(*exchange.last_sending);
+    if (const TraceRecord* reply = exchange.last_reply;
+        reply != nullptr && fate.dropped == nullptr) {
+      return {Attempt::Kind::replied, server, reply, fate_of(*reply).dropped};
+    }
+    if (fate.arrival != nullptr) return {Attempt::Kind::crashed, server, fate.arrival};
+    return {Attempt::Kind::undelivered, server, exchange.last_sending, fate.dropped};
+  }
+
+  // A message has arrived or was dropped. While it is in flight, both pointers are null.
+  struct Fate {
+    const TraceRecord* arrival = nullptr;
+    const TraceRecord* dropped = nullptr;
+  };
+  Fate fate_of(const TraceRecord& sending) const {
+    for (const TraceRecord* event : after(sending)) {
+      if (event->message != sending.message) continue;
+      if (event->what == OccurrenceKind::received) return {event, nullptr};
+      if (event->what == OccurrenceKind::dropped) return {nullptr, event};
+    }
+    return {};
+  }
+
+  std::span<const TraceRecord* const> after(const TraceRecord& event) const {
+    return std::span(events_).subspan(event.number - events_.front()->number + 1);
+  }
+
+  // Whether the node is writing and has not completed a flush since this event.
+  bool waits_for_disk(const TraceRecord& step) const {
+    const std::vector<NodeId>& flushing = stall_.flushing;
+    if (std::find(flushing.begin(), flushing.end(), step.node) == flushing.end()) return false;
+    for (const TraceRecord* event : after(step)) {
+      if (event->node == step.node && event->what == OccurrenceKind::flushed) return false;
+    }
+    return true;
+  }
+
+  // Follows the messages that an arrival caused, breadth first, until they reach a disk that does
+  // not flush or die out.
+  Wait waits_for(const TraceRecord& arrival) {
+    std::vector<const TraceRecord*> steps{&arrival};
+    const TraceRecord* lost = nullptr;
+    for (std::size_t i = 0; i < steps.size() && i < max_steps; ++i) {
+      const TraceRecord& step = *steps[i];
+      show(&step, Relevance::step_for_stalled_request);
+      if (waits_for_disk(step)) return {Wait::Kind::disk, &step};
+      for (const TraceRecord* event : after(step)) {
+        if (event->what != OccurrenceKind::sent || event->cause != step.event) continue;
+        const TraceRecord* next = fate_of(*event).arrival;
+        if (next != nullptr && !names_.is_client(next->node)) steps.push_back(next);
+        if (next == nullptr && lost == nullptr) lost = event;
+      }
+    }
+    if (lost != nullptr) return {Wait::Kind::lost_message, lost, fate_of(*lost).dropped};
+    if (steps.size() == 1) return {Wait::Kind::no_message};
+    if (steps.size() > max_steps) return {Wait::Kind::endless_exchange};
+    return {Wait::Kind::ended_exchange, steps.back()};
+  }
+
+  void find_most_dropped() {
+    std::map<std::tuple<NodeId, NodeId, std::string_view>, std::uint64_t> counts;
+    std::uint64_t highest_count = 1;  // A single drop is not reported.
+    for (const TraceRecord* event : events_) {
+      if (event->what != OccurrenceKind::dropped || event->at < stall_.since) continue;
+      const TraceRecord* sent = log_.sending(event->message);
+      if (sent == nullptr || names_.is_client(sent->node) || names_.is_client(sent->peer)) continue;
+      if (++counts[{sent->node, sent->peer, sent->name}] <= highest_count) continue;
+      selection_.times_dropped = ++highest_count;
+      selection_.most_dropped = sent;
+    }
+  }
+
+  // Shows the last answer, the last election, and each server's last fact before the stall.
+  void show_last_progress() {
+    std::map<NodeId, const TraceRecord*> last_fact;
+    const TraceRecord* answer = nullptr;
+    const TraceRecord* election = nullptr;
+    for (const TraceRecord* event : events_) {
+      if (!event->fact) continue;
+      const auto* returned = event->fact->get_if<Returned>();
+      if (returned != nullptr && returned->outcome == Completion::ok) answer = event;
+      if (event->fact->is<Elected>()) election = event;
+      if (event->at <= stall_.since && !names_.is_client(event->node))
+        last_fact[event->node] = event;
+    }
+    if (answer != nullptr) show(answer, Relevance::last_progress);
+    if (election != nullptr) show(election, Relevance::last_progress);
+    for (const auto& [node, event] : last_fact) show(event, Relevance::last_fact_before_stall);
+  }
+
+  // Shows the first fact, timer and message of each kind at each server during the stall, with the
+  // number of its repetitions.
+  void show_repetitions() {
+    std::map<std::tuple<NodeId, OccurrenceKind, std::string_view>, std::size_t> rows;
+    for (const TraceRecord* event : events_) {
+      if (event->at < stall_.since || names_.is_client(event->node) || event->request) continue;
+      if (!event->fact && event->what != OccurrenceKind::fired &&
+          event->what != OccurrenceKind::received)
+        continue;
+      const std::string_view kind = event->fact ? event->fact->name() : event->name;
+      const auto [row, is_new] =
+          rows.try_emplace({event->node, event->what, kind}, selection_.rows.size());
+      if (is_new) {
+        show(event, event->fact ? Relevance::first_fact_in_stall : Relevance::first_step_in_stall);
+      } else if (++selection_.rows[row->second].repeats == min_repeats_of_loop) {
+        selection_.rows[row->second].relevance = Relevance::loop_in_stall;
+      }
+    }
+  }
+
+  const StallEvidence& stall_;
+  const EventLog& log_;
+  const Names& names_;
+  std::vector<const TraceRecord*> events_;  // They end at the violation.
+  StallSelection selection_;
+};
+
+}  // namespace
+
+StallSelection select_stall(const StallEvidence& stall, Time end, const EventLog& log,
+                            const Names& names) {
+  return StallSelector(stall, end, log, names).select();
+}
+
+}  // namespace ballast
