@@ -58,7 +58,7 @@ enum class Relevance : std::uint8_t {
   earlier_witness,
   // A step follows from the arrival of the request that a stall leaves unanswered.
   step_for_stalled_request = earlier_witness,
-  // A real server logged a notable line; see TraceRecord::is_notable.
+  // A real server logged a notable line, which is one that the scenario has a pattern for.
   notable_log_line,
   // A step lies two messages before the step of a witness.
   cause_two_messages_back,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "sim/base/text.h"
 #include "sim/output/text/json_text.h"
 #include "sim/scenario/programs.h"
 
@@ -15,8 +14,10 @@ bool begins_step(const TraceRecord& logged) {
          logged.what == OccurrenceKind::booted;
 }
 
-// Returns the positions of the messages and records that change with the value of the update. This
-// needs no knowledge of their encoding. Returns nothing if the value changes the course of the run.
+// Returns the log positions of the update's carriers: the messages and records that hold its value.
+// To find them without knowing their encoding, a twin of the run writes another value, say 5 for 4.
+// Whatever differs between the two logs is a carrier. Returns nothing if the value changes the
+// course of the run.
 std::set<std::uint64_t> carriers_of(const Invoked& update, Scenario scenario, const EventLog& log,
                                     const TraceRecord& last) {
   // A value of as many digits leaves all sizes as they are.
@@ -24,9 +25,9 @@ std::set<std::uint64_t> carriers_of(const Invoked& update, Scenario scenario, co
   scenario.workload->substitution = {update.key, update.value, other};
   scenario.check.linearizable.reset();
   scenario.until = last.at - Time{} + Duration{1};
-  const std::unique_ptr<ProgramLog> dropped = programs().listen(scenario);
+  const std::unique_ptr<ProgramLog> discarded_output = programs().listen(scenario);
   EventLog twin(scenario);
-  run(scenario, {&twin});
+  run(scenario, {.recorder = &twin});
   if (twin.all().front().number > log.all().front().number ||
       twin.all().back().number < last.number)
     return {};
@@ -48,17 +49,15 @@ class UpdateTrail {
         update_(update),
         answer_(answer),
         reader_(answer.node),
-        it_(formatted("{} {}",
-                      update.operation == Operation::cas ? "the cas to" : name_of(update.operation),
-                      update.value)),
         carriers_(carriers_of(update, scenario, log, answer)) {}
 
-  Trail tell() {
-    for (const std::uint64_t number : carriers_) note(log_[number]);
-    tell_acknowledgement();
+  Trail follow() {
+    trail_.update = &update_;
+    for (const std::uint64_t number : carriers_) note_carrier(log_[number]);
+    find_acknowledgement();
     if (copies_.empty()) return {};
-    copies_.contains(reader_) ? tell_loss() : tell_absence();
-    tell_last_contact();
+    copies_.contains(reader_) ? explain_loss() : explain_absence();
+    find_last_contact();
     return std::move(trail_);
   }
 
@@ -66,33 +65,37 @@ class UpdateTrail {
   // The signs that a server had the update.
   struct Copy {
     const TraceRecord* arrival = nullptr;
-    const TraceRecord* record = nullptr;  // the first
-    const TraceRecord* last = nullptr;
+    const TraceRecord* first_write = nullptr;
+    const TraceRecord* last_carrier = nullptr;
   };
 
   // A request alone is no copy, because the server may turn it away.
-  void note(const TraceRecord& carrier) {
-    if (carrier.name == Request::name && begins_step(carrier)) requests_[carrier.node] = &carrier;
+  void note_carrier(const TraceRecord& carrier) {
+    if (carrier.name == Request::name && begins_step(carrier))
+      latest_requests_[carrier.node] = &carrier;
     if (names_.is_client(carrier.node) || (carrier.name == Request::name)) return;
     if (carrier.what == OccurrenceKind::dropped) return;
     if (carrier.what == OccurrenceKind::crashed) {
-      if (std::exchange(has_told_crash_, true)) return;
-      return say(carrier, {"{} crashed at {}, before its record of {} was durable.", carrier.node,
-                           carrier.at, it_});
+      if (std::exchange(has_crash_statement_, true)) return;
+      return add_statement(carrier, Statement::UpdateNotDurable{});
     }
     const TraceRecord* step = begins_step(carrier) ? &carrier : log_.start_of(carrier.cause);
     if (step == nullptr) return;
     Copy& copy = copies_[carrier.node];
-    const bool has_waited = !carriers_.contains(step->number) && requests_.contains(carrier.node);
-    if (copy.arrival == nullptr) show(copy.arrival = has_waited ? requests_[carrier.node] : step);
-    if (carrier.what == OccurrenceKind::persisted && copy.record == nullptr) {
-      copy.record = &carrier;
+    // A server may queue a request and act on it in a later step. The update still arrived with
+    // the request.
+    const bool has_waited =
+        !carriers_.contains(step->number) && latest_requests_.contains(carrier.node);
+    if (copy.arrival == nullptr)
+      show(copy.arrival = has_waited ? latest_requests_[carrier.node] : step);
+    if (carrier.what == OccurrenceKind::persisted && copy.first_write == nullptr) {
+      copy.first_write = &carrier;
       show(step);
     }
-    if (carrier.number < answer_.number) copy.last = &carrier;
+    if (carrier.number < answer_.number) copy.last_carrier = &carrier;
   }
 
-  void tell_acknowledgement() {
+  void find_acknowledgement() {
     const TraceRecord* ack = first_after(log_.all().front(), [&](const TraceRecord& each) {
       return each.what == OccurrenceKind::sent && each.name == Answer::name &&
              each.request == update_.request && each.response.outcome == Outcome::ok;
@@ -103,27 +106,23 @@ class UpdateTrail {
     std::vector<NodeId> reached, written;
     for (const auto& [node, copy] : copies_) {
       if (copy.arrival->number < ack->number) reached.push_back(node);
-      if (copy.record != nullptr && copy.record->number < ack->number) written.push_back(node);
+      if (copy.first_write != nullptr && copy.first_write->number < ack->number)
+        written.push_back(node);
     }
     if (reached.empty()) reached = {ack->node};
     show(step);
-    trail_.acknowledged = ack->event;
-    const std::string state = state_text(ack->state, names_);
-    say(*ack,
-        {"{} acknowledged {} at {} {}{}. By then it had reached {}{}, and {} had a record of it.",
-         ack->node, it_, ack->at, trigger_text(*step, names_),
-         state.empty() ? "" : ", with " + state, reached.size() == 1 ? "only " : "", reached,
-         written.empty() ? Sentence("nobody") : Sentence("{}", written)});
+    trail_.acknowledgement = ack->event;
+    add_statement(*ack, Statement::UpdateAcknowledged{
+                            .trigger = step, .reached = reached, .written_by = written});
   }
 
   // The update never reached the server that answered.
-  void tell_absence() {
-    if (const auto asked = requests_.find(reader_);
-        asked != requests_.end() && !names_.is_client(asked->second->peer)) {
+  void explain_absence() {
+    if (const auto asked = latest_requests_.find(reader_);
+        asked != latest_requests_.end() && !names_.is_client(asked->second->peer)) {
       const TraceRecord& arrival = *asked->second;
       show(&arrival);
-      return say(arrival, {"{} received {} from {} at {}, but wrote no record of it.", reader_, it_,
-                           arrival.peer, arrival.at});
+      return add_statement(arrival, Statement::UpdateIgnored{});
     }
     const TraceRecord* sent = nullptr;
     for (const std::uint64_t number : carriers_) {
@@ -131,41 +130,33 @@ class UpdateTrail {
       if (each.what == OccurrenceKind::sent && each.peer == reader_ && !names_.is_client(each.node))
         sent = &each;
     }
-    if (sent == nullptr)
-      return say(answer_, {"No server had sent {} to {} when it answered.", it_, reader_});
+    if (sent == nullptr) return add_statement(answer_, Statement::UpdateNeverSent{});
     const TraceRecord* drop = first_after(*sent, [&](const TraceRecord& each) {
       return each.what == OccurrenceKind::dropped && each.message == sent->message;
     });
-    say(*sent,
-        {"{} sent {} to {} at {} in {}, which {}.", sent->node, it_, reader_, sent->at, sent->name,
-         drop != nullptr ? Sentence("was dropped ({}); {} never got it", drop->reason, reader_)
-                         : Sentence("was still on its way when {} answered", reader_)});
+    add_statement(*sent, Statement::UpdateUndelivered{drop});
   }
 
   // The server that answered has had the update.
-  void tell_loss() {
+  void explain_loss() {
     const Copy& copy = copies_[reader_];
-    if (copy.last == nullptr) return;
-    const TraceRecord* crash = first_after(*copy.last, [&](const TraceRecord& each) {
+    if (copy.last_carrier == nullptr) return;
+    const TraceRecord* crash = first_after(*copy.last_carrier, [&](const TraceRecord& each) {
       return each.what == OccurrenceKind::crashed && each.node == reader_;
     });
-    Sentence text("{} got {} at {} {}", reader_, it_, copy.arrival->at,
-                  trigger_text(*copy.arrival, names_));
-    text += copy.record == nullptr
-                ? std::string(", and never wrote it to disk.")
-                : ", and at " + to_brief_text(copy.record->at) + " wrote " +
-                      records_text(copy.record->json, names_, Detail::full) + ".";
+    const TraceRecord* gone_after = nullptr;
     if (!carriers_.contains(answer_.number)) {
       trail_.crash = crash;
-      text += Sentence(" Nothing that {} sent or wrote after {}{} holds it.", reader_,
-                       crash == nullptr ? "" : "its crash at ",
-                       (crash == nullptr ? copy.last : crash)->at);
+      gone_after = crash == nullptr ? copy.last_carrier : crash;
     }
-    say(*copy.arrival, text);
+    add_statement(*copy.arrival,
+                  Statement::UpdateReceived{
+                      .reader = reader_, .write = copy.first_write, .gone_after = gone_after});
   }
 
-  // Tells on whose word the server that answered has taken its role, or else has answered.
-  void tell_last_contact() {
+  // Finds the last message from another server that caused a state transition of the reader. If
+  // there is none, such a message that triggered the answer takes its place.
+  void find_last_contact() {
     const TraceRecord* contact = nullptr;
     for (const TraceRecord& each : log_.all()) {
       if (each.event > answer_.cause) break;
@@ -181,15 +172,13 @@ class UpdateTrail {
     show(step);
     show(contact);
     const auto copy = copies_.find(sent->node);
-    const bool had_it = copy != copies_.end() && copy->second.arrival->number <= step->number;
-    const std::string change = state_change(contact->state, contact->state_after, names_).text;
-    say(*contact,
-        {"{} acted at {} {}{}. {} had sent that at {} {}, {} {}.", reader_, contact->at,
-         trigger_text(*contact, names_), change.empty() ? "" : ": " + change, sent->node, sent->at,
-         trigger_text(*step, names_), had_it ? "after it got" : "without having got", it_});
+    const bool had_update = copy != copies_.end() && copy->second.arrival->number <= step->number;
+    add_statement(*contact,
+                  Statement::LastContact{
+                      .sending = sent, .sender_trigger = step, .sender_had_update = had_update});
   }
 
-  // Searches up to the answer.
+  // Returns the first wanted record between `start` and the answer, or null.
   const TraceRecord* first_after(const TraceRecord& start, const auto& is_wanted) const {
     for (std::uint64_t i = start.number + 1; i < answer_.number; ++i) {
       if (is_wanted(log_[i])) return &log_[i];
@@ -197,20 +186,19 @@ class UpdateTrail {
     return nullptr;
   }
   void show(const TraceRecord* step) { trail_.steps.push_back(step); }
-  void say(const TraceRecord& place, const Sentence& sentence) {
-    trail_.sentences.push_back({names_.brief(sentence), place.at, place.event});
+  void add_statement(const TraceRecord& record, Statement::Content content) {
+    trail_.statements.push_back({&record, std::move(content)});
   }
 
   const EventLog& log_;
   Names names_;
   const Invoked& update_;
   const TraceRecord& answer_;
-  NodeId reader_;
-  std::string it_;  // "write 4"
+  NodeId reader_;  // This server gave the wrong answer.
   std::set<std::uint64_t> carriers_;
-  std::map<NodeId, const TraceRecord*> requests_;  // the latest arrival so far
+  std::map<NodeId, const TraceRecord*> latest_requests_;
   std::map<NodeId, Copy> copies_;
-  bool has_told_crash_ = false;
+  bool has_crash_statement_ = false;
   Trail trail_;
 };
 
@@ -222,21 +210,25 @@ Trail follow_update(const Scenario& scenario, const EventLog& log, RequestId upd
     const Invoked* begun = logged.fact ? logged.fact->get_if<Invoked>() : nullptr;
     if (begun != nullptr && begun->request == update && begun->value > 0 &&
         scenario.dialect() == nullptr)
-      return UpdateTrail(scenario, log, *begun, answer).tell();
+      return UpdateTrail(scenario, log, *begun, answer).follow();
   }
   return {};
 }
 
-std::map<std::uint64_t, Relevance> weigh_past(const EventLog& log,
-                                              const std::vector<EventId>& steps,
-                                              const Names& names) {
-  constexpr std::size_t enough = 2000;
+std::map<std::uint64_t, Relevance> rank_causal_past(const EventLog& log,
+                                                    const std::vector<EventId>& steps,
+                                                    const Names& names) {
+  // The search parses two states for each step. The limit bounds that work in a long run, at the
+  // price of missing older transitions.
+  constexpr std::size_t max_candidates = 2000;
   std::map<std::uint64_t, Relevance> candidates;
   std::set<EventId> needed(steps.begin(), steps.end());
   std::map<std::pair<NodeId, std::string>, std::uint64_t> arrivals;
-  std::set<NodeId> involved;  // have a later step that is needed
-  for (auto each = log.all().rbegin(); each != log.all().rend() && candidates.size() < enough;
-       ++each) {
+  // The search runs backwards. Once a step of a node is needed, all its earlier steps may have
+  // influenced it, and so may the steps that sent their messages.
+  std::set<NodeId> involved;
+  for (auto each = log.all().rbegin();
+       each != log.all().rend() && candidates.size() < max_candidates; ++each) {
     if (!begins_step(*each) || names.is_client(each->node)) continue;
     if (needed.contains(each->event)) involved.insert(each->node);
     if (!involved.contains(each->node)) continue;
@@ -257,34 +249,6 @@ std::map<std::uint64_t, Relevance> weigh_past(const EventLog& log,
     }
   }
   return candidates;
-}
-
-std::string trigger_text(const TraceRecord& start, const Names& names) {
-  if (start.what == OccurrenceKind::booted) return "when it started";
-  if (start.name == synced_message) return "on returning from fsync";
-  if (start.what == OccurrenceKind::received)
-    return formatted("on receiving {} from {}", message_text(start.name, start.json, names),
-                     names.of(start.peer));
-  return start.name == sleep_timer ? "when it woke from a sleep"
-                                   : formatted("when its timer \"{}\" fired", start.name);
-}
-
-std::string effects_text(const TraceRecord& start, const EventLog& log, const Names& names) {
-  std::vector<std::string> parts{state_change(start.state, start.state_after, names).text};
-  if (const TraceRecord* records = log.written_by(start.event))
-    parts.push_back("wrote " + records_text(records->json, names, Detail::full));
-  // A reply shows how the node has taken the message. Other messages have rows of their own.
-  for (std::uint64_t i = start.number; i <= log.all().back().number; ++i) {
-    const TraceRecord& each = log[i];
-    if (each.what != OccurrenceKind::sent || each.cause != start.event) continue;
-    if (each.peer == each.node || (each.peer != start.peer && !names.is_client(each.peer)))
-      continue;
-    parts.push_back("sent " + message_text(each.name, each.json, names) +
-                    (each.request ? "" : " back"));
-    if (parts.size() > 4) break;
-  }
-  const std::string text = joined(parts, "; ");
-  return text.empty() ? text : "; " + text;
 }
 
 }  // namespace ballast

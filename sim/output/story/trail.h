@@ -1,37 +1,39 @@
-// The story of nodes that state few facts, told from their messages, records and visible state.
+// Selects events for the story of nodes that state few facts. It uses their messages, their records
+// on disk and their visible state instead.
 #pragma once
 
 #include <map>
-#include <string>
 #include <vector>
 
+#include "sim/output/record/event_log.h"
 #include "sim/output/story/relevance.h"
-#include "sim/output/story/story.h"
+#include "sim/output/story/statement.h"
+#include "sim/output/text/names.h"
 
 namespace ballast {
 
+// The path of one update through the servers. All pointers point into the EventLog.
 struct Trail {
-  std::vector<StoryLine> sentences;
-  std::vector<const TraceRecord*> steps;  // of which they speak
-  EventId acknowledged;                   // the update; none if no sentence says so
-  const TraceRecord* crash = nullptr;     // the first after the last sign of the update
+  const Invoked* update = nullptr;
+  std::vector<Statement> statements;
+  // The timeline should show these steps, because the statements refer to them.
+  std::vector<const TraceRecord*> steps;
+  // The event is 0 if no statement tells of the update's acknowledgement.
+  EventId acknowledgement;
+  // After this crash, the answering server showed no sign of the update any more. It may be null.
+  const TraceRecord* crash = nullptr;
 };
 
-// Follows an update from its client through messages, records and crashes, and tells where it
-// parted from the `answer` that should have shown it. Repeats the run once, to see what carries the
-// update.
+// Follows an update from its client through messages, records and crashes, to find why the `answer`
+// does not show it. Repeats the run once, to see what carries the update. Returns an empty trail if
+// the update cannot be followed.
 Trail follow_update(const Scenario& scenario, const EventLog& log, RequestId update,
                     const TraceRecord& answer);
 
-// Weighs the servers' steps that could have influenced those given, and that changed a state or
-// wrote a record. A change of role matters more than a counter that grows.
-std::map<std::uint64_t, Relevance> weigh_past(const EventLog& log,
-                                              const std::vector<EventId>& steps,
-                                              const Names& names);
-
-// "on receiving Vote (term 2) from n3", "when its timer \"election\" fired"
-std::string trigger_text(const TraceRecord& start, const Names& names);
-// "; term 1 -> 2; wrote Vote (term 2); sent Vote (granted true) to n1"
-std::string effects_text(const TraceRecord& start, const EventLog& log, const Names& names);
+// Ranks the servers' steps that could have influenced the given ones, and that changed a state or
+// wrote a record. The keys are positions in the log.
+std::map<std::uint64_t, Relevance> rank_causal_past(const EventLog& log,
+                                                    const std::vector<EventId>& steps,
+                                                    const Names& names);
 
 }  // namespace ballast

@@ -1,0 +1,587 @@
+#include "sim/output/story/selection.h"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <map>
+
+#include "sim/base/sort.h"
+#include "sim/check/checks.h"
+#include "sim/kernel/stream.h"
+#include "sim/output/story/story.h"
+#include "sim/output/story/subjects.h"
+#include "sim/output/story/trail.h"
+
+namespace ballast {
+namespace {
+
+// A chain of causes goes back by one step for each of these levels. A longer chain would explain
+// more, but it has to fit into one sentence.
+constexpr std::array relevance_by_hop{Relevance::direct_cause, Relevance::cause_one_message_back,
+                                      Relevance::cause_two_messages_back};
+
+// Each of these takes a line of the summary in a terminal, so the limits trade completeness for a
+// summary that can be read at a glance.
+constexpr std::size_t max_crash_statements = 4;
+constexpr std::ptrdiff_t max_quotes = 5;
+constexpr std::size_t max_earlier_violations = 3;
+
+// Injected faults take their rows first. The limit leaves most of the timeline to the nodes.
+constexpr std::size_t max_fault_rows = 10;
+static_assert(max_fault_rows < StoryBuilder::max_rows);
+
+// Returns the kinds of facts that a property depends on, or nothing if any fact may matter.
+std::optional<FactSet> facts_of_property(const Scenario& scenario, std::string_view name) {
+  const CheckInfo* info = find_check(name);
+  if (info == nullptr) return std::nullopt;
+  return facts_of(*info, scenario.node_groups());
+}
+
+// Starts from the witnesses and widens the story in passes. A pass makes statements, and nominates
+// events for the timeline. It may also add subjects, which later passes then follow, so the order
+// of the passes matters.
+class StorySelector {
+ public:
+  StorySelector(const Scenario& scenario, const EventLog& log, const RunOutcome& outcome)
+      : scenario_(scenario),
+        names_(scenario),
+        log_(log),
+        outcome_(outcome),
+        violation_(outcome.violations.front()),
+        property_facts_(facts_of_property(scenario, violation_.property)) {
+    selection_.servers_are_opaque = scenario_.has_real_servers();
+  }
+
+  StorySelection select() {
+    if (!violation_.witnesses.empty()) selection_.event = violation_.event;
+    subjects_.add(violation_.sentence.subjects());
+    if (violation_.node) subjects_.nodes.insert(violation_.node);
+    find_witnesses();
+    if (!subjects_.entries.empty()) selection_.disputed_entry = *subjects_.entries.begin();
+    select_earlier_violations();
+    for (const TraceRecord* witness : witnesses_) {
+      selection_.causes.push_back({witness, follow_causes(*witness)});
+    }
+    if (outcome_.stall) {
+      add_stall();
+    } else {
+      select_deliveries();
+      select_answers();
+      nominate_facts();
+      if (!selection_.servers_are_opaque) nominate_steps();
+    }
+    if (selection_.servers_are_opaque) select_log_lines();
+    const Time story_start =
+        candidates_.empty() ? violation_.at : log_[candidates_.begin()->first].at;
+    select_node_faults(story_start);
+    if (selection_.servers_are_opaque && !outcome_.stall) {
+      // The quotes from the logs and the crashes between them are told as one sequence.
+      std::ranges::move(std::exchange(selection_.crashes, {}),
+                        std::back_inserter(selection_.causes));
+      sort_causes();
+    }
+    select_injected_faults(story_start);
+    select_rows();
+    selection_.involved_nodes = subjects_.nodes;
+    return std::move(selection_);
+  }
+
+ private:
+  // Makes the event a candidate for the timeline, or raises its relevance.
+  void nominate(const TraceRecord* logged, Relevance relevance) {
+    Relevance& known = candidates_.try_emplace(logged->number, relevance).first->second;
+    known = std::max(known, relevance);
+  }
+
+  void sort_causes() {
+    sort_by(selection_.causes, [](const Statement& cause) { return cause.record->event.value; });
+  }
+
+  // Finds the facts in the witness events that the property depends on. Among several in one event,
+  // it prefers those about the violation's subjects. An unrelated fact at which the violation
+  // merely came to light is not a witness.
+  void find_witnesses() {
+    const Subjects named = subjects_;
+    for (const EventId event : violation_.witnesses) {
+      const TraceRecord* last = nullptr;
+      std::vector<const TraceRecord*> fitting;
+      for (const TraceRecord* logged : log_.of(event)) {
+        if (logged->what == OccurrenceKind::assertion_failed) fitting.push_back(logged);
+        if (!logged->fact) continue;
+        if (property_facts_ && !property_facts_->contains(logged->fact->kind())) continue;
+        last = logged;
+        if (named.concern(*logged->fact)) fitting.push_back(logged);
+      }
+      const bool may_be_unrelated = event == violation_.witnesses.back() && !witnesses_.empty();
+      if (fitting.empty() && last != nullptr &&
+          (!may_be_unrelated || named.share_topic(*last->fact))) {
+        fitting.push_back(last);
+      }
+      for (const TraceRecord* logged : fitting) {
+        if (logged->fact) subjects_.add_witness(*logged->fact);
+        // If the violation names entries, a witness adds no others.
+        if (!named.entries.empty()) subjects_.entries = named.entries;
+        subjects_.nodes.insert(logged->node);
+        nominate(logged, Relevance::witness);
+      }
+      if (const TraceRecord* step = log_.start_of(event);
+          last == nullptr && fitting.empty() && step != nullptr && is_about_state()) {
+        fitting.push_back(step);
+        subjects_.nodes.insert(step->node);
+        nominate(step, Relevance::witness);
+      }
+      if (!fitting.empty()) witnesses_.push_back(fitting.back());
+    }
+  }
+
+  // A stall has no conflicting facts, and involves every server.
+  void add_stall() {
+    selection_.stall = select_stall(*outcome_.stall, violation_.at, log_, names_);
+    selection_.causes.clear();
+    if (violation_.at == outcome_.ended) selection_.event = violation_.event;
+    for (const StallSelection::Row& row : selection_.stall->rows) {
+      nominate(row.event, row.relevance);
+      if (row.repeats > 0) repeats_[row.event->number] = row.repeats;
+    }
+    for (NodeId node{1}; !names_.is_client(node); ++node.value) subjects_.nodes.insert(node);
+  }
+
+  // An early violation of one property often explains a later violation of another.
+  void select_earlier_violations() {
+    for (const Violation& violation : log_.violations()) {
+      if (violation.property == violation_.property || violation.event > violation_.event) continue;
+      if (selection_.earlier_violations.size() == max_earlier_violations) break;
+      selection_.earlier_violations.push_back(&violation);
+      subjects_.add(violation.sentence.subjects());
+      for (const EventId event : violation.witnesses) nominate_earlier_witness(event);
+    }
+  }
+
+  void nominate_earlier_witness(EventId event) {
+    for (const TraceRecord* logged : log_.of(event)) {
+      if (logged->fact && subjects_.concern(*logged->fact))
+        nominate(logged, Relevance::earlier_witness);
+    }
+  }
+
+  // Walks back from the step of a witness, each time to the step that sent the triggering message.
+  Statement::CausalChain follow_causes(const TraceRecord& witness) {
+    Statement::CausalChain chain;
+    EventId step = is_step_witness(witness) ? witness.event : witness.cause;
+    conflicting_steps_.push_back(step);
+    for (std::size_t hop = 0; hop < relevance_by_hop.size(); ++hop) {
+      const TraceRecord* trigger = log_.start_of(step);
+      if (trigger == nullptr) break;
+      nominate(trigger, relevance_by_hop[hop]);
+      if (hop == 0) rows_with_state_.insert(trigger->number);
+      chain.hops.push_back({trigger});
+      if (trigger->what != OccurrenceKind::received) break;
+      const TraceRecord* sending = log_.sending(trigger->message);
+      const bool is_last_hop = hop + 1 == relevance_by_hop.size();
+      if (sending == nullptr || is_last_hop || is_answer_of_service(*trigger)) break;
+      chain.hops.back().sending = sending;
+      step = sending->cause;
+    }
+    return chain;
+  }
+
+  // Whether a server has got the answer to a call of its own, as a lock service does from its
+  // store. The messages within the other group are then no part of the story.
+  bool is_answer_of_service(const TraceRecord& arrival) const {
+    if (arrival.name != Answer::name || names_.is_client(arrival.node)) return false;
+    std::uint32_t last_node = 0;
+    const auto holds = [&](const NodeGroup& group) {
+      return (last_node += group.count) >= arrival.node.value;
+    };
+    return !std::ranges::find_if(scenario_.groups, holds)->forwards();
+  }
+
+  // The checks of these properties also read the visible state, and their witnesses are then steps.
+  bool is_about_state() const {
+    return violation_.property == "election_safety" || violation_.property == "term_monotonic";
+  }
+
+  // Some servers state no facts, or only what they proposed and decided. Such facts do not say how
+  // a result came about, so the timeline then shows the steps of the servers.
+  void nominate_steps() {
+    std::set<NodeId> servers;
+    for (const EventId event : conflicting_steps_) {
+      if (const TraceRecord* step = log_.start_of(event)) servers.insert(step->node);
+    }
+    const FactSet results = facts<Proposed, Decided, CommandAccepted, Reconfigured>();
+    selection_.shows_steps =
+        !servers.empty() && std::ranges::none_of(log_.all(), [&](const TraceRecord& each) {
+          return each.fact && servers.contains(each.node) && !results.contains(each.fact->kind());
+        });
+    if (!selection_.shows_steps) return;
+    // The rows of the servers already name the requests and the answers.
+    std::erase_if(candidates_, [&](const auto& row) {
+      return names_.is_client(log_[row.first].node) && row.second < Relevance::named_operation;
+    });
+    for (const TraceRecord* step : trail_.steps) nominate(step, Relevance::trail_step);
+    for (const auto& [number, relevance] : rank_causal_past(log_, conflicting_steps_, names_)) {
+      nominate(&log_[number], relevance);
+      subjects_.nodes.insert(log_[number].node);
+    }
+    for (const EventId event : conflicting_steps_) {
+      if (const TraceRecord* step = log_.start_of(event)) nominate(step, Relevance::direct_cause);
+    }
+  }
+
+  // Returns the time of the earliest sentence that the story has so far.
+  Time first_time_told() const {
+    Time first = outcome_.stall ? outcome_.stall->since : violation_.at;
+    const auto include = [&](const TraceRecord* record) {
+      if (record != nullptr) first = std::min(first, record->at);
+    };
+    for (const Statement& cause : selection_.causes) include(cause.record);
+    if (const std::optional<StallSelection>& stall = selection_.stall) {
+      include(stall->oldest_request);
+      include(stall->most_dropped);
+      for (const StallSelection::Attempt& attempt : stall->attempts) include(attempt.record);
+    }
+    return first;
+  }
+
+  // A server may react to a cause only after its timeout, so the excerpt starts that much earlier.
+  Time start_of_log_excerpt() const {
+    const Time start = first_time_told() - inactivity_timeout_of(scenario_);
+    if (!outcome_.stall) return start;
+    // A stall often begins with a restart, so the excerpt includes the last start of a server.
+    for (auto each = log_.all().rbegin(); each != log_.all().rend(); ++each) {
+      if (each->what == OccurrenceKind::booted && !names_.is_client(each->node))
+        return std::min(start, each->at);
+    }
+    return start;
+  }
+
+  // Servers repeat themselves. Lines that differ only in their digits have the same "shape", and
+  // the first stands for all: once for each involved server, and once for all bystanders together.
+  // A notable line of an involved server always counts as new.
+  void select_log_lines() {
+    const Time since = start_of_log_excerpt();
+    std::set<std::pair<NodeId, std::string>> shapes;
+    std::vector<const TraceRecord*> quotes;
+    std::ptrdiff_t lines_at_abort = 0;
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;
+      if (logged.what != OccurrenceKind::logged || logged.at < since) continue;
+      // The violation already quotes why a server aborted. Its further lines are stack traces.
+      if (violation_.property == "assertion" && logged.at == violation_.at &&
+          ++lines_at_abort > max_quotes)
+        break;
+      std::string shape = logged.name;
+      std::erase_if(shape, [](char c) { return c >= '0' && c <= '9'; });
+      const bool is_involved = subjects_.nodes.contains(logged.node);
+      const bool is_new = shapes.emplace(is_involved ? logged.node : NodeId{}, shape).second ||
+                          (is_involved && logged.is_notable);
+      if (!is_new) {
+        if (logged.is_notable) nominate(&logged, Relevance::repeated_notable_log_line);
+      } else if (logged.is_notable) {
+        nominate(&logged, Relevance::notable_log_line);
+        quotes.push_back(&logged);
+      } else if (is_involved) {
+        nominate(&logged, Relevance::involved_log_line);
+        if (!is_about_history()) quotes.push_back(&logged);
+      } else {
+        nominate(&logged, Relevance::bystander_log_line);
+      }
+    }
+    select_quotes(std::move(quotes));
+  }
+
+  // Prefers notable lines, and then later ones.
+  void select_quotes(std::vector<const TraceRecord*> quotes) {
+    std::ranges::stable_sort(quotes, {}, &TraceRecord::is_notable);
+    quotes.erase(quotes.begin(), quotes.end() - std::min(std::ssize(quotes), max_quotes));
+    std::ranges::stable_sort(quotes, {}, &TraceRecord::number);
+    selection_.quote_count = quotes.size();
+    for (const TraceRecord* each : quotes) selection_.causes.push_back({each, Statement::Logged{}});
+  }
+
+  // Whether the violation is a history that is not linearizable.
+  bool is_about_history() const { return !outcome_.explanation.empty(); }
+
+  // If the violation needs a request that arrived twice, both arrivals are witnesses.
+  void select_deliveries() {
+    for (const EventId event : outcome_.deliveries) {
+      const TraceRecord* arrival = log_.start_of(event);
+      if (arrival == nullptr) continue;
+      nominate(arrival, Relevance::witness);
+      const bool is_first = event == outcome_.deliveries.front();
+      selection_.causes.push_back({arrival, Statement::Delivered{.is_first = is_first}});
+    }
+  }
+
+  // For a verdict on the history, finds which nodes answered the operations that conflict.
+  void select_answers() {
+    if (!violation_.witnesses.empty() || !names_.is_client(violation_.node)) return;
+    const TraceRecord* last = log_.returned(violation_.node, violation_.at);
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;
+      const bool named = logged.fact && logged.fact->is<Returned>() && is_named_operation(logged);
+      if (!named && &logged != last) continue;
+      const TraceRecord* answer = select_answer(logged);
+      if (answer == nullptr || &logged != last) continue;
+      add_trail(*answer);
+      select_leader(*answer);
+    }
+  }
+
+  // Adds what became of the update that the wrong answer has missed. The statement of that answer
+  // is the last so far, and stays behind those of the trail that share its event.
+  void add_trail(const TraceRecord& answer) {
+    if (outcome_.update && outcome_.deliveries.empty())
+      trail_ = follow_update(scenario_, log_, *outcome_.update, answer);
+    selection_.followed_update = trail_.update;
+    std::vector<Statement>& causes = selection_.causes;
+    // The trail has a fuller statement about the acknowledgement.
+    std::erase_if(causes, [&](const Statement& cause) {
+      return cause.record->event == trail_.acknowledgement && cause.record->event != answer.event;
+    });
+    causes.insert(causes.end() - 1, trail_.statements.begin(), trail_.statements.end());
+    sort_causes();
+  }
+
+  // An HTTP answer may end with its connection. Its bytes have then come in an earlier segment.
+  void nominate_last_bytes(const TraceRecord& arrival) {
+    const TraceRecord* last = nullptr;
+    for (const TraceRecord& each : log_.all()) {
+      if (each.number <= arrival.number && each.what == OccurrenceKind::received &&
+          each.node == arrival.node && each.peer == arrival.peer &&
+          each.name == name_of(SegmentKind::Data))
+        last = &each;
+    }
+    if (last != nullptr) nominate(last, Relevance::direct_cause);
+  }
+
+  // Returns the sending of the answer that ended the operation, if the log has it.
+  const TraceRecord* select_answer(const TraceRecord& end) {
+    nominate(&end, Relevance::witness);
+    const TraceRecord* arrival = log_.start_of(end.cause);
+    if (arrival == nullptr || arrival->what != OccurrenceKind::received) return nullptr;
+    nominate(arrival, Relevance::direct_cause);
+    if (selection_.servers_are_opaque) nominate_last_bytes(*arrival);
+    subjects_.nodes.insert(arrival->peer);
+    const TraceRecord* answer = log_.sending(arrival->message);
+    if (answer == nullptr) return nullptr;
+    const RequestId request = end.fact->get<Returned>().request;
+    // A proxy passes on the answer of a server behind it, and so does a client's own program.
+    while (const TraceRecord* step = log_.start_of(answer->cause)) {
+      const bool is_passed_on = names_.is_client(answer->node) ||
+                                (step->name == Answer::name && step->request == request);
+      const TraceRecord* original = log_.sending(step->message);
+      if (!is_passed_on || original == nullptr) break;
+      answer = original;
+    }
+    subjects_.nodes.insert(answer->node);
+    conflicting_steps_.push_back(answer->cause);
+    selection_.causes.push_back({answer, Statement::Answered{request}});
+    return answer;
+  }
+
+  // Finds who led when the answer was sent, and what that leader knew.
+  void select_leader(const TraceRecord& answer) {
+    const Tenure* tenure = outcome_.leaders.latest_election(answer.node, answer.event);
+    if (tenure == nullptr) return;
+    const TraceRecord* elected = nullptr;
+    for (const TraceRecord* each : log_.of(tenure->election)) {
+      if (each->fact && each->fact->is<Elected>()) elected = each;
+    }
+    if (elected == nullptr) return;
+    const std::uint64_t term = tenure->term.round;
+    Statement::Led led{.term = term, .has_answered = elected->node == answer.node};
+    if (!led.has_answered) {
+      nominate(elected, Relevance::direct_cause);
+      subjects_.nodes.insert(elected->node);
+      led.last_state = log_.shown_before(answer, elected->node);
+    }
+    selection_.causes.push_back({elected, led});
+  }
+
+  // Nominates the facts that share a subject with the violation. A truncation, a snapshot or a
+  // commit names one index but covers a range: a commit index that moves from 3 to 8 concerns a
+  // story about entry 5.
+  void nominate_facts() {
+    std::map<NodeId, std::uint64_t> last_index;
+    std::map<NodeId, std::uint64_t> committed;
+    std::map<NodeId, std::uint64_t> snapshots;
+    for (const TraceRecord& logged : log_.all()) {
+      // A history is judged when the run is over, so the log may go on after the violation.
+      if (logged.at > violation_.at) break;
+      if (logged.what == OccurrenceKind::crashed) committed[logged.node] = 0;
+      if (!logged.fact) continue;
+      const bool involved = subjects_.nodes.contains(logged.node);
+      bool concerns = subjects_.concern(*logged.fact);
+      if (const auto* appended = logged.fact->get_if<Appended>()) {
+        last_index[logged.node] = appended->index.value;
+        // The preceding entry shows which log an entry continues.
+        if (involved && !concerns && subjects_.entries.contains(appended->index.value + 1)) {
+          nominate(&logged, Relevance::preceding_entry);
+        }
+      } else if (const auto* truncated = logged.fact->get_if<Truncated>()) {
+        concerns = covers_disputed_entry(truncated->last_kept.value, last_index[logged.node]);
+        last_index[logged.node] = truncated->last_kept.value;
+      } else if (const auto* taken = logged.fact->get_if<SnapshotTaken>()) {
+        concerns = covers_disputed_entry(snapshots[logged.node], taken->index.value);
+        snapshots[logged.node] = taken->index.value;
+      } else if (const auto* now = logged.fact->get_if<Committed>()) {
+        concerns = covers_disputed_entry(committed[logged.node], now->index.value);
+        committed[logged.node] = now->index.value;
+      }
+      // Returned does not name the key, so it is matched by its request.
+      if (const auto* begun = logged.fact->get_if<Invoked>(); begun != nullptr && concerns) {
+        subjects_.add(begun->request);
+      }
+      if (is_named_operation(logged)) nominate(&logged, Relevance::named_operation);
+      if (!concerns || stated_at_first_boot(logged)) continue;
+      nominate(&logged, involved ? Relevance::involved_fact : Relevance::bystander_fact);
+      // The message that caused a truncation usually explains it.
+      const TraceRecord* start = log_.start_of(logged.cause);
+      if (involved && start != nullptr && logged.fact->is<Truncated>()) {
+        nominate(start, Relevance::truncation_trigger);
+      }
+      if (start != nullptr && (logged.fact->kind().is_vote || logged.fact->is<Truncated>())) {
+        rows_with_state_.insert(start->number);
+      }
+    }
+  }
+
+  // Whether this event begins or ends an operation that the violation names. A few operations
+  // explain a wrong answer, while its register may have thousands.
+  bool is_named_operation(const TraceRecord& logged) const {
+    if (!violation_.witnesses.empty()) return false;
+    if (const auto* begun = logged.fact->get_if<Invoked>()) {
+      return violation_.sentence.mentions(begun->request);
+    }
+    const auto* ended = logged.fact->get_if<Returned>();
+    return ended != nullptr && violation_.sentence.mentions(ended->request);
+  }
+
+  // Facts of the first boot only describe the setup, such as a balancer's weights.
+  bool stated_at_first_boot(const TraceRecord& logged) const {
+    const TraceRecord* start = log_.start_of(logged.cause);
+    return start != nullptr && start->what == OccurrenceKind::booted &&
+           start->incarnation == Incarnation{1};
+  }
+
+  // Whether an entry that the story is about lies above `low` and not above `high`.
+  bool covers_disputed_entry(std::uint64_t low, std::uint64_t high) const {
+    const auto next = subjects_.entries.upper_bound(low);
+    return next != subjects_.entries.end() && *next <= high;
+  }
+
+  // Nominates the crashes, pauses and disk faults of the nodes involved.
+  void select_node_faults(Time story_start) {
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at > violation_.at) break;
+      const bool reboot =
+          logged.what == OccurrenceKind::booted && logged.incarnation > Incarnation{1};
+      const bool is_fault =
+          logged.what == OccurrenceKind::crashed || logged.what == OccurrenceKind::paused ||
+          logged.what == OccurrenceKind::damaged || logged.what == OccurrenceKind::refused;
+      if (!is_fault && !reboot) continue;
+      // Damage to a file may show at any later time.
+      const bool changed_files = logged.what == OccurrenceKind::crashed && !logged.name.empty();
+      const bool lasts = changed_files || logged.what == OccurrenceKind::damaged;
+      if ((logged.at < story_start && !lasts) || !subjects_.nodes.contains(logged.node)) {
+        // A wrong answer points at no cause: any earlier fault of any node may have led to it.
+        if (is_about_history()) nominate(&logged, Relevance::distant_fault);
+        continue;
+      }
+      nominate(&logged,
+               &logged == trail_.crash ? Relevance::direct_cause : Relevance::involved_fault);
+      add_crash_statement(logged);
+    }
+    // The trail speaks of this crash, however many have followed it.
+    if (const TraceRecord* crash = trail_.crash; crash != nullptr && !selection_.crashes.empty() &&
+                                                 crash->at < selection_.crashes.front().record->at)
+      selection_.crashes.insert(selection_.crashes.begin(), Statement{crash, Statement::Crashed{}});
+  }
+
+  // Takes any fault or restart of an involved node, but only crashes and restarts get a statement.
+  void add_crash_statement(const TraceRecord& logged) {
+    std::vector<Statement>& crashes = selection_.crashes;
+    if (crashes.size() >= max_crash_statements) {
+      // A story that is told by facts keeps its first crashes. In the others, the last crashes
+      // before the violation matter most.
+      if (!selection_.shows_steps && !selection_.servers_are_opaque) return;
+      crashes.erase(crashes.begin());
+    }
+    if (logged.what == OccurrenceKind::crashed) {
+      crashes.push_back({&logged, Statement::Crashed{}});
+    } else if (logged.what == OccurrenceKind::booted && !selection_.servers_are_opaque) {
+      const TraceRecord* before =
+          selection_.shows_steps ? log_.shown_before(logged, logged.node) : nullptr;
+      crashes.push_back({&logged, Statement::Restarted{before}});
+    }
+  }
+
+  // Selects the last faults that had not ended when the story starts, or for a wrong answer the
+  // last of all. Crashes and pauses have rows at their nodes instead.
+  void select_injected_faults(Time story_start) {
+    std::vector<const Fault*>& faults = selection_.faults;
+    for (const FiredFault& each : outcome_.faults) {
+      const Fault& fault = each.fault;
+      if (!each.fired || fault.action.is<Crash>() || fault.action.is<Pause>()) {
+        continue;
+      }
+      const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
+      if (end < story_start && !is_about_history()) continue;
+      faults.push_back(&fault);
+    }
+    if (faults.size() > max_fault_rows) faults.erase(faults.begin(), faults.end() - max_fault_rows);
+  }
+
+  // Fills the rows that the injected faults leave with the most relevant candidates.
+  void select_rows() {
+    // Within a level of relevance, later events win, because they are closer to the violation.
+    std::vector<std::pair<Relevance, std::uint64_t>> ranked;
+    for (const auto& [number, relevance] : candidates_) ranked.emplace_back(relevance, number);
+    std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
+    const std::size_t room = StoryBuilder::max_rows - selection_.faults.size();
+    if (ranked.size() > room) {
+      selection_.rows_left_out = ranked.size() - room;
+      ranked.resize(room);
+    }
+    std::set<std::uint64_t> chosen;
+    for (const auto& [relevance, number] : ranked) chosen.insert(number);
+    for (const std::uint64_t number : chosen) {
+      const TraceRecord& logged = log_[number];
+      selection_.rows.push_back({.record = &logged,
+                                 .is_witness = candidates_.at(number) == Relevance::witness,
+                                 .is_named_operation = logged.fact && is_named_operation(logged),
+                                 .shows_state = rows_with_state_.contains(number),
+                                 .repeats = repeats_.contains(number) ? repeats_.at(number) : 0});
+    }
+  }
+
+  const Scenario& scenario_;
+  Names names_;
+  const EventLog& log_;
+  const RunOutcome& outcome_;
+  const Violation& violation_;
+  std::optional<FactSet> property_facts_;
+  Subjects subjects_;
+  std::vector<const TraceRecord*> witnesses_;
+  // These steps produced the witnesses, or sent the answers that conflict.
+  std::vector<EventId> conflicting_steps_;
+  Trail trail_;
+
+  // The keys of these three are positions in the log. select_rows() turns them into rows.
+  std::map<std::uint64_t, Relevance> candidates_;
+  std::set<std::uint64_t> rows_with_state_;
+  std::map<std::uint64_t, std::uint64_t> repeats_;
+
+  StorySelection selection_;
+};
+
+}  // namespace
+
+StorySelection select_story(const Scenario& scenario, const EventLog& log,
+                            const RunOutcome& outcome) {
+  SIM_ASSERT(!outcome.violations.empty(), "a story needs a violation");
+  return StorySelector(scenario, log, outcome).select();
+}
+
+}  // namespace ballast
