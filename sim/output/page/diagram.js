@@ -1,15 +1,14 @@
-// One frame of the space-time diagram: time runs to the right, and each node has a lane.
+// Draws one frame of the space-time diagram: time runs to the right, and each node has a lane.
+// diagram_layout.js places the lanes. All lengths are CSS pixels.
 import { countUpTo, histogram, ticks, unevenTicks } from "./axis.js";
 import { SIDE_STYLES } from "./charts.js";
+import { AXIS_HEIGHT, LANES_MARGIN, LETTER_WIDTH, STATE_ROWS_OFFSET, STATE_ROW_HEIGHT,
+  stateRowMiddle } from "./diagram_layout.js";
 import { Pen } from "./pen.js";
 import { TRACKS } from "./run.js";
 import { duration, inWords, seconds, shortened } from "./text.js";
 
-const AXIS_HEIGHT = 20;
 const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
-const FAULT_PINS_HEIGHT = 26;
-const ROW_HEIGHT = 14; // of a field of the state
-const ROWS_BEGIN = 27; // below the lane's line
 const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain" };
 
 export class Diagram {
@@ -17,34 +16,21 @@ export class Diagram {
   arrows = []; // {ends, trace, sending} of those that may get a label
   minorLabels = []; // they get the room that the marks leave
 
-  constructor(canvas, view) {
-    this.view = view;
-    let y = AXIS_HEIGHT;
-    this.strips = view.strips.map((each) => ({ ...each, top: (y += each.height) - each.height }));
-    this.top = y += 8;
-    if (view.opening.scenes.some((scene) => !scene.node)) y += FAULT_PINS_HEIGHT;
-    const servers = view.lanes.filter((lane) => !lane.isClient).length;
-    const tall = 2 * Math.round(
-      Math.min(Math.max((view.run.hasBallots ? 200 : 150) / servers, 13), 60));
-    this.lanes = view.lanes.map((lane, i) => {
-      const bands = view.runs.length === 1 && view.run.states[view.layer.lanes[i].node];
-      const rows = bands?.rows || [];
-      const framed = view.opening.frames.some((row) => row.node === lane.name);
-      const height = rows.length > 0 || framed ? 2 * ROWS_BEGIN : lane.isClient ? 26 : tall;
-      const middle = y + height / 2;
-      y += height + (rows.length > 0 ? ROW_HEIGHT * (rows.length + 1) : 0);
-      const caption = view.run.places[view.layer.lanes[i].node] || lane.algorithm;
-      return { ...lane, caption, height, y: middle, role: bands?.role, rows };
-    });
-    const letters = this.lanes.flatMap(({ caption, rows }) =>
-      [caption.length, ...rows.map(({ key }) => key.length + 1)]);
-    const left = Math.max(58, Math.min(7 * Math.max(...letters) + 4, canvas.clientWidth / 5));
-    this.pen = new Pen(canvas, y + 8, view.scale, Math.round(left));
+  // Takes the result of layOutDiagram(), and clears the canvas.
+  constructor(canvas, view, { strips, lanes, lanesTop, captionsWidth, height }) {
+    Object.assign(this, { view, strips, lanes, lanesTop });
+    this.pen = new Pen(canvas, height, view.scale, captionsWidth);
+    const maxArrows = (0.6 * this.pen.width) / view.layers.length;
+    this.sendings = view.layers.map((layer) => layer.messages.within(view.range, maxArrows));
+    this.dense = this.sendings.includes(null);
+  }
+
+  // Call this once. The order matters twice: a later shape covers an earlier one, but an earlier
+  // label keeps its place, and a later one moves aside or is left out.
+  draw() {
+    const { view } = this;
     this.drawAxis();
     for (const strip of this.strips) strip.draw(this.pen, strip.top);
-    const most = (0.6 * this.pen.width) / view.layers.length;
-    this.sendings = view.layers.map((layer) => layer.messages.within(view.range, most));
-    this.dense = this.sendings.includes(null);
     if (this.dense) view.layers.forEach((layer, side) => this.drawTraffic(layer, side));
     view.layers.forEach((layer, side) => this.drawLanes(layer, side));
     if (!this.dense) this.drawMessages();
@@ -67,8 +53,8 @@ export class Diagram {
     for (const gap of [{ from: 0, to: from }, { from: to, to: run.end }]) {
       const [x, width] = pen.extent(gap);
       if (width <= 1) continue;
-      pen.box(x, this.top - 8, width, pen.height, "panel");
-      pen.textWithin(["messages left out"], x, this.top, width, "muted");
+      pen.box(x, this.lanesTop - LANES_MARGIN, width, pen.height, "panel");
+      pen.textWithin(["messages left out"], x, this.lanesTop, width, "muted");
     }
   }
 
@@ -90,7 +76,7 @@ export class Diagram {
       pen.text(name, 0, y - 6, "ink");
       if (fits(caption)) pen.text(caption, 0, y + 6, "muted");
       rows.forEach(({ key }, row) => pen.text(fits(key) ? key : shortened(key, 7), 0,
-        y + ROWS_BEGIN + ROW_HEIGHT * (row + 0.5), "muted"));
+        stateRowMiddle(y, row), "muted"));
     }
   }
 
@@ -151,14 +137,14 @@ export class Diagram {
     const draw = (key, middle, height, look) => (span, x, width) => {
       const { colour, alpha, ink = "ink" } = look(span);
       pen.box(x, Math.round(middle - height / 2), width, height, colour, alpha);
-      const texts = [span.text, shortened(span.text, Math.max(3, Math.floor(width / 7)))];
+      const texts = [span.text, shortened(span.text, Math.max(3, Math.floor(width / LETTER_WIDTH)))];
       this.bandTexts.push([texts, x, middle, width, ink, alpha ? undefined : colour]);
       pen.hits.push({ ends: [[x, middle], [x + width, middle]], text: `${key} ${span.text}` });
     };
     this.eachSpan(role, draw("role", y, 16, ({ leads, i }) => (leads
       ? { colour: "term1", ink: "on-term" } : { colour: "plain", alpha: i % 2 ? 0.7 : 0.4 })));
     rows.forEach(({ key, spans }, row) => this.eachSpan(spans,
-      draw(key, y + ROWS_BEGIN + ROW_HEIGHT * (row + 0.5), ROW_HEIGHT - 1,
+      draw(key, stateRowMiddle(y, row), STATE_ROW_HEIGHT - 1,
         ({ i }) => ({ colour: "term0", alpha: i % 2 ? 0.35 : 0.12 }))));
   }
 
@@ -172,7 +158,7 @@ export class Diagram {
       if (stops) pen.box(x, top, 2, height, name === "down" ? "ink" : "bad");
       else pen.box(x, edge, width, 3, "bad", 0.45);
       if (name === "down") pen.textWithin(["crashed", "down"], x, y, width, "ink", "panel");
-      else if (width > 7 * label.length) {
+      else if (width > LETTER_WIDTH * label.length) {
         this.minorLabels.push([label, x + width / 2, edge + 4, stops ? "bad" : "muted"]);
       }
       const text = `${label} for ${duration(to - from)}`;
@@ -262,7 +248,7 @@ export class Diagram {
     const isOnStrong = ([x, y]) => strong.some(([[x0, y0], [x1, y1]]) =>
       (y - y0) * (y - y1) < 0 && Math.abs(x0 + ((x1 - x0) * (y - y0)) / (y1 - y0) - x) < 40);
     const below = ({ y, rows }) =>
-      y + (rows.length > 0 ? ROWS_BEGIN + 8 + ROW_HEIGHT * rows.length : 12);
+      y + (rows.length > 0 ? STATE_ROWS_OFFSET + 8 + STATE_ROW_HEIGHT * rows.length : 12);
     for (const { ends, trace, sending, colour } of arrows.filter((arrow) => arrow.ends)) {
       const [[x0, y0], [x1, y1]] = ends;
       const texts = trace.labels(sending);
@@ -308,7 +294,7 @@ export class Diagram {
     const flag = (time, text, colour) => {
       if (time < pen.range.from || time > pen.range.to) return;
       rule(time, { colour, width: 3, dash: [4, 4] });
-      pen.label(text, pen.x(time), this.top, "paper", colour);
+      pen.label(text, pen.x(time), this.lanesTop, "paper", colour);
     };
     rule(view.time, { colour: "accent", width: 1.5 });
     if (view.divergence) flag(view.divergenceTime, "the runs part", "ink");
@@ -362,7 +348,7 @@ export class Diagram {
     const scenes = [...opening.scenes].sort((a, b) => a.clashes - b.clashes);
     for (const { node, time, number, clashes, decides, record, text } of scenes) {
       const x = pen.x(time);
-      const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.top + 36;
+      const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.lanesTop + 36;
       if (y === undefined || x < pen.left || x > pen.right) continue;
       const colour = clashes ? "bad" : decides ? "good" : "ink";
       const title = (clashes || !node) && text.length <= 56

@@ -4,6 +4,7 @@ import { Scale, confined, padded, shifted, zoomed } from "./axis.js";
 import { stripsOf } from "./charts.js";
 import { followPointer, labelButtons, toolbar } from "./controls.js";
 import { Diagram } from "./diagram.js";
+import { layOutDiagram } from "./diagram_layout.js";
 import { element, fill } from "./dom.js";
 import { Layer } from "./layer.js";
 import { commandsPanel, eventPanel, headPanel, requestPanel, scenesPanel, statePanel, storyPanel }
@@ -307,7 +308,8 @@ export class View {
       this.stalePanels = false;
     }
     labelButtons(this);
-    this.diagram = new Diagram(parts.diagram, this);
+    this.diagram = new Diagram(parts.diagram, this, layOutDiagram(this, parts.diagram.clientWidth));
+    this.diagram.draw();
     const legend = [
       this.diagram.dense ? "Shades are messages; zoom in for arrows." : "Arrows are messages.",
       this.divergence && "Faint arrows are the same in both runs.",
