@@ -11,16 +11,56 @@ import { duration, inWords, seconds, shortened } from "./text.js";
 const ROLE_HEIGHTS = { follower: 3, candidate: 8, leader: 16 };
 const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain" };
 
+// The more messages are in view, the less each one shows, so that the picture stays legible. Arrows
+// first lose their labels, then their heads, and at last give way to shading. Pixels are counted
+// along the time axis.
+const PIXELS_PER_LABELLED_ARROW = { alone: 12, besideStrongArrows: 24 };
+const PIXELS_PER_ARROW_WITH_HEAD = 6;
+const MAX_ARROWS_PER_PIXEL = 0.6;
+// A client's operations also give way to shading if each has less room than this.
+const PIXELS_PER_OPERATION = 6;
+const PIXELS_PER_TICK = 120; // Each tick needs room for its time.
+// "Strong" records are the highlighted causes, or the path of a request. They are drawn at any
+// zoom, so only this limit bounds their cost.
+const MAX_STRONG_RECORDS = 600;
+
+// A span that is no larger than this has too little room for the text.
+const TERM_NUMBER_WIDTH = 30;
+const TERM_NAME_WIDTH = 90;
+const OPERATION_NAME_SIZE = { width: 36, height: 10 };
+// The text of a band would hide a narrower frame, so it moves aside.
+const NARROW_FRAME_WIDTH = 40;
+
+// The label of an arrow keeps these distances, so that it hides no lane and no strong arrow.
+const LANE_CLEARANCE = 12;
+const STRONG_ARROW_CLEARANCE = 40;
+// A long label takes the room of others, so the axis must be this many times as wide.
+const AXIS_TO_LABEL_RATIO = 2.4;
+// A label tries these shares of the way along its arrow: 26 % to 90 %, and then 10 % to 22 %.
+const ARROW_LABEL_SHARES = Array.from({ length: 21 }, (_, i) => 0.1 + 0.04 * ((i + 4) % 21));
+
+// The head of a pin tries these vertical offsets from its foot, in order.
+const NODE_PIN_OFFSETS = [-20, 20, -36, 36, -52];
+const FAULT_PIN_OFFSETS = [-36, -20, -4];
+// A title would cover too much if it is longer, or the axis is narrow. The pin then shows a number.
+const MAX_PIN_TITLE_LETTERS = 56;
+const NARROW_AXIS_WIDTH = 500;
+
+// The pointer finds a record on a lane from this far away.
+const POINTER_REACH = { x: 3, y: 8 };
+
 export class Diagram {
-  bandTexts = []; // they lie above the arrows
-  arrows = []; // {ends, trace, sending} of those that may get a label
-  minorLabels = []; // they get the room that the marks leave
+  // Texts are collected while the shapes are drawn. They are written last, so that they lie on top
+  // of the arrows, and get only the room that the marks leave.
+  bandTexts = []; // Each item holds the arguments of Pen.textWithin().
+  arrowsToLabel = []; // Each item is {ends, trace, sending, colour}.
+  minorLabels = []; // Each item holds the arguments of Pen.label().
 
   // Takes the result of layOutDiagram(), and clears the canvas.
   constructor(canvas, view, { strips, lanes, lanesTop, captionsWidth, height }) {
     Object.assign(this, { view, strips, lanes, lanesTop });
     this.pen = new Pen(canvas, height, view.scale, captionsWidth);
-    const maxArrows = (0.6 * this.pen.width) / view.layers.length;
+    const maxArrows = (MAX_ARROWS_PER_PIXEL * this.pen.width) / view.layers.length;
     this.sendings = view.layers.map((layer) => layer.messages.within(view.range, maxArrows));
     this.dense = this.sendings.includes(null);
   }
@@ -36,14 +76,14 @@ export class Diagram {
     if (!this.dense) this.drawMessages();
     this.drawMarks();
     for (const label of this.minorLabels) this.pen.label(...label);
-    if (view.playhead !== undefined) this.drawVeil();
+    if (view.playhead !== undefined) this.fadeFuture();
     this.drawCaptions();
   }
 
   drawAxis() {
     const { pen, view: { run } } = this;
     const { times, digits } = (this.view.byEvents ? unevenTicks : ticks)(pen.range,
-      Math.ceil(pen.width / 120));
+      Math.ceil(pen.width / PIXELS_PER_TICK));
     for (const time of times) {
       const x = Math.round(pen.x(time));
       pen.box(x, AXIS_HEIGHT - 4, 1, pen.height, "line", 0.5);
@@ -58,8 +98,8 @@ export class Diagram {
     }
   }
 
-  // While the run plays, its future is pale.
-  drawVeil() {
+  // During playback, everything after the playhead is faded.
+  fadeFuture() {
     const { pen } = this;
     const x = Math.max(pen.x(this.view.playhead) + 10, pen.left);
     pen.box(x, AXIS_HEIGHT, pen.right, pen.height, "paper", 0.85);
@@ -97,7 +137,7 @@ export class Diagram {
       this.drawRoles(layer.run, node, y, height);
       this.drawState(lane);
       this.drawOperations(layer.run, node, y, height);
-      this.drawBands(layer.run, node, y, height);
+      this.drawFaultBands(layer.run, node, y, height);
     });
   }
 
@@ -120,8 +160,9 @@ export class Diagram {
       if (role === "candidate" && width > 4) this.pen.box(x + 2, top + 2, width - 4, 4, "paper");
       if (run.trace.kindOf(record).what === "crashed") return;
       if (role !== "leader") {
-        const text = width > 90 ? `${run.termName} ${term}` : `${term}`;
-        return this.bandTexts.push([[text], x, y, width > 30 ? width : 0, "muted", "paper"]);
+        const text = width > TERM_NAME_WIDTH ? `${run.termName} ${term}` : `${term}`;
+        const textWidth = width > TERM_NUMBER_WIDTH ? width : 0;
+        return this.bandTexts.push([[text], x, y, textWidth, "muted", "paper"]);
       }
       const title = run.hasBallots ? "proposes in ballot" : "leader of term";
       const texts = [`${title} ${term}`, `${run.termName} ${term}`, `${term}`];
@@ -134,10 +175,11 @@ export class Diagram {
   drawState({ y, role, rows }) {
     const { pen } = this;
     if (!role) return;
-    const draw = (key, middle, height, look) => (span, x, width) => {
-      const { colour, alpha, ink = "ink" } = look(span);
+    const draw = (key, middle, height, styleOf) => (span, x, width) => {
+      const { colour, alpha, ink = "ink" } = styleOf(span);
       pen.box(x, Math.round(middle - height / 2), width, height, colour, alpha);
-      const texts = [span.text, shortened(span.text, Math.max(3, Math.floor(width / LETTER_WIDTH)))];
+      const letters = Math.max(3, Math.floor(width / LETTER_WIDTH));
+      const texts = [span.text, shortened(span.text, letters)];
       this.bandTexts.push([texts, x, middle, width, ink, alpha ? undefined : colour]);
       pen.hits.push({ ends: [[x, middle], [x + width, middle]], text: `${key} ${span.text}` });
     };
@@ -148,7 +190,8 @@ export class Diagram {
         ({ i }) => ({ colour: "term0", alpha: i % 2 ? 0.35 : 0.12 }))));
   }
 
-  drawBands(run, node, y, height) {
+  // Draws the faults of a node. One that stops the node is hatched; any other is a thin bar.
+  drawFaultBands(run, node, y, height) {
     const { pen } = this;
     this.eachSpan(run.bands[node], ({ name, label, stops, track, record, from, to }, x, width) => {
       const top = y - height / 2;
@@ -166,64 +209,74 @@ export class Diagram {
     });
   }
 
+  // Draws each operation of a client as a bar. Concurrent operations lie on different tracks.
   drawOperations(run, node, y, height) {
     const { pen } = this;
-    const operations = run.operations[node].within(pen.range, pen.extent(run.recorded)[1] / 6);
+    const [, recordedWidth] = pen.extent(run.recorded);
+    const operations = run.operations[node].within(pen.range, recordedWidth / PIXELS_PER_OPERATION);
     if (!operations) {
       const counts = (times) => histogram(times, pen.range, Math.ceil(pen.width / 4));
       const begun = counts(run.operations[node].starts);
-      const most = Math.max(...begun);
-      pen.shade(begun, y - 6, 8, "accent", (count) => count / most);
+      const peak = Math.max(...begun);
+      pen.shade(begun, y - 6, 8, "accent", (count) => count / peak);
       pen.shade(counts(run.failureTimes[node]), y + 3, 4, "bad", () => 1);
       return;
     }
     const tracks = Math.min(TRACKS, 1 + Math.max(0, ...operations.map((each) => each.track)));
-    const step = Math.min(Math.floor(height / tracks), 14);
-    const faint = step > 10 || this.view.strong.length > 0;
+    const trackHeight = Math.min(Math.floor(height / tracks), 14);
+    const isTallEnoughForNames = trackHeight > OPERATION_NAME_SIZE.height;
+    const faint = isTallEnoughForNames || this.view.strong.length > 0;
     for (const operation of operations) {
       const { record, outcome, track } = operation;
       const [x, width] = pen.extent(operation);
-      const middle = y + (track - (tracks - 1) / 2) * step;
+      const middle = y + (track - (tracks - 1) / 2) * trackHeight;
       const alpha = faint || outcome === "open" ? 0.35 : 0.8;
-      pen.box(x, Math.round(middle - step / 2), width, step - 1, OUTCOME_COLOURS[outcome], alpha);
+      const top = Math.round(middle - trackHeight / 2);
+      pen.box(x, top, width, trackHeight - 1, OUTCOME_COLOURS[outcome], alpha);
       if (outcome === "fail" || outcome === "info") {
         pen.text(outcome === "fail" ? "×" : "?", x + width, middle, "ink");
       }
       pen.hits.push({ ends: [[x, middle], [x + width, middle]], run, record, operation });
-      if (step <= 10 || width <= 36) continue;
+      if (!isTallEnoughForNames || width <= OPERATION_NAME_SIZE.width) continue;
       this.bandTexts.push([[run.nameOf(operation)], x, middle, width, "ink"]);
     }
   }
 
-  // Of two runs, only the messages that differ get a colour.
+  // When two runs are compared, only the messages that differ get a colour.
   drawMessages() {
     const { view, sendings } = this;
-    const marks = view.divergence && view.layers.map(({ run: { trace } }, side) =>
+    const bySignature = view.divergence && view.layers.map(({ run: { trace } }, side) =>
       new Map(sendings[side].map((sending) => [trace.signature(sending), sending])));
     view.layers.forEach((layer, side) => {
-      const own = marks ? [...marks[side]].filter(([mark]) => !marks[1 - side].has(mark)) : [];
-      this.drawArrows(layer, sendings[side], new Set(own.map(([, sending]) => sending)), side);
+      const differing = [...(bySignature ? bySignature[side] : [])]
+        .filter(([signature]) => !bySignature[1 - side].has(signature))
+        .map(([, sending]) => sending);
+      this.drawArrows(layer, sendings[side], new Set(differing), side);
     });
   }
 
   drawArrows(layer, sendings, differing, side) {
     const { pen, view } = this;
-    const crowded = sendings.length > pen.width / 6;
+    const crowded = sendings.length > pen.width / PIXELS_PER_ARROW_WITH_HEAD;
     const alpha = (view.strong.length > 0 || view.divergence ? 0.25 : 0.8) * (crowded ? 0.5 : 1);
     const plain = { colour: "muted", alpha, head: crowded ? 0 : 6 };
     const { trace } = layer.run;
-    const hasRoom = sendings.length <= pen.width / (view.strong.length > 0 ? 24 : 12);
+    const { alone, besideStrongArrows } = PIXELS_PER_LABELLED_ARROW;
+    const pixelsPerLabel = view.strong.length > 0 ? besideStrongArrows : alone;
+    const hasRoom = sendings.length <= pen.width / pixelsPerLabel;
     for (const sending of sendings) {
       const fates = trace.fates(sending);
       const style = differing.has(sending) ? { ...plain, alpha: 0.9, ...SIDE_STYLES[side] } : plain;
       for (const fate of fates.length > 0 ? fates : [-1]) {
         const ends = this.drawMessage(layer, sending, fate, style);
-        if (hasRoom) this.arrows.push({ ends, trace, sending, colour: style.colour });
+        if (hasRoom) this.arrowsToLabel.push({ ends, trace, sending, colour: style.colour });
       }
     }
   }
 
-  // A message that never got under way, or is still under way at the end, is a short stub.
+  // `fate` is the record of the message's arrival or loss, or -1 if the trace has none. Without a
+  // fate, or if it was dropped at once, the message is a short stub. Returns the visible ends of
+  // the arrow, or null if it is out of view.
   drawMessage({ run, laneOf }, sending, fate, style) {
     const { trace } = run;
     const x = this.pen.x(trace.time[sending]);
@@ -234,39 +287,43 @@ export class Diagram {
       : [this.pen.x(trace.time[fate]), to];
     const about = { run, record: fate < 0 ? sending : fate };
     const ballot = run.hasBallots && !this.view.divergence && trace.fields(sending).ballot;
-    const own = ballot && { colour: run.termColour(inWords(ballot, trace.nodes)),
+    const ballotStyle = ballot && { colour: run.termColour(inWords(ballot, trace.nodes)),
       alpha: style.width ? 1 : 0.55, width: style.width && 2.5 };
-    return this.pen.arrow(x, from === to ? from - 12 : from, ...end, { ...style, ...own }, lost,
-      about);
+    return this.pen.arrow(x, from === to ? from - 12 : from, ...end, { ...style, ...ballotStyle },
+      lost, about);
   }
 
   // Each arrow gets the longest label that has room on it, between two lanes and near its sender.
-  // The copies of a broadcast share one label. That of a faint arrow avoids the strong ones.
+  // The copies of a broadcast share one label. The label of a faint arrow avoids strong arrows.
   labelArrows(arrows) {
     const labelled = new Set();
     const strong = arrows.filter(({ ends, colour }) => ends && colour === "ink").map((a) => a.ends);
     const isOnStrong = ([x, y]) => strong.some(([[x0, y0], [x1, y1]]) =>
-      (y - y0) * (y - y1) < 0 && Math.abs(x0 + ((x1 - x0) * (y - y0)) / (y1 - y0) - x) < 40);
-    const below = ({ y, rows }) =>
-      y + (rows.length > 0 ? STATE_ROWS_OFFSET + 8 + STATE_ROW_HEIGHT * rows.length : 12);
+      (y - y0) * (y - y1) < 0 &&
+      Math.abs(x0 + ((x1 - x0) * (y - y0)) / (y1 - y0) - x) < STRONG_ARROW_CLEARANCE);
+    const clearanceBelow = ({ rows }) =>
+      (rows.length > 0 ? STATE_ROWS_OFFSET + 8 + STATE_ROW_HEIGHT * rows.length : LANE_CLEARANCE);
+    const isBetweenLanes = ([, y]) => this.lanes.every((lane) =>
+      y <= lane.y - LANE_CLEARANCE || y >= lane.y + clearanceBelow(lane));
     for (const { ends, trace, sending, colour } of arrows.filter((arrow) => arrow.ends)) {
       const [[x0, y0], [x1, y1]] = ends;
       const texts = trace.labels(sending);
       const broadcast = `${trace.cause[sending]} ${texts[0]}`;
-      if (labelled.has(broadcast) || Math.abs(y1 - y0) < 24) continue;
-      const places = Array.from({ length: 21 }, (_, i) => 0.1 + 0.04 * ((i + 4) % 21))
+      if (labelled.has(broadcast) || Math.abs(y1 - y0) < 2 * LANE_CLEARANCE) continue;
+      const places = ARROW_LABEL_SHARES
         .map((share) => [x0 + (x1 - x0) * share, y0 + (y1 - y0) * share])
-        .filter(([, y]) => this.lanes.every((lane) => y <= lane.y - 12 || y >= below(lane)))
+        .filter(isBetweenLanes)
         .filter((place) => colour === "ink" || !isOnStrong(place));
       const fitting = texts.filter((text) =>
-        text === texts.at(-1) || this.pen.widthOf(text) < this.pen.width / 2.4);
+        text === texts.at(-1) || this.pen.widthOf(text) < this.pen.width / AXIS_TO_LABEL_RATIO);
       if (fitting.some((text) => places.some((place) => this.pen.label(text, ...place, colour)))) {
         labelled.add(broadcast);
       }
     }
   }
 
-  // Shades the gap between two lanes by the number of messages that cross it.
+  // Shades the gap between two lanes by the number of messages that cross it. Going down the
+  // lanes, a message joins the count at its upper end, and leaves it at its lower end.
   drawTraffic(layer, side) {
     const { pen, view } = this;
     const columns = Math.ceil(pen.width / 4);
@@ -275,11 +332,11 @@ export class Diagram {
       const [upper, lower] = [lane.upper, lane.lower].map((t) => histogram(t, pen.range, columns));
       return (crossing = crossing.map((count, i) => count + upper[i] - lower[i]));
     });
-    const most = Math.max(...gaps.map((counts) => Math.max(...counts)));
+    const peak = Math.max(...gaps.map((counts) => Math.max(...counts)));
     const colour = view.divergence ? SIDE_STYLES[side].colour : "muted";
     gaps.forEach((counts, i) => {
       const height = (this.lanes[i + 1].y - this.lanes[i].y) / view.layers.length;
-      pen.shade(counts, this.lanes[i].y + side * height, height, colour, (n) => (0.33 * n) / most);
+      pen.shade(counts, this.lanes[i].y + side * height, height, colour, (n) => (0.33 * n) / peak);
     });
   }
 
@@ -289,21 +346,22 @@ export class Diagram {
     const { run, layer } = view;
     const { trace } = run;
     const yOf = (record) => this.lanes[layer.laneOf[trace.node[record]]]?.y;
-    const rule = (time, style) =>
+    const verticalLine = (time, style) =>
       pen.line([[pen.x(time), AXIS_HEIGHT - 4], [pen.x(time), pen.height]], style);
     const flag = (time, text, colour) => {
       if (time < pen.range.from || time > pen.range.to) return;
-      rule(time, { colour, width: 3, dash: [4, 4] });
+      verticalLine(time, { colour, width: 3, dash: [4, 4] });
       pen.label(text, pen.x(time), this.lanesTop, "paper", colour);
     };
-    rule(view.time, { colour: "accent", width: 1.5 });
+    verticalLine(view.time, { colour: "accent", width: 1.5 });
     if (view.divergence) flag(view.divergenceTime, "the runs part", "ink");
     if (run.story && view.opening.frames.length === 0) {
       flag(run.story.time, `${run.story.property} violated`, "bad");
     }
     this.drawFrames();
     const arrows = [];
-    for (const record of view.strong.slice(0, 600).filter((each) => layer.shows(each))) {
+    const strong = view.strong.slice(0, MAX_STRONG_RECORDS).filter((each) => layer.shows(each));
+    for (const record of strong) {
       const sending = trace.sending[record];
       const style = { colour: "ink", width: 1.6, head: 9 };
       if (sending >= 0) {
@@ -322,10 +380,10 @@ export class Diagram {
     }
     this.drawScenes();
     for (const text of this.bandTexts) pen.textWithin(...text);
-    this.labelArrows([...arrows, ...this.arrows]);
+    this.labelArrows([...arrows, ...this.arrowsToLabel]);
   }
 
-  // A frame encloses an operation that clashes, from its client to the server that answered.
+  // A frame encloses a conflicting operation, from its client to the server that answered.
   drawFrames() {
     const { pen, view: { run, layer, opening } } = this;
     for (const { operation } of opening.frames) {
@@ -335,14 +393,15 @@ export class Diagram {
       const [x, width] = pen.extent(operation);
       const [left, right] = [x - 6, x + width + 6];
       const [top, bottom] = [Math.min(...ys) - 11, Math.max(...ys) + 11];
-      if (width < 40) pen.crowded.push([left, right]);
+      if (width < NARROW_FRAME_WIDTH) pen.crowded.push([left, right]);
       pen.box(left, top, right - left, bottom - top, "bad", 0.08);
       pen.line([[left, top], [right, top], [right, bottom], [left, bottom], [left, top]],
         { colour: "bad", width: 1.5 });
     }
   }
 
-  // A scene is a numbered pin, in the nearest free place above or below its lane.
+  // A scene is a key event of the story. It gets a numbered pin in the nearest free place above or
+  // below its lane. An injected fault has no node, so its pin stands above all lanes.
   drawScenes() {
     const { pen, view: { run, opening } } = this;
     const scenes = [...opening.scenes].sort((a, b) => a.clashes - b.clashes);
@@ -351,12 +410,13 @@ export class Diagram {
       const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.lanesTop + 36;
       if (y === undefined || x < pen.left || x > pen.right) continue;
       const colour = clashes ? "bad" : decides ? "good" : "ink";
-      const title = (clashes || !node) && text.length <= 56
+      const title = (clashes || !node) && text.length <= MAX_PIN_TITLE_LETTERS
         ? `${number}  ${text.replace(/^fault: /, "")}` : number;
-      const place = (label) => (node ? [-20, 20, -36, 36, -52] : [-36, -20, -4]).find((by) =>
+      const place = (label) => (node ? NODE_PIN_OFFSETS : FAULT_PIN_OFFSETS).find((by) =>
         y + by > AXIS_HEIGHT && y + by < pen.height - 7 &&
         pen.label(label, x, y + by, "paper", colour));
-      const offset = (pen.width > 500 ? place(title) : undefined) ?? place(number) ?? 0;
+      const isWide = pen.width > NARROW_AXIS_WIDTH;
+      const offset = (isWide ? place(title) : undefined) ?? place(number) ?? 0;
       if (!node) pen.line([[x, y], [x, pen.height]], { colour, alpha: 0.5, dash: [2, 3] });
       pen.line([[x, y], [x, y + offset - 7 * Math.sign(offset)]], { colour, width: 2 });
       if (clashes) pen.box(x - 4, y - 4, 8, 8, colour);
@@ -371,10 +431,12 @@ export class Diagram {
     const strip = this.strips.find(({ top, height }) => top <= y && y < top + height);
     if (strip) return { text: strip.describe(pen.time(x), y - strip.top) };
     const hit = pen.hit(x, y);
-    const node = layer.lanes[this.lanes.findIndex((lane) => Math.abs(lane.y - y) <= 8)]?.node;
+    const laneIndex = this.lanes.findIndex((lane) => Math.abs(lane.y - y) <= POINTER_REACH.y);
+    const node = layer.lanes[laneIndex]?.node;
+    // Pins and strong arrows have a bonus. They and operations win over the records on the lane.
     if (!node || hit?.bonus || hit?.operation) return hit;
     const { records } = run.trace.nodes[node];
-    const [first, end] = [x - 3, x + 3]
+    const [first, end] = [x - POINTER_REACH.x, x + POINTER_REACH.x]
       .map((edge) => countUpTo(records, run.trace.lastAtTime(pen.time(edge))));
     const near = records.slice(first, end).filter((each) => layer.shows(each));
     const record = near.find((each) => run.trace.kindOf(each).what === "stated") ?? near[0];
