@@ -237,7 +237,7 @@ class StorySelector {
     for (const Statement& cause : selection_.causes) include(cause.record);
     if (const std::optional<StallSelection>& stall = selection_.stall) {
       include(stall->oldest_request);
-      include(stall->most_dropped);
+      include(stall->dropped_most_often);
       for (const StallSelection::Attempt& attempt : stall->attempts) include(attempt.record);
     }
     return first;

@@ -43,8 +43,8 @@ class StallSelector {
     selection_.rows.push_back({event, relevance});
   }
 
-  // Returns the invocation of the oldest request that is open, or that began and failed in the
-  // stall.
+  // Returns the invocation of the oldest request that is still open, or that both began and
+  // failed in the stall.
   const TraceRecord* oldest_unanswered() const {
     std::map<RequestId, const TraceRecord*> open;
     for (const TraceRecord* event : events_) {
@@ -181,7 +181,7 @@ class StallSelector {
       if (sent == nullptr || names_.is_client(sent->node) || names_.is_client(sent->peer)) continue;
       if (++counts[{sent->node, sent->peer, sent->name}] <= highest_count) continue;
       selection_.times_dropped = ++highest_count;
-      selection_.most_dropped = sent;
+      selection_.dropped_most_often = sent;
     }
   }
 

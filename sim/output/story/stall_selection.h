@@ -56,7 +56,7 @@ struct StallSelection {
   std::vector<Attempt> attempts;
   // Points to a sending of the message that was dropped most often between two servers. It is null
   // if no kind of message was dropped twice on one link.
-  const TraceRecord* most_dropped = nullptr;
+  const TraceRecord* dropped_most_often = nullptr;
   std::uint64_t times_dropped = 0;
   std::vector<Row> rows;
 };

@@ -145,7 +145,7 @@ class StallWriter {
     for (const StallSelection::Attempt& attempt : selection.attempts) {
       say(attempt_sentence(attempt), attempt.record);
     }
-    if (const TraceRecord* sent = selection.most_dropped) {
+    if (const TraceRecord* sent = selection.dropped_most_often) {
       say({"During the stall, {} from {} to {} was dropped {}", sent->name, sent->node, sent->peer,
            counted(selection.times_dropped, "time")},
           sent);
