@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "sim/protocol/register.h"
-#include "sim/sweep/shrink/search.h"
+#include "sim/sweep/shrink/recorded_items.h"
 #include "sim/sweep/shrink/shrink.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
@@ -76,7 +76,8 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
       check_round_trip(drawn);
       drawn.check.liveness.reset();  // these checks add operations after the end
       Scenario happened = as_it_happened(drawn, run(drawn));
-      happened.network.messages = fates_in(drawn, seed == 1);
+      happened.network.messages =
+          fates_in(drawn, seed == 1 ? MessageDelays::record : MessageDelays::omit);
       happened.workload->script = operations_in(drawn);
       happened.workload->arrivals = Workload{}.arrivals;
       happened.workload->operations = {};

@@ -1,7 +1,7 @@
 // Scripted workloads and messages happen exactly as the scenario lists them.
 #include <algorithm>
 
-#include "sim/sweep/shrink/search.h"
+#include "sim/sweep/shrink/recorded_items.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
 
@@ -131,7 +131,7 @@ TEST_CASE("a random workload can be replayed as a script") {
 TEST_CASE("scripted messages reproduce a run on a random network") {
   const Scenario lucky = scenario_of(small_raft, {"network.loss=10%", "network.duplicate=10%"});
   Scenario pinned = lucky;
-  pinned.network.messages = fates_in(lucky, true);
+  pinned.network.messages = fates_in(lucky, MessageDelays::record);
   pinned.network.loss = {};
   pinned.network.duplicate = {};
   pinned.network.latency = Distribution::constant(3_ms);

@@ -116,9 +116,4 @@ class ShrinkSearch {
   Shrunk result_;
 };
 
-// Runs the scenario and lists the lost and duplicated messages; with `delays`, all latencies too.
-std::vector<MessageSpec> fates_in(const Scenario& scenario, bool delays);
-// The operations that clients began in a run.
-std::vector<ScriptedOperation> operations_in(const Scenario& scenario);
-
 }  // namespace ballast

@@ -9,6 +9,7 @@
 #include "sim/load/dialect.h"
 #include "sim/run/round_trip.h"
 #include "sim/scenario/json.h"
+#include "sim/sweep/shrink/recorded_items.h"
 #include "sim/sweep/shrink/search.h"
 #include "sim/trials/random_faults.h"
 
@@ -21,71 +22,6 @@ constexpr std::size_t max_messages = 6;
 constexpr std::size_t max_messages_for_fault = 32;
 // Messages are not made explicit in a run with more of them than this.
 constexpr std::size_t max_fates = 3000;
-
-class SendRecorder : public Recorder {
- public:
-  OccurrenceMask wants() const override { return mask_of(OccurrenceKind::sent); }
-};
-
-// Records each client request when it is first sent.
-class OperationRecorder final : public SendRecorder {
- public:
-  explicit OperationRecorder(const Scenario& scenario)
-      : servers_(scenario.server_count()),
-        dialect_(scenario.dialect()),
-        keeps_servers_(!scenario.has_pinned_clients() &&
-                       (dialect_ != nullptr || scenario.workload->final_reads ||
-                        scenario.workload->spread_reads || scenario.workload->sticky ||
-                        scenario.workload->read_back)) {}
-  void see(const Occurrence& seen, const World& world) override {
-    if (seen.node.value <= servers_) return;
-    const auto message = client_message(dialect_, seen, world);
-    if (!message || message->is_final) return;
-    const Request& request = message->request;
-    if (!known_.insert(request.id).second) return;
-    operations.push_back(ScriptedOperation::of(world.local_time(seen.node),
-                                               seen.node.value - servers_, request.command));
-    if (keeps_servers_ && seen.peer != seen.node)
-      operations.back().server = message->server ? message->server : seen.peer;
-  }
-  std::vector<ScriptedOperation> operations;
-
- private:
-  std::uint32_t servers_;
-  const ClientDialect* dialect_;
-  bool keeps_servers_;  // the choice of a server depends on the operations before
-  std::set<RequestId> known_;
-};
-
-// Records whether each message was lost, duplicated or delayed.
-class FateRecorder final : public SendRecorder {
- public:
-  explicit FateRecorder(bool delays) : delays_(delays) {}
-  void see(const Occurrence& seen, const World& world) override {
-    if (seen.peer == seen.node) return;
-    const std::string_view name = world.pools()[seen.payload].message_name(seen.payload.slot);
-    const std::uint64_t nth = ++sent_[{seen.node, seen.peer, std::string(name)}];
-    const Delivery& delivery = *seen.delivery;
-    if (delivery.at[0] == Time::max()) return;  // TCP holds it back
-    MessageSpec fate;
-    fate.from = Selector::of({seen.node});
-    fate.to = Selector::of({seen.peer});
-    fate.message = name;
-    fate.nth = nth;
-    fate.lost = delivery.arrivals == 0;
-    if (fate.lost &&
-        (delivery.reason == DropReason::cut || delivery.reason == DropReason::unreachable))
-      return;
-    if (delays_ && delivery.arrivals > 0) fate.delay = delivery.at[0] - seen.at;
-    if (delivery.arrivals > 1) fate.copy = delivery.at[delivery.arrivals - 1] - seen.at;
-    if (fate.lost || fate.delay || fate.copy) fates.push_back(std::move(fate));
-  }
-  std::vector<MessageSpec> fates;
-
- private:
-  bool delays_;
-  std::map<std::tuple<NodeId, NodeId, std::string>, std::uint64_t> sent_;
-};
 
 class CrashRecorder final : public Recorder {
  public:
@@ -131,18 +67,6 @@ bool is_left_to_chance(const Fault& fault) {
     return delay->add.min() != delay->add.max();
   if (const auto* loss = fault.action.get_if<LinkLoss>()) return loss->rate < Ratio{1, 1};
   return fault.action.is<LinkReorder>() || drops_or_copies_messages(fault);
-}
-
-std::vector<ScriptedOperation> operations_in(const Scenario& scenario) {
-  OperationRecorder asked(scenario);
-  run(scenario, {&asked, true, nullptr, {}});
-  return std::move(asked.operations);
-}
-
-std::vector<MessageSpec> fates_in(const Scenario& scenario, bool delays) {
-  FateRecorder deliveries(delays);
-  run(scenario, {&deliveries, true, nullptr, {}});
-  return std::move(deliveries.fates);
 }
 
 // --- Workload and network ------------------------------------------------------------------------
@@ -337,7 +261,8 @@ void ShrinkSearch::pin_messages() {
     return drops_or_copies_messages(fault) || (pins_delays && delays_messages(fault));
   };
   const auto pin_all = [&](bool delays, std::size_t most, Distribution latency) {
-    std::vector<MessageSpec> fates = fates_in(result_.scenario, delays);
+    std::vector<MessageSpec> fates =
+        fates_in(result_.scenario, delays ? MessageDelays::record : MessageDelays::omit);
     if (fates.size() > max_fates) return;
     pin(most, [&](Scenario& s) {
       std::erase_if(s.faults, is_pinned);
