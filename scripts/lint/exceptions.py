@@ -14,7 +14,6 @@ ALLOWED = {
     ("closure", "sim/trials/trials.h"): "the trial function, which no world holds",
     ("closure", "sim/trials/trials.cc"): "the trial function, as above",
     ("closure", "sim/sweep/shrink/search.h"): "generates candidates, as above",
-    ("closure", "sim/sweep/shrink/world.cc"): "generates candidates, as above",
     ("clock", "sim/trials/trials.cc"): "limits the search time; no run reads it",
     ("thread", "sim/trials/calm_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",

@@ -5,7 +5,7 @@
 
 #include "sim/base/sort.h"
 #include "sim/run/round_trip.h"
-#include "sim/sweep/shrink/search.h"
+#include "sim/sweep/shrink/items.h"
 #include "sim/sweep/shrink/subset.h"
 
 namespace ballast::shrinking {
@@ -13,8 +13,8 @@ namespace {
 
 // The seed appears in the shrunk file, where a short number is easier to read.
 constexpr std::uint64_t max_drawn_seed = 1000;
-// No edit removes servers from a cluster of this size, the smallest whose majority survives a
-// crash.
+// No edit removes servers from a cluster of this size. It is the smallest in which a majority
+// survives a crash.
 constexpr std::uint32_t small_cluster_size = 3;
 
 // A kind of edit is drawn in proportion to its weight. The weights only decide where the walk
@@ -268,8 +268,7 @@ class RandomEdit {
     return {1 + static_cast<std::uint32_t>(random_.below(scenario_.server_count()))};
   }
   std::vector<ScriptedOperation>& script() {
-    return scenario_.workload && scenario_.workload->script ? *scenario_.workload->script
-                                                            : empty_script_;
+    return has_script(scenario_) ? *scenario_.workload->script : empty_script_;
   }
   template <class T>
   T* pick(std::vector<T>& all) {
@@ -300,7 +299,7 @@ void cut_out(Scenario& scenario, Time from, Duration length) {
         fault.lasts.value_or(has_duration(fault.action) ? scenario.duration : Duration{});
     return fault.at >= from && fault.at + lasts < to;
   });
-  if (scenario.workload && scenario.workload->script)
+  if (has_script(scenario))
     std::erase_if(*scenario.workload->script,
                   [&](const auto& each) { return each.at >= from && each.at < to; });
   shift(scenario, to, -length);

@@ -1,119 +1,123 @@
-// The state and the passes of the search behind shrink().
+// Runs candidate scenarios, and keeps the simplest one that still shows the failure.
 #pragma once
 
 #include <functional>
 #include <optional>
 #include <vector>
 
+#include "sim/sweep/shrink/items.h"
 #include "sim/sweep/shrink/shrink.h"
 #include "sim/trials/trials.h"
 
-namespace ballast {
+namespace ballast::shrinking {
 
-ScheduleSize size_of(const Scenario& scenario);
-// Whether the fault draws the fate of each message at random.
-bool is_left_to_chance(const Fault& fault);
-
-class ShrinkSearch {
- public:
-  ShrinkSearch(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
-
-  void search();
-  void restore_default_checks(const Scenario& original);
-  void explain();
-  Shrunk take() { return std::move(result_); }
-
- private:
-  // The outcome of a candidate. Only `same` is accepted.
-  enum class Answer : std::uint8_t { untried, invalid, clean, diverged, same };
-  struct Trial {
-    Answer answer = Answer::untried;
-    std::uint64_t events = 0;
-    Scenario scenario;
-    RunOutcome outcome;
-  };
-  using Candidate = std::function<std::optional<Scenario>(std::size_t)>;
-  struct Found {
-    Scenario scenario;
-    RunOutcome outcome;
-  };
-  // Builds a candidate from flags that say which items to keep.
-  using Subset = std::function<std::optional<Scenario>(const std::vector<bool>&)>;
-
-  Trial judge(std::optional<Scenario> candidate) const;
-  // Adopts the first of `count` candidates that fails with the same cause, and returns its index.
-  std::optional<std::size_t> attempt(std::size_t count, const Candidate& candidate);
-  bool attempt(Scenario candidate);
-  // Applies the change to a copy of the best scenario, and tries the copy.
-  template <class Change>
-  bool attempt_change(const Change& change) {
-    Scenario candidate = result_.scenario;
-    change(candidate);
-    return attempt(std::move(candidate));
-  }
-  void minimize(std::size_t count, const Subset& subset);
-  Found keep() const { return {result_.scenario, result_.outcome}; }
-  void adopt(Found found) {
-    result_.scenario = std::move(found.scenario);
-    result_.outcome = std::move(found.outcome);
-  }
-  void tally(const std::vector<Trial>& trials, std::size_t count);
-
-  void fix_and_reduce();
-  void reduce_written();
-  void reduce();
-  void resample();
-  void cut_time();
-  // Stops at so few items. Returns whether the schedule has become simpler.
-  bool wander(std::uint64_t few);
-  void reduce_drawn();
-  void confirm_loss();
-  void drop_other_keys();
-  void shorten_run();
-  void start_faults_early();
-  bool make_explicit();
-  void drop_checks();
-  void rounds();
-  void one_round();
-  void drop_fault_families();
-  void drop_nodes();
-  void drop_clients();
-  void truncate();
-  void drop_faults();
-  void drop_operations();
-  void drop_operations_in_order(std::uint64_t order);
-  void drop_messages();
-  void drop_pairs();
-  std::uint64_t items() const { return size_of(result_.scenario).items(); }
-  // world.cc
-  void script_operations();
-  void drop_servers();
-  void simplify_network();
-  void pin_messages();
-  bool pin(std::size_t most, const std::function<void(Scenario&)>& simplify);
-  void split_swizzles();
-  void arm_crashes_late();
-  void script_healing();
-  bool relies_on_order() const;
-  bool allows_latency(Duration latency) const;
-  void reset_parts();
-  void reset_configs();
-  void simplify_values();
-  void round_times();
-
-  ShrinkOptions options_;
-  const Scenario& written_;
-  Trials trials_;
-  Trials walk_clock_;          // ends wander() early enough to round the result
-  bool is_cut_short_ = false;  // by that clock
-  Cause cause_;
-  bool is_drawn_;             // all faults come from a profile, and so may move and grow
-  const Scenario* unvaried_;  // `written_` if the profile has varied its options; else null
-  std::uint64_t seeds_ = 1;   // seeds to try for each removal
-  std::uint64_t spent_ = 0;   // events of all trials
-  static constexpr std::uint64_t no_limit = ~std::uint64_t{0};
-  std::uint64_t limit_ = no_limit;
-  Shrunk result_;
+// Describes the failure as it was before shrinking. It limits what a pass may propose.
+struct Origin {
+  Cause cause;
+  Duration duration;
+  // The user wrote this scenario. A profile may then have added faults and varied settings.
+  const Scenario& written;
+  // Points to `written` if a profile has varied the options of an algorithm, so that a pass may
+  // vary them again. It is null if the options are the user's own.
+  const Scenario* unvaried;
+  // The user's own faults may only be removed or simplified. If a profile has drawn all faults, it
+  // could have drawn others as well, so a pass may also move and lengthen them.
+  bool has_only_random_faults;
 };
 
-}  // namespace ballast
+struct FailingRun {
+  Scenario scenario;
+  RunOutcome outcome;
+};
+
+struct Evaluation {
+  enum class Kind : std::uint8_t { not_run, invalid, no_violation, other_cause, same_cause };
+  Kind kind = Kind::not_run;
+  std::uint64_t events = 0;
+  // The outcome is set after any violation, and the scenario only for `same_cause`.
+  FailingRun run;
+
+  bool has_same_cause() const { return kind == Kind::same_cause; }
+};
+
+// Holds the best run so far. A candidate replaces it if it fails with the original cause. The
+// search never compares sizes: it is up to each pass to propose simpler candidates.
+class Search {
+ public:
+  // Both kinds of function build a candidate, or return nothing to skip it. Several threads call
+  // them at once, so they must not change shared state.
+  using CandidateAt = std::function<std::optional<Scenario>(std::size_t index)>;
+  using CandidateWith = std::function<std::optional<Scenario>(const std::vector<bool>& kept)>;
+
+  // The time limit starts here. `failing` and `options.written` must outlive the search.
+  Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
+
+  const Origin& origin() const { return origin_; }
+
+  // These references stay valid, but their contents change whenever a candidate is adopted. A pass
+  // that needs a fixed starting point takes a copy.
+  const FailingRun& best() const { return best_; }
+  const Scenario& scenario() const { return best_.scenario; }
+  const RunOutcome& outcome() const { return best_.outcome; }
+  std::uint64_t item_count() const { return size_of(best_.scenario).items(); }
+  // Replaces the best run without a test, for example to undo a change that did not pay off.
+  void adopt(FailingRun failing) { best_ = std::move(failing); }
+
+  // Adopts the first of `count` candidates that fails with the same cause, and returns its index.
+  // Returns nothing if there is none, or if time or events have run out.
+  std::optional<std::size_t> try_each(std::size_t count, const CandidateAt& candidate_at);
+  // Tries the candidate with seeds() consecutive seeds. Returns whether it was adopted.
+  bool try_scenario(Scenario candidate);
+  // Applies the change to a copy of the best scenario, and passes the copy to try_scenario().
+  template <class Change>
+  bool try_change(const Change& change) {
+    Scenario candidate = best_.scenario;
+    change(candidate);
+    return try_scenario(std::move(candidate));
+  }
+  // Removes as many of `count` things as it can, and tries each removal with seeds() seeds. The
+  // flags always refer to all `count` things, so the function must start from a fixed scenario.
+  void minimize(std::size_t count, const CandidateWith& candidate_with);
+
+  // Runs a candidate, even if time has run out. The run is neither adopted nor counted.
+  Evaluation evaluate(std::optional<Scenario> candidate) const;
+  // Evaluates the candidates in parallel. If time runs out, the last ones are `not_run`.
+  std::vector<Evaluation> evaluate_all(std::size_t count, const CandidateAt& candidate_at);
+
+  // A removal shifts all later events, so a failure may vanish under one seed although the removed
+  // item was irrelevant. More seeds find more removals, but multiply the cost of each failed one.
+  std::uint64_t seeds() const { return seeds_; }
+  void set_seeds(std::uint64_t count) { seeds_ = count; }
+
+  // Effort is measured in simulated events, which unlike time are the same on every machine.
+  std::uint64_t events_spent() const { return events_spent_; }
+  void limit_further_events(std::uint64_t events) { event_limit_ = events_spent_ + events; }
+  void lift_event_limit() { event_limit_.reset(); }
+  bool out_of_events() const { return event_limit_ && events_spent_ >= *event_limit_; }
+
+  bool out_of_time() const { return trials_.out_of_time(); }
+  const volatile int* interrupted() const { return trials_.interrupted(); }
+  // An open-ended pass stops at this earlier deadline, so that the passes after it can still round
+  // its result. It reports with set_stopped_early() whether it left work undone.
+  bool nearly_out_of_time() const { return early_deadline_.out_of_time(); }
+  void set_stopped_early(bool stopped) { stopped_early_ = stopped; }
+
+  // See the members `complete`, `runs` and `diverged` of Shrunk.
+  bool is_complete() const { return !out_of_time() && !stopped_early_; }
+  std::uint64_t runs() const { return runs_; }
+  std::uint64_t diverged_runs() const { return diverged_runs_; }
+
+ private:
+  Trials trials_;
+  Trials early_deadline_;
+  Origin origin_;
+  FailingRun best_;
+  std::uint64_t seeds_ = 1;
+  std::uint64_t events_spent_ = 0;
+  std::optional<std::uint64_t> event_limit_;
+  bool stopped_early_ = false;
+  std::uint64_t runs_ = 0;
+  std::uint64_t diverged_runs_ = 0;
+};
+
+}  // namespace ballast::shrinking

@@ -7,13 +7,16 @@
 // is a complete scenario that ran and failed with the same cause (cause.h).
 //
 // A candidate never allows more misbehaviour than the user's scenario, or it could show another
-// bug, and a right fix would fail. So a setting goes back only to the user's value, or to an ideal
-// one.
+// bug, and a right fix would fail. So a setting goes back only to the user's value, or to
+// an ideal one.
 //
 // The seed still decides the remaining random choices, such as timeouts. If a schedule of random
-// faults stays large, the search moves its items at random and tries again (wander.cc). For
+// faults stays large, the search moves its items at random and tries again (random_walk.cc). For
 // the user's own faults, it retries each removal with other seeds. It then also tries to remove
 // triggered faults before it fixes their times and targets, and keeps the shorter result.
+//
+// Start reading at strategy.cc, which has the order of the passes. passes.h says what each pass
+// does, and search.h runs their candidates.
 #pragma once
 
 #include <cstdint>

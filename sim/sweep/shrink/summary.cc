@@ -1,22 +1,10 @@
-// Measures a schedule and summarises a shrinking result.
+// Puts the result of shrinking into words.
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
-#include "sim/sweep/shrink/search.h"
+#include "sim/sweep/shrink/shrink.h"
 
 namespace ballast {
-
-ScheduleSize size_of(const Scenario& s) {
-  ScheduleSize size;
-  size.nodes = s.server_count();
-  size.clients = s.client_count();
-  size.faults = s.faults.size();
-  if (s.workload && s.workload->script) size.operations = s.workload->script->size();
-  size.drawn = s.workload && !s.workload->script;
-  size.messages = s.network.messages.size();
-  size.duration = s.duration;
-  return size;
-}
 
 std::string to_text(const ScheduleSize& after, const ScheduleSize& before) {
   const auto part = [](std::uint64_t now, std::uint64_t then, const std::string& what) {

@@ -1,0 +1,114 @@
+// Declares the passes of the shrinker. A pass proposes simpler candidates to the search, and leaves
+// the best scenario as it is if none of them shows the failure.
+//
+// To add a pass, define it in the file for what it simplifies, and list it in a table of
+// strategy.cc. Its candidates must not allow more misbehaviour than the user's scenario (shrink.h).
+// It must not undo the work of another pass either, or the rounds would never end.
+#pragma once
+
+#include <cstdint>
+
+#include "sim/sweep/shrink/search.h"
+
+namespace ballast::shrinking {
+
+// --- schedule.cc ---------------------------------------------------------------------------------
+
+// Replaces triggers and selectors with the times and nodes at which the faults fired. Returns
+// whether the failure survives that.
+bool make_explicit(Search& search);
+// Removes two items at once, which may succeed although neither can be removed alone.
+void drop_pairs(Search& search);
+
+// --- faults.cc -----------------------------------------------------------------------------------
+
+// Removes all faults of a kind at once, such as all crashes.
+void drop_fault_kinds(Search& search);
+void drop_faults(Search& search);
+// Gives each clog of a swizzle a fault of its own, which can then be removed alone.
+void split_swizzles(Search& search);
+// A crash at the 16th write keeps 15 other writes in the schedule. This arms it just before it
+// fires, so that it needs none of them.
+void arm_crashes_late(Search& search);
+// Makes all nodes of a crash fail at the same instant.
+void drop_staggering(Search& search);
+// Makes the crashes of a profile silent: the machines no longer refuse connections.
+void drop_refusals(Search& search);
+
+// --- nodes.cc ------------------------------------------------------------------------------------
+
+void drop_servers(Search& search);
+// Removes the whole workload if possible, and single clients otherwise.
+void drop_clients(Search& search);
+
+// --- workload.cc ---------------------------------------------------------------------------------
+
+// Replaces a random workload with the list of the operations that it began.
+void script_operations(Search& search);
+// A wrong answer may come only after the liveness check has healed a core of the cluster, which no
+// schedule shows. This ends the faults and isolates the other nodes explicitly.
+void script_healing(Search& search);
+// Removes the operations on keys that the violation does not mention, or else only those that read.
+// Delta debugging would need many runs to find that out.
+void drop_other_keys(Search& search);
+void drop_operations(Search& search);
+// Leaves the choice of the server to the client wherever the failure allows it.
+void drop_server_choices(Search& search);
+// Tries key 0, consecutive values and zero work in all operations.
+void simplify_values(Search& search);
+// Under random faults, the search lets a lost write become a stale read (see shows() in cause.h).
+// This repeats the last operation at the end of the run, which may prove the loss again.
+void confirm_lost_write(Search& search);
+
+// --- network.cc ----------------------------------------------------------------------------------
+
+// Tries an ideal network, one setting at a time.
+void simplify_network(Search& search);
+// Replaces random loss, duplication and faults that delay messages with the few scripted messages
+// that the failure needs.
+void script_message_faults(Search& search);
+// Replaces a random latency with its median and the few scripted delays that the failure needs.
+void script_latency(Search& search);
+void drop_messages(Search& search);
+// Rounds a constant latency to the coarsest unit that keeps the failure.
+void round_latency(Search& search);
+
+// --- settings.cc ---------------------------------------------------------------------------------
+
+// Removes expensive checks other than the violated one, so that candidates run faster.
+void drop_checks(Search& search);
+// A scenario file with clients but without the default history check has to say so. Putting that
+// check back from the `original` scenario keeps the file short.
+void restore_default_checks(Search& search, const Scenario& original);
+// These two clear Scenario::until and Scenario::has_random_faults, which saves a line each.
+void drop_until(Search& search);
+void drop_random_faults_flag(Search& search);
+// Tries the defaults for the hardware, the order of ties, the network and the budget.
+void reset_environment(Search& search);
+// Tries the defaults for the statistics and the keys, and the user's values for the timeouts.
+void reset_workload_settings(Search& search);
+// Tries the user's value for each option of an algorithm that a profile has varied.
+void reset_algorithm_options(Search& search);
+
+// --- times.cc ------------------------------------------------------------------------------------
+
+// Ends the run just after the violation. If the violation is only detected at the end, this tries
+// shorter durations instead.
+void end_at_violation(Search& search);
+// Cuts off the last third of the run for as long as some seed still fails.
+void shorten_run(Search& search);
+// Shifts all faults so that the first one is at time zero.
+void start_faults_early(Search& search);
+// Rounds all times together, then each alone, to the coarsest unit that keeps the failure.
+void round_times(Search& search);
+
+// --- random_walk.cc ------------------------------------------------------------------------------
+
+// Cuts spans of time out of the run, because most bugs need only a short part of a long one.
+// REQUIRES Origin::has_only_random_faults.
+void cut_time_spans(Search& search);
+// Edits the schedule at random until it has at most `target_items`, is easy to read, or no longer
+// improves. Returns whether it has become simpler. REQUIRES Origin::has_only_random_faults.
+bool random_walk(Search& search, std::uint64_t target_items);
+
+}  // namespace ballast::shrinking
