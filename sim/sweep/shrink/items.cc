@@ -13,7 +13,7 @@ ScheduleSize size_of(const Scenario& scenario) {
   size.clients = scenario.client_count();
   size.faults = scenario.faults.size();
   if (has_script(scenario)) size.operations = scenario.workload->script->size();
-  size.drawn = scenario.workload && !scenario.workload->script;
+  size.has_random_workload = scenario.workload && !scenario.workload->script;
   size.messages = scenario.network.messages.size();
   size.duration = scenario.duration;
   return size;

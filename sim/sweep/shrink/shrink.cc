@@ -14,7 +14,7 @@ namespace {
 ScheduleSize size_before_shrinking(const Scenario& failing, const RunOutcome& outcome) {
   ScheduleSize size = shrinking::size_of(failing);
   size.operations = outcome.invoked;
-  size.drawn = false;
+  size.has_random_workload = false;
   size.messages += outcome.counters.dropped[static_cast<std::size_t>(DropReason::lost)] +
                    outcome.counters.duplicated;
   return size;

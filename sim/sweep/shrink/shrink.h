@@ -30,25 +30,32 @@
 namespace ballast {
 
 struct ShrinkOptions {
-  std::uint32_t jobs = 1;               // parallel runs; 0 means one per CPU
-  std::uint64_t milliseconds = 10'000;  // wall-clock limit; 0 for none
+  // This many candidates run in parallel; 0 means one per CPU.
+  std::uint32_t jobs = 1;
+  // The search and the ablation may each take this much wall-clock time; 0 means no limit.
+  std::uint64_t milliseconds = 10'000;
+  // A signal handler sets this flag to end the search as if its time had run out.
   const volatile int* interrupted = nullptr;
-  bool explain = true;  // whether to say why each item is needed
-  // The scenario before a profile varied it; null if every setting may be the user's.
+  // Whether shrink() fills in Shrunk::ablation, which says why each item is needed.
+  bool explain = true;
+  // Points to the scenario before a profile varied it. If null, every setting may be the user's.
   const Scenario* written = nullptr;
 };
 
 // The size of a scenario, as shrinking measures it.
 struct ScheduleSize {
-  std::uint32_t nodes = 0;  // clients not counted
+  std::uint32_t nodes = 0;  // Clients do not count as nodes here.
   std::uint32_t clients = 0;
   std::uint64_t faults = 0;
   std::uint64_t operations = 0;
-  bool drawn = false;          // a random workload, which counts as one item
-  std::uint64_t messages = 0;  // lost, duplicated or explicitly delayed
+  bool has_random_workload = false;
+  std::uint64_t messages = 0;  // Only lost, duplicated or explicitly delayed messages count.
   Duration duration;
 
-  std::uint64_t items() const { return faults + operations + messages + (drawn ? 1 : 0); }
+  // A random workload counts as one item, however many operations it begins.
+  std::uint64_t items() const {
+    return faults + operations + messages + (has_random_workload ? 1 : 0);
+  }
 };
 
 // The effect of removing one item.
@@ -57,7 +64,7 @@ struct ScheduleSize {
 //   another    the run fails with another cause; `property` is set if that differs too
 struct Ablation {
   enum class Answer : std::uint8_t { holds, violated, another };
-  std::string item;  // as written in the scenario
+  std::string item;  // The item is spelled as in a scenario file.
   Answer answer = Answer::holds;
   std::string property;
   std::vector<std::string> jointly;
@@ -67,12 +74,15 @@ struct Shrunk {
   // False if the explicit schedule does not reproduce the failure. Nothing is removed then.
   bool reproduced = false;
   Scenario scenario;
-  RunOutcome outcome;  // of the scenario
+  RunOutcome outcome;
   ScheduleSize before;
   ScheduleSize after;
-  std::uint64_t runs = 0;      // candidates that a sequential search would have run
-  std::uint64_t diverged = 0;  // candidates that failed with another cause
-  bool complete = false;       // false if time ran out
+  // Counts the candidates that a search with one job would have run.
+  std::uint64_t runs = 0;
+  // Counts the candidates that were rejected because they failed with another cause.
+  std::uint64_t diverged = 0;
+  // False if time ran out. The scenario still shows the failure, but a smaller one may exist.
+  bool complete = false;
   std::vector<Ablation> ablation;
 };
 
@@ -80,14 +90,14 @@ struct Shrunk {
 // out, the result is the same for any number of jobs.
 Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
 
-// Reruns the scenario without each fault, operation and scripted message. REQUIRES the same as
-// shrink().
+// Reruns the scenario without each fault, operation and scripted message. If time runs out, the
+// last items are missing from the result. REQUIRES the same as shrink().
 std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcome,
                                const ShrinkOptions& options);
 
 // Returns the comment lines at the top of shrunk.json.
 std::vector<std::string> remarks(const Shrunk& shrunk);
-// "3 of 41 faults, 2 of 180 operations"
+// Returns a text that begins like "3 of 41 faults, 2 of 180 operations".
 std::string to_text(const ScheduleSize& after, const ScheduleSize& before);
 
 }  // namespace ballast

@@ -8,15 +8,16 @@
 namespace ballast {
 namespace {
 
+// Maps the old renumbering of the nodes to the renumbering that they have after some are removed.
 class Renumbering {
  public:
   explicit Renumbering(const std::vector<bool>& kept) {
     std::uint32_t next = 1;
-    for (const bool each : kept) numbers_.push_back(each ? NodeId{next++} : NodeId{});
+    for (const bool each : kept) new_ids_.push_back(each ? NodeId{next++} : NodeId{});
   }
 
   // Returns the new number, or an empty id if the node was removed.
-  NodeId operator[](NodeId node) const { return numbers_[node.value - 1]; }
+  NodeId operator[](NodeId node) const { return new_ids_[node.value - 1]; }
 
   // Returns false if the selector becomes empty.
   bool apply(Selector& selector) const {
@@ -28,62 +29,67 @@ class Renumbering {
     return !selector.parts.empty();
   }
 
+  // Returns false if the fault loses its target. A list of selectors, such as the sides of a
+  // partition, must keep at least two.
   bool apply(Fault& fault) const {
-    bool good = true;
+    bool has_targets = true;
     for (const FaultOption& option : options_of(fault.action)) {
-      if (option.selector) good = apply(*option.selector) && good;
+      if (option.selector) has_targets = apply(*option.selector) && has_targets;
       if (option.optional_selector && *option.optional_selector)
-        good = apply(**option.optional_selector) && good;
+        has_targets = apply(**option.optional_selector) && has_targets;
       if (!option.selectors) continue;
       std::erase_if(*option.selectors, [&](Selector& each) { return !apply(each); });
-      good = option.selectors->size() >= 2 && good;
+      has_targets = option.selectors->size() >= 2 && has_targets;
     }
-    return good;
+    return has_targets;
   }
 
  private:
-  std::vector<NodeId> numbers_;
+  std::vector<NodeId> new_ids_;
 };
 
 }  // namespace
 
 std::optional<Scenario> with_nodes(const Scenario& scenario, const std::vector<bool>& kept) {
-  Scenario s = scenario;
-  std::size_t place = 0;
-  for (NodeGroup& group : s.groups) {
+  Scenario smaller = scenario;
+  std::size_t node_index = 0;
+  for (NodeGroup& group : smaller.groups) {
     const std::uint32_t before = group.count;
     group.count = 0;
-    for (std::uint32_t i = 0; i < before; ++i) group.count += kept[place++];
+    for (std::uint32_t i = 0; i < before; ++i) group.count += kept[node_index++];
     if (group.count == 0) return std::nullopt;
-    if (group.count != before && (!std::holds_alternative<FullMesh>(s.network.topology) ||
+    if (group.count != before && (!std::holds_alternative<FullMesh>(smaller.network.topology) ||
                                   !programs().may_shrink(scenario, group))) {
       return std::nullopt;
     }
   }
-  const Renumbering numbers(kept);
-  if (s.workload) {
-    std::vector<std::uint32_t> clients;  // the new number of each, 0 for none
-    std::uint32_t left = 0;
-    for (; place < kept.size(); ++place) clients.push_back(kept[place] ? ++left : 0);
-    if (left == 0) return std::nullopt;
-    s.workload->clients = left;
-    if (s.workload->script) {
-      std::erase_if(*s.workload->script, [&](ScriptedOperation& each) {
-        each.client = clients[each.client - 1];
-        if (each.server) each.server = numbers[each.server];
+  const Renumbering renumbering(kept);
+  if (smaller.workload) {
+    // Clients are numbered from 1, so 0 marks a removed client.
+    std::vector<std::uint32_t> client_numbers;
+    std::uint32_t kept_clients = 0;
+    for (; node_index < kept.size(); ++node_index)
+      client_numbers.push_back(kept[node_index] ? ++kept_clients : 0);
+    if (kept_clients == 0) return std::nullopt;
+    smaller.workload->clients = kept_clients;
+    if (smaller.workload->script) {
+      std::erase_if(*smaller.workload->script, [&](ScriptedOperation& each) {
+        each.client = client_numbers[each.client - 1];
+        if (each.server) each.server = renumbering[each.server];
         return each.client == 0;
       });
     }
   }
-  std::erase_if(s.faults, [&](Fault& fault) { return !numbers.apply(fault); });
-  std::erase_if(s.network.links, [&](LinkSpec& link) {
-    return !numbers.apply(link.from) || !numbers.apply(link.to);
+  std::erase_if(smaller.faults, [&](Fault& fault) { return !renumbering.apply(fault); });
+  std::erase_if(smaller.network.links, [&](LinkSpec& link) {
+    return !renumbering.apply(link.from) || !renumbering.apply(link.to);
   });
-  std::erase_if(s.network.zones, [&](ZoneSpec& zone) { return !numbers.apply(zone.nodes); });
-  std::erase_if(s.network.messages, [&](MessageSpec& each) {
-    return !numbers.apply(each.from) || !numbers.apply(each.to);
+  std::erase_if(smaller.network.zones,
+                [&](ZoneSpec& zone) { return !renumbering.apply(zone.nodes); });
+  std::erase_if(smaller.network.messages, [&](MessageSpec& each) {
+    return !renumbering.apply(each.from) || !renumbering.apply(each.to);
   });
-  return s;
+  return smaller;
 }
 
 }  // namespace ballast

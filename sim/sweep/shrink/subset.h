@@ -13,7 +13,7 @@ namespace ballast {
 // draws depend on node numbers, so renumbering changes the run.
 //
 // Returns nothing if a group or the workload would lose all its nodes, or if a server would be
-// removed from a topology other than the full mesh.
+// removed from a topology other than the full mesh, or from a group whose programs need it.
 std::optional<Scenario> with_nodes(const Scenario& scenario, const std::vector<bool>& kept);
 
 }  // namespace ballast

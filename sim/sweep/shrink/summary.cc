@@ -12,8 +12,9 @@ std::string to_text(const ScheduleSize& after, const ScheduleSize& before) {
   };
   std::string text = part(after.faults, before.faults, "fault");
   if (before.operations > 0) {
-    text += after.drawn ? ", random operations"
-                        : ", " + part(after.operations, before.operations, "operation");
+    text += after.has_random_workload
+                ? ", random operations"
+                : ", " + part(after.operations, before.operations, "operation");
   }
   if (after.messages > 0) text += ", " + counted(after.messages, "scripted message");
   text += ", " + part(after.nodes, before.nodes, "node");
