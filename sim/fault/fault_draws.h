@@ -1,35 +1,86 @@
 // The random choices from which the nemesis builds its faults: times, shares and targets.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <utility>
 
 #include "sim/fault/nemesis.h"
+#include "sim/fault/odds.h"
 
 namespace ballast {
 
-// Each family draws from a stream of its own.
+// Numbers the streams of Purpose::nemesis. The numbers are part of a seed's meaning.
+struct NemesisStream {
+  // Decides whether a run is event-driven, combined or neither.
+  static constexpr std::uint64_t style = ~std::uint64_t{0};
+  // Chooses the families of a run that is neither.
+  static constexpr std::uint64_t families = 0;
+  static constexpr std::uint64_t of(Family family) {
+    return static_cast<std::uint64_t>(family) + 1;
+  }
+};
+
+struct TargetOdds {
+  // If several groups form one system, this share of the faults stays within the first group.
+  static constexpr Ratio first_group{1, 3};
+  // The profile's `targeted` share of the faults hits one of these roles.
+  static constexpr std::array roles{Role::leader, Role::leader, Role::follower, Role::unflushed,
+                                    Role::shortest_log};
+};
+
+struct ThreadStallOdds {
+  // A program with threads may get one stalled thread in place of a pause or a stalled disk.
+  static constexpr Ratio share{1, 2};
+  static constexpr LogRange nth_system_call{1, 64};
+};
+
+// A program that counts ticks times out only if its timer fires many times in a row.
+struct EarlyTimerOdds {
+  static constexpr Ratio repeated{1, 2};
+  static constexpr LogRange repetitions{4, 40};
+};
+
+struct OperatorOdds {
+  static constexpr std::array commands{
+      Administration::transfer_leadership, Administration::add_learner, Administration::add_voter,
+      Administration::add_voter,           Administration::remove,      Administration::set_voters};
+  static constexpr std::array new_voters{Role::majority, Role::all, Role::random};
+};
+
+// The base class of the generators. Each family draws from a stream of its own.
+//
+// Never draw in two arguments of one call, or on both sides of a sum. Compilers evaluate them in
+// different orders, and a seed must give the same faults with every compiler.
 class FaultDraws {
  protected:
   FaultDraws(const Profile& profile, const NemesisContext& context, std::uint64_t seed,
              Family family)
       : profile_(profile),
         context_(context),
-        random_(seed, Purpose::nemesis, static_cast<std::uint64_t>(family) + 1) {}
+        random_(seed, Purpose::nemesis, NemesisStream::of(family)) {}
 
-  bool chance(Ratio p) { return p.happens(random_.next()); }
-  bool one_in(std::uint64_t n) { return random_.below(n) == 0; }
-  // Log-uniform, as are all times.
-  std::uint64_t between(std::uint64_t least, std::uint64_t most) {
-    return log_uniform(random_, least, most);
-  }
-  // A time from `least` to `most` per cent of the inactivity timeout.
-  Duration timeouts(std::uint64_t least, std::uint64_t most) {
+  bool chance(Ratio probability) { return probability.happens(random_.next()); }
+  // Decides between two symmetric cases, such as the directions of a link.
+  bool coin_flip() { return chance({1, 2}); }
+  std::uint64_t draw(UniformRange range) { return range.draw(random_); }
+  std::uint64_t draw(LogRange range) { return range.draw(random_); }
+  // Returns at least a nanosecond, however short the timeout is.
+  Duration draw(PercentOfTimeout range) {
     const auto timeout = static_cast<std::uint64_t>(context_.inactivity_timeout.ns);
-    const std::uint64_t shortest = Ratio{least, 100}.of(timeout) + 1;
-    return {static_cast<std::int64_t>(
-        between(shortest, std::max(shortest, Ratio{most, 100}.of(timeout))))};
+    const std::uint64_t shortest = Ratio{range.min, 100}.of(timeout) + 1;
+    const std::uint64_t longest = std::max(shortest, Ratio{range.max, 100}.of(timeout));
+    return {static_cast<std::int64_t>(log_uniform(random_, shortest, longest))};
   }
+  bool one_in(std::uint64_t n) { return chance({1, n}); }
+  std::uint64_t between(std::uint64_t min, std::uint64_t max) { return draw(LogRange{min, max}); }
+  Duration timeouts(std::uint64_t min, std::uint64_t max) {
+    return draw(PercentOfTimeout{min, max});
+  }
+  Selector one() { return one_server(); }
+  Administer command() { return operator_command(); }
+  // Draws a uniform time from 0 to `most`.
   Duration up_to(Duration most) {
     return {static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(most.ns) + 1))};
   }
@@ -38,20 +89,20 @@ class FaultDraws {
     return among[random_.below(N)];
   }
 
-  // Whether the next fault reaches beyond the first group.
+  // Draws whether the next fault reaches beyond the first group.
   bool hits_other_groups() {
-    return context_.all_groups && context_.servers > context_.members && !one_in(3);
+    return context_.all_groups && context_.servers > context_.members &&
+           !chance(TargetOdds::first_group);
   }
   // Selects one server, at random or by its role.
-  Selector one() {
+  Selector one_server() {
     if (hits_other_groups()) {
       const auto nth =
           static_cast<std::uint32_t>(random_.below(context_.servers - context_.members));
       return Selector::of({NodeId{context_.members + 1 + nth}});
     }
     if (!chance(profile_.targeted)) return Selector::of(Role::any);
-    return Selector::of(pick(std::array{Role::leader, Role::leader, Role::follower, Role::unflushed,
-                                        Role::shortest_log}));
+    return Selector::of(pick(TargetOdds::roles));
   }
   // Selects all servers that faults may hit.
   Selector servers() const {
@@ -60,6 +111,9 @@ class FaultDraws {
     for (std::uint32_t node = 1; node <= context_.servers; ++node) all.push_back({node});
     return Selector::of(std::move(all));
   }
+
+  // Below five servers, the largest minority is a single node.
+  bool minority_has_several_servers() const { return context_.servers >= 5; }
 
   template <class Action>
   static Action on(Selector nodes) {
@@ -73,9 +127,10 @@ class FaultDraws {
     return crash;
   }
 
+  bool stalls_thread_instead() { return context_.has_threads && chance(ThreadStallOdds::share); }
   StallThread stalled_thread(Selector nodes) {
     StallThread stall = on<StallThread>(std::move(nodes));
-    stall.call = between(1, 64);
+    stall.call = draw(ThreadStallOdds::nth_system_call);
     return stall;
   }
 
@@ -83,19 +138,17 @@ class FaultDraws {
     FireTimer fire = on<FireTimer>(std::move(nodes));
     if (!context_.timers.empty())
       fire.timer = context_.timers[random_.below(context_.timers.size())];
-    if (context_.may_count_ticks && one_in(2)) fire.times = between(4, 40);
+    if (context_.may_count_ticks && chance(EarlyTimerOdds::repeated))
+      fire.times = draw(EarlyTimerOdds::repetitions);
     return fire;
   }
 
-  // An operator's command to all members, of which the leader acts on it.
-  Administer command() {
+  // The command goes to all members, because any of them may lead by then. Only the leader acts.
+  Administer operator_command() {
     Administer order = on<Administer>(Selector::all());
-    order.command = pick(std::array{
-        Administration::transfer_leadership, Administration::add_learner, Administration::add_voter,
-        Administration::add_voter, Administration::remove, Administration::set_voters});
-    const bool names_set = order.command == Administration::set_voters;
-    order.node = Selector::of(names_set ? pick(std::array{Role::majority, Role::all, Role::random})
-                                        : Role::any);
+    order.command = pick(OperatorOdds::commands);
+    const bool sets_voters = order.command == Administration::set_voters;
+    order.node = Selector::of(sets_voters ? pick(OperatorOdds::new_voters) : Role::any);
     return order;
   }
 
@@ -104,7 +157,7 @@ class FaultDraws {
   Stream random_;
 };
 
-// The schedules of the families `event_driven` and `combined`.
+// These draw the schedules of the families `event_driven` and `combined`.
 std::vector<Fault> event_driven_faults(const Profile& profile, const NemesisContext& context,
                                        std::uint64_t seed);
 std::vector<Fault> combined_faults(const Profile& profile, const NemesisContext& context,

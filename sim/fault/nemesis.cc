@@ -4,12 +4,13 @@
 #include <utility>
 
 #include "sim/fault/fault_draws.h"
+#include "sim/fault/nemesis_odds.h"
 
 namespace ballast {
 namespace {
 
-// Limits a family's faults per run: the mean gap is at least the duration divided by this.
-constexpr std::int64_t max_faults_per_family = 40;
+using literals::operator""_ns;
+using literals::operator""_s;
 
 // Generates the faults of one family for one run.
 class FamilyGenerator : FaultDraws {
@@ -17,79 +18,67 @@ class FamilyGenerator : FaultDraws {
   FamilyGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed,
                   Family family)
       : FaultDraws(profile, context, seed, family),
-        gap_(scaled(profile.interval)),
-        dwell_(scaled(profile.duration)),
-        refusals_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)) {
-    if (family == Family::triggered) gap_.ns /= 4;  // most triggers never fire
-    gap_ = std::max(gap_, Duration{context.duration.ns / max_faults_per_family});
+        mean_gap_(draw_mean(profile.interval)),
+        mean_duration_(draw_mean(profile.duration)),
+        refusal_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)) {
+    if (family == Family::triggered) mean_gap_ = scale_time(mean_gap_, TriggerOdds::gap_factor);
+    mean_gap_ = std::max(mean_gap_, context.duration / TimingOdds::max_faults_per_family);
   }
 
   std::vector<Fault> schedule(Family family) {
     std::vector<Fault> faults;
-    for (Time at = Time{} + first(); at < Time{} + context_.duration;) {
+    for (Time at = Time{} + first_gap(); at < Time{} + context_.duration;) {
       Fault fault;
       fault.at = at;
       fault.optional = true;
       fault.action = draw_action(family);
-      const Duration lasts = dwell();
+      const Duration lasts = around(mean_duration_);
       if (has_duration(fault.action) && !chance(profile_.permanent_share)) fault.lasts = lasts;
       complete_options(fault, lasts);
       if (family == Family::triggered) add_trigger(fault);
       faults.push_back(std::move(fault));
-      at = saturating_add(saturating_add(at, lasts), wait());
+      at = saturating_add(saturating_add(at, lasts), around(mean_gap_));
     }
     return faults;
   }
 
  private:
-  Duration times(Duration d, Ratio factor) {
-    return {static_cast<std::int64_t>(factor.of(static_cast<std::uint64_t>(d.ns)))};
+  Duration draw_mean(const Multiples& range) {
+    const Duration timeout = context_.inactivity_timeout;
+    const Duration least = std::max(scale_time(timeout, range.min), TimingOdds::min_mean);
+    const Duration most = std::max(scale_time(timeout, range.max), least);
+    return log_uniform_time(random_, least, most);
   }
-  Duration scaled(const Multiples& range) {
-    const Duration least = std::max(times(context_.inactivity_timeout, range.min), Duration{1'000});
-    const Duration most = std::max(times(context_.inactivity_timeout, range.max), least);
-    return {static_cast<std::int64_t>(
-        between(static_cast<std::uint64_t>(least.ns), static_cast<std::uint64_t>(most.ns)))};
-  }
-  // A random time from half to twice the mean, for gaps and durations.
+  // Draws a uniform time from half to twice `mean`.
   Duration around(Duration mean) {
     const auto half = static_cast<std::uint64_t>(mean.ns / 2);
     return {static_cast<std::int64_t>(half + random_.below(3 * half + 1))};
   }
-  Duration wait() { return around(gap_); }
-  // The time of the first fault. Half of the families start early, to hit one-off events such as
-  // the first election or a single decision.
-  Duration first() {
-    if (one_in(2)) return wait();
-    return up_to(std::min(gap_, context_.inactivity_timeout));
+  Duration first_gap() {
+    if (chance(TimingOdds::late_start)) return around(mean_gap_);
+    return up_to(std::min(mean_gap_, context_.inactivity_timeout));
   }
-  Duration dwell() { return around(dwell_); }
-  Duration timeout_scale() { return timeouts(1, 300); }
-  Ratio share() { return Ratio{between(10, 500), 1000}.reduced(); }
+  Duration effect_time() { return draw(TimingOdds::effect_time); }
+  Ratio affected_share() { return Ratio{draw(LinkOdds::affected_per_mille), 1000}.reduced(); }
 
-  NodeId client() {
+  NodeId any_client() {
     return {context_.servers + 1 + static_cast<std::uint32_t>(random_.below(context_.clients))};
   }
   // Selects one node or a minority; more if the profile's `all_down` allows it.
-  Selector some() {
-    switch (random_.below(4)) {
-      case 0:
-        return Selector::of(context_.members > 2 ? Role::minority : Role::any);
-      case 1:
-        if (chance(profile_.all_down)) {
-          constexpr std::array roles{Role::majority, Role::random, Role::all};
-          return Selector::of(roles[random_.below(roles.size())]);
-        }
-        return one();
-      default:
-        return one();
-    }
+  Selector some_servers() {
+    using Scope = ScopeOdds::Scope;
+    const Scope scope = pick(ScopeOdds::scopes);
+    if (scope == Scope::minority) return Selector::of(has_minority() ? Role::minority : Role::any);
+    if (scope == Scope::beyond_minority && chance(profile_.all_down))
+      return Selector::of(pick(ScopeOdds::beyond_minority));
+    return one_server();
   }
+  bool has_minority() const { return context_.members > 2; }
 
   FaultAction draw_action(Family family);
   FaultAction network(Family family);
   FaultAction split();
-  FaultAction shape();
+  FaultAction partial_partition();
   FaultAction crash();
   FaultAction torn();
   FaultAction disk();
@@ -103,21 +92,20 @@ class FamilyGenerator : FaultDraws {
   // Gives the fault a repeated trigger. A short fault at the right moment is enough, and repetition
   // finds bugs that need several leaders to fail in a row.
   void add_trigger(Fault& fault) {
-    fault.lasts = timeout_scale();
-    constexpr std::array events{
-        TriggerEvent::uncommitted, TriggerEvent::uncommitted, TriggerEvent::leaderless,
-        TriggerEvent::two_leaders, TriggerEvent::candidates,  TriggerEvent::stated,
-        TriggerEvent::stated,      TriggerEvent::persisted,   TriggerEvent::persisted};
+    fault.lasts = effect_time();
     When& when = fault.when.emplace();
-    if (!trigger_event_ || one_in(4)) trigger_event_ = events[random_.below(events.size())];
-    when.what = *trigger_event_;
-    const bool often = when.what == TriggerEvent::stated || when.what == TriggerEvent::persisted;
-    when.nth = between(1, often ? 40 : 4);
+    if (!last_trigger_event_ || chance(TriggerOdds::new_event))
+      last_trigger_event_ = pick(TriggerOdds::events);
+    when.what = *last_trigger_event_;
+    const bool is_frequent =
+        when.what == TriggerEvent::stated || when.what == TriggerEvent::persisted;
+    when.nth = draw(is_frequent ? TriggerOdds::nth_frequent_event : TriggerOdds::nth_rare_event);
     when.repeated = true;
-    if (one_in(2)) {
-      const auto longest = static_cast<std::uint64_t>(context_.inactivity_timeout.ns / 10 + 2);
-      fault.delay = {
-          static_cast<std::int64_t>(between(1'000, std::max<std::uint64_t>(longest, 1'000)))};
+    if (chance(TriggerOdds::delayed)) {
+      const Duration shortest = TriggerOdds::min_delay;
+      const Duration longest =
+          scale_time(context_.inactivity_timeout, TriggerOdds::max_delay) + 2_ns;
+      fault.delay = log_uniform_time(random_, shortest, std::max(longest, shortest));
     }
   }
 
@@ -126,37 +114,39 @@ class FamilyGenerator : FaultDraws {
     if (auto* at_write = fault.action.get_if<CrashAtWrite>()) at_write->down = lasts;
     if (auto* crash = fault.action.get_if<Crash>()) {
       crash->keep_memory = context_.forgets;
-      crash->refuse = refusals_.below(2) == 0 && crash->unflushed == Unflushed::lost;
-      if (crash->refuse && refusals_.below(3) == 0)
-        crash->power_loss_after = lasts / 2 + Duration{1};
+      crash->refuse = CrashOdds::process_only.happens(refusal_random_.next()) &&
+                      crash->unflushed == Unflushed::lost;
+      if (crash->refuse && CrashOdds::later_power_loss.happens(refusal_random_.next()))
+        crash->power_loss_after = lasts / 2 + 1_ns;
     }
     if (auto* loop = fault.action.get_if<CrashLoop>()) loop->keep_memory = context_.forgets;
     if (auto* failing = fault.action.get_if<WriteError>()) failing->down = lasts;
     if (auto* swizzle = fault.action.get_if<Swizzle>()) {
-      swizzle->over = std::max(lasts, Duration{2});
+      swizzle->over = std::max(lasts, 2_ns);
       fault.lasts.reset();
     }
   }
 
-  Duration gap_;
-  Duration dwell_;
-  Stream refusals_;
-  std::optional<TriggerEvent> trigger_event_;  // reused by most triggers of this run
+  // The constructor draws these two, so their order is part of a seed's meaning.
+  Duration mean_gap_;
+  Duration mean_duration_;
+  Stream refusal_random_;
+  std::optional<TriggerEvent> last_trigger_event_;
 };
 
 FaultAction FamilyGenerator::split() {
   Split split;
-  if (one_in(3)) {
-    if (profile_.cuts_clients) return on<Isolate>(one());
+  if (chance(PartitionOdds::single_node)) {
+    if (profile_.cuts_clients) return on<Isolate>(one_server());
     split.sizes = Sizes::one;
     return split;
   }
-  constexpr std::array sizes{Sizes::halves, Sizes::minority, Sizes::majority, Sizes::uniform,
-                             Sizes::coin};
-  split.sizes = sizes[random_.below(sizes.size())];
-  if (context_.members > 4 && one_in(4)) split.into = 3;
+  split.sizes = pick(PartitionOdds::sizes);
+  if (context_.members >= PartitionOdds::min_members_for_three_parts &&
+      chance(PartitionOdds::three_parts))
+    split.into = 3;
   if (chance(profile_.targeted)) split.with = Selector::of(Role::leader);
-  split.clients = one_in(2) && profile_.cuts_clients;
+  split.clients = chance(PartitionOdds::splits_clients) && profile_.cuts_clients;
   if (hits_other_groups()) split.nodes = servers();
   return split;
 }
@@ -165,201 +155,203 @@ FaultAction FamilyGenerator::split() {
 // and would cost a larger group more than its traffic does.
 constexpr std::uint32_t max_listed_nodes = 64;
 
-FaultAction FamilyGenerator::shape() {
-  constexpr std::uint64_t shapes = 7;
-  switch (context_.members > max_listed_nodes ? shapes : random_.below(shapes)) {
-    case 0:
+FaultAction FamilyGenerator::partial_partition() {
+  using Shape = PartialPartitionOdds::Shape;
+  const bool is_large = context_.members > max_listed_nodes;
+  switch (is_large ? Shape::bridge : pick(PartialPartitionOdds::shapes)) {
+    case Shape::ring:
       return MajoritiesRing{};
-    case 1:
+    case Shape::chain:
       return Chain{};
-    case 2:
+    case Shape::star:
       return Star{};
-    case 3:
+    case Shape::constrained_election:
       return ConstrainedElection{};
-    case 4:
+    case Shape::old_leader_bridge:
       return OldLeaderBridge{};
-    case 5:
+    case Shape::two_leaf:
       return TwoLeaf{};
-    default: {
-      Bridge bridge;
-      bridge.node = one();
-      return bridge;
-    }
+    case Shape::bridge:
+      break;
   }
+  Bridge bridge;
+  bridge.node = one_server();
+  return bridge;
 }
 
 FaultAction FamilyGenerator::network(Family family) {
-  // All links, or those of some nodes.
   std::optional<Selector> where;
-  if (!one_in(3)) where = one();
-  const auto at = [&](auto action) {
+  if (!chance(LinkOdds::all_links)) where = one_server();
+  const auto on_links = [&](auto action) {
     action.nodes = where;
     return action;
   };
   if (family == Family::delay) {
     LinkDelay delay;
-    delay.add = one_in(2) ? Distribution::constant(timeout_scale())
-                          : Distribution::uniform({}, timeout_scale());
-    return at(delay);
+    delay.add = chance(LinkOdds::constant_delay) ? Distribution::constant(effect_time())
+                                                 : Distribution::uniform({}, effect_time());
+    return on_links(delay);
   }
   if (family == Family::loss) {
     LinkLoss loss;
-    loss.rate = share();
-    if (one_in(2)) loss.correlation = Ratio{between(100, 950), 1000}.reduced();
-    return at(loss);
+    loss.rate = affected_share();
+    if (chance(LinkOdds::correlated_loss))
+      loss.correlation = Ratio{draw(LinkOdds::loss_correlation_per_mille), 1000}.reduced();
+    return on_links(loss);
   }
   if (family == Family::duplicate) {
-    if (one_in(2)) {
+    if (chance(LinkOdds::late_copies)) {
       LinkReplay replay;
-      replay.rate = share();
-      replay.delay = Distribution::uniform({}, {timeout_scale().ns * 10});
-      return at(replay);
+      replay.rate = affected_share();
+      replay.delay = Distribution::uniform({}, effect_time() * LinkOdds::late_copy_factor);
+      return on_links(replay);
     }
     LinkDuplicate duplicate;
-    duplicate.rate = share();
-    return at(duplicate);
+    duplicate.rate = affected_share();
+    return on_links(duplicate);
   }
   if (family == Family::reorder) {
     LinkReorder reorder;
-    reorder.share = share();
-    reorder.window = timeout_scale();
-    return at(reorder);
+    reorder.share = affected_share();
+    reorder.window = effect_time();
+    return on_links(reorder);
   }
   if (family == Family::bandwidth) {
-    LinkBandwidth thin;
-    thin.rate = {between(2'000, 2'000'000), {1'000'000'000}};
-    thin.queue = static_cast<std::uint32_t>(between(2, 64));
-    return at(thin);
+    LinkBandwidth bandwidth;
+    bandwidth.rate = {draw(LinkOdds::bytes_per_second), 1_s};
+    bandwidth.queue = static_cast<std::uint32_t>(draw(LinkOdds::queue_length));
+    return on_links(bandwidth);
   }
   if (family == Family::corruption) {
     LinkCorrupt corrupt;
-    corrupt.rate = share();
+    corrupt.rate = affected_share();
     corrupt.detected = false;
-    return at(corrupt);
+    return on_links(corrupt);
   }
-  if (context_.members > 2 && context_.members <= max_listed_nodes && one_in(3)) return Swizzle{};
-  return at(LinkClog{});
+  if (has_minority() && context_.members <= max_listed_nodes && chance(LinkOdds::swizzle))
+    return Swizzle{};
+  return on_links(LinkClog{});
 }
 
 FaultAction FamilyGenerator::crash() {
-  if (one_in(8)) {
-    CrashLoop loop = on<CrashLoop>(one());
-    loop.times = between(2, 8);
-    loop.down = timeout_scale();
-    loop.up = timeout_scale();
+  if (chance(CrashOdds::loop)) {
+    CrashLoop loop = on<CrashLoop>(one_server());
+    loop.times = draw(CrashOdds::crashes_per_loop);
+    loop.down = effect_time();
+    loop.up = effect_time();
     return loop;
   }
-  Crash crash = on<Crash>(some());
-  if (one_in(2)) crash.unflushed = Unflushed::prefix;
-  if (one_in(4)) crash.stagger = timeout_scale();
+  Crash crash = on<Crash>(some_servers());
+  if (chance(CrashOdds::keeps_prefix)) crash.unflushed = Unflushed::prefix;
+  if (chance(CrashOdds::staggered)) crash.stagger = effect_time();
   return crash;
 }
 
 FaultAction FamilyGenerator::torn() {
-  if (one_in(3)) {
+  if (chance(TornWriteOdds::torn_record)) {
     Crash crash = on<Crash>(Selector::of(Role::unflushed));
-    crash.unflushed = one_in(2) ? Unflushed::subset : Unflushed::prefix;
+    crash.unflushed = chance(TornWriteOdds::keeps_subset) ? Unflushed::subset : Unflushed::prefix;
     crash.torn = Torn::detected;
     return crash;
   }
-  CrashAtWrite at_write = on<CrashAtWrite>(one());
-  at_write.nth = between(1, 20);
-  at_write.keep = random_.below(4);
+  CrashAtWrite at_write = on<CrashAtWrite>(one_server());
+  at_write.nth = draw(TornWriteOdds::nth_write);
+  at_write.keep = draw(TornWriteOdds::kept_records);
   return at_write;
 }
 
 FaultAction FamilyGenerator::disk() {
-  switch (random_.below(4)) {
-    case 0:
-      return on<DiskFull>(one());
-    case 1: {
-      WriteError failing = on<WriteError>(one());
-      failing.nth = between(1, 20);
+  switch (pick(DiskOdds::kinds)) {
+    case DiskOdds::Kind::full:
+      return on<DiskFull>(one_server());
+    case DiskOdds::Kind::write_error: {
+      WriteError failing = on<WriteError>(one_server());
+      failing.nth = draw(DiskOdds::nth_write_fails);
       return failing;
     }
-    case 2:
-      return on<DiskStall>(one());
-    default:
-      return on<BitRot>(Selector::of(Role::any));
+    case DiskOdds::Kind::stall:
+      return on<DiskStall>(one_server());
+    case DiskOdds::Kind::bit_rot:
+      break;
   }
+  return on<BitRot>(Selector::of(Role::any));
 }
 
 FaultAction FamilyGenerator::clocks() {
-  switch (random_.below(5)) {
-    case 0: {
-      ClockJump jump = on<ClockJump>(one());
-      jump.by = timeout_scale();
-      if (one_in(2)) jump.by = -jump.by;
+  switch (pick(ClockOdds::kinds)) {
+    case ClockOdds::Kind::jump: {
+      ClockJump jump = on<ClockJump>(one_server());
+      jump.by = effect_time();
+      if (coin_flip()) jump.by = -jump.by;
       return jump;
     }
-    case 1: {
-      ClockStrobe strobe = on<ClockStrobe>(one());
-      strobe.by = timeout_scale();
-      strobe.period = timeout_scale();
+    case ClockOdds::Kind::strobe: {
+      ClockStrobe strobe = on<ClockStrobe>(one_server());
+      strobe.by = effect_time();
+      strobe.period = effect_time();
       return strobe;
     }
-    case 2:
-      return on<ClockFreeze>(one());
-    case 3: {
-      LateTimers late = on<LateTimers>(one());
-      late.delay = Distribution::uniform({}, timeout_scale());
+    case ClockOdds::Kind::freeze:
+      return on<ClockFreeze>(one_server());
+    case ClockOdds::Kind::late_timers: {
+      LateTimers late = on<LateTimers>(one_server());
+      late.delay = Distribution::uniform({}, effect_time());
       return late;
     }
-    default: {
-      ClockDrift drift = on<ClockDrift>(one());
-      drift.ppm = static_cast<std::int64_t>(between(10, 200'000));
-      if (one_in(2)) drift.ppm = -drift.ppm;
-      return drift;
-    }
+    case ClockOdds::Kind::drift:
+      break;
   }
+  ClockDrift drift = on<ClockDrift>(one_server());
+  drift.ppm = static_cast<std::int64_t>(draw(ClockOdds::drift_ppm));
+  if (coin_flip()) drift.ppm = -drift.ppm;
+  return drift;
 }
 
 FaultAction FamilyGenerator::triggered() {
-  // The leader, the node that has just written something, or any node.
-  constexpr std::array roles{Role::leader, Role::leader, Role::unflushed, Role::any};
   const Selector target =
-      hits_other_groups() ? one() : Selector::of(roles[random_.below(roles.size())]);
-  switch (random_.below(4)) {
-    case 0:
+      hits_other_groups() ? one_server() : Selector::of(pick(TriggerOdds::targets));
+  switch (pick(TriggerOdds::kinds)) {
+    case TriggerOdds::Kind::isolate:
       return on<Isolate>(target);
-    case 1:
+    case TriggerOdds::Kind::pause:
       return on<Pause>(target);
-    case 2:
+    case TriggerOdds::Kind::drop_outbound:
       return on<DropOutbound>(target);
-    default:
-      return on<Crash>(target);
+    case TriggerOdds::Kind::crash:
+      break;
   }
+  return on<Crash>(target);
 }
 
 FaultAction FamilyGenerator::amnesia() {
-  if (one_in(2)) return on<Wipe>(Selector::of(Role::any));
+  if (chance(OutsideModelOdds::wipe)) return on<Wipe>(Selector::of(Role::any));
   return on<Rollback>(Selector::of(Role::any));
 }
 
 FaultAction FamilyGenerator::flap() {
   Flap flap;
-  flap.between = {one(), Selector::of(Role::random)};
-  flap.down = timeout_scale();
-  flap.up = timeout_scale();
+  flap.between = {one_server(), Selector::of(Role::random)};
+  flap.down = effect_time();
+  flap.up = effect_time();
   return flap;
 }
 
 FaultAction FamilyGenerator::pause() {
-  if (context_.has_threads && one_in(2)) return stalled_thread(one());
-  Pause pause = on<Pause>(some());
-  pause.clock_jump = !one_in(4);
+  if (stalls_thread_instead()) return stalled_thread(one_server());
+  Pause pause = on<Pause>(some_servers());
+  pause.clock_jump = !chance(SlowdownOdds::pause_stops_clock);
   return pause;
 }
 
 FaultAction FamilyGenerator::slow() {
-  if (one_in(2)) {
-    SlowDisk disk = on<SlowDisk>(some());
-    disk.flush = Distribution::uniform({}, timeout_scale());
+  if (chance(SlowdownOdds::slow_disk)) {
+    SlowDisk disk = on<SlowDisk>(some_servers());
+    disk.flush = Distribution::uniform({}, effect_time());
     return disk;
   }
-  // Keep the service time short: the node should be slow, not overloaded.
-  SlowNode node = on<SlowNode>(one());
-  node.service = Distribution::uniform({}, {timeout_scale().ns / 300 + 1});
+  SlowNode node = on<SlowNode>(one_server());
+  node.service =
+      Distribution::uniform({}, scale_time(effect_time(), SlowdownOdds::service_time) + 1_ns);
   return node;
 }
 
@@ -368,16 +360,16 @@ FaultAction FamilyGenerator::draw_action(Family family) {
     case Family::partition:
       return split();
     case Family::one_way:
-      if (one_in(3)) {
+      if (chance(PartitionOdds::one_way_to_some_peers)) {
         Cut cut;
-        cut.from = one();
+        cut.from = one_server();
         cut.to = Selector::of(Role::random);
         return cut;
       }
-      if (one_in(2)) return on<DropInbound>(one());
-      return on<DropOutbound>(one());
+      if (coin_flip()) return on<DropInbound>(one_server());
+      return on<DropOutbound>(one_server());
     case Family::partial:
-      return shape();
+      return partial_partition();
     case Family::flapping:
       return flap();
     case Family::delay:
@@ -402,23 +394,23 @@ FaultAction FamilyGenerator::draw_action(Family family) {
     case Family::leadership:
       return early_timer(Selector::of(Role::any));
     case Family::operator_:
-      return command();
+      return operator_command();
     case Family::load: {
       RateChange rate;
-      rate.factor = {between(2, 20), 1};
+      rate.factor = {draw(ClientFaultOdds::load_factor), 1};
       return rate;
     }
     case Family::client:
-      if (one_in(2)) return on<Crash>(Selector::of({client()}));
+      if (chance(ClientFaultOdds::crash)) return on<Crash>(Selector::of({any_client()}));
       return DoubleSubmit{};
     case Family::triggered:
       return triggered();
     case Family::amnesia:
       return amnesia();
     case Family::lying_disk:
-      return on<LyingDisk>(some());
+      return on<LyingDisk>(some_servers());
     case Family::corruption:
-      if (one_in(3)) {
+      if (chance(OutsideModelOdds::corrupt_record)) {
         BitRot rot = on<BitRot>(Selector::of(Role::any));
         rot.on_recovery = Finding::undetected;
         return rot;
@@ -426,7 +418,7 @@ FaultAction FamilyGenerator::draw_action(Family family) {
       return network(family);
     case Family::event_driven:
     case Family::combined:
-      break;  // these have generators of their own
+      break;  // These have generators of their own.
   }
   return Restart{};
 }
@@ -436,25 +428,26 @@ FaultAction FamilyGenerator::draw_action(Family family) {
 std::string Multiples::problem() const { return max < min ? "max must not be less than min" : ""; }
 
 std::vector<Family> swarm(const Profile& profile, std::uint64_t seed) {
-  Stream random(seed, Purpose::nemesis, 0);
+  Stream random(seed, Purpose::nemesis, NemesisStream::families);
   std::vector<Family> families = profile.families;
   // Triggered faults are enabled independently of the other families.
   const bool has_triggered = std::erase(families, Family::triggered) > 0;
   const bool has_event_driven = std::erase(families, Family::event_driven) > 0;
   const bool has_combined = std::erase(families, Family::combined) > 0;
-  // These two need a system that works between their faults, so they get little company.
-  Stream style(seed, Purpose::nemesis, ~std::uint64_t{0});
+  Stream style(seed, Purpose::nemesis, NemesisStream::style);
   const bool event_driven = profile.event_driven_share.happens(style.next()) && has_event_driven;
   const bool combined = profile.combined_share.happens(style.next()) && has_combined;
   if (event_driven || combined) {
     std::vector<Family> chosen;
-    if (!families.empty() && style.below(3) == 0) chosen = {families[style.below(families.size())]};
+    if (!families.empty() && SwarmOdds::extra_family.happens(style.next()))
+      chosen = {families[style.below(families.size())]};
     chosen.push_back(event_driven ? Family::event_driven : Family::combined);
     std::stable_sort(chosen.begin(), chosen.end());
     return chosen;
   }
-  if (profile.few_families_share.happens(random.next()) && families.size() > 3) {
-    const std::size_t count = 1 + random.below(3);
+  if (profile.few_families_share.happens(random.next()) &&
+      families.size() > SwarmOdds::few_families.max) {
+    const std::size_t count = SwarmOdds::few_families.draw(random);
     for (std::size_t i = 0; i < count; ++i) {
       std::swap(families[i], families[i + random.below(families.size() - i)]);
     }
