@@ -1,5 +1,6 @@
-// The family `combined`: a node loses its office without knowing, while a second fault undermines
-// the promises that should protect its successor. Leases and failovers survive each fault alone.
+// The family `combined`: a leader is replaced without knowing it, while a second fault undermines
+// the promises, such as leases and votes, that should protect its successor. Leases and failovers
+// survive each fault alone.
 #include <algorithm>
 
 #include "sim/fault/fault_draws.h"
@@ -7,28 +8,119 @@
 namespace ballast {
 namespace {
 
+// An episode is one outage of a victim, with further faults at about the same time.
+struct EpisodeOdds {
+  // A long run spreads its episodes out, so that its schedule stays short.
+  static constexpr std::int64_t max_per_run = 12;
+  // The first episode leaves some time to elect a leader. It begins after a fixed wait and a
+  // uniform one, both in timeouts.
+  static constexpr Ratio first_wait{1, 2};
+  static constexpr Ratio max_extra_first_wait{2, 1};
+  static constexpr PercentOfTimeout gap{1, 100};
+  // The victim is drawn like the target of any fault. Otherwise it is the leader.
+  static constexpr Ratio any_victim{1, 4};
+  static constexpr UniformRange second_faults{1, 3};
+  // The followers wait for their own timeouts. Otherwise their timers fire early.
+  static constexpr Ratio natural_election{1, 3};
+  static constexpr LogRange early_timers{1, 4};
+  static constexpr PercentOfTimeout early_timer_gap{1, 50};
+  // More requests make it likelier that one meets the short time in which two nodes lead.
+  static constexpr Ratio load_burst{1, 2};
+  static constexpr LogRange load_factor{2, 10};
+  static constexpr std::int64_t max_load_burst_timeouts = 2;
+};
+
+struct OutageOdds {
+  // Most outages outlast the timeout, so that a successor takes over.
+  static constexpr PercentOfTimeout length{70, 300};
+  enum class Kind : std::uint8_t { pause, crash, one_way, cut_to_follower, clog, partition };
+  static constexpr std::array kinds{
+      Kind::pause, Kind::crash,     Kind::one_way,   Kind::cut_to_follower, Kind::clog,
+      Kind::clog,  Kind::partition, Kind::partition, Kind::partition,       Kind::partition};
+  // The outage begins directly after an event, such as the check of a lease.
+  static constexpr Ratio at_event{1, 2};
+  static constexpr LogRange nth_event{1, 30};
+  // A partition leaves the victim in the largest minority, or else alone.
+  static constexpr Ratio with_minority{1, 2};
+  // Clients usually reach both sides, and so can see the old and the new leader disagree.
+  static constexpr Ratio splits_clients{1, 4};
+};
+
+struct SecondFaultOdds {
+  enum class Kind : std::uint8_t { clock, quick_restart, slow_link, late_copies, outage };
+  static constexpr std::array kinds{Kind::clock, Kind::quick_restart, Kind::slow_link,
+                                    Kind::late_copies, Kind::outage};
+  // Clock faults and restarts aim at the failover, which is guessed to be this far into the outage.
+  static constexpr PercentOfTimeout time_to_failover{1, 150};
+  // A second outage hits another node, such as the successor.
+  static constexpr PercentOfTimeout outage_length{25, 300};
+};
+
+// A node that restarts quickly may forget a promise that is still valid.
+struct QuickRestartOdds {
+  // These are tried in order. If neither happens, a quorum of followers restarts.
+  static constexpr Ratio one_server{1, 2};
+  static constexpr Ratio random_servers{1, 3};
+  // These are tried in order. If neither happens, the restart comes at any time in the outage.
+  static constexpr Ratio at_failover{1, 2};
+  static constexpr Ratio before_outage{1, 4};
+  static constexpr PercentOfTimeout time_before_outage{1, 100};
+  static constexpr PercentOfTimeout downtime{1, 20};
+  static constexpr Ratio early_election{1, 2};
+};
+
+// On a slow link, a promise or a request is already old when it arrives.
+struct SlowLinkOdds {
+  // The victim's links with all servers are slow, or else its link with one follower.
+  static constexpr Ratio all_peers{1, 2};
+  static constexpr PercentOfTimeout delay{20, 300};
+  static constexpr std::int64_t max_timeouts_before_outage = 2;
+};
+
+// Messages from before the outage are copied, and the copies arrive around the outage.
+struct LateCopyOdds {
+  static constexpr Ratio only_from_victim{1, 2};
+  static constexpr LogRange messages_per_copy{1, 4};
+  static constexpr PercentOfTimeout time_before_outage{50, 400};
+};
+
+// The victim's clock falls behind, or other clocks run ahead. Either way, the victim may trust a
+// lease that the others consider expired.
+struct LeaseClockOdds {
+  static constexpr Ratio on_victim{1, 2};
+  // A fault that is not aimed at the victim hits one follower, or else all members.
+  static constexpr Ratio one_follower{1, 2};
+  // These are tried in order, and only a victim's clock freezes. If neither happens, clocks jump.
+  static constexpr Ratio freeze{1, 3};
+  static constexpr Ratio drift{1, 4};
+  static constexpr LogRange drift_ppm{20'000, 200'000};
+  static constexpr PercentOfTimeout jump{50, 2'000};
+};
+
 class CombinedGenerator : FaultDraws {
  public:
   CombinedGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed)
       : FaultDraws(profile, context, seed, Family::combined) {}
 
   std::vector<Fault> schedule() {
-    constexpr std::int64_t max_episodes = 12;
     const Duration timeout = context_.inactivity_timeout;
     const Time end = Time{} + context_.duration;
-    for (Time at = Time{} + timeout / 2 + up_to(timeout * 2); at < end;) {
-      const Duration lasts = timeouts(70, 300);
-      const Selector victim = one_in(4) ? one() : Selector::of(Role::leader);
+    Time at = Time{} + scale_time(timeout, EpisodeOdds::first_wait) +
+              up_to(scale_time(timeout, EpisodeOdds::max_extra_first_wait));
+    while (at < end) {
+      const Duration lasts = draw(OutageOdds::length);
+      const Selector victim =
+          chance(EpisodeOdds::any_victim) ? one_server() : Selector::of(Role::leader);
       add_outage(victim, at, lasts);
-      for (std::uint64_t more = 1 + random_.below(3); more > 0; --more)
-        add_second(victim, at, lasts);
-      if (!one_in(3)) hasten_successor(at);
-      if (context_.clients > 0 && one_in(2)) {
-        RateChange busy;
-        busy.factor = {between(2, 10), 1};
-        add(at, busy, std::min(lasts, timeout * 2));
+      for (std::uint64_t more = draw(EpisodeOdds::second_faults); more > 0; --more)
+        add_second_fault(victim, at, lasts);
+      if (!chance(EpisodeOdds::natural_election)) add_early_election(at);
+      if (context_.clients > 0 && chance(EpisodeOdds::load_burst)) {
+        RateChange burst;
+        burst.factor = {draw(EpisodeOdds::load_factor), 1};
+        add(at, burst, std::min(lasts, timeout * EpisodeOdds::max_load_burst_timeouts));
       }
-      at += std::max(lasts, context_.duration / max_episodes) + timeouts(1, 100);
+      at += std::max(lasts, context_.duration / EpisodeOdds::max_per_run) + draw(EpisodeOdds::gap);
     }
     std::erase_if(faults_, [&](const Fault& fault) { return fault.at >= end; });
     return std::move(faults_);
@@ -44,79 +136,91 @@ class CombinedGenerator : FaultDraws {
     return fault;
   }
 
-  // Half of the outages begin directly after an event, such as the check of a lease.
   void add_outage(const Selector& victim, Time at, Duration lasts) {
     Fault& fault = add(at, outage(victim), lasts);
-    if (one_in(2)) fault.when = When{TriggerEvent::any, {}, servers(), between(1, 30)};
+    if (chance(OutageOdds::at_event))
+      fault.when = When{TriggerEvent::any, {}, servers(), draw(OutageOdds::nth_event)};
   }
 
   FaultAction outage(const Selector& victim) {
-    switch (random_.below(10)) {
-      case 0:
+    using Kind = OutageOdds::Kind;
+    switch (pick(OutageOdds::kinds)) {
+      case Kind::pause:
         return on<Pause>(victim);
-      case 1:
+      case Kind::crash:
         return crash_of(victim);
-      case 2:
-        return one_in(2) ? Cut{victim, servers()} : Cut{servers(), victim};
-      case 3:
+      case Kind::one_way:
+        return coin_flip() ? Cut{victim, servers()} : Cut{servers(), victim};
+      case Kind::cut_to_follower:
         return Cut{victim, Selector::of(Role::follower)};
-      case 4:
-      case 5: {  // its last messages arrive after those of its successor
+      case Kind::clog: {  // The victim's last messages arrive after those of its successor.
         LinkClog clog;
         clog.from = victim;
         clog.to = servers();
         return clog;
       }
-      default: {
-        const Sizes sizes = context_.servers > 4 && one_in(2) ? Sizes::minority : Sizes::one;
-        return Split{.sizes = sizes, .with = victim, .nodes = servers(), .clients = one_in(4)};
+      case Kind::partition:
+        break;
+    }
+    const bool with_minority = minority_has_several_servers() && chance(OutageOdds::with_minority);
+    return Split{.sizes = with_minority ? Sizes::minority : Sizes::one,
+                 .with = victim,
+                 .nodes = servers(),
+                 .clients = chance(OutageOdds::splits_clients)};
+  }
+
+  // Here and below, `start` and `lasts` describe the victim's outage.
+  void add_second_fault(const Selector& victim, Time start, Duration lasts) {
+    using Kind = SecondFaultOdds::Kind;
+    const Time failover = start + draw(SecondFaultOdds::time_to_failover);
+    switch (pick(SecondFaultOdds::kinds)) {
+      case Kind::clock:
+        return add_clock_fault(victim, failover, lasts);
+      case Kind::quick_restart:
+        return add_quick_restart(start, lasts, failover);
+      case Kind::slow_link:
+        return add_slow_link(victim, start);
+      case Kind::late_copies:
+        return add_late_copies(victim, start, lasts);
+      case Kind::outage: {
+        const Selector other = one_server();
+        const Time at = start + up_to(lasts);
+        return add_outage(other, at, draw(SecondFaultOdds::outage_length));
       }
     }
   }
 
-  void add_second(const Selector& victim, Time outage, Duration lasts) {
+  void add_quick_restart(Time start, Duration lasts, Time failover) {
+    using Odds = QuickRestartOdds;
+    const Selector nodes = chance(Odds::one_server)       ? one_server()
+                           : chance(Odds::random_servers) ? Selector::of(Role::random)
+                                                          : quorum_of_followers();
+    const Time at = chance(Odds::at_failover)     ? failover
+                    : chance(Odds::before_outage) ? start - draw(Odds::time_before_outage)
+                                                  : start + up_to(lasts);
+    const Duration downtime = draw(Odds::downtime);
+    add(at, crash_of(nodes), downtime);
+    if (chance(Odds::early_election)) add_early_election(at + downtime);
+  }
+
+  void add_slow_link(const Selector& victim, Time start) {
     const Duration timeout = context_.inactivity_timeout;
-    const Time inside = outage + timeouts(1, 150);
-    switch (random_.below(5)) {
-      case 0:
-        return add_clock_fault(victim, inside, lasts);
-      case 1: {  // a quick restart, which forgets promises
-        const Selector nodes = one_in(2)   ? one()
-                               : one_in(3) ? Selector::of(Role::random)
-                                           : quorum_of_followers();
-        const Time at = one_in(2)   ? inside
-                        : one_in(4) ? outage - timeouts(1, 100)
-                                    : outage + up_to(lasts);
-        const Duration down = timeouts(1, 20);
-        add(at, crash_of(nodes), down);
-        if (one_in(2)) hasten_successor(at + down);
-        return;
-      }
-      case 2: {  // a promise or a request that is old when it arrives
-        LinkDelay delay;
-        delay.from = victim;
-        delay.to = one_in(2) ? servers() : Selector::of(Role::follower);
-        if (one_in(2)) std::swap(delay.from, delay.to);
-        delay.add = Distribution::constant(timeouts(20, 300));
-        const Duration before = up_to(timeout * 2) + Duration{1};
-        add(outage - before, delay, before + up_to(timeout));
-        return;
-      }
-      case 3: {  // copies of earlier messages that arrive around the outage
-        LinkReplay replay;
-        replay.from = one_in(2) ? victim : servers();
-        replay.rate = {1, between(1, 4)};
-        const Duration before = timeouts(50, 400);
-        replay.delay = Distribution::uniform({}, before + lasts);
-        add(outage - before, replay, before);
-        return;
-      }
-      default: {  // another node fails too, such as the successor
-        const Selector other = one();
-        const Time at = outage + up_to(lasts);
-        add_outage(other, at, timeouts(25, 300));
-      }
-    }
+    LinkDelay delay;
+    delay.from = victim;
+    delay.to = chance(SlowLinkOdds::all_peers) ? servers() : Selector::of(Role::follower);
+    if (coin_flip()) std::swap(delay.from, delay.to);
+    delay.add = Distribution::constant(draw(SlowLinkOdds::delay));
+    const Duration before = up_to(timeout * SlowLinkOdds::max_timeouts_before_outage) + Duration{1};
+    add(start - before, delay, before + up_to(timeout));
+  }
+
+  void add_late_copies(const Selector& victim, Time start, Duration lasts) {
+    LinkReplay replay;
+    replay.from = chance(LateCopyOdds::only_from_victim) ? victim : servers();
+    replay.rate = {1, draw(LateCopyOdds::messages_per_copy)};
+    const Duration before = draw(LateCopyOdds::time_before_outage);
+    replay.delay = Distribution::uniform({}, before + lasts);
+    add(start - before, replay, before);
   }
 
   Selector quorum_of_followers() const {
@@ -126,30 +230,31 @@ class CombinedGenerator : FaultDraws {
     return followers;
   }
 
-  // Timeouts usually outlast leases, and so hide a broken promise. A timer that fires early leaves
-  // only the promise.
-  void hasten_successor(Time at) {
-    for (std::uint64_t count = between(1, 4); count > 0; --count) {
-      at += timeouts(1, 50);
+  // An election timeout usually outlasts the lease, and so hides a node that fails to honour it.
+  // When a follower's timer fires early, only the lease itself prevents a second leader.
+  void add_early_election(Time at) {
+    for (std::uint64_t count = draw(EpisodeOdds::early_timers); count > 0; --count) {
+      at += draw(EpisodeOdds::early_timer_gap);
       FireTimer fire = early_timer(Selector::of(Role::follower));
       fire.timer.clear();
       add(at, fire, {});
     }
   }
 
-  // The victim's clock falls behind, or the others' clocks run ahead.
   void add_clock_fault(const Selector& victim, Time at, Duration lasts) {
-    const Selector others = Selector::of(one_in(2) ? Role::follower : Role::all);
-    const bool of_victim = one_in(2);
-    const Selector nodes = of_victim ? victim : others;
-    if (of_victim && one_in(3)) {
+    const Selector others =
+        Selector::of(chance(LeaseClockOdds::one_follower) ? Role::follower : Role::all);
+    const bool on_victim = chance(LeaseClockOdds::on_victim);
+    const Selector nodes = on_victim ? victim : others;
+    if (on_victim && chance(LeaseClockOdds::freeze)) {
       add(at, on<ClockFreeze>(nodes), lasts);
-    } else if (one_in(4)) {
-      const auto ppm = static_cast<std::int64_t>(between(20'000, 200'000));
-      add(at - lasts, ClockDrift{nodes, of_victim ? -ppm : ppm}, lasts * 2);
+    } else if (chance(LeaseClockOdds::drift)) {
+      const auto ppm = static_cast<std::int64_t>(draw(LeaseClockOdds::drift_ppm));
+      // The drift begins early, because the error needs time to build up.
+      add(at - lasts, ClockDrift{nodes, on_victim ? -ppm : ppm}, lasts * 2);
     } else {
-      const Duration by = timeouts(50, 2'000);
-      add(at, ClockJump{nodes, of_victim ? -by : by}, {});
+      const Duration by = draw(LeaseClockOdds::jump);
+      add(at, ClockJump{nodes, on_victim ? -by : by}, {});
     }
   }
 

@@ -1,8 +1,8 @@
 // The family `event_driven`: faults that begin and end at events. A short fault between two
 // particular messages does what a long one at a random time hardly ever does.
 //
-// The faults come in bursts. All faults of a burst are armed at once, and each waits for another
-// number of events. They therefore crowd where events do, as in an election.
+// The faults come in bursts. All faults of a burst are armed at once, and each waits for a
+// different number of events. Faults are therefore frequent when events are, as during an election.
 #include <algorithm>
 
 #include "sim/fault/fault_draws.h"
@@ -10,24 +10,81 @@
 namespace ballast {
 namespace {
 
+struct BurstOdds {
+  // A run draws the mean gap between its bursts once. A long run widens the gap to get about
+  // `max_per_run` bursts, so that its schedule stays short.
+  static constexpr PercentOfTimeout mean_gap{50, 200};
+  static constexpr std::int64_t max_per_run = 12;
+  // The first burst is armed at time 0, and so hits the boot and the first election.
+  static constexpr Ratio at_boot{1, 2};
+
+  // The spacing is the mean number of events between two faults of a burst. More servers make more
+  // events, so it is multiplied by 1 for up to three servers, by 2 for up to six, at most by 10.
+  static constexpr LogRange spacing{6, 100};
+  static constexpr std::uint32_t servers_per_scale_step = 3;
+  static constexpr std::uint32_t max_scaled_servers = 30;
+  // A burst has `base_faults`, and as many more as fit into `span_events`. For example, a spacing
+  // of 100 gives 5 faults, and a spacing of 30 or less gives 12.
+  static constexpr std::uint64_t base_faults = 2;
+  static constexpr std::uint64_t span_events = 300;
+  static constexpr std::uint64_t max_faults = 12;
+  // A fault ends after up to this many spacings, so the faults of a burst overlap.
+  static constexpr std::uint64_t max_length_in_spacings = 12;
+};
+
+// Swarm testing within a run: a burst uses a mix of a few kinds of faults, with random weights.
+struct BurstMixOdds {
+  // A burst draws a new mix, or else keeps that of the previous burst.
+  static constexpr Ratio new_mix{1, 3};
+  // The common kinds are crashes, clogs and early timers.
+  static constexpr Ratio includes_common_kind{2, 3};
+  static constexpr Ratio includes_other_kind{1, 3};
+  static constexpr UniformRange weight{1, 4};
+};
+
+struct EventFaultOdds {
+  // Most faults hit the node at which their event happened. Some of the others aim at the leader,
+  // if they also pass the profile's `targeted`.
+  static constexpr Ratio other_node{1, 3};
+  static constexpr Ratio leader{1, 2};
+  // A link fault affects the node's links with all servers, or else with one.
+  static constexpr Ratio all_peers{1, 2};
+
+  // A fault may silence the events that should end it, so it has a time limit too.
+  static constexpr PercentOfTimeout time_limit{25, 800};
+  static constexpr PercentOfTimeout clog_time_limit{100, 1600};
+  static constexpr PercentOfTimeout downtime{1, 200};
+
+  // Delays and replays catch the messages of a short window, and deliver them much later.
+  static constexpr PercentOfTimeout late_message_window{1, 50};
+  static constexpr PercentOfTimeout late_message_delay{25, 800};
+  static constexpr Ratio replays_both_directions{1, 3};
+
+  // A crash may keep a prefix of the unflushed records, or of the step that it interrupts.
+  static constexpr Ratio crash_keeps_prefix{1, 2};
+  static constexpr UniformRange torn_write_kept_records{0, 2};
+};
+
 class EventDrivenGenerator : FaultDraws {
  public:
   EventDrivenGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed)
       : FaultDraws(profile, context, seed, Family::event_driven) {}
 
   std::vector<Fault> schedule() {
-    constexpr std::int64_t max_bursts = 12;
-    const Duration gap = std::max(timeouts(50, 200), context_.duration / max_bursts);
+    const Duration gap =
+        std::max(draw(BurstOdds::mean_gap), context_.duration / BurstOdds::max_per_run);
     const Time end = Time{} + context_.duration;
     choose_kinds();
-    for (Time at = one_in(2) ? Time{} : Time{} + up_to(gap); at < end; at += gap / 2 + up_to(gap)) {
-      if (one_in(3)) choose_kinds();
+    const Time first = chance(BurstOdds::at_boot) ? Time{} : Time{} + up_to(gap);
+    for (Time at = first; at < end; at += gap / 2 + up_to(gap)) {
+      if (chance(BurstMixOdds::new_mix)) choose_kinds();
       add_burst(at);
     }
     return std::move(faults_);
   }
 
  private:
+  // choose_kinds() relies on the order: the common kinds come first, and `command` comes last.
   enum class Kind : std::uint8_t {
     crash,
     clog,
@@ -43,39 +100,45 @@ class EventDrivenGenerator : FaultDraws {
     command
   };
 
-  // Swarm testing within a run: bursts use a few kinds, with random weights.
   void choose_kinds() {
     kinds_.clear();
     const Kind last = context_.takes_commands ? Kind::command : Kind::torn;
     while (kinds_.empty()) {
       for (std::uint8_t kind = 0; kind <= static_cast<std::uint8_t>(last); ++kind) {
         const bool is_common = Kind{kind} <= Kind::early_timer;
-        if (random_.below(3) < (is_common ? 2 : 1))
-          kinds_.insert(kinds_.end(), 1 + random_.below(4), Kind{kind});
+        if (chance(is_common ? BurstMixOdds::includes_common_kind
+                             : BurstMixOdds::includes_other_kind))
+          kinds_.insert(kinds_.end(), draw(BurstMixOdds::weight), Kind{kind});
       }
     }
   }
 
   void add_burst(Time at) {
-    const std::uint64_t spacing = between(6, 100);  // in occurrences, for three servers
-    const std::uint64_t scale = (std::min(context_.servers, 30U) + 2) / 3;
+    const std::uint64_t spacing = draw(BurstOdds::spacing);
+    constexpr std::uint32_t step = BurstOdds::servers_per_scale_step;
+    const std::uint64_t scale =
+        (std::min(context_.servers, BurstOdds::max_scaled_servers) + step - 1) / step;
+    const std::uint64_t count =
+        std::min(BurstOdds::max_faults, BurstOdds::base_faults + BurstOdds::span_events / spacing);
+    const UniformRange events_between_faults{1, 2 * spacing * scale};
+    const UniformRange events_until_end{1, BurstOdds::max_length_in_spacings * spacing * scale};
     std::uint64_t nth = 0;
-    for (std::uint64_t count = std::min<std::uint64_t>(12, 2 + 300 / spacing); count > 0; --count) {
+    for (std::uint64_t i = 0; i < count; ++i) {
       Fault& fault = faults_.emplace_back();
       fault.at = at;
       fault.optional = true;
-      nth += 1 + random_.below(2 * spacing * scale);
+      nth += draw(events_between_faults);
       fault.when = When{TriggerEvent::any, {}, servers(), nth};
       draw_action(kinds_[random_.below(kinds_.size())], fault);
       if (!fault.lasts) continue;
-      fault.until =
-          Until{TriggerEvent::any, {}, servers(), 1 + random_.below(12 * spacing * scale)};
+      fault.until = Until{TriggerEvent::any, {}, servers(), draw(events_until_end)};
     }
   }
 
   Selector target() {
-    if (!one_in(3)) return Selector::of(Role::trigger);
-    return one_in(2) && chance(profile_.targeted) ? Selector::of(Role::leader) : one();
+    if (!chance(EventFaultOdds::other_node)) return Selector::of(Role::trigger);
+    return chance(EventFaultOdds::leader) && chance(profile_.targeted) ? Selector::of(Role::leader)
+                                                                       : one_server();
   }
 
   // Selects the links from or to the node: to one other server, or to all.
@@ -83,37 +146,37 @@ class EventDrivenGenerator : FaultDraws {
   Action on_links(const Selector& node) {
     Action action;
     action.from = node;
-    action.to = one_in(2) ? servers() : Selector::of(Role::any);
-    if (one_in(2)) std::swap(action.from, action.to);
+    action.to = chance(EventFaultOdds::all_peers) ? servers() : Selector::of(Role::any);
+    if (coin_flip()) std::swap(action.from, action.to);
     return action;
   }
 
   // Sets the action, and the longest duration if the action has one.
   void draw_action(Kind kind, Fault& fault) {
     const Selector node = target();
-    fault.lasts = timeouts(25, 800);
+    fault.lasts = draw(EventFaultOdds::time_limit);
     switch (kind) {
       case Kind::crash: {
         Crash crash = crash_of(node);
-        if (one_in(2)) crash.unflushed = Unflushed::prefix;
+        if (chance(EventFaultOdds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
         fault.action = crash;
-        fault.lasts = timeouts(1, 200);
+        fault.lasts = draw(EventFaultOdds::downtime);
         return;
       }
       case Kind::clog:
         fault.action = on_links<LinkClog>(node);
-        fault.lasts = timeouts(100, 1600);
+        fault.lasts = draw(EventFaultOdds::clog_time_limit);
         return;
       case Kind::early_timer:
       case Kind::command:
-        fault.action = kind == Kind::command ? FaultAction(command()) : early_timer(node);
+        fault.action = kind == Kind::command ? FaultAction(operator_command()) : early_timer(node);
         fault.lasts.reset();
         return;
       case Kind::isolate:
         fault.action = on<Isolate>(node);
         return;
       case Kind::minority:
-        fault.action = Split{.sizes = context_.servers > 4 ? Sizes::minority : Sizes::one,
+        fault.action = Split{.sizes = minority_has_several_servers() ? Sizes::minority : Sizes::one,
                              .with = node,
                              .nodes = servers()};
         return;
@@ -124,17 +187,18 @@ class EventDrivenGenerator : FaultDraws {
       }
       case Kind::delay: {
         auto delay = on_links<LinkDelay>(node);
-        delay.add = Distribution::uniform({}, timeouts(25, 800));
+        delay.add = Distribution::uniform({}, draw(EventFaultOdds::late_message_delay));
         fault.action = delay;
-        fault.lasts = timeouts(1, 50);
+        fault.lasts = draw(EventFaultOdds::late_message_window);
         return;
       }
       case Kind::replay: {
-        auto replay = one_in(3) ? on<LinkReplay>(node) : on_links<LinkReplay>(node);
+        auto replay = chance(EventFaultOdds::replays_both_directions) ? on<LinkReplay>(node)
+                                                                      : on_links<LinkReplay>(node);
         replay.rate = {1, 1};
-        replay.delay = Distribution::uniform({}, timeouts(25, 800));
+        replay.delay = Distribution::uniform({}, draw(EventFaultOdds::late_message_delay));
         fault.action = replay;
-        fault.lasts = timeouts(1, 50);
+        fault.lasts = draw(EventFaultOdds::late_message_window);
         return;
       }
       case Kind::stall:
@@ -142,19 +206,19 @@ class EventDrivenGenerator : FaultDraws {
         return;
       case Kind::pause:
         fault.action =
-            context_.has_threads && one_in(2) ? FaultAction(stalled_thread(node)) : on<Pause>(node);
+            stalls_thread_instead() ? FaultAction(stalled_thread(node)) : on<Pause>(node);
         return;
       case Kind::torn: {
         CrashAtWrite crash = on<CrashAtWrite>(node);
-        crash.keep = random_.below(3);
-        crash.down = timeouts(1, 200);
+        crash.keep = draw(EventFaultOdds::torn_write_kept_records);
+        crash.down = draw(EventFaultOdds::downtime);
         fault.action = crash;
         return;
       }
     }
   }
 
-  std::vector<Kind> kinds_;  // each as often as its weight
+  std::vector<Kind> kinds_;  // A kind of weight n appears n times.
   std::vector<Fault> faults_;
 };
 
