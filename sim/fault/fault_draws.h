@@ -73,13 +73,6 @@ class FaultDraws {
     const std::uint64_t longest = std::max(shortest, Ratio{range.max, 100}.of(timeout));
     return {static_cast<std::int64_t>(log_uniform(random_, shortest, longest))};
   }
-  bool one_in(std::uint64_t n) { return chance({1, n}); }
-  std::uint64_t between(std::uint64_t min, std::uint64_t max) { return draw(LogRange{min, max}); }
-  Duration timeouts(std::uint64_t min, std::uint64_t max) {
-    return draw(PercentOfTimeout{min, max});
-  }
-  Selector one() { return one_server(); }
-  Administer command() { return operator_command(); }
   // Draws a uniform time from 0 to `most`.
   Duration up_to(Duration most) {
     return {static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(most.ns) + 1))};

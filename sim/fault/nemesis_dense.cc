@@ -3,13 +3,123 @@
 // force the elections, and change the links as fast as messages travel.
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/sort.h"
 #include "sim/fault/fault_draws.h"
 
 namespace ballast {
 namespace {
 
-// A dense run has no family, so the stream of any is free.
+// A log-uniform range of times, in multiples of DenseStage::trip.
+struct TripRange {
+  Ratio min;
+  Ratio max;
+};
+
+struct RoundOdds {
+  // A run has rounds, or else crashes at one write after another. A single node has no links to
+  // cut, so it usually gets the crashes.
+  static constexpr Ratio single_node_has_rounds{1, 3};
+  static constexpr Ratio write_crashes{1, 16};
+  static constexpr Ratio write_crashes_with_threads{1, 4};
+  static constexpr LogRange count{10, 70};
+  static constexpr LogRange single_node_count{3, 12};
+  // All rounds of a run are terms (see add_term()), or else all are unstructured.
+  static constexpr Ratio terms{65, 100};
+  // A run draws the length of its typical round once. Several other times are multiples of it.
+  static constexpr TripRange typical_length{{1, 2}, {3, 1}};
+  // The last election waits for this many typical rounds, so that most faults have ended.
+  static constexpr std::int64_t rounds_before_last_election = 4;
+  // A program that counts ticks starts an election only if its timer fires many times in a row.
+  static constexpr Ratio repeats_timer{1, 3};
+  static constexpr LogRange timer_repetitions{8, 32};
+};
+
+// Swarm testing: a run picks one value from each list, as the percentage of its rounds that get
+// the fault. For example, half of the runs have no restarts, and a quarter have them in 80 % of
+// the rounds. Omitting a fault keeps it from masking the effects of the others.
+struct RoundMixOdds {
+  // Only unstructured rounds use these three. A rival is a second candidate in the same round.
+  static constexpr std::array elections{50, 100, 100};
+  static constexpr std::array rivals{0, 30, 80};
+  static constexpr std::array cuts{0, 0, 30, 80};
+  static constexpr std::array splits{0, 50, 90};
+  // This is the percentage of splits and cuts that hold messages back instead of dropping them.
+  static constexpr std::array clogs{0, 50, 100};
+  static constexpr std::array restarts{0, 0, 20, 80};
+  // Stragglers are messages that arrive several leaders later.
+  static constexpr std::array stragglers{0, 0, 30, 80};
+  // The messages of a term's leader are delayed or repeated, by up to the length of the term.
+  static constexpr std::array late_leader_messages{0, 0, 0, 50};
+  static constexpr std::array stalls{0, 0, 0, 30};
+  static constexpr std::array commands{0, 30, 80};
+};
+
+struct UnstructuredRoundOdds {
+  // A round is up to this many times shorter or longer than the typical round.
+  static constexpr std::int64_t length_spread = 3;
+  // Splits and cuts may outlast their round, and then overlap with those of the next ones.
+  static constexpr std::array link_fault_rounds{1, 1, 2, 4};
+  static constexpr int max_cuts = 3;
+  static constexpr int max_restarts = 3;
+  // A cut separates the candidate, or else any node, from some peers in one direction.
+  static constexpr Ratio cuts_candidate{1, 2};
+  static constexpr Ratio cuts_each_peer{60, 100};
+  // The longest delay of a round's stragglers lies in this range, in typical rounds.
+  static constexpr std::int64_t min_straggler_rounds = 2;
+  static constexpr std::int64_t max_straggler_rounds = 12;
+};
+
+struct TermOdds {
+  // A term has room for an election and a few messages. A run picks its upper bound once.
+  static constexpr Ratio min_trips{3, 2};
+  static constexpr std::array max_trips{4, 5, 6, 16};
+  // The leader is cut off after at least this many trips, and stays so into the next term.
+  static constexpr Ratio min_trips_before_cut{1, 2};
+  static constexpr TripRange cut_beyond_term{{1, 2}, {3, 1}};
+  static constexpr Ratio cuts_each_peer{90, 100};
+  // One peer still hears the leader, so that entries reach only a minority. In a small group the
+  // two would be a majority, so there it is rare.
+  static constexpr Ratio spares_peer{70, 100};
+  static constexpr Ratio spares_peer_in_small_group{10, 100};
+  static constexpr std::size_t max_small_group = 3;
+  // From the end of its term, the old leader does not hear its peers either.
+  static constexpr Ratio cuts_inbound{1, 2};
+  // Every term has a cut already, and gets fewer other faults than an unstructured round.
+  static constexpr int split_percent_divisor = 2;
+  static constexpr int max_restarts = 1;
+};
+
+// These apply to both kinds of rounds.
+struct RoundFaultOdds {
+  // A split gives the candidate the smallest majority, or else a random part up to that size.
+  static constexpr Ratio bare_majority{80, 100};
+  // A late message is the original, or else a copy of a message that arrives on time.
+  static constexpr Ratio delays_original{1, 2};
+  static constexpr std::int64_t stall_rounds = 2;
+  // A node may restart while an operator's command takes effect.
+  static constexpr Ratio restart_after_command{1, 4};
+  static constexpr std::int64_t trips_from_command_to_restart = 2;
+  // A node is back so soon that messages for its previous incarnation can still reach it.
+  static constexpr TripRange downtime{{1, 100}, {1, 1}};
+  // A prefix of the unflushed records survives. If not, a program with threads may lose only its
+  // process, and not its machine.
+  static constexpr Ratio crash_keeps_prefix{1, 2};
+  static constexpr Ratio process_only{1, 2};
+};
+
+// A run without rounds crashes all nodes, or one, at the nth write, then at write n + 1, and so on.
+struct WriteCrashOdds {
+  static constexpr Ratio all_nodes{1, 2};
+  static constexpr LogRange first_write{1, 12};
+  static constexpr LogRange crashes{2, 8};
+  static constexpr std::array<std::uint64_t, 2> kept_records{0, 2};
+  // A crash stays armed for one trip for each write that it awaits, and for this many more.
+  static constexpr std::uint64_t spare_trips = 4;
+  static constexpr Ratio downtime_in_trips{1, 2};
+};
+
+// A dense run enables no family, so this generator can borrow the stream of `leadership`.
 class DenseGenerator : FaultDraws {
  public:
   DenseGenerator(const Profile& profile, const NemesisContext& context, const DenseStage& stage,
@@ -17,27 +127,20 @@ class DenseGenerator : FaultDraws {
       : FaultDraws(profile, context, seed, Family::leadership), stage_(stage), now_(stage.start) {}
 
   DenseSchedule schedule() {
-    force_election(now_ + Fault::least_gap, any());
-    if (stage_.nodes.size() == 1 ? !one_in(3) : one_in(context_.has_threads ? 4 : 16)) {
-      crash_at_each_write();
-    } else {
-      for (std::uint64_t left = stage_.nodes.size() == 1 ? between(3, 12) : between(10, 70);
-           left > 0; --left) {
-        NodeId star = any();
-        if (!rounds_.empty() && star == rounds_.back().star) star = any();
-        const Duration length =
-            has_reigns_ ? time_between(stage_.trip * 3 / 2, stage_.trip * longest_reign_)
-                        : time_between(round_ / 3, round_ * 3);
-        rounds_.push_back({std::exchange(now_, now_ + length), length, star});
-      }
+    force_election(now_ + Fault::least_gap, any_node());
+    if (chooses_rounds()) {
+      plan_rounds();
       for (auto round = rounds_.cbegin(); round != rounds_.cend(); ++round) {
-        has_reigns_ ? add_reign(round) : add_scramble(*round);
-        add_mishaps(*round);
+        has_terms_ ? add_term(round) : add_unstructured_round(*round);
+        add_node_faults(*round);
       }
+    } else {
+      crash_at_each_write();
     }
-    force_election(now_ + round_ * 4, any());
+    const Time end = now_ + typical_round_ * RoundOdds::rounds_before_last_election;
+    force_election(end, any_node());
     sort_by(faults_, [](const Fault& fault) { return fault.at.ns; });
-    return {std::move(faults_), now_ + round_ * 4};
+    return {std::move(faults_), end};
   }
 
  private:
@@ -46,105 +149,142 @@ class DenseGenerator : FaultDraws {
   struct Round {
     Time start;
     Duration length;
-    NodeId star;  // stands for election
+    NodeId candidate;
   };
 
-  // Elections and changes of links overlap at random.
-  void add_scramble(const Round& round) {
-    const auto [start, length, star] = round;
-    const Duration lasts = length * pick(std::array{1, 1, 2, 4});
-    if (percent(splits_)) split(star, start, lasts);
-    for (int i = 0; i < 3 && percent(cuts_); ++i) {
-      Nodes one{one_in(2) ? star : any()}, some = others(one[0], 60);
-      if (one_in(2)) std::swap(one, some);
-      sever(one, some, start + up_to(length), lasts);
+  bool chooses_rounds() {
+    if (stage_.nodes.size() == 1) return chance(RoundOdds::single_node_has_rounds);
+    return !chance(context_.has_threads ? RoundOdds::write_crashes_with_threads
+                                        : RoundOdds::write_crashes);
+  }
+
+  // All rounds are planned before their faults, because a term must know when its leader is next
+  // elected.
+  void plan_rounds() {
+    constexpr std::int64_t spread = UnstructuredRoundOdds::length_spread;
+    const LogRange count =
+        stage_.nodes.size() == 1 ? RoundOdds::single_node_count : RoundOdds::count;
+    for (std::uint64_t left = draw(count); left > 0; --left) {
+      NodeId candidate = any_node();
+      // A second draw makes the same candidate twice in a row rare, but not impossible.
+      if (!rounds_.empty() && candidate == rounds_.back().candidate) candidate = any_node();
+      const Duration length =
+          has_terms_ ? time_between(trips(TermOdds::min_trips), stage_.trip * max_term_trips_)
+                     : time_between(typical_round_ / spread, typical_round_ * spread);
+      rounds_.push_back({std::exchange(now_, now_ + length), length, candidate});
     }
-    if (percent(elections_)) force_election(start + Duration{1}, star);
-    if (percent(rivals_)) {
-      const NodeId rival = any();
+  }
+
+  // Elections and changes of links overlap at random.
+  void add_unstructured_round(const Round& round) {
+    using Odds = UnstructuredRoundOdds;
+    const auto [start, length, candidate] = round;
+    const Duration lasts = length * pick(Odds::link_fault_rounds);
+    if (percent_chance(split_percent_)) split(candidate, start, lasts);
+    for (int i = 0; i < Odds::max_cuts && percent_chance(cut_percent_); ++i) {
+      Nodes from{chance(Odds::cuts_candidate) ? candidate : any_node()};
+      Nodes to = random_peers(from[0], Odds::cuts_each_peer);
+      if (coin_flip()) std::swap(from, to);
+      cut_or_clog(from, to, start + up_to(length), lasts);
+    }
+    if (percent_chance(election_percent_)) force_election(start + Duration{1}, candidate);
+    if (percent_chance(rival_percent_)) {
+      const NodeId rival = any_node();
       force_election(start + up_to(stage_.trip), rival);
     }
-    if (percent(stragglers_)) add_stragglers(round);
+    if (percent_chance(straggler_percent_)) add_stragglers(round);
   }
 
-  // The node is elected, gets a few messages through, and is cut off while its successor takes
-  // over. The last replies to it may arrive only when it leads again.
-  void add_reign(std::vector<Round>::const_iterator round) {
-    const auto [start, length, star] = *round;
-    force_election(start + Duration{1}, star);
-    const Time deposed = start + time_between(stage_.trip / 2, length);
-    const Duration lasts =
-        start + length - deposed + time_between(stage_.trip / 2, stage_.trip * 3);
-    const NodeId peer = any();
-    Nodes peers = others(star, 90);
-    if (percent(stage_.nodes.size() > 3 ? 70 : 10)) std::erase(peers, peer);
-    if (percent(splits_ / 2)) split(star, start, deposed - start);
-    if (percent(echoes_)) {
-      add_late(Selector::of({star}), Selector::of(stage_.nodes), start, length,
-               Distribution::uniform({}, length));
+  // In a term, the candidate is elected, gets a few messages through, and is cut off while its
+  // successor takes over. The last replies to it may arrive only when it leads again.
+  void add_term(std::vector<Round>::const_iterator round) {
+    const auto [start, length, candidate] = *round;
+    force_election(start + Duration{1}, candidate);
+    const Time cut_at = start + time_between(trips(TermOdds::min_trips_before_cut), length);
+    const Duration lasts = start + length - cut_at + draw_trips(TermOdds::cut_beyond_term);
+    const NodeId peer = any_node();
+    Nodes peers = random_peers(candidate, TermOdds::cuts_each_peer);
+    const bool is_small = stage_.nodes.size() <= TermOdds::max_small_group;
+    if (chance(is_small ? TermOdds::spares_peer_in_small_group : TermOdds::spares_peer))
+      std::erase(peers, peer);
+    if (percent_chance(split_percent_ / TermOdds::split_percent_divisor))
+      split(candidate, start, cut_at - start);
+    if (percent_chance(late_leader_percent_)) {
+      add_late_messages(Selector::of({candidate}), Selector::of(stage_.nodes), start, length,
+                        Distribution::uniform({}, length));
     }
-    sever({star}, peers, deposed, lasts);
-    if (one_in(2)) sever(peers, {star}, start + length, deposed + lasts - (start + length));
-    const auto again = std::ranges::find(round + 1, rounds_.cend(), star, &Round::star);
-    if (again == rounds_.cend() || peer == star || !percent(stragglers_)) return;
-    const Time from = deposed;
-    add_late(Selector::of({peer}), Selector::of({star}), from, start + length + stage_.trip - from,
-             Distribution::uniform(again->start - from,
-                                   again->start + again->length + stage_.trip - from));
+    cut_or_clog({candidate}, peers, cut_at, lasts);
+    if (chance(TermOdds::cuts_inbound))
+      cut_or_clog(peers, {candidate}, start + length, cut_at + lasts - (start + length));
+    const auto next_term =
+        std::ranges::find(round + 1, rounds_.cend(), candidate, &Round::candidate);
+    if (next_term == rounds_.cend() || peer == candidate || !percent_chance(straggler_percent_))
+      return;
+    const Duration until_next_term = next_term->start - cut_at;
+    add_late_messages(
+        Selector::of({peer}), Selector::of({candidate}), cut_at,
+        start + length + stage_.trip - cut_at,
+        Distribution::uniform(until_next_term, until_next_term + next_term->length + stage_.trip));
   }
 
-  void add_mishaps(const Round& round) {
-    const auto [start, length, star] = round;
-    for (int i = 0; i < (has_reigns_ ? 1 : 3) && percent(restarts_); ++i) {
-      const NodeId node = any();
+  void add_node_faults(const Round& round) {
+    const auto [start, length, candidate] = round;
+    const int max_restarts =
+        has_terms_ ? TermOdds::max_restarts : UnstructuredRoundOdds::max_restarts;
+    for (int i = 0; i < max_restarts && percent_chance(restart_percent_); ++i) {
+      const NodeId node = any_node();
       restart(node, start + up_to(length));
     }
-    if (percent(stalls_)) {
-      const Selector node = Selector::of({any()});
-      add(start,
-          context_.has_threads && one_in(2) ? FaultAction(stalled_thread(node))
-                                            : on<DiskStall>(node),
-          length * 2);
+    if (percent_chance(stall_percent_)) {
+      const Selector node = Selector::of({any_node()});
+      add(start, stalls_thread_instead() ? FaultAction(stalled_thread(node)) : on<DiskStall>(node),
+          length * RoundFaultOdds::stall_rounds);
     }
-    if (percent(commands_)) {
+    if (percent_chance(command_percent_)) {
       const Time at = start + up_to(length);
-      add(at, command());
-      if (one_in(4)) restart(any(), at + stage_.trip * 2);
+      add(at, operator_command());
+      if (chance(RoundFaultOdds::restart_after_command))
+        restart(any_node(), at + stage_.trip * RoundFaultOdds::trips_from_command_to_restart);
     }
   }
 
-  // The node gets a bare majority, or sometimes less.
-  void split(NodeId star, Time at, Duration lasts) {
-    Nodes in{star}, out = stage_.nodes;
-    std::erase(out, star);
+  // The candidate gets a bare majority, or sometimes less.
+  void split(NodeId candidate, Time at, Duration lasts) {
+    Nodes in{candidate}, out = stage_.nodes;
+    std::erase(out, candidate);
     const std::size_t half = stage_.nodes.size() / 2;
-    for (std::uint64_t more = percent(80) ? half : random_.below(half + 1); more > 0; --more) {
+    const std::uint64_t peers =
+        chance(RoundFaultOdds::bare_majority) ? half : random_.below(half + 1);
+    for (std::uint64_t i = 0; i < peers; ++i) {
       in.push_back(out[random_.below(out.size())]);
       std::erase(out, in.back());
     }
-    if (!out.empty() && !percent(clogs_))
+    if (!out.empty() && !percent_chance(clog_percent_))
       return add(at, Partition{{Selector::of(in), Selector::of(out)}}, lasts);
-    sever(in, out, at, lasts);
-    sever(out, in, at, lasts);
+    cut_or_clog(in, out, at, lasts);
+    cut_or_clog(out, in, at, lasts);
   }
 
-  void sever(const Nodes& from, const Nodes& to, Time at, Duration lasts) {
+  void cut_or_clog(const Nodes& from, const Nodes& to, Time at, Duration lasts) {
     if (from.empty() || to.empty()) return;
     LinkClog clog;
     clog.from = Selector::of(from);
     clog.to = Selector::of(to);
-    add(at, percent(clogs_) ? FaultAction(clog) : Cut{*clog.from, *clog.to}, lasts);
+    add(at, percent_chance(clog_percent_) ? FaultAction(clog) : Cut{*clog.from, *clog.to}, lasts);
   }
 
   // A node's messages of this round arrive several leaders later.
   void add_stragglers(const Round& round) {
-    const Selector sender = Selector::of({any()});
-    add_late(sender, Selector::of(stage_.nodes), round.start, round.length,
-             Distribution::uniform({}, time_between(round_ * 2, round_ * 12)));
+    const Selector sender = Selector::of({any_node()});
+    const Duration longest =
+        time_between(typical_round_ * UnstructuredRoundOdds::min_straggler_rounds,
+                     typical_round_ * UnstructuredRoundOdds::max_straggler_rounds);
+    add_late_messages(sender, Selector::of(stage_.nodes), round.start, round.length,
+                      Distribution::uniform({}, longest));
   }
 
-  void add_late(const Selector& from, const Selector& to, Time at, Duration lasts,
-                const Distribution& late) {
+  void add_late_messages(const Selector& from, const Selector& to, Time at, Duration lasts,
+                         const Distribution& late) {
     const OnLinks links{{}, from, to};
     LinkDelay delay;
     delay.add = late;
@@ -152,33 +292,36 @@ class DenseGenerator : FaultDraws {
     replay.rate = {1, 1};
     replay.delay = late;
     static_cast<OnLinks&>(delay) = static_cast<OnLinks&>(replay) = links;
-    add(at, one_in(2) ? FaultAction(delay) : replay, lasts);
+    add(at, chance(RoundFaultOdds::delays_original) ? FaultAction(delay) : replay, lasts);
   }
 
-  // Each incarnation ends one write later than the last. For a program with files, a write is a
-  // sync.
+  // Each incarnation of a node crashes one write later than the previous one. For a program with
+  // files, each sync counts as a write.
   void crash_at_each_write() {
-    CrashAtWrite crash = on<CrashAtWrite>(Selector::of(one_in(2) ? stage_.nodes : Nodes{any()}));
-    crash.down = stage_.trip / 2;
-    crash.nth = between(1, 12);
-    for (std::uint64_t left = between(2, 8); left > 0; --left, ++crash.nth) {
-      const Duration lasts = stage_.trip * static_cast<std::int64_t>(crash.nth + 4);
-      crash.keep = random_.below(2) * 2;
+    CrashAtWrite crash = on<CrashAtWrite>(
+        Selector::of(chance(WriteCrashOdds::all_nodes) ? stage_.nodes : Nodes{any_node()}));
+    crash.down = trips(WriteCrashOdds::downtime_in_trips);
+    crash.nth = draw(WriteCrashOdds::first_write);
+    for (std::uint64_t left = draw(WriteCrashOdds::crashes); left > 0; --left, ++crash.nth) {
+      const Duration lasts =
+          stage_.trip * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
+      crash.keep = pick(WriteCrashOdds::kept_records);
       add(now_, crash, lasts);
       now_ += lasts + stage_.trip;
-      force_election(now_, any());
+      force_election(now_, any_node());
     }
   }
 
   void restart(NodeId node, Time at) {
     Crash crash = crash_of(Selector::of({node}));
-    if (one_in(2)) crash.unflushed = Unflushed::prefix;
-    crash.refuse = context_.has_threads && crash.unflushed == Unflushed::lost && one_in(2);
-    add(at, crash, time_between(stage_.trip / 100, stage_.trip));
+    if (chance(RoundFaultOdds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
+    crash.refuse = context_.has_threads && crash.unflushed == Unflushed::lost &&
+                   chance(RoundFaultOdds::process_only);
+    add(at, crash, draw_trips(RoundFaultOdds::downtime));
   }
 
   void force_election(Time at, NodeId node) {
-    add(at, FireTimer{Selector::of({node}), {}, ticks_});
+    add(at, FireTimer{Selector::of({node}), {}, timer_repetitions_});
   }
 
   void add(Time at, FaultAction action, std::optional<Duration> lasts = {}) {
@@ -189,46 +332,53 @@ class DenseGenerator : FaultDraws {
     fault.action = std::move(action);
   }
 
-  bool percent(int share) { return static_cast<int>(random_.below(100)) < share; }
-  NodeId any() { return stage_.nodes[random_.below(stage_.nodes.size())]; }
-  // Each other node, with this probability in per cent.
-  Nodes others(NodeId node, int share) {
+  bool percent_chance(int share) { return static_cast<int>(random_.below(100)) < share; }
+  NodeId any_node() { return stage_.nodes[random_.below(stage_.nodes.size())]; }
+  // Includes each other node with the given probability.
+  Nodes random_peers(NodeId node, Ratio probability) {
     Nodes some;
     for (const NodeId each : stage_.nodes) {
-      if (each != node && percent(share)) some.push_back(each);
+      if (each != node && chance(probability)) some.push_back(each);
     }
     return some;
   }
+  // The added nanosecond keeps the lower bound positive, as a log-uniform draw requires.
   Duration time_between(Duration least, Duration most) {
-    return {static_cast<std::int64_t>(between(static_cast<std::uint64_t>(least.ns) + 1,
-                                              static_cast<std::uint64_t>(most.ns) + 1))};
+    return log_uniform_time(random_, least + Duration{1}, most + Duration{1});
   }
+  Duration trips(Ratio count) const { return scale_time(stage_.trip, count); }
+  Duration draw_trips(TripRange range) { return time_between(trips(range.min), trips(range.max)); }
 
   const DenseStage& stage_;
   Time now_;
   std::vector<Round> rounds_;
   std::vector<Fault> faults_;
-  const bool has_reigns_ = percent(65);
-  const Duration round_ = time_between(stage_.trip / 2, stage_.trip * 3);
-  const int longest_reign_ = pick(std::array{4, 5, 6, 16});  // in trips
-  const std::uint64_t ticks_ = context_.may_count_ticks && one_in(3) ? between(8, 32) : 1;
-  // Swarm testing: each run has its own mix, in per cent of the rounds.
-  const int elections_ = pick(std::array{50, 100, 100});
-  const int rivals_ = pick(std::array{0, 30, 80});
-  const int splits_ = pick(std::array{0, 50, 90});
-  const int cuts_ = pick(std::array{0, 0, 30, 80});
-  const int clogs_ = pick(std::array{0, 50, 100});  // of the splits and cuts
-  const int restarts_ = pick(std::array{0, 0, 20, 80});
-  const int stragglers_ = pick(std::array{0, 0, 30, 80});
-  const int echoes_ = pick(std::array{0, 0, 0, 50});
-  const int stalls_ = pick(std::array{0, 0, 0, 30});
-  const int commands_ = context_.takes_commands ? pick(std::array{0, 30, 80}) : 0;
+
+  // These members are drawn as they are initialised, so their order is part of a seed's meaning.
+  const bool has_terms_ = chance(RoundOdds::terms);
+  const Duration typical_round_ = draw_trips(RoundOdds::typical_length);
+  const int max_term_trips_ = pick(TermOdds::max_trips);
+  const std::uint64_t timer_repetitions_ =
+      context_.may_count_ticks && chance(RoundOdds::repeats_timer)
+          ? draw(RoundOdds::timer_repetitions)
+          : 1;
+  const int election_percent_ = pick(RoundMixOdds::elections);
+  const int rival_percent_ = pick(RoundMixOdds::rivals);
+  const int split_percent_ = pick(RoundMixOdds::splits);
+  const int cut_percent_ = pick(RoundMixOdds::cuts);
+  const int clog_percent_ = pick(RoundMixOdds::clogs);
+  const int restart_percent_ = pick(RoundMixOdds::restarts);
+  const int straggler_percent_ = pick(RoundMixOdds::stragglers);
+  const int late_leader_percent_ = pick(RoundMixOdds::late_leader_messages);
+  const int stall_percent_ = pick(RoundMixOdds::stalls);
+  const int command_percent_ = context_.takes_commands ? pick(RoundMixOdds::commands) : 0;
 };
 
 }  // namespace
 
 DenseSchedule dense_faults(const Profile& profile, const NemesisContext& context,
                            const DenseStage& stage, std::uint64_t seed) {
+  SIM_ASSERT(!stage.nodes.empty(), "a dense run has a node to elect");
   return DenseGenerator(profile, context, stage, seed).schedule();
 }
 
