@@ -12,38 +12,48 @@ namespace ballast {
 
 // The properties of a scenario that the nemesis needs.
 struct NemesisContext {
-  std::uint32_t members = 1;  // of the first group, numbered from 1
-  std::uint32_t servers = 1;  // all nodes but clients
+  // Nodes are numbered from 1: the members of the first group, other servers, then clients.
+  // `servers` includes the members. With 3 members, 5 servers and 2 clients, the nodes 4 and 5
+  // belong to other groups, and the nodes 6 and 7 are clients.
+  std::uint32_t members = 1;
+  std::uint32_t servers = 1;
   std::uint32_t clients = 0;
+  // Most times are drawn as multiples of this, so that one profile fits fast and slow algorithms.
   Duration inactivity_timeout{1'000'000'000};
-  Duration duration;                // faults begin within this time
-  std::vector<std::string> timers;  // of the first group's algorithm, by name
-  bool forgets = false;             // that algorithm keeps nothing on disk
-  bool all_groups = false;          // faults also hit the servers outside the first group
-  bool may_count_ticks = false;     // the first group is a program, which may time out by ticks
-  bool has_threads = false;         // the first group is a program under the host
-  bool takes_commands = false;      // see Traits
+  Duration duration;        // Faults begin within this time.
+  bool all_groups = false;  // Faults also hit the servers outside the first group.
+
+  // The remaining fields describe the first group's algorithm.
+  std::vector<std::string> timers;  // The nemesis may fire the timers with these names early.
+  bool forgets = false;             // It keeps nothing on disk, so crashes spare its memory.
+  bool may_count_ticks = false;     // It is a program, which may need many ticks to time out.
+  bool has_threads = false;         // It runs under the host, which can stall single threads.
+  bool takes_commands = false;      // An operator may move its leader and change its members.
 };
 
-// The families enabled for this seed: each with the profile's `family_probability`, or one to three
-// of them, or `event_driven` or `combined` with at most one other.
+// Returns the families that this seed enables, sorted. A seed enables either each family with the
+// profile's `family_probability`, or one to three families, or `event_driven` or `combined` with at
+// most one other. In the first two cases it may add `triggered`.
 std::vector<Family> swarm(const Profile& profile, std::uint64_t seed);
 
-// The schedule, sorted by time. Each family has its own random stream, so removing one family
-// leaves the others unchanged.
+// Returns the schedule, sorted by time. Each family has its own random stream, so its faults do not
+// depend on which other families are enabled.
 std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context,
                            std::uint64_t seed);
 
-// The stage of a dense run, whose faults come in rounds of a few message delays.
+// Says where, when and how fast the faults of a dense run strike. They come in rounds of a few
+// message delays each.
 struct DenseStage {
-  std::vector<NodeId> nodes;  // of one group, which the context's `forgets` and so on describe
+  std::vector<NodeId> nodes;
   Time start;
-  Duration trip;  // the usual time of one exchange between the nodes
+  Duration trip;  // One exchange of messages between the nodes usually takes this long.
 };
 struct DenseSchedule {
   std::vector<Fault> faults;
-  Time end;  // of the rounds
+  Time end;  // The last election is forced at this time, after the rounds.
 };
+// Returns the faults sorted by time. REQUIRES that the stage has at least one node, and that
+// `context` describes the group of these nodes as its first group.
 DenseSchedule dense_faults(const Profile& profile, const NemesisContext& context,
                            const DenseStage& stage, std::uint64_t seed);
 

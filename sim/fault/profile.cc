@@ -4,7 +4,7 @@
 
 namespace ballast {
 
-// The profiles that users copy are the ones that are built in.
+// The JSON files are embedded in the binary, so a user who copies one gets the built-in profile.
 std::vector<NamedProfile> built_in_profiles() {
   constexpr std::string_view folder = "sim/fault/profiles/";
   std::vector<NamedProfile> profiles;

@@ -19,6 +19,8 @@ namespace ballast {
 // The families of random faults. Each run omits some families entirely (swarm testing: Groce et
 // al., "Swarm Testing", ISSTA 2012). The last three are outside the fault model of consensus
 // algorithms.
+//
+// A family's position numbers its random stream, so moving a family changes its faults.
 //   partition   the network falls apart: halves, minorities, single nodes
 //   one_way     links that carry one direction only
 //   partial     partitions that isolate no node completely: bridges, rings, stars
@@ -87,6 +89,7 @@ constexpr bool is_outside_model(Family family) { return family >= Family::amnesi
 struct Multiples {
   Ratio min{1, 1};
   Ratio max{1, 1};
+  // Returns an error message, or an empty string if the range is valid.
   std::string problem() const;
   static constexpr std::string_view name = "multiples";
   static constexpr auto fields =
@@ -94,6 +97,7 @@ struct Multiples {
              field("max", &Multiples::max, "The upper bound.").at_most(1'000'000)};
 };
 
+// `fields` below explains each member. For the odds that users cannot set, see odds.h.
 struct Profile {
   std::string title;
   std::string description;
@@ -129,8 +133,8 @@ struct Profile {
       field("description", &Profile::description, "The purpose of the profile."),
       field("families", &Profile::families,
             "The kinds of faults that a run may have. amnesia, lying_disk and corruption are "
-            "outside the "
-            "fault model: safety is still checked, liveness is waived, and the verdict says so."),
+            "outside the fault model: safety is still checked, liveness is waived, and the verdict "
+            "says so."),
       field("family_probability", &Profile::family_probability,
             "The probability that a run enables each family."),
       field("few_families_share", &Profile::few_families_share,
@@ -176,8 +180,7 @@ struct Profile {
       field("vary_clients", &Profile::vary_clients,
             "The share of runs whose clients look for stale state, with some of the workload's "
             "options sticky, spread_reads, read_back and a shorter retry_after. Applies only to "
-            "clients that retry, and "
-            "to runs that could end early; see `short_run_share`."),
+            "clients that retry, and to runs that could end early; see `short_run_share`."),
       field("cpu_share", &Profile::cpu_share,
             "The share of runs in which messages have small random CPU costs, so that "
             "timers and messages queue. Applies only if the scenario has no `cpu`."),

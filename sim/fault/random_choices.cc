@@ -7,23 +7,26 @@
 namespace ballast {
 namespace {
 
-// How many durable records the node has that no snapshot has replaced.
-std::uint64_t present(NodeId node, const World& world) {
+// Counts the node's durable records that no snapshot has replaced.
+std::uint64_t stored_records(NodeId node, const World& world) {
   return world.durable(node) - world.first_record(node);
 }
 
 // Keeps the nodes with at least `records` durable records. Returns false if there are none.
-bool keep_those_with(Selector& selector, std::uint64_t records, const World& world) {
-  std::erase_if(selector.parts,
-                [&](const Selector::Part& part) { return present(part.node, world) < records; });
+bool keep_nodes_with_records(Selector& selector, std::uint64_t records, const World& world) {
+  std::erase_if(selector.parts, [&](const Selector::Part& part) {
+    return stored_records(part.node, world) < records;
+  });
   return !selector.parts.empty();
 }
 
+// Each overload returns whether the fault can fire now. Choices that the fault already has, as in a
+// replay, are kept, and there must be one for each node.
 bool draw_choices(BitRot& rot, const World& world, Stream& random) {
   if (!rot.records.empty()) return rot.records.size() == rot.nodes.parts.size();
-  if (!keep_those_with(rot.nodes, 1, world)) return false;
+  if (!keep_nodes_with_records(rot.nodes, 1, world)) return false;
   for (const NodeId node : nodes_of(rot.nodes)) {
-    rot.records.push_back(world.first_record(node) + random.below(present(node, world)));
+    rot.records.push_back(world.first_record(node) + random.below(stored_records(node, world)));
   }
   return true;
 }
@@ -33,12 +36,14 @@ bool draw_choices(MisdirectedWrite& write, const World& world, Stream& random) {
     const std::size_t count = write.nodes.parts.size();
     return write.records.size() == count && write.onto.size() == count;
   }
-  if (!keep_those_with(write.nodes, 2, world)) return false;
+  // A record lands on an earlier one, so a node needs two.
+  if (!keep_nodes_with_records(write.nodes, 2, world)) return false;
   for (const NodeId node : nodes_of(write.nodes)) {
     const std::uint64_t first = world.first_record(node);
-    const std::uint64_t onto = random.below(present(node, world) - 1);
+    const std::uint64_t onto = random.below(stored_records(node, world) - 1);
     write.onto.push_back(first + onto);
-    write.records.push_back(first + onto + 1 + random.below(present(node, world) - 1 - onto));
+    write.records.push_back(first + onto + 1 +
+                            random.below(stored_records(node, world) - 1 - onto));
   }
   return true;
 }
