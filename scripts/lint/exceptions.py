@@ -15,7 +15,7 @@ ALLOWED = {
     ("closure", "sim/trials/trials.cc"): "the trial function, as above",
     ("closure", "sim/sweep/shrink/search.h"): "generates candidates, as above",
     ("clock", "sim/trials/trials.cc"): "limits the search time; no run reads it",
-    ("thread", "sim/trials/calm_runs.h"): "the threads of a sweep share one result",
+    ("thread", "sim/trials/baseline_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",
     ("thread", "sim/sweep/engine.h"): "the workers that an interrupted sweep leaves behind",
     ("thread", "sim/command/interrupt.cc"): "the watchdog asks whether results are unsaved",

@@ -132,7 +132,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       if (!second) row.reset();
     }
     if (row && random_faults) {
-      const std::string& why = loaded_.calm_runs[cell]
+      const std::string& why = loaded_.baseline_runs[cell]
                                    .of(loaded_.scenarios[cell], *loaded_.profiles[cell])
                                    .why_no_fresh_keys;
       if (!why.empty()) row->undecided.push_back({"keys that are written once", 0, why});

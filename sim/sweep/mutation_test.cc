@@ -32,10 +32,10 @@ MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
                                  std::uint64_t first_seed, std::uint64_t budget,
                                  const Trials& trials) {
   MutationTrial trial;
-  const CalmRuns calm;
+  const BaselineRuns baseline_runs;
   const RunOptions options{.interrupted = trials.interrupted()};
   for (std::uint64_t seed = first_seed; trial.events < budget && !trials.out_of_time(); ++seed) {
-    Scenario scenario = with_random_faults(base, profile, seed, calm);
+    Scenario scenario = with_random_faults(base, profile, seed, baseline_runs);
     // A single run in a retry storm must not cost many times the budget of its trial.
     constexpr std::uint64_t max_events_of_usual_run = 1'000'000;
     scenario.budget.events =
@@ -115,12 +115,12 @@ ControlResult run_control(Scenario base, std::uint64_t events, const MutationTes
                           Trials& trials) {
   restrict_checks(options.checks, base);
   ControlResult all;
-  const CalmRuns calm;
+  const BaselineRuns baseline_runs;
   std::uint64_t seed = 0;
   while (all.events < events && !trials.out_of_time()) {
     std::vector<RunOutcome> outcomes(control_batch_runs_per_job * trials.jobs());
     trials.all(outcomes.size(), [&](std::size_t i) {
-      outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, calm));
+      outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, baseline_runs));
     });
     for (const RunOutcome& outcome : outcomes) {
       ++seed;

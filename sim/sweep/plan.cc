@@ -52,13 +52,13 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   plan.cells.push_back(std::move(cell));
   scenarios.push_back(std::move(scenario));
   profiles.push_back(std::move(profile));
-  calm_runs.emplace_back();
+  baseline_runs.emplace_back();
 }
 
 Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
   const auto place = static_cast<std::size_t>(cell);
   if (profiles[place])
-    return with_random_faults(scenarios[place], *profiles[place], seed, calm_runs[place]);
+    return with_random_faults(scenarios[place], *profiles[place], seed, baseline_runs[place]);
   Scenario scenario = scenarios[place];
   scenario.seed = seed;
   return scenario;

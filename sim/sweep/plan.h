@@ -11,7 +11,7 @@
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/trace_level.h"
 #include "sim/scenario/scenario.h"
-#include "sim/trials/calm_runs.h"
+#include "sim/trials/baseline_runs.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {
@@ -157,7 +157,7 @@ struct LoadedPlan {
   // These three vectors have one element for each of plan.cells.
   std::vector<Scenario> scenarios;
   std::vector<std::optional<Profile>> profiles;
-  std::vector<CalmRuns> calm_runs;
+  std::vector<BaselineRuns> baseline_runs;
   SeedList seeds;
 
   // Adds a cell whose file, values and arguments are set, and derives its other members. REQUIRES

@@ -243,9 +243,9 @@ void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, St
 
 // Registers that are overwritten all the time forget most damage. Here every write stays visible.
 // The final reads follow the duration, and lengthen it by a `turn` for each server.
-void write_once(Scenario& s, const Profile& profile, const Calm& calm, Duration turn,
+void write_once(Scenario& s, const Profile& profile, const Baseline& baseline, Duration turn,
                 Stream& random) {
-  const NodeGroup& store = s.groups[*calm.store];
+  const NodeGroup& store = s.groups[*baseline.store];
   Workload& workload = *s.workload;
   const NodeGroup& target = *std::ranges::find(s.groups, workload.target, &NodeGroup::name);
   const bool has_lists = store.support(Operation::append).served &&
@@ -261,7 +261,7 @@ void write_once(Scenario& s, const Profile& profile, const Calm& calm, Duration 
   workload.final_reads = {Time{} + s.duration + turn / 4 + restart_time(s), turn};
   end_faults(s, 0);
   s.duration = workload.final_reads->turn(target.count) - Time{};
-  expose_each_copy(s, profile, *calm.store, random);
+  expose_each_copy(s, profile, *baseline.store, random);
 }
 
 // Requests must reach leaders that last for one round. Clients that may not retry sooner would wait
@@ -291,22 +291,22 @@ void add_faults(Scenario& s, std::vector<Fault> drawn, Stream& random) {
   }
 }
 
-void draw_dense_run(Scenario& s, const Profile& profile, const Calm& calm, Stream& random) {
-  NodeGroup& store = s.groups[*calm.store];
-  if (random.below(3) != 0) store.count = calm.fewest_nodes;
+void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baseline, Stream& random) {
+  NodeGroup& store = s.groups[*baseline.store];
+  if (random.below(3) != 0) store.count = baseline.fewest_nodes;
   if (!profile.vary_options.is_zero()) vary_options(s, random);
-  DenseStage stage{s.node_groups()[*calm.store].nodes, Time{} + s.workload->start, {}};
+  DenseStage stage{s.node_groups()[*baseline.store].nodes, Time{} + s.workload->start, {}};
   // Some code needs time to start, or replicates only with its heartbeats.
-  if (random.below(4) == 0) stage.start = calm.first_answer;
-  stage.trip = std::max({round_trip(s) / 2, calm.latency / 2, Duration{10'000}});
-  hurry_clients(s, stage, calm.latency, random);
+  if (random.below(4) == 0) stage.start = baseline.first_answer;
+  stage.trip = std::max({round_trip(s) / 2, baseline.latency / 2, Duration{10'000}});
+  hurry_clients(s, stage, baseline.latency, random);
   DenseSchedule drawn = dense_faults(profile, context_of(s, store), stage, s.seed);
   s.duration = drawn.end - Time{};
   add_faults(s, std::move(drawn.faults), random);
   end_faults(s, 0);
   s.duration += stage.trip * 12;  // for the last leader to show what it has
-  if (calm.takes_fresh_keys && profile.write_once_share.happens(random.next()))
-    write_once(s, profile, calm, s.duration / (2 * s.client_count()) + stage.trip * 10, random);
+  if (baseline.takes_fresh_keys && profile.write_once_share.happens(random.next()))
+    write_once(s, profile, baseline, s.duration / (2 * s.client_count()) + stage.trip * 10, random);
 }
 
 // Real servers need time to start, and the faults wait for them. But first starts have bugs too, so
@@ -335,7 +335,7 @@ std::vector<Fault> wide_faults(const Scenario& s, const Profile& profile) {
   return faults;
 }
 
-void draw_wide_run(Scenario& s, const Profile& profile, const Calm& calm, Stream& style) {
+void draw_wide_run(Scenario& s, const Profile& profile, const Baseline& baseline, Stream& style) {
   const std::uint64_t seed = s.seed;
   const auto whole = static_cast<std::uint64_t>(s.duration.ns);
   Stream random(seed, Purpose::swarm, 0);
@@ -358,11 +358,11 @@ void draw_wide_run(Scenario& s, const Profile& profile, const Calm& calm, Stream
   const Ratio part{static_cast<std::uint64_t>(s.duration.ns), whole};
   // The family `combined` hunts stale reads, which need keys that are read all the time.
   const bool is_combined = std::ranges::count(swarm(profile, seed), Family::combined) > 0;
-  if (calm.takes_fresh_keys && !is_combined && part.of(calm.requests) <= max_requests &&
+  if (baseline.takes_fresh_keys && !is_combined && part.of(baseline.requests) <= max_requests &&
       profile.write_once_share.happens(style.next())) {
-    write_once(s, profile, calm, inactivity_timeout_of(s), style);
-  } else if (calm.events > 0 && profile.event_cap_share.happens(style.next())) {
-    s.budget.duration_events = s.budget.duration_events.value_or(3 * calm.events + 1000);
+    write_once(s, profile, baseline, inactivity_timeout_of(s), style);
+  } else if (baseline.events > 0 && profile.event_cap_share.happens(style.next())) {
+    s.budget.duration_events = s.budget.duration_events.value_or(3 * baseline.events + 1000);
   }
 }
 
@@ -403,15 +403,16 @@ bool adds_liveness(const Profile& profile, const Scenario& s) {
 }
 
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
-                            const CalmRuns& calm_runs) {
+                            const BaselineRuns& baseline_runs) {
   Scenario s = scenario;
   s.seed = seed;
   s.has_random_faults = true;
-  const Calm& calm = calm_runs.of(scenario, profile);
+  const Baseline& baseline = baseline_runs.of(scenario, profile);
   Stream style(seed, Purpose::swarm, 5);
-  const bool is_dense = profile.dense_share.happens(style.next()) && calm.store &&
+  const bool is_dense = profile.dense_share.happens(style.next()) && baseline.store &&
                         !s.check.liveness && !s.has_real_servers();
-  is_dense ? draw_dense_run(s, profile, calm, style) : draw_wide_run(s, profile, calm, style);
+  is_dense ? draw_dense_run(s, profile, baseline, style)
+           : draw_wide_run(s, profile, baseline, style);
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {
     add_quiet_period(s, scenario.faults.size());
   }

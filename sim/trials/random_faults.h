@@ -8,7 +8,7 @@
 
 #include "sim/fault/nemesis.h"
 #include "sim/scenario/scenario.h"
-#include "sim/trials/calm_runs.h"
+#include "sim/trials/baseline_runs.h"
 
 namespace ballast {
 
@@ -22,9 +22,9 @@ std::optional<Profile> find_profile(std::string_view name);
 // also vary the network and the algorithms' options. A scenario with clients gets liveness that
 // heals a core, in place of "scheduled", because random faults need not end. Dense runs get
 // none. Real servers get no dense runs, because nothing can force their elections. For many seeds
-// of one scenario, pass the same `calm_runs`.
+// of one scenario, pass the same `baseline_runs`.
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
-                            const CalmRuns& calm_runs = {});
+                            const BaselineRuns& baseline_runs = {});
 
 // Lets the faults from the index `first` on end with the duration, at the latest.
 void end_faults(Scenario& scenario, std::size_t first);

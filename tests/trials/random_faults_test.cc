@@ -32,9 +32,9 @@ std::set<std::int64_t> drawn_lengths(const Scenario& base, Ratio shorter = {1, 1
   profile.vary_options = profile.network = profile.dense_share = profile.write_once_share = {0, 1};
   profile.short_run_share = shorter;
   std::set<std::int64_t> all;
-  const CalmRuns calm;
+  const BaselineRuns baseline_runs;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    all.insert(with_random_faults(base, profile, seed, calm).duration.ns);
+    all.insert(with_random_faults(base, profile, seed, baseline_runs).duration.ns);
   }
   return all;
 }

@@ -35,7 +35,7 @@ std::int64_t poisson_bound(std::int64_t mean) {
 }
 
 // The usual values of a metric. Shares are in thousandths.
-struct Baseline {
+struct MetricBaseline {
   std::vector<std::int64_t> values;  // sorted
   std::int64_t at(std::size_t percent) const {
     return values.empty() ? 0 : values[(values.size() - 1) * percent / 100];
@@ -70,16 +70,16 @@ class AnomalySearch {
   }
 
   Anomaly weightiest(const Metric& metric) const {
-    Baseline own;
+    MetricBaseline own;
     add_baseline_values(metric, own);
     std::vector<std::int64_t>& values = own.values;
     std::stable_sort(values.begin(), values.end());
     const bool has_history = onset_ >= 5 && values.size() >= 5;
-    const Baseline& all = peers_.at(peer_key(metric));
+    const MetricBaseline& all = peers_.at(peer_key(metric));
     // A rejection is never usual.
     if (metric.signal == Signal::rejected) return weightiest(metric, {});
     if (!compares_with_peers(metric.signal)) return weightiest(metric, has_history ? own : all);
-    Baseline others;
+    MetricBaseline others;
     std::ranges::set_difference(all.values, own.values, std::back_inserter(others.values));
     const Anomaly change = has_history ? weightiest(metric, own) : Anomaly{};
     if (others.values.empty()) return has_history ? change : weightiest(metric, own);
@@ -102,7 +102,7 @@ class AnomalySearch {
   }
 
  private:
-  Anomaly weightiest(const Metric& metric, const Baseline& usual) const {
+  Anomaly weightiest(const Metric& metric, const MetricBaseline& usual) const {
     const bool needs_baseline =
         metric.signal == Signal::transit_time || metric.signal == Signal::load;
     if (usual.values.empty() && needs_baseline) return {};
@@ -161,7 +161,7 @@ class AnomalySearch {
            telemetry_.programs[metric.node.value - 1];
   }
 
-  void add_baseline_values(const Metric& metric, Baseline& baseline) const {
+  void add_baseline_values(const Metric& metric, MetricBaseline& baseline) const {
     Point batch;  // a share needs more observations than an interval may have
     for (const Point& point : metric.points) {
       if (point.interval >= baseline_end_) break;
@@ -184,7 +184,7 @@ class AnomalySearch {
            2 * (clock_steps_[here] + clock_steps_[there]) > point.mean();
   }
 
-  bool is_unusual(Signal signal, const Point& point, const Baseline& usual) const {
+  bool is_unusual(Signal signal, const Point& point, const MetricBaseline& usual) const {
     if (point.sum == 0 || signal == Signal::retries) return false;
     if (signal == Signal::queue_time || std::ranges::count(busy_signals, signal) > 0)
       return is_saturated(signal, point, objective_);
@@ -260,7 +260,7 @@ class AnomalySearch {
   std::int64_t baseline_end_;         // The intervals before this one make the baselines.
   std::vector<std::int64_t> absent_;  // by cell()
   std::vector<std::int64_t> clock_steps_;
-  std::map<std::string, Baseline> peers_;  // by signal and program
+  std::map<std::string, MetricBaseline> peers_;  // by signal and program
 };
 
 }  // namespace

@@ -12,7 +12,7 @@
 
 namespace ballast {
 
-struct Calm {
+struct Baseline {
   // Estimates for the whole duration; 0 if the scenario must stay as it is, or fails by itself.
   std::uint64_t events = 0;
   std::uint64_t requests = 0;
@@ -26,15 +26,15 @@ struct Calm {
 };
 
 // Makes the runs once, when they are first needed. Threads and copies may share the result.
-class CalmRuns {
+class BaselineRuns {
  public:
   // REQUIRES the same arguments in every call, apart from the seed.
-  const Calm& of(const Scenario& scenario, const Profile& profile) const;
+  const Baseline& of(const Scenario& scenario, const Profile& profile) const;
 
  private:
   struct Shared {
     std::mutex mutex;
-    std::optional<Calm> calm;
+    std::optional<Baseline> baseline;
   };
   std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
