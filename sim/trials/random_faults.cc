@@ -10,9 +10,14 @@
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/offered_load.h"
+#include "sim/trials/scenario_odds.h"
 
 namespace ballast {
 namespace {
+
+Stream swarm_stream(std::uint64_t seed, SwarmStream stream) {
+  return Stream(seed, Purpose::swarm, static_cast<std::uint64_t>(stream));
+}
 
 // Variants get the same draws as their group, because its nodes may have to agree on an option,
 // such as the length of a lease.
@@ -38,7 +43,7 @@ bool has_connected_groups(const Scenario& s) {
   });
 }
 
-// Delays stay far below the timeouts, or no algorithm could make progress.
+// Returns the longest one-way delay with which all groups and clients can still make progress.
 Duration slowest_delay(const Scenario& s) {
   Duration shortest = s.workload ? std::min(inactivity_timeout_of(s), s.workload->timeout)
                                  : inactivity_timeout_of(s);
@@ -47,18 +52,18 @@ Duration slowest_delay(const Scenario& s) {
       shortest = std::min(shortest, group.traits().inactivity_timeout);
     }
   }
-  Duration slowest = shortest / 20;
+  constexpr std::int64_t per_round_trip = DelayLimits::delays_per_tolerated_round_trip;
+  Duration slowest = shortest / DelayLimits::delays_per_timeout;
   for (const NodeGroup& group : s.groups) {
-    slowest = std::min(slowest, group.traits().longest_round_trip / 4);
+    slowest = std::min(slowest, group.traits().longest_round_trip / per_round_trip);
     for (const NodeVariant& variant : group.variants) {
-      slowest = std::min(slowest, group.traits(variant.config).longest_round_trip / 4);
+      slowest = std::min(slowest, group.traits(variant.config).longest_round_trip / per_round_trip);
     }
   }
-  return s.network.uses(Transport::tcp) ? slowest / 2 : slowest;  // for the handshake
+  return s.network.uses(Transport::tcp) ? slowest / DelayLimits::tcp_round_trips : slowest;
 }
 
-// The costs reorder steps but must not overload a node, which may handle several messages of each
-// server for each request and each timeout.
+// Gives messages small CPU costs, unless the scenario has costs of its own.
 void vary_cpu(Scenario& s, Stream& random) {
   for (const NodeGroup& group : s.groups) {
     if (group.cpu || s.cpu.has_costs()) return;
@@ -66,34 +71,37 @@ void vary_cpu(Scenario& s, Stream& random) {
   const Duration period =
       std::min(slowest_delay(s), s.workload ? mean_gap(*s.workload) : Duration::max());
   const auto longest =
-      static_cast<std::uint64_t>(period.ns) / (std::uint64_t{40} * s.server_count());
-  if (longest < 2) return;
+      static_cast<std::uint64_t>(period.ns) / (CpuOdds::messages_per_server * s.server_count());
+  if (longest < CpuOdds::min_limit_ns) return;
   for (Distribution* cost : {&s.cpu.receive, &s.cpu.send}) {
-    const std::uint64_t most = log_uniform(random, longest / 100 + 1, longest);
+    const std::uint64_t most = log_uniform(random, longest / CpuOdds::cost_spread + 1, longest);
     *cost = Distribution::uniform({}, {static_cast<std::int64_t>(most)});
   }
-  s.cpu.cores = random.below(4) == 0 ? 2 : 1;
+  s.cpu.cores = CpuOdds::two_cores.happens(random.next()) ? 2 : 1;
 }
 
 // Varies only the settings that the scenario leaves at their defaults.
 void vary_network(Scenario& s, Stream& random) {
   const NetworkSpec usual;
-  const Duration slowest = slowest_delay(s);
-  const auto longest = static_cast<std::uint64_t>(std::max<std::int64_t>(slowest.ns, 2'000));
-  const auto least = static_cast<std::int64_t>(log_uniform(random, 1'000, longest));
-  const auto most =
-      static_cast<std::int64_t>(log_uniform(random, static_cast<std::uint64_t>(least), longest));
-  const std::uint64_t loss = random.below(2) == 0 ? 0 : log_uniform(random, 1, 400);
-  const std::uint64_t duplicate = random.below(2) == 0 ? 0 : log_uniform(random, 1, 100);
-  const bool fifo = random.below(4) == 0;
+  const Duration longest = std::max(slowest_delay(s), DelayLimits::min_upper_bound);
+  const Duration least = log_uniform_time(random, DelayLimits::lower_bound, longest);
+  const Duration most = log_uniform_time(random, least, longest);
+  const std::uint64_t loss =
+      NetworkOdds::no_loss.happens(random.next()) ? 0 : NetworkOdds::loss_per_mille.draw(random);
+  const std::uint64_t duplicate = NetworkOdds::no_duplicates.happens(random.next())
+                                      ? 0
+                                      : NetworkOdds::duplicates_per_mille.draw(random);
+  const bool fifo = NetworkOdds::fifo.happens(random.next());
   if (s.network.latency == usual.latency) {
-    s.network.latency = Distribution::uniform({least}, {most});
+    s.network.latency = Distribution::uniform(least, most);
   }
-  // Loss is added as a fault, so that healing removes it. Over TCP it is at most 10 %.
+  // Loss is added as a fault, so that healing removes it.
   if (s.network.loss.is_zero() && loss > 0) {
     Fault fault;
     LinkLoss lossy;
-    lossy.rate = Ratio{loss, s.network.uses(Transport::tcp) ? 4000U : 1000U}.reduced();
+    const std::uint64_t divisor =
+        s.network.uses(Transport::tcp) ? NetworkOdds::tcp_loss_divisor : 1;
+    lossy.rate = Ratio{loss, 1000 * divisor}.reduced();
     fault.action = lossy;
     s.faults.push_back(std::move(fault));
   }
@@ -108,8 +116,11 @@ void adapt_to_tcp(Fault& fault, const NetworkSpec& network, Stream& random) {
   const OnLinks* links = fault.action.get_if<LinkDuplicate>();
   if (links == nullptr) links = fault.action.get_if<LinkReplay>();
   if (links == nullptr) links = fault.action.get_if<LinkReorder>();
-  if (links == nullptr || (network.uses(Transport::datagram) && random.below(2) == 0)) return;
-  fault.action = ResetConnection{*links, /*all=*/random.below(4) == 0};
+  if (links == nullptr) return;
+  if (network.uses(Transport::datagram) && NetworkOdds::keeps_datagram_fault.happens(random.next()))
+    return;
+  const bool resets_all = NetworkOdds::resets_all_connections.happens(random.next());
+  fault.action = ResetConnection{*links, resets_all};
   fault.lasts.reset();
   fault.until.reset();
 }
@@ -121,7 +132,8 @@ bool destroys_quorum(const Fault& fault, const Scenario& s, bool has_operator) {
   if (rot == nullptr || rot->on_recovery != Finding::refuse) return false;
   if (has_operator) return true;
   const Group group = s.node_groups().front();
-  if (group.nodes.size() < 3) return false;  // damage is bounded to a minority anyway
+  // The injector damages only a minority, and one or two nodes have none.
+  if (group.nodes.size() < 3) return false;
   return std::none_of(group.nodes.begin(), group.nodes.end(), [&](NodeId lost) {
     std::vector<NodeId> others = group.nodes;
     std::erase(others, lost);
@@ -135,20 +147,23 @@ void disable_client_timeout(Scenario& s) {
   if (s.workload->timeout == Workload{}.timeout) s.workload->timeout = longest_wait;
 }
 
-// Returns whether the clients have the time to try all servers, if they begin at a dead one.
+// Returns false, and changes nothing, if the clients do not retry or would time out before they
+// have tried all servers.
 bool vary_retries(Scenario& s, Stream& random) {
   Workload& workload = *s.workload;
   if (!asks_until_answered(workload)) return false;
-  if (workload.timeout / (2 * s.server_count()) < *workload.retry_after) return false;
-  if (random.below(2) == 0) workload.sticky = true;
+  if (workload.timeout / (ClientOdds::attempts_per_server * s.server_count()) <
+      *workload.retry_after)
+    return false;
+  if (ClientOdds::sticky.happens(random.next())) workload.sticky = true;
   // Impatient clients find a new leader while the old one still serves. If they never gave up,
   // their retries would make up most of a run.
-  const Duration soonest = std::max(round_trip(s) * 4, *workload.retry_after / 16);
-  if (random.below(2) == 0 && workload.retry_after == Workload{}.retry_after &&
-      soonest < *workload.retry_after && workload.timeout < longest_wait) {
-    workload.retry_after = Duration{static_cast<std::int64_t>(
-        log_uniform(random, static_cast<std::uint64_t>(soonest.ns),
-                    static_cast<std::uint64_t>(workload.retry_after->ns)))};
+  const Duration soonest = std::max(round_trip(s) * ClientOdds::min_round_trips_before_retry,
+                                    *workload.retry_after / ClientOdds::max_retry_speedup);
+  if (ClientOdds::impatient.happens(random.next()) &&
+      workload.retry_after == Workload{}.retry_after && soonest < *workload.retry_after &&
+      workload.timeout < longest_wait) {
+    workload.retry_after = log_uniform_time(random, soonest, *workload.retry_after);
   }
   return true;
 }
@@ -159,42 +174,42 @@ void vary_clients(Scenario& s, Stream& random) {
   Workload& workload = *s.workload;
   if (!s.has_real_servers() && !vary_retries(s, random)) return;
   if (workload.operations.read == 0) return;
-  if (random.below(2) == 0) workload.spread_reads = true;
-  if (random.below(3) != 0) workload.read_back = true;
+  if (ClientOdds::spread_reads.happens(random.next())) workload.spread_reads = true;
+  if (!ClientOdds::skips_read_back.happens(random.next())) workload.read_back = true;
 }
 
 // Most bugs appear within an election or two, so short runs find them with fewer events. The run
 // still covers the start of the workload and the scenario's own faults.
 void shorten(Scenario& s, Stream& random) {
-  Time least = Time{} + s.workload->start + inactivity_timeout_of(s) * 2;
+  const Duration margin = inactivity_timeout_of(s) * RunLengthLimits::min_timeouts;
+  Time earliest_end = Time{} + s.workload->start + margin;
   for (const Fault& fault : s.faults) {
     const Time begins = saturating_add(fault.at, fault.delay);
     const Time ends = saturating_add(begins, fault.lasts.value_or(Duration{}));
-    least = std::max(least, saturating_add(ends, inactivity_timeout_of(s) * 2));
+    earliest_end = std::max(earliest_end, saturating_add(ends, margin));
   }
-  if (least - Time{} >= s.duration) return;
-  s.end_at({static_cast<std::int64_t>(log_uniform(random,
-                                                  static_cast<std::uint64_t>((least - Time{}).ns),
-                                                  static_cast<std::uint64_t>(s.duration.ns)))});
+  const Duration shortest = earliest_end - Time{};
+  if (shortest < s.duration) s.end_at(log_uniform_time(random, shortest, s.duration));
 }
 
 // Approximates an asynchronous scheduler with heavy-tailed delays on all links. The delays are a
 // fault, so shrinking can remove them.
 void add_heavy_tailed_delays(Scenario& s) {
-  const Duration longest{std::max<std::int64_t>(inactivity_timeout_of(s).ns, 2'000)};
+  const Duration longest = std::max(inactivity_timeout_of(s), DelayLimits::min_upper_bound);
   LinkDelay delay;
-  delay.add = Distribution::pareto({1'000}, longest, {1, 50});
+  delay.add =
+      Distribution::pareto(DelayLimits::lower_bound, longest, NetworkOdds::heavy_tail_alpha);
   Fault fault;
   fault.action = delay;
-  fault.lasts = s.duration;  // also ends for a leader outside the healed core
+  // Healing covers only a core of nodes, but the delays must also end for a leader outside it.
+  fault.lasts = s.duration;
   s.faults.push_back(std::move(fault));
 }
 
 // The liveness check needs clients. An algorithm that serves none gets time to converge instead.
-void add_quiet_period(Scenario& s, std::size_t first) {
-  constexpr std::int64_t timeouts = 10;
-  end_faults(s, first);
-  s.duration += std::min(inactivity_timeout_of(s), longest_wait) * timeouts;
+void add_quiet_period(Scenario& s, std::size_t first_random_fault) {
+  end_faults(s, first_random_fault);
+  s.duration += std::min(inactivity_timeout_of(s), longest_wait) * RunLengthLimits::quiet_timeouts;
 }
 
 NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
@@ -209,9 +224,11 @@ NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
   context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
   context.may_count_ticks = first.program.has_value();
   context.has_threads = first.program && first.program->is_hosted;
-  // Other groups may rely on the members, or be their operator. A command has a bit for each voter.
+  // Only a lone group gets commands, because other groups may rely on its members or send commands
+  // themselves. A command names the voters in a bit mask, which limits their number.
+  constexpr std::uint32_t voter_mask_bits = 64;
   context.takes_commands =
-      first.traits().takes_commands && s.groups.size() == 1 && first.count < 64;
+      first.traits().takes_commands && s.groups.size() == 1 && first.count < voter_mask_bits;
   return context;
 }
 
@@ -222,7 +239,7 @@ Duration restart_time(const Scenario& s) {
 
 // A follower sends its readers to the leader, so its own data shows only once it leads. The data on
 // its disk shows only after a restart.
-void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, Stream& random) {
+void expose_each_replica(Scenario& s, const Profile& profile, std::size_t store, Stream& random) {
   const FinalReads& reads = *s.workload->final_reads;
   const std::vector<NodeId> nodes = s.node_groups()[store].nodes;
   const auto add = [&](Family family, Time at, FaultAction action) {
@@ -233,7 +250,7 @@ void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, St
     if (has_duration(action)) fault.lasts = Fault::least_gap;
     fault.action = std::move(action);
   };
-  if (nodes.size() == 1 || random.below(4) == 0) {
+  if (nodes.size() == 1 || WriteOnceOdds::restarts_all.happens(random.next())) {
     add(Family::crash, reads.at - restart_time(s),
         Crash{.nodes = Selector::of(nodes), .keep_memory = s.groups[store].algorithm->forgets});
   }
@@ -241,10 +258,11 @@ void expose_each_copy(Scenario& s, const Profile& profile, std::size_t store, St
     add(Family::leadership, reads.turn(i), FireTimer{Selector::of({nodes[i]})});
 }
 
-// Registers that are overwritten all the time forget most damage. Here every write stays visible.
-// The final reads follow the duration, and lengthen it by a `turn` for each server.
-void write_once(Scenario& s, const Profile& profile, const Baseline& baseline, Duration turn,
-                Stream& random) {
+// An overwrite hides the loss of an earlier write. So these clients write each key once, or append
+// to lists, and in the end read everything from every server. Those final reads lengthen the run by
+// one `turn` for each server.
+void write_keys_once(Scenario& s, const Profile& profile, const Baseline& baseline, Duration turn,
+                     Stream& random) {
   const NodeGroup& store = s.groups[*baseline.store];
   Workload& workload = *s.workload;
   const NodeGroup& target = *std::ranges::find(s.groups, workload.target, &NodeGroup::name);
@@ -252,34 +270,40 @@ void write_once(Scenario& s, const Profile& profile, const Baseline& baseline, D
                          target.support(Operation::append).served &&
                          !s.check.linearizable->as_promised;
   if (workload.operations.append == 0) {
-    workload.write_once = !has_lists || random.below(4) == 0;
+    workload.write_once = !has_lists || WriteOnceOdds::ignores_lists.happens(random.next());
     workload.operations = {.read = 1};
-    (workload.write_once ? workload.operations.write : workload.operations.append) = 3;
+    (workload.write_once ? workload.operations.write : workload.operations.append) =
+        WriteOnceOdds::writes_per_read;
     if (!workload.write_once) s.check.linearizable->model = ModelOption::list;
   }
   workload.read_back = false;
-  workload.final_reads = {Time{} + s.duration + turn / 4 + restart_time(s), turn};
+  const Duration recovery = scale_time(turn, WriteOnceOdds::recovery_time);
+  workload.final_reads = {Time{} + s.duration + recovery + restart_time(s), turn};
   end_faults(s, 0);
   s.duration = workload.final_reads->turn(target.count) - Time{};
-  expose_each_copy(s, profile, *baseline.store, random);
+  expose_each_replica(s, profile, *baseline.store, random);
 }
 
-// Requests must reach leaders that last for one round. Clients that may not retry sooner would wait
-// for a lost request through the whole run, so they keep an open loop.
-void hurry_clients(Scenario& s, const DenseStage& stage, Duration latency, Stream& random) {
+// Requests must reach leaders that last for only one round, so the clients retry quickly in a
+// closed loop. If the scenario fixes their retries, one lost request would block a session for the
+// whole run. Such clients get an open loop.
+void speed_up_clients(Scenario& s, const DenseStage& stage, Duration latency, Stream& random) {
   Workload& workload = *s.workload;
   workload.start = stage.start - Time{};
   if (!asks_until_answered(workload) || workload.retry_after != Workload{}.retry_after) {
-    workload.arrivals = Poisson{Rate{1 + random.below(2), stage.trip}};
+    workload.arrivals = Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), stage.trip}};
     return;
   }
-  const auto least = static_cast<std::uint64_t>(std::max(stage.trip, latency).ns);
-  const Duration soon{static_cast<std::int64_t>(log_uniform(random, least, least * 2))};
+  const Duration usual = std::max(stage.trip, latency);
+  const Duration soon =
+      log_uniform_time(random, usual, usual * DenseRunOdds::max_latencies_before_retry);
   workload.retry_after = std::min(*workload.retry_after, soon);
-  workload.arrivals = Closed{1, Distribution::constant(stage.trip / 8),
-                             static_cast<std::uint32_t>(2 + random.below(4))};
+  const Duration think = scale_time(stage.trip, DenseRunOdds::think_time_in_trips);
+  const auto sessions = static_cast<std::uint32_t>(DenseRunOdds::sessions.draw(random));
+  workload.arrivals = Closed{.think = Distribution::constant(think), .total = sessions};
 }
 
+// Adds those of the drawn faults that suit the scenario, which the nemesis does not see.
 void add_faults(Scenario& s, std::vector<Fault> drawn, Stream& random) {
   const bool has_operator =
       std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
@@ -291,87 +315,97 @@ void add_faults(Scenario& s, std::vector<Fault> drawn, Stream& random) {
   }
 }
 
+// A dense run is short, and packs many elections into it; see sim/fault/nemesis_dense.cc.
 void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baseline, Stream& random) {
   NodeGroup& store = s.groups[*baseline.store];
-  if (random.below(3) != 0) store.count = baseline.fewest_nodes;
+  if (!DenseRunOdds::keeps_node_count.happens(random.next())) store.count = baseline.fewest_nodes;
   if (!profile.vary_options.is_zero()) vary_options(s, random);
   DenseStage stage{s.node_groups()[*baseline.store].nodes, Time{} + s.workload->start, {}};
-  // Some code needs time to start, or replicates only with its heartbeats.
-  if (random.below(4) == 0) stage.start = baseline.first_answer;
-  stage.trip = std::max({round_trip(s) / 2, baseline.latency / 2, Duration{10'000}});
-  hurry_clients(s, stage, baseline.latency, random);
+  if (DenseRunOdds::waits_for_first_answer.happens(random.next()))
+    stage.start = baseline.first_answer;
+  // round_trip() estimates a slow exchange, and a request takes about two exchanges, so both are
+  // halved. The measured latency matters for code that replicates only with its heartbeats.
+  stage.trip = std::max({round_trip(s) / 2, baseline.latency / 2, DenseRunOdds::min_trip});
+  speed_up_clients(s, stage, baseline.latency, random);
   DenseSchedule drawn = dense_faults(profile, context_of(s, store), stage, s.seed);
   s.duration = drawn.end - Time{};
   add_faults(s, std::move(drawn.faults), random);
   end_faults(s, 0);
-  s.duration += stage.trip * 12;  // for the last leader to show what it has
-  if (baseline.takes_fresh_keys && profile.write_once_share.happens(random.next()))
-    write_once(s, profile, baseline, s.duration / (2 * s.client_count()) + stage.trip * 10, random);
+  s.duration += stage.trip * DenseRunOdds::trips_after_last_election;
+  if (baseline.takes_fresh_keys && profile.write_once_share.happens(random.next())) {
+    const Duration turn =
+        scale_time(s.duration, DenseRunOdds::turn_share_of_run) / s.client_count() +
+        stage.trip * DenseRunOdds::extra_trips_per_turn;
+    write_keys_once(s, profile, baseline, turn, random);
+  }
 }
 
-// Real servers need time to start, and the faults wait for them. But first starts have bugs too, so
-// some runs strike earlier, and crash a server during its first syncs.
+// Returns the schedule of the nemesis, shifted for servers that start slowly; see StartupOdds.
 std::vector<Fault> wide_faults(const Scenario& s, const Profile& profile) {
   NemesisContext context = context_of(s, s.groups.front());
   if (!s.has_real_servers() || !s.workload || s.workload->start >= context.duration)
     return nemesis(profile, context, s.seed);
-  Stream random(s.seed, Purpose::swarm, 6);
-  const bool is_early = random.below(6) == 0;
+  Stream random = swarm_stream(s.seed, SwarmStream::server_startup);
+  const bool is_early = StartupOdds::early_faults.happens(random.next());
   const Duration ready = is_early ? Duration{} : s.workload->start;
   context.duration -= ready;
   std::vector<Fault> faults = nemesis(profile, context, s.seed);
   for (Fault& fault : faults) fault.at += ready;
   if (is_early && std::ranges::count(profile.families, Family::crash) > 0) {
-    const auto syncs =
-        static_cast<std::uint64_t>(mean_of(s.disk_of(s.groups.front()).flush).ns) * 24;
+    const Duration sync = mean_of(s.disk_of(s.groups.front()).flush);
+    const std::uint64_t window_ns =
+        static_cast<std::uint64_t>(sync.ns) * StartupOdds::crash_window_syncs +
+        StartupOdds::crash_window_margin.ns;
     Fault& crash = faults.emplace_back();
-    crash.at = std::min(Time{static_cast<std::int64_t>(random.below(syncs + 1'000'000))},
+    crash.at = std::min(Time{static_cast<std::int64_t>(random.below(window_ns))},
                         Time{} + context.duration);
     crash.action = Crash{
         Selector::of({NodeId{static_cast<std::uint32_t>(1 + random.below(context.servers))}})};
-    crash.lasts = context.inactivity_timeout / 10;
+    crash.lasts = scale_time(context.inactivity_timeout, StartupOdds::downtime_in_timeouts);
     crash.optional = true;
   }
   return faults;
 }
 
+// A wide run is any run that is not dense. It spreads the profile's families over its duration.
 void draw_wide_run(Scenario& s, const Profile& profile, const Baseline& baseline, Stream& style) {
   const std::uint64_t seed = s.seed;
-  const auto whole = static_cast<std::uint64_t>(s.duration.ns);
-  Stream random(seed, Purpose::swarm, 0);
-  const bool other_options = profile.vary_options.happens(random.next());
-  const bool other_network = profile.network.happens(random.next());
-  if (other_network) vary_network(s, random);
-  if (other_options) vary_options(s, random);
-  Stream costs(seed, Purpose::swarm, 4);
+  const auto full_duration_ns = static_cast<std::uint64_t>(s.duration.ns);
+  Stream random = swarm_stream(seed, SwarmStream::network_and_options);
+  const bool varies_options = profile.vary_options.happens(random.next());
+  const bool varies_network = profile.network.happens(random.next());
+  if (varies_network) vary_network(s, random);
+  if (varies_options) vary_options(s, random);
+  Stream costs = swarm_stream(seed, SwarmStream::cpu);
   if (profile.cpu_share.happens(costs.next())) vary_cpu(s, costs);
-  Stream length(seed, Purpose::swarm, 2);
+  Stream length = swarm_stream(seed, SwarmStream::run_length);
   if (profile.short_run_share.happens(length.next()) && may_end_early(s)) shorten(s, length);
-  Stream clients(seed, Purpose::swarm, 3);
+  Stream clients = swarm_stream(seed, SwarmStream::clients);
   if (profile.no_timeout_share.happens(clients.next())) disable_client_timeout(s);
   if (profile.vary_clients.happens(clients.next())) vary_clients(s, clients);
-  Stream schedule(seed, Purpose::swarm, 1);
-  if (profile.asynchronous_share.happens(schedule.next())) add_heavy_tailed_delays(s);
-  add_faults(s, wide_faults(s, profile), schedule);
-  // The final reads must fit into their time.
-  constexpr std::uint64_t max_requests = 200;
-  const Ratio part{static_cast<std::uint64_t>(s.duration.ns), whole};
+  Stream delivery = swarm_stream(seed, SwarmStream::delivery);
+  if (profile.asynchronous_share.happens(delivery.next())) add_heavy_tailed_delays(s);
+  add_faults(s, wide_faults(s, profile), delivery);
+  const Ratio kept_share{static_cast<std::uint64_t>(s.duration.ns), full_duration_ns};
   // The family `combined` hunts stale reads, which need keys that are read all the time.
   const bool is_combined = std::ranges::count(swarm(profile, seed), Family::combined) > 0;
-  if (baseline.takes_fresh_keys && !is_combined && part.of(baseline.requests) <= max_requests &&
+  if (baseline.takes_fresh_keys && !is_combined &&
+      kept_share.of(baseline.requests) <= WriteOnceOdds::max_requests &&
       profile.write_once_share.happens(style.next())) {
-    write_once(s, profile, baseline, inactivity_timeout_of(s), style);
+    write_keys_once(s, profile, baseline, inactivity_timeout_of(s), style);
   } else if (baseline.events > 0 && profile.event_cap_share.happens(style.next())) {
-    s.budget.duration_events = s.budget.duration_events.value_or(3 * baseline.events + 1000);
+    const std::uint64_t cap =
+        RunLengthLimits::event_cap_factor * baseline.events + RunLengthLimits::event_cap_allowance;
+    s.budget.duration_events = s.budget.duration_events.value_or(cap);
   }
 }
 
 }  // namespace
 
 std::optional<Profile> read_profile(const Value& value, Problems& problems) {
-  Reader r(problems, "profile");
+  Reader reader(problems, "profile");
   Profile profile;
-  if (!read(value, profile, r)) return std::nullopt;
+  if (!read(value, profile, reader)) return std::nullopt;
   return profile;
 }
 
@@ -408,7 +442,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   s.seed = seed;
   s.has_random_faults = true;
   const Baseline& baseline = baseline_runs.of(scenario, profile);
-  Stream style(seed, Purpose::swarm, 5);
+  Stream style = swarm_stream(seed, SwarmStream::style);
   const bool is_dense = profile.dense_share.happens(style.next()) && baseline.store &&
                         !s.check.liveness && !s.has_real_servers();
   is_dense ? draw_dense_run(s, profile, baseline, style)

@@ -12,24 +12,28 @@
 
 namespace ballast {
 
-// Reads a profile and reports every error in it.
+// Reads a profile and reports every error in it to `problems`. Returns nothing after an error.
 std::optional<Profile> read_profile(const Value& value, Problems& problems);
 
-// Looks up a built-in profile.
+// Looks up a built-in profile. Returns nothing for an unknown name.
 std::optional<Profile> find_profile(std::string_view name);
 
 // Returns the scenario with this seed and the faults that the nemesis draws from it. Some seeds
-// also vary the network and the algorithms' options. A scenario with clients gets liveness that
-// heals a core, in place of "scheduled", because random faults need not end. Dense runs get
-// none. Real servers get no dense runs, because nothing can force their elections. For many seeds
-// of one scenario, pass the same `baseline_runs`.
+// also vary the network, the clients, the duration and the algorithms' options.
+//
+// Random faults need not end. So a scenario with clients gets a liveness check that first heals a
+// quorum (the core), in place of one that waits for the scheduled ends. Dense runs get no liveness
+// check. Real servers get no dense runs, because nothing can force their elections.
+//
+// For many seeds of one scenario, pass the same `baseline_runs`, or each call repeats those runs.
 Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
                             const BaselineRuns& baseline_runs = {});
 
-// Lets the faults from the index `first` on end with the duration, at the latest.
+// Makes the faults from index `first` onwards end within the scenario's duration. Skips instant
+// faults and those with a repeated trigger.
 void end_faults(Scenario& scenario, std::size_t first);
 
-// Whether with_random_faults() adds liveness that heals a core.
+// Whether with_random_faults() adds its liveness check to the runs that are not dense.
 bool adds_liveness(const Profile& profile, const Scenario& scenario);
 
 }  // namespace ballast
