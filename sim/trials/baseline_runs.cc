@@ -1,6 +1,8 @@
 #include "sim/trials/baseline_runs.h"
 
 #include <algorithm>
+#include <numeric>
+#include <vector>
 
 #include "sim/run/run.h"
 #include "sim/scenario/cross_validation.h"
@@ -8,6 +10,13 @@
 
 namespace ballast {
 namespace {
+
+// A baseline run stops after this many events. More would refine the estimates, but delay a sweep.
+constexpr std::uint64_t max_baseline_events = 8192;
+// Dense runs and final reads address the nodes one by one, which suits only a small store.
+constexpr std::uint32_t max_store_nodes = 9;
+// No smaller group keeps a majority when it loses a node.
+constexpr std::uint32_t min_fault_tolerant_nodes = 3;
 
 class FirstAnswer final : public Recorder {
  public:
@@ -19,7 +28,8 @@ class FirstAnswer final : public Recorder {
   std::optional<Time> at;
 };
 
-bool works(Scenario scenario) {
+// Whether the scenario passes its checks, and at least half of each operation's requests succeed.
+bool serves_clients(Scenario scenario) {
   if (!is_valid(scenario)) return false;
   const RunOutcome outcome = run(scenario);
   return outcome.violations.empty() &&
@@ -28,61 +38,73 @@ bool works(Scenario scenario) {
          });
 }
 
-// The code may have its size or its quorum built in, so three nodes must work with one of them
-// down.
-bool works_with_three(Scenario s) {
+// The code may have its size or its quorum built in, so three nodes must work while one is down.
+// Scenarios whose settings may refer to particular nodes keep their size.
+bool works_with_three_nodes(Scenario s) {
   const NetworkSpec& network = s.network;
-  if (s.groups.size() > 1 || s.groups[0].count <= 3 || !s.groups[0].variants.empty()) return false;
+  if (s.groups.size() > 1 || s.groups[0].count <= min_fault_tolerant_nodes ||
+      !s.groups[0].variants.empty())
+    return false;
   if (!network.zones.empty() || !std::holds_alternative<FullMesh>(network.topology)) return false;
   if (!network.links.empty() || !network.messages.empty()) return false;
-  s.groups[0].count = 3;
-  s.faults.emplace_back().action = Crash{Selector::of({NodeId{3}})};
-  return works(std::move(s));
+  s.groups[0].count = min_fault_tolerant_nodes;
+  s.faults.emplace_back().action = Crash{Selector::of({NodeId{min_fault_tolerant_nodes}})};
+  return serves_clients(std::move(s));
 }
 
-// The code may ignore the key, or have room for a few. These requests are too slow and too few to
-// meet any other bug.
+// The consecutive keys overflow a table of 64 entries. The two large ones collide with key 0 in
+// code that takes keys modulo 1000 or 1024. `why_no_fresh_keys` quotes the count and the range.
+std::vector<std::uint64_t> probe_keys() {
+  constexpr std::size_t consecutive_keys = 68;
+  std::vector<std::uint64_t> keys(consecutive_keys);
+  std::iota(keys.begin(), keys.end(), std::uint64_t{0});
+  keys.insert(keys.end(), {1000, 1024});
+  return keys;
+}
+
+// The code may ignore the key, or have room for only a few. So one client writes a different value
+// to each key, and then reads them all.
 bool keeps_keys_apart(Scenario s, const Baseline& baseline) {
+  // The requests should not overlap, or a concurrency bug could fail the test.
+  constexpr std::int64_t latencies_between_requests = 3;
   Time at = baseline.first_answer;
   auto& script = s.workload->script.emplace();
   for (const Operation operation : {Operation::write, Operation::read}) {
-    for (std::uint64_t i = 0; i < 70; ++i) {
-      const std::uint64_t key = i < 68 ? i : i == 68 ? 1000 : 1024;
+    for (const std::uint64_t key : probe_keys()) {
       script.push_back(
           ScriptedOperation::of(at, 1, {operation, key, static_cast<std::int64_t>(key) + 1}));
-      at += baseline.latency * 3 + Duration{1};
+      at += baseline.median_latency * latencies_between_requests + Duration{1};
     }
   }
   s.duration = at - Time{} + inactivity_timeout_of(s);
-  return works(std::move(s));
+  return serves_clients(std::move(s));
 }
 
 Baseline measure_baseline(Scenario s, const Profile& profile) {
-  constexpr std::uint64_t enough_events = 8192;
-  constexpr std::uint32_t max_nodes = 9;
   Baseline baseline;
   if (!may_end_early(s) || !s.faults.empty() || s.until || s.workload->final_reads) return baseline;
   const bool is_dense = !profile.dense_share.is_zero() && !s.has_real_servers(),
              writes_once = !profile.write_once_share.is_zero();
   if (!is_dense && !writes_once && profile.event_cap_share.is_zero()) return baseline;
-  s.seed = 1;
+  s.seed = 1;  // The result must not depend on which seed of a sweep asks first.
   s.expect.reset();
   s.check.liveness.reset();
-  s.budget.events = std::min(s.budget.events, enough_events);
+  s.budget.events = std::min(s.budget.events, max_baseline_events);
   FirstAnswer first;
   const RunOutcome outcome = run(s, {.recorder = &first, .follows_open_requests = false});
   if (!outcome.violations.empty() || !first.at) return baseline;
-  const Ratio whole{static_cast<std::uint64_t>(s.duration.ns),
-                    static_cast<std::uint64_t>(outcome.ended.ns) + 1};
-  baseline.events = whole.of(outcome.counters.events);
-  baseline.requests = whole.of(outcome.invoked);
+  const Ratio extrapolation{static_cast<std::uint64_t>(s.duration.ns),
+                            static_cast<std::uint64_t>(outcome.ended.ns) + 1};
+  baseline.events = extrapolation.of(outcome.counters.events);
+  baseline.requests = extrapolation.of(outcome.invoked);
   const std::vector<Store> stores = stores_of(s);
-  if (stores.size() != 1 || stores[0].groups[0]->count > max_nodes) return baseline;
+  if (stores.size() != 1 || stores[0].groups[0]->count > max_store_nodes) return baseline;
   const NodeGroup& store = *stores[0].groups[0];
   baseline.store = &store - s.groups.data();
-  baseline.latency = outcome.latencies.quantile({1, 2});
+  baseline.median_latency = outcome.latencies.quantile({1, 2});
   baseline.first_answer = *first.at;
-  baseline.fewest_nodes = is_dense && works_with_three(s) ? 3 : store.count;
+  baseline.fewest_nodes =
+      is_dense && works_with_three_nodes(s) ? min_fault_tolerant_nodes : store.count;
   const Workload& workload = *s.workload;
   if (!writes_once || !s.check.linearizable || s.has_pinned_clients() ||
       !workload.key_names.empty())

@@ -1,5 +1,5 @@
 // A sweep first makes up to three short runs without random faults. They measure the system's pace,
-// and show which changes to the scenario its code can bear.
+// and show which changes to the scenario its code tolerates.
 #pragma once
 
 #include <memory>
@@ -13,16 +13,22 @@
 namespace ballast {
 
 struct Baseline {
-  // Estimates for the whole duration; 0 if the scenario must stay as it is, or fails by itself.
+  // These two are extrapolated to the scenario's whole duration. They are 0 if the profile needs no
+  // baseline, if the scenario must stay as it is, or if it fails even without faults.
   std::uint64_t events = 0;
   std::uint64_t requests = 0;
-  // The group that keeps the clients' data, if it is small. The other members need one.
+
+  // Indexes the group that keeps the clients' data. It is empty unless there is exactly one store,
+  // and a small one. The fields below are valid only if it is set.
   std::optional<std::size_t> store;
-  Duration latency;  // the median
+  Duration median_latency;
   Time first_answer;
-  std::uint32_t fewest_nodes = 0;  // with which the store still survives the loss of one
+  // A dense run may shrink the store to this size: 3 if it was seen to work so, else its own size.
+  std::uint32_t fewest_nodes = 0;
+  // Whether the clients may use a new key for each write. If the store fails the test for that,
+  // `why_no_fresh_keys` has a note for the user.
   bool takes_fresh_keys = false;
-  std::string why_no_fresh_keys;  // although the clients read and write
+  std::string why_no_fresh_keys;
 };
 
 // Makes the runs once, when they are first needed. Threads and copies may share the result.

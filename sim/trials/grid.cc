@@ -4,6 +4,7 @@
 #include <charconv>
 #include <optional>
 
+#include "sim/base/assert.h"
 #include "sim/base/errors.h"
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
@@ -47,28 +48,30 @@ struct Quantity {
 };
 
 std::optional<Quantity> parse_quantity(std::string_view text) {
+  // Numbers of this length fit the 64 bits in which they are formatted.
   constexpr std::size_t max_digits = 17;
-  Quantity q;
+  Quantity quantity;
   const bool negative = !text.empty() && text[0] == '-';
   if (negative) text.remove_prefix(1);
   std::size_t digits = 0;
-  bool point = false;
+  bool has_point = false;
   for (; !text.empty(); text.remove_prefix(1)) {
     const char c = text[0];
-    if (c == '.' && !point && digits > 0) {
-      point = true;
+    if (c == '.' && !has_point && digits > 0) {
+      has_point = true;
     } else if (c >= '0' && c <= '9') {
-      q.digits = q.digits * 10 + (c - '0');
-      if (point) ++q.decimals;
+      quantity.digits = quantity.digits * 10 + (c - '0');
+      if (has_point) ++quantity.decimals;
       ++digits;
     } else {
       break;
     }
   }
-  if (digits == 0 || digits > max_digits || (point && q.decimals == 0)) return std::nullopt;
-  if (negative) q.digits = -q.digits;
-  q.unit = text;
-  return q;
+  if (digits == 0 || digits > max_digits || (has_point && quantity.decimals == 0))
+    return std::nullopt;
+  if (negative) quantity.digits = -quantity.digits;
+  quantity.unit = text;
+  return quantity;
 }
 
 std::string decimal_text(WideSigned digits, int decimals) {
@@ -78,36 +81,43 @@ std::string decimal_text(WideSigned digits, int decimals) {
   return text;
 }
 
-// A range as integers in a common unit, and the format of its values.
+// Holds a range as integers, so that stepping is exact. For example, "0:0.3:0.05" goes from 0 to 30
+// by 5, with two decimals. Durations of mixed units are held in nanoseconds.
 struct Steps {
   WideSigned from = 0;
   WideSigned to = 0;
   WideSigned by = 0;
-  bool duration = false;  // else a decimal
+  bool is_duration = false;
   int decimals = 0;
   std::string unit;
 
   std::string text(WideSigned at) const {
-    if (duration) return to_text(Duration{static_cast<std::int64_t>(at)});
+    if (is_duration) return to_text(Duration{static_cast<std::int64_t>(at)});
     return decimal_text(at, decimals) + unit;
   }
 };
 
 std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
-  constexpr WideSigned most = 1'000'000'000'000'000'000;
-  std::vector<Quantity> q;
+  SIM_ASSERT(parts.size() == 3, "a range is FROM:TO:STEP");
+  // A number must still fit 64 bits after it is scaled to the common decimals.
+  constexpr WideSigned max_scaled = 1'000'000'000'000'000'000;
+  std::vector<Quantity> numbers;
   for (const std::string_view part : parts) {
     const std::optional<Quantity> each = parse_quantity(part);
     if (!each) return std::nullopt;
-    q.push_back(*each);
+    numbers.push_back(*each);
   }
-  if (q[0].unit == q[1].unit && q[1].unit == q[2].unit) {
-    const int decimals = std::max({q[0].decimals, q[1].decimals, q[2].decimals});
-    for (Quantity& each : q) {
+  if (numbers[0].unit == numbers[1].unit && numbers[1].unit == numbers[2].unit) {
+    const int decimals = std::max({numbers[0].decimals, numbers[1].decimals, numbers[2].decimals});
+    for (Quantity& each : numbers) {
       for (; each.decimals < decimals; ++each.decimals) each.digits *= 10;
-      if (each.digits > most || each.digits < -most) return std::nullopt;
+      if (each.digits > max_scaled || each.digits < -max_scaled) return std::nullopt;
     }
-    return Steps{q[0].digits, q[1].digits, q[2].digits, false, decimals, std::string(q[0].unit)};
+    return Steps{.from = numbers[0].digits,
+                 .to = numbers[1].digits,
+                 .by = numbers[2].digits,
+                 .decimals = decimals,
+                 .unit = std::string(numbers[0].unit)};
   }
   std::vector<std::int64_t> ns;
   for (const std::string_view part : parts) {
@@ -115,7 +125,7 @@ std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
     if (!each.value) return std::nullopt;
     ns.push_back(each.value->ns);
   }
-  return Steps{ns[0], ns[1], ns[2], true, 0, {}};
+  return Steps{.from = ns[0], .to = ns[1], .by = ns[2], .is_duration = true, .unit = {}};
 }
 
 [[noreturn]] void reject_grid(std::string_view option, std::string_view text,
@@ -138,8 +148,9 @@ std::vector<std::string> values_of_range(std::string_view text,
   }
   if (steps->by <= 0) reject_grid(option, text, "has an invalid step; expected a step above 0");
   if (steps->from > steps->to) reject_grid(option, text, "counts down; expected the smaller first");
-  constexpr auto most = static_cast<WideSigned>(GridAxis::max_values);
-  if ((steps->to - steps->from) / steps->by >= most) reject_grid(option, text, too_many_values());
+  constexpr auto max_values = static_cast<WideSigned>(GridAxis::max_values);
+  if ((steps->to - steps->from) / steps->by >= max_values)
+    reject_grid(option, text, too_many_values());
   std::vector<std::string> values;
   for (WideSigned at = steps->from; at <= steps->to; at += steps->by)
     values.push_back(steps->text(at));

@@ -13,7 +13,8 @@ struct GridAxis {
   std::string path;
   std::vector<std::string> values;
 
-  // Limits on the values of one axis and on the cells of a sweep.
+  // A cell is one combination of values, and a sweep loads a scenario for each. These limits turn a
+  // mistyped step into an error, before it exhausts time or memory.
   static constexpr std::size_t max_values = 1'000;
   static constexpr std::size_t max_cells = 2'000;
 };

@@ -12,13 +12,17 @@ struct Interval {
   double low = 0;
   double high = 1;
 };
+// Returns the interval from 0 to 1 if there are no runs.
 Interval failure_probability(std::uint64_t failures, std::uint64_t runs);
 
-// Whether a/of_a and b/of_b differ significantly, assuming independent failures.
-bool shares_differ(std::uint64_t a, std::uint64_t of_a, std::uint64_t b, std::uint64_t of_b);
+// Whether two samples fail at significantly different rates, assuming independent failures.
+// Returns false if a sample has no runs.
+bool shares_differ(std::uint64_t failures_a, std::uint64_t runs_a, std::uint64_t failures_b,
+                   std::uint64_t runs_b);
 
-// percent() formats two digits ("0.06 %"). Lower bounds round down and upper bounds round up.
+// Lower bounds round down and upper bounds round up, so that printing never narrows an interval.
 enum class Bound { lower, upper };
+// Formats a probability from 0 to 1 with two significant digits: "0.062 %".
 std::string percent(double probability, Bound bound);
 // Formats six decimals, for tables: "0.000621".
 std::string decimal(double probability, Bound bound);

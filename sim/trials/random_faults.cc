@@ -325,8 +325,8 @@ void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baselin
     stage.start = baseline.first_answer;
   // round_trip() estimates a slow exchange, and a request takes about two exchanges, so both are
   // halved. The measured latency matters for code that replicates only with its heartbeats.
-  stage.trip = std::max({round_trip(s) / 2, baseline.latency / 2, DenseRunOdds::min_trip});
-  speed_up_clients(s, stage, baseline.latency, random);
+  stage.trip = std::max({round_trip(s) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
+  speed_up_clients(s, stage, baseline.median_latency, random);
   DenseSchedule drawn = dense_faults(profile, context_of(s, store), stage, s.seed);
   s.duration = drawn.end - Time{};
   add_faults(s, std::move(drawn.faults), random);

@@ -12,7 +12,7 @@ std::optional<std::uint64_t> parse_seed(std::string_view text) {
     base = 16;
     text.remove_prefix(2);
   } else if (text.size() > 1 && text[0] == '0') {
-    return std::nullopt;  // could be mistaken for octal
+    return std::nullopt;  // A leading zero could be mistaken for octal.
   }
   std::uint64_t seed = 0;
   const char* end = text.data() + text.size();
@@ -23,8 +23,8 @@ std::optional<std::uint64_t> parse_seed(std::string_view text) {
 
 namespace {
 
-// Whether a single seed looks like a count of seeds: 100, 5000.
-bool is_round(std::string_view text) {
+// A user who writes a round number, such as 100 or 5000, probably wants that many seeds.
+bool looks_like_count(std::string_view text) {
   return text.size() > 1 && text.back() == '0' && text.find_first_not_of("0123456789") == text.npos;
 }
 
@@ -35,7 +35,7 @@ bool is_round(std::string_view text) {
 SeedList SeedList::parse(std::string_view text) {
   SeedList seeds;
   seeds.text_ = text;
-  if (is_round(text) && parse_seed(text)) {
+  if (looks_like_count(text) && parse_seed(text)) {
     const std::string number(text);
     reject_seeds(number + " is one seed, not " + number + " of them; write 1.." + number + " for " +
                  number + " seeds, or " + number + ".." + number + " for this one");
@@ -61,7 +61,7 @@ SeedList SeedList::parse(std::string_view text) {
         reject_seeds(quoted + " repeats a seed that was named before");
       }
     }
-    if (*last - *first >= most || seeds.size_ + (*last - *first) + 1 > most) {
+    if (*last - *first >= max_size || seeds.size_ + (*last - *first) + 1 > max_size) {
       reject_seeds("these are more than 1,000,000,000 seeds");
     }
     seeds.ranges_.push_back({*first, *last});
@@ -70,7 +70,7 @@ SeedList SeedList::parse(std::string_view text) {
   return seeds;
 }
 
-std::string SeedList::alone() const {
+std::string SeedList::single_seed_hint() const {
   if (size_ != 1 || text_.find("..") != text_.npos || (*this)[0] < 2) return {};
   return "the seed " + text_ + " alone; --seeds 1.." + text_ + " runs " + text_ + " seeds";
 }

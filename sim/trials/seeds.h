@@ -15,22 +15,25 @@ std::optional<std::uint64_t> parse_seed(std::string_view text);
 // An ordered list of distinct seeds.
 class SeedList {
  public:
-  static constexpr std::uint64_t most = 1'000'000'000;
+  // The limit keeps counts of runs far from overflow, even when multiplied by the cells of a grid.
+  static constexpr std::uint64_t max_size = 1'000'000'000;
 
   // Parses "7", "1..1000", "1,5,9" or "0x10..0x1f,99". Throws UsageError, also for a single round
   // number, because "100" usually means a hundred seeds.
   static SeedList parse(std::string_view text);
 
   std::uint64_t size() const { return size_; }
+  // Counts from 0 in the order of the text. Returns 0 for an index beyond the end.
   std::uint64_t operator[](std::uint64_t index) const;
   const std::string& text() const { return text_; }
   // For a single seed N, returns a hint on how to ask for N seeds; else an empty string.
-  std::string alone() const;
+  std::string single_seed_hint() const;
 
  private:
+  // A range includes both ends.
   struct Range {
     std::uint64_t first = 0;
-    std::uint64_t last = 0;  // included
+    std::uint64_t last = 0;
   };
   std::vector<Range> ranges_;
   std::uint64_t size_ = 0;

@@ -10,7 +10,8 @@
 namespace ballast {
 namespace {
 
-// Runs work(0) here and the other numbers on a thread each. Passes on the first exception.
+// Runs work(0) on the calling thread, and work(1) to work(count - 1) on a new thread each. Rethrows
+// the first exception.
 void on_threads(std::size_t count, const std::function<void(std::size_t)>& work) {
   std::atomic_flag has_failed;
   std::exception_ptr failure;
@@ -39,23 +40,24 @@ std::uint64_t wall_milliseconds() {
 
 Trials::Trials(std::uint32_t jobs, std::uint64_t milliseconds, const volatile int* interrupted)
     : jobs_(jobs != 0 ? jobs : std::max(1U, std::thread::hardware_concurrency())),
-      deadline_(milliseconds == 0 ? 0 : wall_milliseconds() + milliseconds),
+      deadline_ms_(milliseconds == 0 ? 0 : wall_milliseconds() + milliseconds),
       interrupted_(interrupted) {}
 
 bool Trials::out_of_time() const {
   if (interrupted_ != nullptr && *interrupted_ != 0) return true;
-  return deadline_ != 0 && wall_milliseconds() >= deadline_;
+  return deadline_ms_ != 0 && wall_milliseconds() >= deadline_ms_;
 }
 
 std::optional<std::size_t> Trials::first(std::size_t count,
-                                         const std::function<bool(std::size_t)>& is_right) {
+                                         const std::function<bool(std::size_t)>& matches) {
   for (std::size_t next = 0; next < count; next += jobs_) {
     if (out_of_time()) return std::nullopt;
     const std::size_t batch = std::min<std::size_t>(jobs_, count - next);
-    std::vector<char> right(batch, 0);
-    on_threads(batch, [&](std::size_t i) { right[i] = is_right(next + i); });
-    const auto found = std::find(right.begin(), right.end(), 1);
-    if (found != right.end()) return next + static_cast<std::size_t>(found - right.begin());
+    // Threads cannot write to neighbouring elements of a vector<bool> safely.
+    std::vector<char> matched(batch, 0);
+    on_threads(batch, [&](std::size_t i) { matched[i] = matches(next + i); });
+    const auto found = std::find(matched.begin(), matched.end(), 1);
+    if (found != matched.end()) return next + static_cast<std::size_t>(found - matched.begin());
   }
   return std::nullopt;
 }
@@ -64,9 +66,9 @@ std::size_t Trials::all(std::size_t count, const std::function<void(std::size_t)
   std::atomic<std::size_t> next{0};
   on_threads(std::min<std::size_t>(jobs_, count), [&](std::size_t) {
     while (!out_of_time()) {
-      const std::size_t mine = next++;
-      if (mine >= count) return;
-      work(mine);
+      const std::size_t task = next++;
+      if (task >= count) return;
+      work(task);
     }
   });
   return std::min<std::size_t>(next, count);

@@ -36,9 +36,9 @@ TEST_CASE("a single round number is refused, because it looks like a count of se
     CHECK(wrong.find("1.." + std::string(word) + " for " + word + " seeds") != std::string::npos);
   }
   seeds = SeedList::parse("100..100");
-  CHECK(seeds.alone() == "");
+  CHECK(seeds.single_seed_hint() == "");
   seeds = SeedList::parse("25");
-  CHECK(seeds.alone() == "the seed 25 alone; --seeds 1..25 runs 25 seeds");
+  CHECK(seeds.single_seed_hint() == "the seed 25 alone; --seeds 1..25 runs 25 seeds");
   seeds = SeedList::parse("0");
   seeds = SeedList::parse("10,20");
 }

@@ -64,7 +64,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"runs", formatted("{}: {} held, {} violated, {} inconclusive",
                                      with_commas(sum.runs()), with_commas(sum.held),
                                      with_commas(sum.violated), with_commas(sum.inconclusive))});
-  lines.push_back({"runs", SeedList::parse(result.plan().seeds).alone()});
+  lines.push_back({"runs", SeedList::parse(result.plan().seeds).single_seed_hint()});
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
   add_coverage(sum, lines);
