@@ -158,8 +158,7 @@ class DenseGenerator : FaultDraws {
                                         : RoundOdds::write_crashes);
   }
 
-  // All rounds are planned before their faults, because a term must know when its leader is next
-  // elected.
+  // The rounds are planned first, because a term must know when its leader is next elected.
   void plan_rounds() {
     constexpr std::int64_t spread = UnstructuredRoundOdds::length_spread;
     const LogRange count =

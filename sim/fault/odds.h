@@ -25,7 +25,9 @@ struct UniformRange {
   std::uint64_t draw(Stream& random) const { return min + random.below(max - min + 1); }
 };
 
-// A log-uniform range: 1 to 10 is about as likely as 10 to 100. REQUIRES 0 < min <= max.
+// A log-uniform range: 1 to 10 is about as likely as 10 to 100. Each octave is equally likely, even
+// an incomplete last one. So {1, 4} gives 4 in a third of the draws.
+// REQUIRES 0 < min <= max.
 struct LogRange {
   std::uint64_t min = 1;
   std::uint64_t max = 1;
