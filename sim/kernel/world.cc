@@ -182,9 +182,9 @@ void World::advance(Time at) {
     return;
   }
   SIM_ASSERT(node.pauses == 0, "a paused node receives nothing");
-  if (session_ && number >= session_->from && event.payload.type == Pools::request_type &&
-      request_of(event.payload) == session_->request) {
-    return answer_from_session(event);
+  if (interceptor_ && event.payload.type == Pools::request_type &&
+      interceptor_->intercepts(request_of(event.payload), number)) {
+    return answer_intercepted(event);
   }
   ++counters_.received;
   last_sender_ = event.from;
@@ -440,23 +440,19 @@ World::Held& World::hold(Node& node, EventId step) {
 // Releases facts before messages, so that checkers know the facts before a receiver acts on them.
 void World::release(NodeId id, const Effects& effects, EventId step, std::string_view state_after) {
   if (!effects.facts.empty()) state(id, effects, effects.facts.size(), step, state_after);
-  if (session_) note_session_answer(effects);
+  if (interceptor_) {
+    for (const Outgoing& outgoing : effects.sends) {
+      if (outgoing.payload.type == Pools::answer_type)
+        interceptor_->see_answer(pools_.answers()[outgoing.payload.slot]);
+    }
+  }
   for (const Outgoing& outgoing : effects.sends) transmit(id, outgoing, step, state_after);
 }
 
-void World::note_session_answer(const Effects& effects) {
-  for (const Outgoing& each : effects.sends) {
-    if (each.payload.type != Pools::answer_type) continue;
-    const Answer& answer = pools_.answers()[each.payload.slot];
-    if (answer.request == session_->request && answer.response.outcome == Outcome::ok)
-      session_->answer = answer;
-  }
-}
-
-void World::answer_from_session(const Event& event) {
+void World::answer_intercepted(const Event& event) {
   StepContext context = begin_step(at(event.node), event.node, last_event());
-  if (session_->answer)
-    context.reply(*session_->answer, pools_.requests().path(event.payload.slot), effects_.sends);
+  if (const std::optional<Answer> answer = interceptor_->substitute_answer())
+    context.reply(*answer, pools_.requests().path(event.payload.slot), effects_.sends);
   drop(event.from, event.node, event.payload, event.message, DropReason::lost, event.cause);
   handler_watch_.leave();
   release(event.node, effects_, last_event(), {});

@@ -27,6 +27,7 @@
 #include "sim/kernel/network.h"
 #include "sim/kernel/nic.h"
 #include "sim/kernel/observer.h"
+#include "sim/kernel/request_interceptor.h"
 #include "sim/kernel/resources.h"
 #include "sim/kernel/tcp.h"
 #include "sim/protocol/host/process.h"
@@ -115,9 +116,9 @@ class World {
   // No link then duplicates or replays a client's request, on any hop. Nor does it repeat an
   // answer, because the client would follow a redirect twice.
   void deliver_requests_once() { delivers_once_ = true; }
-  // For an experiment: from this event on, no node sees the request. As in a store with sessions,
-  // a copy gets the answer that was sent before, if there is one.
-  void deduplicate(RequestId request, EventId from) { session_ = Session{request, from, {}}; }
+  void intercept_requests(std::unique_ptr<RequestInterceptor> interceptor) {
+    interceptor_ = std::move(interceptor);
+  }
   // Boots every node, in order, at time 0.
   void boot();
 
@@ -447,8 +448,7 @@ class World {
   void stop_cpu(Node& node, NodeId id);
   void charge_message(Node& node, Activity activity, PayloadRef payload, Cpu::Work work);
   void refuse(Node& node, NodeId id, const Event& event, StepContext& context);
-  void note_session_answer(const Effects& effects);
-  void answer_from_session(const Event& event);
+  void answer_intercepted(const Event& event);
   bool occupy(Node& node, NodeId id, EventId step);
   EventId resume_step(Node& node, NodeId id);
 
@@ -546,12 +546,7 @@ class World {
   std::uint64_t bytes_journalled_ = 0;
   bool has_nics_ = false;  // some node has a NIC with a bandwidth
   bool delivers_once_ = false;
-  struct Session {
-    RequestId request;
-    EventId from;
-    std::optional<Answer> answer;
-  };
-  std::optional<Session> session_;  // see deduplicate()
+  ClonePtr<RequestInterceptor> interceptor_;
 
   // The observer and its subscriptions. Copies of the world do not inherit them.
   struct Watcher {

@@ -12,6 +12,7 @@
 #include "sim/run/outcome.h"
 #include "sim/run/prefix.h"
 #include "sim/run/program_notes.h"
+#include "sim/run/request_deduplicator.h"
 #include "sim/run/run_check.h"
 #include "sim/run/sampler.h"
 #include "sim/run/usage.h"
@@ -37,8 +38,10 @@ class Runner final : public RunExtension {
   }
 
   RunOutcome run() {
-    if (options_.deduplicated)
-      world_.deduplicate(options_.deduplicated->first, options_.deduplicated->second);
+    if (options_.deduplicated) {
+      const auto [request, first_event] = *options_.deduplicated;
+      world_.intercept_requests(std::make_unique<RequestDeduplicator>(request, first_event));
+    }
     world_.observe(&observer_);
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
     world_.boot();

@@ -218,7 +218,7 @@ struct RunOptions {
   const volatile int* interrupted = nullptr;
   std::optional<Reseed> reseed = {};
   RunProgress* progress = nullptr;
-  // For the experiment that asks whether a violation needs a duplicate: see World::deduplicate().
+  // For the experiment that asks whether a violation needs a duplicate: see RequestDeduplicator.
   // All other requests may then take effect once for each delivery.
   std::optional<std::pair<RequestId, EventId>> deduplicated = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
