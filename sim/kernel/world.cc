@@ -11,18 +11,13 @@ namespace ballast {
 
 // --- Events --------------------------------------------------------------------------------------
 
-void World::schedule(Time at, std::uint64_t sequence, std::uint32_t slot) {
-  queue_.push(at, tie_of(sequence), sequence, slot);
-}
-
 bool World::step(Time limit) {
   EventQueue::Popped next;
-  while (queue_.pop(limit, next)) {
-    now_ = next.at;
-    const bool executed = next.slot < dispatch_bit ? execute(next.slot, false)
-                          : next.slot >= timer_bit
+  while (scheduler_.pop(limit, next)) {
+    const bool executed = next.slot < Scheduler::dispatch_bit ? execute(next.slot, false)
+                          : next.slot >= Scheduler::timer_bit
                               ? fire(next.slot, next.sequence, false)
-                              : dispatch({next.slot & ~dispatch_bit}, next.sequence);
+                              : dispatch({next.slot & ~Scheduler::dispatch_bit}, next.sequence);
     if (executed) return true;
   }
   return false;
@@ -36,37 +31,21 @@ bool World::step(Time limit) {
   if (node.pauses > 0) return false;
   const std::optional<Cpu::Waiting> head = take_waiting(node, id);
   if (!head) return false;
-  const bool executed = (head->entry & timer_bit) != 0 ? fire(head->entry, head->sequence, true)
-                                                       : execute(head->entry, true);
+  const bool executed = Scheduler::is_timer(head->entry) ? fire(head->entry, head->sequence, true)
+                                                         : execute(head->entry, true);
   queue_dispatch(node, id);
   return executed;
-}
-
-void World::advance(Time at) {
-  SIM_ASSERT(at >= now_, "time never goes back");
-  now_ = at;
 }
 
 // Returns whether the timer fired. The entry may be stale, or the node may be paused or busy.
 [[gnu::always_inline]] inline bool World::fire(std::uint32_t entry, std::uint64_t sequence,
                                                bool admitted) {
-  const std::uint32_t index = entry & ~timer_bit;
-  Timer& timer = timers_[index];
-  if (timer.queued_sequence != sequence) return false;  // an earlier entry took this one's place
-  timer.queued = false;
-  if (!timer.armed) return false;
-  if (timer.sequence != sequence) {  // the timer was postponed
-    timer.queued = true;
-    timer.queued_at = timer.deadline;
-    timer.queued_sequence = timer.sequence;
-    schedule(timer.deadline, timer.sequence, index | timer_bit);
-    return false;
-  }
+  const Timers::Timer& timer = timers_.of_entry(entry);
+  if (!timers_.handle_popped(entry, sequence, scheduler_)) return false;
   Node& node = at(timer.node);
   if (node.fault_bits != 0 && !admitted && hold_back(node, timer.node, entry)) return false;
   SIM_ASSERT(node.up && node.pauses == 0, "only a running node sees its timer fire");
-  timer.armed = false;
-  if (timer.key != 0) release_timer(index);
+  timers_.disarm(entry);
   ++counters_.timers;
   const NodeId id = timer.node;
   const EventId event = begin_event(OccurrenceKind::fired, id, timer.kind);
@@ -89,9 +68,9 @@ void World::advance(Time at) {
 // Returns whether an event was executed.
 [[gnu::always_inline]] inline bool World::execute(std::uint32_t slot, bool admitted) {
   // Copy field by field to avoid a store-forwarding stall.
-  const Event& queued = events_[slot];
-  const Event event{queued.kind,    queued.node,    queued.from,  queued.incarnation,
-                    queued.payload, queued.message, queued.cause, queued.connection};
+  const Event& queued = scheduler_.event(slot);
+  const Event event{queued.kind,    queued.node,   queued.from,  queued.incarnation,
+                    queued.payload, queued.number, queued.cause, queued.connection};
   Node& node = at(event.node);
   switch (event.kind) {
     case Kind::deliver: {
@@ -105,21 +84,21 @@ void World::advance(Time at) {
       }
       Arrival arrival = cut ? Arrival::cut : admitted ? Arrival::handled : admit(node, event);
       if (has_nics_ && event.from != event.node && !event.connection &&
-          at(event.from).nic.has_lost(event.message))
+          at(event.from).nic.has_lost(event.number))
         arrival = Arrival::unsent;
       if (node.fault_bits != 0 && arrival == Arrival::handled && !admitted &&
           hold_back(node, event.node, slot)) {
-        if (!event.incarnation) events_[slot].incarnation = node.incarnation;
+        if (!event.incarnation) scheduler_.event(slot).incarnation = node.incarnation;
         return false;
       }
-      events_.release(slot);
+      scheduler_.release(slot);
       deliver(event, arrival);
       break;
     }
     case Kind::flushed:
       if (!node.up || node.incarnation != event.incarnation ||
-          node.flush_generation != event.message) {
-        events_.release(slot);  // stale: the node crashed, or the flush was rescheduled
+          node.flush_generation != event.number) {
+        scheduler_.release(slot);  // stale: the node crashed, or the flush was rescheduled
         return false;
       }
       if (node.pauses > 0 || holds<condition::Stall>(node)) {
@@ -127,7 +106,7 @@ void World::advance(Time at) {
         counters_.node_faults.flushes_stalled += node.pauses == 0;
         return false;
       }
-      events_.release(slot);
+      scheduler_.release(slot);
       flush_completed(event);
       break;
     case Kind::finished:
@@ -135,21 +114,21 @@ void World::advance(Time at) {
         node.waiting.push_back(slot);
         return false;
       }
-      events_.release(slot);
+      scheduler_.release(slot);
       if (!node.up || node.incarnation != event.incarnation) return false;
       write_ahead(node, event.node, resume_step(node, event.node));
       break;
     case Kind::restart:
-      events_.release(slot);
+      scheduler_.release(slot);
       if (node.up || node.incarnation != event.incarnation || !node.restarts_itself) return false;
       restart(event.node);
       break;
     case Kind::packet:
       return handle_packet(slot);
     case Kind::converge: {
-      events_.release(slot);
+      scheduler_.release(slot);
       const std::uint64_t before = counters_.events;
-      converge(now_);
+      converge(now());
       return counters_.events > before;
     }
   }
@@ -169,7 +148,7 @@ void World::advance(Time at) {
 [[gnu::always_inline]] inline void World::deliver(const Event& event, Arrival arrival) {
   const NodeId id = event.node;
   Node& node = at(id);
-  const EventId number = begin_event(OccurrenceKind::received, id, event.message);
+  const EventId number = begin_event(OccurrenceKind::received, id, event.number);
   const bool gone = arrival == Arrival::unsent || !node.up ||
                     (event.incarnation && event.incarnation != node.incarnation);
   if (gone || arrival == Arrival::cut || arrival == Arrival::overflow) {
@@ -178,7 +157,7 @@ void World::advance(Time at) {
                                                       : DropReason::overflow;
     if (!event.incarnation && arrival == Arrival::handled && node.refuses)
       refuse_datagram(event.from, id, event.payload);
-    drop(event.from, id, event.payload, event.message, reason, event.cause);
+    drop(event.from, id, event.payload, event.number, reason, event.cause);
     return;
   }
   SIM_ASSERT(node.pauses == 0, "a paused node receives nothing");
@@ -194,7 +173,7 @@ void World::advance(Time at) {
     Occurrence seen = occurrence(OccurrenceKind::received, id, event.cause);
     seen.peer = event.from;
     seen.payload = event.payload;
-    seen.message = event.message;
+    seen.message = event.number;
     seen.state = state_;
     show(seen);
   }
@@ -229,10 +208,10 @@ void World::flush_completed(const Event& event) {
   held.effects.clear();
   held_.release(slot);
   if (--node.flush_steps > 0) {
-    queue_flush(node, event.node, now_, /*first=*/true);
+    queue_flush(node, event.node, now(), /*first=*/true);
     return;
   }
-  node.process->see_flush(now_ - node.disk.flush_begun());
+  node.process->see_flush(now() - node.disk.flush_begun());
   if (!node.held.empty()) flush_next(node, event.node);
 }
 
@@ -262,7 +241,7 @@ void World::start(NodeId id) {
   effects_.clear();
   handler_watch_.enter(id, event);
   counters_.node_faults.clocks_frozen += holds<condition::FrozenClock>(node);
-  const Time local = node.clock.local(now_);
+  const Time local = node.clock.local(now());
   return {.self = id,
           .members = members_[node.members],
           .local_now = holds<condition::FrozenClock>(node) ? node.frozen_at : local,
@@ -317,7 +296,10 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
   }
   if (effects_.restart_after) return exit_process(node, id);
   if (holds<condition::DoubleSubmit>(node)) count_double_submits();
-  if (!effects_.timers.empty()) apply_timers(node, id, step);
+  timers_.apply(id, effects_.timers, step, scheduler_, [&](Duration span) {
+    const Time deadline = saturating_add(now(), node.clock.true_span(span));
+    return holds<condition::LateTimers>(node) ? delayed(node, deadline) : deadline;
+  });
   if ((node.fault_bits & costs_bit) != 0 && occupy(node, id, step)) return;
   if (watcher_.states) capture_state(node);
   write_ahead(node, id, step);
@@ -327,36 +309,6 @@ void World::count_goals(Node& node, std::uint64_t reached) {
   node.reached.resize(max_goals);
   for (; reached != 0; reached &= reached - 1)
     ++node.reached[static_cast<std::size_t>(std::countr_zero(reached))];
-}
-
-void World::apply_timers(Node& node, NodeId id, EventId step) {
-  for (const TimerChange& change : effects_.timers) {
-    const std::uint32_t plain = node.first_timer + change.timer;
-    const std::uint32_t index = change.key == 0 ? plain : keyed_slot(id, change);
-    if (index == HashIndex::none) continue;
-    Timer& timer = timers_[index];
-    if (change.cancel) {
-      timer.armed = false;
-      if (change.key != 0) release_timer(index);
-      continue;
-    }
-    Duration span = change.min;
-    if (change.max > change.min) {
-      const auto choices = static_cast<std::uint64_t>((change.max - change.min).ns) + 1;
-      span.ns += static_cast<std::int64_t>(timers_[plain].lengths.below(choices));
-    }
-    if (span < Duration{}) span = {};
-    timer.armed = true;
-    timer.deadline = saturating_add(now_, node.clock.true_span(span));
-    if (holds<condition::LateTimers>(node)) timer.deadline = delayed(node, timer.deadline);
-    timer.sequence = next_sequence_++;
-    timer.cause = step;
-    if (timer.queued && timer.queued_at <= timer.deadline) continue;
-    timer.queued = true;
-    timer.queued_at = timer.deadline;
-    timer.queued_sequence = timer.sequence;
-    schedule(timer.deadline, timer.sequence, index | timer_bit);
-  }
 }
 
 // The write-ahead rule: a step's facts and messages leave the node only when the records of this
@@ -390,15 +342,16 @@ void World::write(Node& node, NodeId id, EventId step) {
     return;
   }
   const std::uint64_t bytes = effects_.record_bytes + effects_.record_padding;
-  if (effects_.background_bytes > 0) node.disk.write_in_background(now_, effects_.background_bytes);
+  if (effects_.background_bytes > 0)
+    node.disk.write_in_background(now(), effects_.background_bytes);
   if (!node.held.empty()) {
     // A step without records needs no more than the flush of the steps before it.
     if (!writes && node.flush_steps == node.held.size()) ++node.flush_steps;
     hold(node, step).bytes = bytes;
     return;
   }
-  node.usage.disk += node.disk.begin_flush(now_, bytes, flush_law(node, id));
-  if (node.disk.flush_due() == now_ && !holds<condition::Stall>(node)) {
+  node.usage.disk += node.disk.begin_flush(now(), bytes, flush_law(node, id));
+  if (node.disk.flush_due() == now() && !holds<condition::Stall>(node)) {
     node.process->see_flush({});
     node.disk.report_durable(journal_of(node), node.disk.written(),
                              holds<condition::LyingFlush>(node));
@@ -453,7 +406,7 @@ void World::answer_intercepted(const Event& event) {
   StepContext context = begin_step(at(event.node), event.node, last_event());
   if (const std::optional<Answer> answer = interceptor_->substitute_answer())
     context.reply(*answer, pools_.requests().path(event.payload.slot), effects_.sends);
-  drop(event.from, event.node, event.payload, event.message, DropReason::lost, event.cause);
+  drop(event.from, event.node, event.payload, event.number, DropReason::lost, event.cause);
   handler_watch_.leave();
   release(event.node, effects_, last_event(), {});
 }
@@ -468,7 +421,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   Occurrence& seen = watcher_.stated;
   seen.event = last_event();
   seen.cause = step;
-  seen.at = now_;
+  seen.at = now();
   seen.node = id;
   seen.incarnation = at(id).incarnation;
   seen.state = state_after;
@@ -488,7 +441,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   fingerprint_.fold(outgoing.to.value);
   fingerprint_.fold(content);
   if (tcp_.joins(from, outgoing.to)) return write_to_tcp(from, outgoing, message, step, state);
-  const Time leaves = has_nics_ ? pass_nic(from, outgoing, message) : now_;
+  const Time leaves = has_nics_ ? pass_nic(from, outgoing, message) : now();
   // Fast path: no overrides, and no observer of sent messages.
   if (message_fates_.empty() && !watched(OccurrenceKind::sent)) {
     if (const std::optional<Time> arrival = network_.try_send_fast(from, outgoing.to, leaves)) {
@@ -537,13 +490,16 @@ void World::show_sent(NodeId from, Outgoing outgoing, std::uint64_t message,
 
 [[gnu::always_inline]] inline void World::schedule_delivery(NodeId from, Outgoing outgoing,
                                                             std::uint64_t message, Time arrival) {
-  const std::uint32_t slot = events_.acquire();
-  events_[slot] = {Kind::deliver, outgoing.to, from, {}, outgoing.payload, message, last_event()};
-  const std::uint64_t sequence = next_sequence_++;
+  const std::uint32_t slot = scheduler_.store({.kind = Kind::deliver,
+                                               .node = outgoing.to,
+                                               .from = from,
+                                               .payload = outgoing.payload,
+                                               .number = message,
+                                               .cause = last_event()});
   if (network_.keeps_order()) {
-    queue_.push_in_order(arrival, tie_of(sequence), sequence, slot);
+    scheduler_.push_in_order(arrival, slot);
   } else {
-    schedule(arrival, sequence, slot);
+    scheduler_.push(arrival, slot);
   }
 }
 
@@ -574,7 +530,7 @@ Occurrence World::occurrence(OccurrenceKind what, NodeId node, EventId cause) co
   seen.what = what;
   seen.event = last_event();
   seen.cause = cause;
-  seen.at = now_;
+  seen.at = now();
   seen.node = node;
   seen.incarnation = at(node).incarnation;
   return seen;

@@ -21,7 +21,6 @@
 #include "sim/kernel/condition.h"
 #include "sim/kernel/cpu.h"
 #include "sim/kernel/disk.h"
-#include "sim/kernel/event_queue.h"
 #include "sim/kernel/handler_watch.h"
 #include "sim/kernel/message_overrides.h"
 #include "sim/kernel/network.h"
@@ -29,13 +28,12 @@
 #include "sim/kernel/observer.h"
 #include "sim/kernel/request_interceptor.h"
 #include "sim/kernel/resources.h"
+#include "sim/kernel/scheduler.h"
 #include "sim/kernel/tcp.h"
+#include "sim/kernel/timers.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast {
-
-// The order of events at one instant: as they were scheduled, or shuffled by the seed.
-BALLAST_ENUM(Ties, fifo, shuffled);
 
 struct NodeSettings {
   std::string name;  // for display: "n1", "c2"
@@ -130,7 +128,7 @@ class World {
   bool step(Time limit);
   // Moves time forward to `at`. REQUIRES that no event before it is left: step(at) returned false,
   // or step of the instant before did.
-  void advance(Time at);
+  void advance(Time at) { scheduler_.advance(at); }
 
   // Uses this seed for all further random choices. Messages in flight and armed timers keep their
   // times.
@@ -197,7 +195,7 @@ class World {
   // Attaches the only observer, or none. A copy of the world has no observer.
   void observe(Observer* observer);
 
-  Time now() const { return now_; }
+  Time now() const { return scheduler_.now(); }
   EventId last_event() const { return {counters_.events}; }
   // The sender of the last message that a node has handled.
   NodeId last_sender() const { return last_sender_; }
@@ -243,52 +241,25 @@ class World {
   // The index, from 0, of the first record that no snapshot has replaced.
   std::uint64_t first_record(NodeId node) const { return at(node).process->first_record(); }
   // The deadline of the timer that fire_now() would fire; nothing if none is armed.
-  std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const;
+  std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const {
+    return timers_.next_deadline(node, timer);
+  }
   bool refuses_to_start(NodeId node) const { return at(node).disk.unreadable().has_value(); }
   // Estimates of the memory in use, which are the same on every machine. The first covers messages,
   // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
   // nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + network_.bytes_held() + tcp_.bytes_held() + queue_.size() * 64 +
+    return pools_.bytes() + network_.bytes_held() + tcp_.bytes_held() + scheduler_.size() * 64 +
            held_.in_use() * 512 + 2 * bytes_journalled_;
   }
   // The second covers the nodes, and takes time in proportion to their number.
   std::uint64_t bytes_of_nodes() const;
 
  private:
-  enum class Kind : std::uint8_t { deliver, flushed, restart, finished, converge, packet };
+  using Event = ScheduledEvent;
+  using Kind = ScheduledEvent::Kind;
   // The fate of a message that has come to its node.
   enum class Arrival : std::uint8_t { handled, cut, refused, overflow, unsent };
-
-  struct Event {
-    Kind kind = Kind::deliver;
-    NodeId node;
-    NodeId from;  // deliver
-    // The node's incarnation at the step (flushed, finished), at the crash (restart), or when the
-    // message arrived at a paused or busy node, or over TCP (deliver; otherwise 0).
-    Incarnation incarnation;
-    PayloadRef payload;         // deliver
-    std::uint64_t message = 0;  // flushed: the node's flush_generation; packet: its slot
-    EventId cause;
-    ConnectionId connection = {};  // deliver
-  };
-
-  // A timer without a key has a permanent slot. A timer with a key has one of its node's further
-  // slots while it is armed. Postponing a timer only stores the new deadline; the old queue entry
-  // is requeued when it is popped.
-  struct Timer {
-    NodeId node;
-    std::uint32_t kind = 0;
-    std::uint64_t key = 0;
-    bool armed = false;
-    bool queued = false;
-    Time deadline;
-    std::uint64_t sequence = 0;
-    Time queued_at;
-    std::uint64_t queued_sequence = 0;
-    EventId cause;
-    Stream lengths;
-  };
 
   // The effects of a step that wait for its end, or for its records and earlier ones to be durable.
   struct Held {
@@ -333,7 +304,6 @@ class World {
     Incarnation incarnation;
     bool up = false;
     std::uint32_t members = 0;  // index into members_
-    std::uint32_t first_timer = 0;
     Stream choices;
 
     Ring<std::uint32_t> held;            // the effects that wait for the disk, oldest first
@@ -350,9 +320,7 @@ class World {
     HashMap<std::uint64_t, ConnectionId> askers;  // of its unanswered requests, by call_of()
     std::vector<std::uint64_t> reached;
     std::uint64_t sent = 0;
-    std::vector<std::uint32_t> keyed_timers;  // all its further slots
-    std::vector<std::uint32_t> idle_timers;   // those of them that are not armed
-    std::uint64_t crashed_by = 0;             // FullDisk: the condition that crashed the node
+    std::uint64_t crashed_by = 0;  // FullDisk: the condition that crashed the node
     bool restarts_itself = false;
   };
 
@@ -363,28 +331,15 @@ class World {
   static constexpr std::uint32_t queue_bit = 0x20000000u;
   static constexpr std::uint32_t tcp_bit = 0x10000000u;
 
-  // Flags of a queue entry: it refers to a timer; to a node whose CPU may begin a step.
-  static constexpr std::uint32_t timer_bit = 0x80000000u;
-  static constexpr std::uint32_t dispatch_bit = 0x40000000u;
-  // The tie key of requeued events, as after a pause. All other tie keys are greater.
-  static constexpr std::uint32_t resumed_tie = 0;
-
   Node& at(NodeId node) { return nodes_[node.value - 1]; }
   const Node& at(NodeId node) const { return nodes_[node.value - 1]; }
 
-  std::uint32_t tie_of(std::uint64_t sequence) const {
-    constexpr std::uint32_t least = resumed_tie + 1;
-    if (ties_ != Ties::shuffled) return least;
-    const std::uint64_t word = draw(tie_key_, sequence) >> (64 - EventQueue::tie_bits);
-    return std::max(least, static_cast<std::uint32_t>(word));
-  }
-  void schedule(Time at, std::uint64_t sequence, std::uint32_t slot);
   // Numbers an event and folds it into the fingerprint. Effects are folded as they leave.
   [[gnu::always_inline]] inline EventId begin_event(OccurrenceKind what, NodeId node,
                                                     std::uint64_t content) {
     ++counters_.events;
     last_node_ = node;
-    fingerprint_.fold(static_cast<std::uint64_t>(now_.ns));
+    fingerprint_.fold(static_cast<std::uint64_t>(now().ns));
     fingerprint_.fold((static_cast<std::uint64_t>(what) << 32) | node.value);
     fingerprint_.fold(content);
     return {counters_.events};
@@ -398,13 +353,6 @@ class World {
   bool dispatch(NodeId id, std::uint64_t sequence);
   inline void flush_completed(const Event& event);
   void start(NodeId id);
-
-  // --- Timers with keys, world_timers.cc ---
-  // The slot for a change; HashIndex::none if it cancels a timer that is not armed.
-  std::uint32_t keyed_slot(NodeId id, const TimerChange& change);
-  std::uint32_t first_due(NodeId id, std::uint32_t kind) const;
-  void release_timer(std::uint32_t index);
-  void disarm_timers(Node& node);
 
   // --- Conditions, world_conditions.cc ---
   template <class C>
@@ -423,15 +371,12 @@ class World {
   void refresh_drift(Node& node, NodeId id);
   void refresh_load(Node& node);
   void refresh_stall(Node& node, NodeId id);
-  // Makes the timer with this index due now, if it is set.
-  void expire(std::uint32_t index);
   void end_condition(Node& node, NodeId id, const Imposed& imposed);
   Time local_time(const Node& node) const {
-    return holds<condition::FrozenClock>(node) ? node.frozen_at : node.clock.local(now_);
+    return holds<condition::FrozenClock>(node) ? node.frozen_at : node.clock.local(now());
   }
   Duration slow_service(Node& node);
   static Cpu::Bill bill_of(Node& node);
-  void requeue(std::uint32_t entry, Time at);
   Time delayed(Node& node, Time deadline);
   void count_double_submits();
 
@@ -481,7 +426,6 @@ class World {
 
   inline StepContext begin_step(Node& node, NodeId id, EventId event);
   inline void finish_step(Node& node, NodeId id, EventId step);
-  inline void apply_timers(Node& node, NodeId id, EventId step);
   inline void write_ahead(Node& node, NodeId id, EventId step);
   void write(Node& node, NodeId id, EventId step);
   void release_ahead(NodeId id, EventId step);
@@ -518,18 +462,14 @@ class World {
   void serialise_state(const Node& node);
 
   std::uint64_t seed_;
-  Ties ties_;
-  std::uint64_t tie_key_;
-  Time now_;
+  Scheduler scheduler_;
   NodeId last_sender_;
   NodeId last_node_;
-  std::uint64_t next_sequence_ = 1;
   std::uint64_t next_message_ = 1;
   std::uint64_t next_condition_ = 1;
   std::vector<Node> nodes_;
   std::vector<std::vector<NodeId>> members_{{}};  // lists that nodes share; the first is empty
-  std::vector<Timer> timers_;
-  HashIndex keyed_timers_;  // the armed timers that have keys
+  Timers timers_;
   ProxyCalls proxy_calls_;
   Network network_;
   Tcp tcp_;
@@ -537,8 +477,6 @@ class World {
   LinkSet severed_;  // by cuts between routers, as observers have last seen it
   MessageOverrides message_fates_;
   Pools pools_;
-  EventQueue queue_;
-  Slab<Event> events_;
   Slab<Held> held_;
   Effects effects_;  // of the current step
   Fingerprint fingerprint_;

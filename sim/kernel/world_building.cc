@@ -7,16 +7,7 @@
 // Builds, seeds and boots a world.
 namespace ballast {
 
-namespace {
-
-Stream lengths_of(std::uint64_t seed, NodeId node, std::uint32_t timer) {
-  return {seed, Purpose::timer, (static_cast<std::uint64_t>(node.value) << 32) | timer};
-}
-
-}  // namespace
-
-World::World(std::uint64_t seed, Ties ties)
-    : seed_(seed), ties_(ties), tie_key_(stream_key(seed, Purpose::tie, 0)) {}
+World::World(std::uint64_t seed, Ties ties) : seed_(seed), scheduler_(seed, ties) {}
 
 NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) {
   SIM_ASSERT(counters_.events == 0, "nodes are added before the world boots");
@@ -38,13 +29,7 @@ NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) 
   }
   node.choices = Stream(seed_, Purpose::choice, id.value);
   node.disk.reseed(Stream(seed_, Purpose::flush, id.value));
-  node.first_timer = static_cast<std::uint32_t>(timers_.size());
-  for (std::uint32_t kind = 0; kind < process->timer_count(); ++kind) {
-    Timer& timer = timers_.emplace_back();
-    timer.node = id;
-    timer.kind = kind;
-    timer.lengths = lengths_of(seed_, id, kind);
-  }
+  timers_.add_node(id, process->timer_count(), seed_);
   node.process = std::move(process);
   return id;
 }
@@ -57,7 +42,7 @@ void World::set_members(const std::vector<NodeId>& nodes, std::vector<NodeId> me
 
 void World::reseed(std::uint64_t seed) {
   seed_ = seed;
-  tie_key_ = stream_key(seed, Purpose::tie, 0);
+  scheduler_.reseed(seed);
   network_.reseed(seed);
   for (std::uint32_t id = 1; id <= node_count(); ++id) {
     Node& node = at({id});
@@ -69,7 +54,7 @@ void World::reseed(std::uint64_t seed) {
       imposed.draws = Stream(seed, Purpose::condition, mix(imposed.number));
     }
   }
-  for (Timer& timer : timers_) timer.lengths = lengths_of(seed, timer.node, timer.kind);
+  timers_.reseed(seed);
 }
 
 void World::observe(Observer* observer) {
@@ -93,7 +78,7 @@ void World::use_tcp(LinkSet links, Duration timeout) {
 
 std::uint64_t World::bytes_of_nodes() const {
   constexpr std::uint64_t of_node = 4096;
-  std::uint64_t bytes = timers_.size() * 96;
+  std::uint64_t bytes = timers_.slot_count() * 96;
   for (const Node& node : nodes_)
     bytes += of_node + node.askers.size() * 48 + node.process->bytes_held();
   return bytes;

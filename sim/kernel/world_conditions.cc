@@ -50,7 +50,7 @@ World::Imposed* World::newest(Node& node) {
 // A stream keyed by time, node and purpose. A replay gets the same stream, regardless of faults at
 // other times and nodes.
 Stream World::draws_of(Purpose purpose, NodeId node, std::uint64_t more) const {
-  const std::uint64_t instant = mix(static_cast<std::uint64_t>(now_.ns));
+  const std::uint64_t instant = mix(static_cast<std::uint64_t>(now().ns));
   return {seed_, purpose, mix(instant + node.value) + more};
 }
 
@@ -60,15 +60,15 @@ ConditionId World::impose(NodeId id, NodeCondition what) {
   const std::size_t kind = what.index();
   const auto rank = std::count_if(
       node.conditions.begin(), node.conditions.end(),
-      [&](const Imposed& each) { return each.what.index() == kind && each.since == now_; });
+      [&](const Imposed& each) { return each.what.index() == kind && each.since == now(); });
   const Stream draws =
       draws_of(Purpose::condition, id, (static_cast<std::uint64_t>(rank) << 8) + kind);
-  node.conditions.push_back({next_condition_++, std::move(what), now_, draws});
+  node.conditions.push_back({next_condition_++, std::move(what), now(), draws});
   const Imposed& imposed = node.conditions.back();
   const ConditionId number{id, imposed.number};
   if (std::holds_alternative<condition::FrozenClock>(imposed.what) &&
       !holds<condition::FrozenClock>(node)) {
-    node.frozen_at = node.clock.local(now_);
+    node.frozen_at = node.clock.local(now());
   }
   node.fault_bits |= std::uint32_t{1} << kind;
   show_condition(OccurrenceKind::imposed, id, imposed.what);
@@ -101,7 +101,7 @@ void World::end_condition(Node& node, NodeId id, const Imposed& imposed) {
   if (std::holds_alternative<condition::Stall>(imposed.what) && !holds<condition::Stall>(node)) {
     std::vector<std::uint32_t> stalled;
     stalled.swap(node.stalled);
-    for (const std::uint32_t slot : stalled) requeue(slot, now_);
+    for (const std::uint32_t slot : stalled) scheduler_.push_ahead(now(), slot);
   } else if (std::holds_alternative<condition::LyingFlush>(imposed.what) &&
              !holds<condition::LyingFlush>(node)) {
     node.disk.end_lie();
@@ -115,7 +115,7 @@ void World::end_condition(Node& node, NodeId id, const Imposed& imposed) {
     queue_dispatch(node, id);
   } else if (const auto* frozen = std::get_if<condition::FrozenClock>(&imposed.what)) {
     if (!holds<condition::FrozenClock>(node) && !frozen->catches_up) {
-      jump_clock(id, node.frozen_at - node.clock.local(now_));
+      jump_clock(id, node.frozen_at - node.clock.local(now()));
     }
   } else if (node.crashed_by == imposed.number) {
     restart(id);
@@ -149,7 +149,7 @@ void World::refresh_drift(Node& node, NodeId id) {
       drift == nullptr ? node.own_drift_ppb : std::get<condition::Drift>(drift->what).ppb;
   if (ppb == node.clock.drift_ppb()) return;
   const EventId event = begin_event(OccurrenceKind::clock_set, id, static_cast<std::uint64_t>(ppb));
-  node.clock.set_drift(now_, ppb);
+  node.clock.set_drift(now(), ppb);
   if (watched(OccurrenceKind::clock_set)) show(occurrence(OccurrenceKind::clock_set, id, event));
 }
 
@@ -172,7 +172,8 @@ void World::refresh_stall(Node& node, NodeId id) {
     stall = {static_cast<std::uint64_t>(held->since.ns) + 1,
              std::get<condition::StalledThread>(held->what).call};
   }
-  if (const auto timer = node.process->stall_thread(stall)) expire(first_due(id, *timer));
+  if (const auto timer = node.process->stall_thread(stall))
+    timers_.expire_now(id, *timer, scheduler_);
 }
 
 const Distribution& World::flush(NodeId id) const {

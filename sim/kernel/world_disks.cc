@@ -23,29 +23,30 @@ void World::flush_next(Node& node, NodeId id) {
     if (steps > 0 && held.effects.records > 0 && !node.disk.spec().group_commit) break;
     bytes += held.bytes;
   }
-  node.usage.disk += node.disk.begin_flush(now_, bytes, flush_law(node, id));
+  node.usage.disk += node.disk.begin_flush(now(), bytes, flush_law(node, id));
   ++counters_.flushes;
   queue_flush(node, id, node.disk.flush_due());
 }
 
 // Queues the event that releases the oldest waiting step, if `first` before others of its instant.
 void World::queue_flush(const Node& node, NodeId id, Time due, bool first) {
-  const std::uint32_t event = events_.acquire();
-  events_[event] = {Kind::flushed,
-                    id,
-                    {},
-                    node.incarnation,
-                    {},
-                    node.flush_generation,
-                    held_[node.held.front()].step};
-  first ? requeue(event, due) : schedule(due, next_sequence_++, event);
+  const std::uint32_t event = scheduler_.store({.kind = Kind::flushed,
+                                                .node = id,
+                                                .incarnation = node.incarnation,
+                                                .number = node.flush_generation,
+                                                .cause = held_[node.held.front()].step});
+  if (first) {
+    scheduler_.push_ahead(due, event);
+  } else {
+    scheduler_.push(due, event);
+  }
 }
 
 // A slow disk has recovered, so its flush must not delay the node long after the fault has ended.
 void World::reschedule_flush(Node& node, NodeId id) {
   Disk& disk = node.disk;
-  if (node.held.empty() || disk.flush_due() <= now_ ||
-      !disk.retime_flush(now_, flush_law(node, id)))
+  if (node.held.empty() || disk.flush_due() <= now() ||
+      !disk.retime_flush(now(), flush_law(node, id)))
     return;
   ++node.flush_generation;
   queue_flush(node, id, disk.flush_due());
@@ -71,9 +72,9 @@ void World::state_survivors(Node& node, NodeId id) {
 // Returns what the node's files have lost; empty if its machine has cached none.
 std::string World::lose_power(Node& node, NodeId id) {
   node.refuses = false;
-  node.nic.lose_power(now_);
+  node.nic.lose_power(now());
   const std::string undone =
-      node.disk.lose_power(journal_of(node), node.clock.monotonic(node.clock.local(now_)),
+      node.disk.lose_power(journal_of(node), node.clock.monotonic(node.clock.local(now())),
                            draws_of(Purpose::damage, id, ~std::uint64_t{0}));
   if (undone.empty()) return {};
   fingerprint_.fold(digest(undone));

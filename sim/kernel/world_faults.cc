@@ -58,7 +58,7 @@ void World::crash(NodeId id, CrashStyle style) {
   node.disk.stop(journal_of(node));
   state_survivors(node, id);
   const std::string undone = style.refuses ? "" : lose_power(node, id);
-  disarm_timers(node);
+  timers_.disarm_all(id);
   proxy_calls_.close_all(id);
   discard_all(node.held);
   if (watched(OccurrenceKind::crashed)) {
@@ -76,7 +76,7 @@ void World::crash(NodeId id, CrashStyle style) {
   waiting.insert(waiting.end(), node.stalled.begin(), node.stalled.end());
   node.stalled.clear();
   for (const std::uint32_t entry : waiting) {
-    if ((entry & timer_bit) == 0) schedule(now_, next_sequence_++, entry);
+    if (!Scheduler::is_timer(entry)) scheduler_.push(now(), entry);
   }
 }
 
@@ -102,9 +102,9 @@ void World::exit_process(Node& node, NodeId id) {
 
 void World::restart_later(Node& node, NodeId id, Duration down) {
   node.restarts_itself = true;
-  const std::uint32_t slot = events_.acquire();
-  events_[slot] = {Kind::restart, id, {}, node.incarnation, {}, 0, last_event()};
-  schedule(saturating_add(now_, down), next_sequence_++, slot);
+  scheduler_.schedule(
+      saturating_add(now(), down),
+      {.kind = Kind::restart, .node = id, .incarnation = node.incarnation, .cause = last_event()});
 }
 
 void World::discard(const Effects& effects) {
@@ -128,12 +128,15 @@ void World::administer(NodeId id, const Command& command) {
   show_command(id, "administer");
   const std::uint64_t message = next_message_++;
   const Request request{{NodeId{}, 0, message}, command};
-  pools_.commands.emplace_back(request, now_);
+  pools_.commands.emplace_back(request, now());
   const PayloadRef payload{Pools::request_type, pools_.requests().put(request)};
   pools_.requests().retain(payload.slot, 1);
-  const std::uint32_t slot = events_.acquire();
-  events_[slot] = {Kind::deliver, id, id, {}, payload, message, last_event()};
-  schedule(now_, next_sequence_++, slot);
+  scheduler_.schedule(now(), {.kind = Kind::deliver,
+                              .node = id,
+                              .from = id,
+                              .payload = payload,
+                              .number = message,
+                              .cause = last_event()});
 }
 
 void World::restart(NodeId id) {
@@ -167,19 +170,13 @@ void World::resume(NodeId id) {
   queue_dispatch(node, id);
   std::vector<std::uint32_t> waiting;
   waiting.swap(node.waiting);
-  for (const std::uint32_t entry : waiting) requeue(entry, now_);
-}
-
-// Requeues an entry that had to wait, ahead of the other events at time `at`.
-void World::requeue(std::uint32_t entry, Time at) {
-  const std::uint64_t sequence = next_sequence_++;
-  if ((entry & timer_bit) != 0) {
-    Timer& timer = timers_[entry & ~timer_bit];
-    timer.queued = true;
-    timer.queued_at = timer.deadline = at;
-    timer.queued_sequence = timer.sequence = sequence;
+  for (const std::uint32_t entry : waiting) {
+    if (Scheduler::is_timer(entry)) {
+      timers_.requeue(entry, scheduler_);
+    } else {
+      scheduler_.push_ahead(now(), entry);
+    }
   }
-  queue_.push(at, resumed_tie, sequence, entry);
 }
 
 void World::change_links(bool begins, const LinkSet& links, const LinkCondition* condition) {
@@ -208,10 +205,8 @@ void World::change_cut(bool begins, const LinkSet& links) {
   if (links.empty()) return;
   network_.is_router(links.blocks().front().from.front()) ? show_severed()
                                                           : change_links(begins, links);
-  if (const std::optional<Time> due = network_.announce(links, now_)) {
-    const std::uint32_t slot = events_.acquire();
-    events_[slot] = {Kind::converge, NodeId{1}, {}, {}, {}, 0, last_event()};
-    schedule(*due, next_sequence_++, slot);
+  if (const std::optional<Time> due = network_.announce(links, now())) {
+    scheduler_.schedule(*due, {.kind = Kind::converge, .node = NodeId{1}, .cause = last_event()});
   }
 }
 
@@ -234,7 +229,7 @@ void World::show_severed() {
 LinkFaultId World::impose(const LinkSet& links, const LinkCondition& condition) {
   if (links.empty()) return {};
   change_links(true, links, &condition);
-  return network_.impose(links, now_, condition);
+  return network_.impose(links, now(), condition);
 }
 
 void World::lift(LinkFaultId fault, const LinkSet& rest) {
@@ -249,7 +244,7 @@ void World::lift(LinkFaultId fault, const LinkSet& rest) {
   if (!before.is_clog()) return;
   // Clogged messages arrive before the other events of this instant.
   for (const std::uint32_t slot : network_.released(before.links))
-    queue_.push(now_, resumed_tie, next_sequence_++, slot);
+    scheduler_.push_ahead(now(), slot);
 }
 
 void World::heal_all(const LinkSet& links) {
@@ -292,7 +287,7 @@ void World::jump_clock(NodeId id, Duration step) {
   if (step == Duration{}) return;
   const EventId event =
       begin_event(OccurrenceKind::clock_set, id, static_cast<std::uint64_t>(step.ns));
-  at(id).clock.jump(now_, step);
+  at(id).clock.jump(now(), step);
   ++counters_.node_faults.clocks_set;
   if (!watched(OccurrenceKind::clock_set)) return;
   Occurrence seen = occurrence(OccurrenceKind::clock_set, id, event);
@@ -302,22 +297,12 @@ void World::jump_clock(NodeId id, Duration step) {
 
 bool World::fire_now(NodeId id, std::uint32_t kind) {
   SIM_ASSERT(kind < at(id).process->timer_count(), "a timer that is fired early exists");
-  const std::uint32_t index = first_due(id, kind);
-  if (!timers_[index].armed) return false;
+  if (!timers_.next_deadline(id, kind)) return false;
   SIM_ASSERT(at(id).up, "a node that is down has no armed timer");
   show_command(id, "fire_timer");
   ++counters_.node_faults.timers_forced;
-  expire(index);
+  timers_.expire_now(id, kind, scheduler_);
   return true;
-}
-
-void World::expire(std::uint32_t index) {
-  Timer& timer = timers_[index];
-  if (!timer.armed) return;
-  timer.queued = true;
-  timer.queued_at = timer.deadline = now_;
-  timer.queued_sequence = timer.sequence = next_sequence_++;
-  schedule(now_, timer.sequence, index | timer_bit);
 }
 
 }  // namespace ballast

@@ -25,11 +25,11 @@ std::uint64_t World::size_of(PayloadRef payload) const {
 // Returns when the last byte of the message has left.
 Time World::pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message) {
   Node& node = at(from);
-  if (!node.nic.has_limit() || outgoing.to == from) return now_;
+  if (!node.nic.has_limit() || outgoing.to == from) return now();
   const Duration time = node.nic.time_of(size_of(outgoing.payload));
   const std::string_view name = pools_[outgoing.payload].message_name(outgoing.payload.slot);
   node.usage.nic.add(Activity::sending, name, time);
-  return node.nic.send(now_, message, time);
+  return node.nic.send(now(), message, time);
 }
 
 // --- The queue -----------------------------------------------------------------------------------
@@ -42,7 +42,7 @@ Cpu::Work World::work_of(const Event& event) {
 }
 
 bool World::refuses_request(const Node& node) const {
-  return !node.cpu.has_room(Cpu::Work::request) || node.nic.is_backlogged(now_) ||
+  return !node.cpu.has_room(Cpu::Work::request) || node.nic.is_backlogged(now()) ||
          node.process->is_overloaded(node.cpu.waiting_requests());
 }
 
@@ -52,13 +52,13 @@ bool World::hold_back(Node& node, NodeId id, std::uint32_t entry) {
     node.waiting.push_back(entry);
     return true;
   }
-  const bool is_idle =
-      !node.cpu.has_waiting() && !holds<condition::SlowSteps>(node) && node.cpu.has_free_core(now_);
+  const bool is_idle = !node.cpu.has_waiting() && !holds<condition::SlowSteps>(node) &&
+                       node.cpu.has_free_core(now());
   if (is_idle || !node.up) return false;
-  if ((entry & timer_bit) != 0) {
-    node.cpu.enqueue({Cpu::Work::timer, entry, timers_[entry & ~timer_bit].sequence, now_});
+  if (Scheduler::is_timer(entry)) {
+    node.cpu.enqueue({Cpu::Work::timer, entry, timers_.of_entry(entry).sequence, now()});
   } else {
-    node.cpu.enqueue({work_of(events_[entry]), entry, 0, now_});
+    node.cpu.enqueue({work_of(scheduler_.event(entry)), entry, 0, now()});
   }
   node.fault_bits |= queue_bit;
   if (node.dispatch == 0) queue_dispatch(node, id);
@@ -72,20 +72,19 @@ void World::queue_dispatch(Node& node, NodeId id) {
     node.fault_bits &= ~queue_bit;
     return set_overloaded(id, false);
   }
-  node.dispatch = next_sequence_++;
-  queue_.push(node.cpu.next_start(now_), resumed_tie, node.dispatch, id.value | dispatch_bit);
+  node.dispatch =
+      scheduler_.push_ahead(node.cpu.next_start(now()), id.value | Scheduler::dispatch_bit);
 }
 
 // Takes the head of the queue if it can run now. Otherwise arranges to be called again.
 std::optional<Cpu::Waiting> World::take_waiting(Node& node, NodeId id) {
   const auto is_stale = [&](const Cpu::Waiting& waiting) {
-    const Timer& timer = timers_[waiting.entry & ~timer_bit];
-    return !timer.armed || timer.sequence != waiting.sequence;
+    return timers_.is_stale(waiting.entry, waiting.sequence);
   };
   const std::optional<Cpu::Waiting> head =
-      node.cpu.take(now_, is_stale, [&] { return slow_service(node); });
+      node.cpu.take(now(), is_stale, [&] { return slow_service(node); });
   if (!head) queue_dispatch(node, id);
-  if (head && node.cpu.backlog_of(*head, now_) >= overload_wait) set_overloaded(id, true);
+  if (head && node.cpu.backlog_of(*head, now()) >= overload_wait) set_overloaded(id, true);
   return head;
 }
 
@@ -101,7 +100,7 @@ void World::set_overloaded(NodeId id, bool is_overloaded) {
 // The steps in progress are lost, with their records. Waiting messages find the node down.
 void World::stop_cpu(Node& node, NodeId id) {
   set_overloaded(id, false);
-  node.cpu.clear(now_, node.waiting);
+  node.cpu.clear(now(), node.waiting);
   discard_all(node.working);
   node.dispatch = node.ordered = 0;
   node.fault_bits &= ~queue_bit;
@@ -121,7 +120,7 @@ void World::refuse(Node& node, NodeId id, const Event& event, StepContext& conte
   ++node.usage.refused;
   ++counters_.refused;
   release_ahead(id, last_event());
-  if (node.cpu.has_costs()) node.cpu.pay_refusal(bill_of(node), now_);
+  if (node.cpu.has_costs()) node.cpu.pay_refusal(bill_of(node), now());
 }
 
 // A fact says what the handler has seen and done, and checks compare its time with the clocks that
@@ -150,8 +149,8 @@ bool World::occupy(Node& node, NodeId id, EventId step) {
   for (const auto* facts : {&effects_.facts_ahead, &effects_.facts}) {
     if (!facts->empty()) node.cpu.charge_commands(bill_of(node), *facts);
   }
-  const Time end = node.cpu.end_step(now_);
-  if (end == now_ && node.working.empty()) return false;
+  const Time end = node.cpu.end_step(now());
+  if (end == now() && node.working.empty()) return false;
   if (watcher_.states) {
     state_.clear();
     serialise_state(node);
@@ -163,9 +162,8 @@ bool World::occupy(Node& node, NodeId id, EventId step) {
   held.step = step;
   held.state = state_;
   node.working.push(slot);
-  const std::uint32_t event = events_.acquire();
-  events_[event] = {Kind::finished, id, {}, node.incarnation, {}, 0, step};
-  schedule(end, next_sequence_++, event);
+  scheduler_.schedule(
+      end, {.kind = Kind::finished, .node = id, .incarnation = node.incarnation, .cause = step});
   return true;
 }
 

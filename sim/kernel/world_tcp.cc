@@ -11,7 +11,7 @@ class World::TcpHost final : public Tcp::Host {
   explicit TcpHost(World& world, bool has_event = true) : w_(world), has_event_(has_event) {}
 
   bool has_event() const { return has_event_; }
-  Time now() const override { return w_.now_; }
+  Time now() const override { return w_.now(); }
   Tcp::Machine machine(NodeId id) const override {
     const Node& node = w_.at(id);
     return node.up        ? Tcp::Machine::listening
@@ -37,9 +37,9 @@ class World::TcpHost final : public Tcp::Host {
   void schedule(Time at, const Tcp::Packet& packet) override {
     const std::uint32_t stored = w_.packets_.acquire();
     w_.packets_[stored] = packet;
-    const std::uint32_t slot = w_.events_.acquire();
-    w_.events_[slot] = {Kind::packet, packet.path.to, packet.path.from, {}, {}, stored, {}};
-    w_.schedule(at, w_.next_sequence_++, slot);
+    w_.scheduler_.schedule(
+        at,
+        {.kind = Kind::packet, .node = packet.path.to, .from = packet.path.from, .number = stored});
   }
 
   void deliver(Tcp::Path path, const Tcp::Write& write, bool is_late) override {
@@ -111,10 +111,15 @@ class World::TcpHost final : public Tcp::Host {
     w_.show(seen);
   }
   void hand_over(NodeId from, Outgoing outgoing, std::uint64_t message, EventId cause) {
-    const std::uint32_t slot = w_.events_.acquire();
-    w_.events_[slot] = {Kind::deliver,    outgoing.to, from,  w_.incarnation(outgoing.to),
-                        outgoing.payload, message,     cause, outgoing.connection};
-    w_.requeue(slot, now());
+    const std::uint32_t slot = w_.scheduler_.store({.kind = Kind::deliver,
+                                                    .node = outgoing.to,
+                                                    .from = from,
+                                                    .incarnation = w_.incarnation(outgoing.to),
+                                                    .payload = outgoing.payload,
+                                                    .number = message,
+                                                    .cause = cause,
+                                                    .connection = outgoing.connection});
+    w_.scheduler_.push_ahead(now(), slot);
   }
 
   World& w_;
@@ -134,7 +139,7 @@ void World::write_to_tcp(NodeId from, Outgoing outgoing, std::uint64_t message, 
     path.connection =
         at(from).askers.take(call_of(path.to, outgoing.payload)).value_or(ConnectionId{});
   TcpHost host(*this);
-  const Tcp::Write write{outgoing.payload, message, last_event(), now_};
+  const Tcp::Write write{outgoing.payload, message, last_event(), now()};
   const std::optional<Time> due = is_answer && !path.connection
                                       ? tcp_.write_alone(host, path, write)
                                       : tcp_.write(host, path, write);
@@ -145,7 +150,7 @@ void World::write_to_tcp(NodeId from, Outgoing outgoing, std::uint64_t message, 
 
 // Returns whether that was an event.
 bool World::handle_packet(std::uint32_t slot) {
-  const auto stored = static_cast<std::uint32_t>(events_[slot].message);
+  const auto stored = static_cast<std::uint32_t>(scheduler_.event(slot).number);
   const Tcp::Packet packet = packets_[stored];
   const auto [connection, from, to] = packet.path;
   const bool is_cut = network_.is_cut(from, to);
@@ -155,7 +160,7 @@ bool World::handle_packet(std::uint32_t slot) {
     return false;
   }
   packets_.release(stored);
-  events_.release(slot);
+  scheduler_.release(slot);
   TcpHost host(*this, /*has_event=*/false);
   tcp_.handle(host, packet, is_cut);
   return host.has_event();
