@@ -109,7 +109,8 @@ class LoadWindow final : public Recorder, public RunProgress {
   }
 
   void add_usage(std::int64_t sign) {
-    for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world_->usage({i + 1}), sign);
+    for (std::uint32_t i = 0; i < usage.size(); ++i)
+      usage[i].add(world_->machine({i + 1}).usage, sign);
   }
 
   std::uint64_t requests_;

@@ -158,8 +158,8 @@ Wake begin(const Wipe& wipe, FaultContext& context) {
 Wake begin(const Rollback& rollback, FaultContext& context) {
   for (const NodeId node : nodes_of(rollback.nodes)) {
     hold_down(context, node, /*keep_memory=*/false);
-    const std::uint64_t durable = context.world.durable(node);
-    const std::uint64_t present = durable - context.world.first_record(node);
+    const std::uint64_t durable = context.world.machine(node).disk.durable();
+    const std::uint64_t present = durable - context.world.process(node).first_record();
     const std::uint64_t lost = rollback.records.value_or(rollback.share.of(present));
     context.world.roll_back(node, durable - std::min(lost, durable));
   }

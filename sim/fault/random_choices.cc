@@ -9,7 +9,7 @@ namespace {
 
 // Counts the node's durable records that no snapshot has replaced.
 std::uint64_t stored_records(NodeId node, const World& world) {
-  return world.durable(node) - world.first_record(node);
+  return world.machine(node).disk.durable() - world.process(node).first_record();
 }
 
 // Keeps the nodes with at least `records` durable records. Returns false if there are none.
@@ -26,7 +26,8 @@ bool draw_choices(BitRot& rot, const World& world, Stream& random) {
   if (!rot.records.empty()) return rot.records.size() == rot.nodes.parts.size();
   if (!keep_nodes_with_records(rot.nodes, 1, world)) return false;
   for (const NodeId node : nodes_of(rot.nodes)) {
-    rot.records.push_back(world.first_record(node) + random.below(stored_records(node, world)));
+    rot.records.push_back(world.process(node).first_record() +
+                          random.below(stored_records(node, world)));
   }
   return true;
 }
@@ -39,7 +40,7 @@ bool draw_choices(MisdirectedWrite& write, const World& world, Stream& random) {
   // A record lands on an earlier one, so a node needs two.
   if (!keep_nodes_with_records(write.nodes, 2, world)) return false;
   for (const NodeId node : nodes_of(write.nodes)) {
-    const std::uint64_t first = world.first_record(node);
+    const std::uint64_t first = world.process(node).first_record();
     const std::uint64_t onto = random.below(stored_records(node, world) - 1);
     write.onto.push_back(first + onto);
     write.records.push_back(first + onto + 1 +

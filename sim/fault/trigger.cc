@@ -114,7 +114,7 @@ std::string_view Trigger::subject(const Occurrence& seen, const World& world) co
     case TriggerEvent::fired:
       return world.process(seen.node).timer_name(seen.timer);
     case TriggerEvent::persisted:
-      return world.process(seen.node).record_name(world.written(seen.node) - 1);
+      return world.process(seen.node).record_name(world.machine(seen.node).disk.written() - 1);
     case TriggerEvent::stated:
       return seen.fact->name();
     case TriggerEvent::booted:

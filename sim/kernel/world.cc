@@ -1,13 +1,25 @@
 #include "sim/kernel/world.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/protocol/goal.h"
 
 namespace ballast {
+
+namespace {
+
+// A request that is sent twice is one payload with two references.
+void count_double_submits(const std::vector<Outgoing>& sends, NodeFaultCounts& counts) {
+  for (std::size_t i = 1; i < sends.size(); ++i) {
+    const PayloadRef a = sends[i - 1].payload;
+    const PayloadRef b = sends[i].payload;
+    const bool same = a.type == b.type && a.slot == b.slot;
+    counts.submitted_twice += same && a.type == Pools::request_type;
+  }
+}
+
+}  // namespace
 
 // --- Events --------------------------------------------------------------------------------------
 
@@ -25,12 +37,14 @@ bool World::step(Time limit) {
 
 // Begins the next step that waits for a CPU. Returns whether an event was executed.
 [[gnu::noinline]] bool World::dispatch(NodeId id, std::uint64_t sequence) {
-  Node& node = at(id);
-  if (node.dispatch != sequence) return false;  // it was queued again, or the node crashed
-  node.dispatch = 0;
-  if (node.pauses > 0) return false;
-  const std::optional<Cpu::Waiting> head = take_waiting(node, id);
-  if (!head) return false;
+  Machine& node = at(id);
+  if (!node.accept_dispatch(sequence)) return false;
+  const std::optional<Cpu::Waiting> head = node.take_waiting(now(), timers_, counters_.node_faults);
+  if (!head) {
+    queue_dispatch(node, id);
+    return false;
+  }
+  if (node.cpu.backlog_of(*head, now()) >= overload_wait) set_overloaded(id, true);
   const bool executed = Scheduler::is_timer(head->entry) ? fire(head->entry, head->sequence, true)
                                                          : execute(head->entry, true);
   queue_dispatch(node, id);
@@ -42,9 +56,9 @@ bool World::step(Time limit) {
                                                bool admitted) {
   const Timers::Timer& timer = timers_.of_entry(entry);
   if (!timers_.handle_popped(entry, sequence, scheduler_)) return false;
-  Node& node = at(timer.node);
-  if (node.fault_bits != 0 && !admitted && hold_back(node, timer.node, entry)) return false;
-  SIM_ASSERT(node.up && node.pauses == 0, "only a running node sees its timer fire");
+  Machine& node = at(timer.node);
+  if (node.may_delay_events() && !admitted && hold_back(node, entry)) return false;
+  SIM_ASSERT(node.is_up() && !node.is_paused(), "only a running node sees its timer fire");
   timers_.disarm(entry);
   ++counters_.timers;
   const NodeId id = timer.node;
@@ -71,7 +85,7 @@ bool World::step(Time limit) {
   const Event& queued = scheduler_.event(slot);
   const Event event{queued.kind,    queued.node,   queued.from,  queued.incarnation,
                     queued.payload, queued.number, queued.cause, queued.connection};
-  Node& node = at(event.node);
+  Machine& node = at(event.node);
   switch (event.kind) {
     case Kind::deliver: {
       // A message that waits at a paused or busy node has already left the link.
@@ -86,9 +100,9 @@ bool World::step(Time limit) {
       if (has_nics_ && event.from != event.node && !event.connection &&
           at(event.from).nic.has_lost(event.number))
         arrival = Arrival::unsent;
-      if (node.fault_bits != 0 && arrival == Arrival::handled && !admitted &&
-          hold_back(node, event.node, slot)) {
-        if (!event.incarnation) scheduler_.event(slot).incarnation = node.incarnation;
+      if (node.may_delay_events() && arrival == Arrival::handled && !admitted &&
+          hold_back(node, slot)) {
+        if (!event.incarnation) scheduler_.event(slot).incarnation = node.incarnation();
         return false;
       }
       scheduler_.release(slot);
@@ -96,31 +110,34 @@ bool World::step(Time limit) {
       break;
     }
     case Kind::flushed:
-      if (!node.up || node.incarnation != event.incarnation ||
-          node.flush_generation != event.number) {
-        scheduler_.release(slot);  // stale: the node crashed, or the flush was rescheduled
+      if (node.is_stale_flush(event)) {
+        scheduler_.release(slot);
         return false;
       }
-      if (node.pauses > 0 || holds<condition::Stall>(node)) {
-        (node.pauses > 0 ? node.waiting : node.stalled).push_back(slot);
-        counters_.node_faults.flushes_stalled += node.pauses == 0;
+      if (node.is_paused()) {
+        node.defer(slot);
+        return false;
+      }
+      if (node.conditions.holds<condition::Stall>()) {
+        node.stall_flush(slot);
+        ++counters_.node_faults.flushes_stalled;
         return false;
       }
       scheduler_.release(slot);
       flush_completed(event);
       break;
     case Kind::finished:
-      if (node.up && node.incarnation == event.incarnation && node.pauses > 0) {
-        node.waiting.push_back(slot);
+      if (node.runs(event.incarnation) && node.is_paused()) {
+        node.defer(slot);
         return false;
       }
       scheduler_.release(slot);
-      if (!node.up || node.incarnation != event.incarnation) return false;
+      if (!node.runs(event.incarnation)) return false;
       write_ahead(node, event.node, resume_step(node, event.node));
       break;
     case Kind::restart:
       scheduler_.release(slot);
-      if (node.up || node.incarnation != event.incarnation || !node.restarts_itself) return false;
+      if (!node.awaits_restart(event.incarnation)) return false;
       restart(event.node);
       break;
     case Kind::packet:
@@ -135,11 +152,11 @@ bool World::step(Time limit) {
   return true;
 }
 
-[[gnu::always_inline]] inline World::Arrival World::admit(const Node& node, const Event& event) {
+[[gnu::always_inline]] inline World::Arrival World::admit(const Machine& node, const Event& event) {
   const bool can_refuse = event.payload.type == Pools::request_type;
-  if (!can_refuse && (node.fault_bits & queue_bit) == 0) return Arrival::handled;
-  if (!node.up || node.pauses > 0 || event.from == event.node) return Arrival::handled;
-  if (can_refuse) return refuses_request(node) ? Arrival::refused : Arrival::handled;
+  if (!can_refuse && !node.has_cpu_queue()) return Arrival::handled;
+  if (!node.is_up() || node.is_paused() || event.from == event.node) return Arrival::handled;
+  if (can_refuse) return node.refuses_request(now()) ? Arrival::refused : Arrival::handled;
   // TCP keeps a message until the process reads it.
   return event.connection || node.cpu.has_room(work_of(event)) ? Arrival::handled
                                                                : Arrival::overflow;
@@ -147,20 +164,20 @@ bool World::step(Time limit) {
 
 [[gnu::always_inline]] inline void World::deliver(const Event& event, Arrival arrival) {
   const NodeId id = event.node;
-  Node& node = at(id);
+  Machine& node = at(id);
   const EventId number = begin_event(OccurrenceKind::received, id, event.number);
-  const bool gone = arrival == Arrival::unsent || !node.up ||
-                    (event.incarnation && event.incarnation != node.incarnation);
+  const bool gone = arrival == Arrival::unsent || !node.is_up() ||
+                    (event.incarnation && event.incarnation != node.incarnation());
   if (gone || arrival == Arrival::cut || arrival == Arrival::overflow) {
     const DropReason reason = arrival == Arrival::cut ? DropReason::cut
                               : gone                  ? DropReason::down
                                                       : DropReason::overflow;
-    if (!event.incarnation && arrival == Arrival::handled && node.refuses)
+    if (!event.incarnation && arrival == Arrival::handled && node.refuses_connections())
       refuse_datagram(event.from, id, event.payload);
     drop(event.from, id, event.payload, event.number, reason, event.cause);
     return;
   }
-  SIM_ASSERT(node.pauses == 0, "a paused node receives nothing");
+  SIM_ASSERT(!node.is_paused(), "a paused node receives nothing");
   if (interceptor_ && event.payload.type == Pools::request_type &&
       interceptor_->intercepts(request_of(event.payload), number)) {
     return answer_intercepted(event);
@@ -180,7 +197,7 @@ bool World::step(Time limit) {
   StepContext context = begin_step(node, id, number);
   if (arrival == Arrival::refused) return refuse(node, id, event, context);
   if (event.payload.type == Pools::request_type) ++node.usage.requests;
-  if ((node.fault_bits & costs_bit) != 0 && event.from != id) {
+  if (node.has_cpu_costs() && event.from != id) {
     charge_message(node, Activity::receiving, event.payload, work_of(event));
   }
   context.connection = event.connection;
@@ -192,12 +209,11 @@ bool World::step(Time limit) {
 // Releases the oldest waiting effects. Each step that a flush covers has an event of its own, so
 // that a crash can fall between any two.
 void World::flush_completed(const Event& event) {
-  Node& node = at(event.node);
-  SIM_ASSERT(!node.held.empty(), "each flush has effects that wait for it");
-  const std::uint32_t slot = node.held.front();
-  node.held.pop();
-  Held& held = held_[slot];
-  node.disk.report_durable(journal_of(node), held.journal_size, holds<condition::LyingFlush>(node));
+  Machine& node = at(event.node);
+  const std::uint32_t slot = node.take_flushed();
+  HeldStep& held = held_steps_[slot];
+  node.disk.report_durable(journal_of(node), held.journal_size,
+                           node.conditions.holds<condition::LyingFlush>());
   begin_event(OccurrenceKind::flushed, event.node, held.journal_size);
   if (watched(OccurrenceKind::flushed)) {
     Occurrence seen = occurrence(OccurrenceKind::flushed, event.node, held.step);
@@ -206,24 +222,18 @@ void World::flush_completed(const Event& event) {
   }
   release(event.node, held.effects, held.step, held.state);
   held.effects.clear();
-  held_.release(slot);
-  if (--node.flush_steps > 0) {
-    queue_flush(node, event.node, now(), /*first=*/true);
-    return;
-  }
+  held_steps_.release(slot);
+  if (node.continue_flush(held_steps_, scheduler_)) return;
   node.process->see_flush(now() - node.disk.flush_begun());
-  if (!node.held.empty()) flush_next(node, event.node);
+  if (node.unflushed().empty()) return;
+  ++counters_.flushes;
+  node.flush_next(held_steps_, scheduler_, counters_.node_faults);
 }
 
 void World::start(NodeId id) {
-  Node& node = at(id);
-  SIM_ASSERT(!node.up, "a node starts only while it is down");
-  SIM_ASSERT(node.pauses == 0 && node.held.empty(), "nothing of an earlier incarnation is left");
-  node.up = true;
-  node.incarnation = node.incarnation.next();
-  node.restarts_itself = false;
-  node.crashed_by = 0;
-  const EventId event = begin_event(OccurrenceKind::booted, id, node.incarnation.value);
+  Machine& node = at(id);
+  node.start();
+  const EventId event = begin_event(OccurrenceKind::booted, id, node.incarnation().value);
   StepContext context = begin_step(node, id, event);
   node.process->start(context);
   if (watched(OccurrenceKind::booted)) {
@@ -237,28 +247,29 @@ void World::start(NodeId id) {
 
 // --- Steps ---------------------------------------------------------------------------------------
 
-[[gnu::always_inline]] inline StepContext World::begin_step(Node& node, NodeId id, EventId event) {
+[[gnu::always_inline]] inline StepContext World::begin_step(Machine& node, NodeId id,
+                                                            EventId event) {
   effects_.clear();
   handler_watch_.enter(id, event);
-  counters_.node_faults.clocks_frozen += holds<condition::FrozenClock>(node);
+  counters_.node_faults.clocks_frozen += node.has_frozen_clock();
   const Time local = node.clock.local(now());
   return {.self = id,
-          .members = members_[node.members],
-          .local_now = holds<condition::FrozenClock>(node) ? node.frozen_at : local,
+          .members = member_lists_[node.member_list_index],
+          .local_now = node.has_frozen_clock() ? node.frozen_reading() : local,
           .choices = &node.choices,
           .pools = &pools_,
           .effects = &effects_,
           .node_count = node_count(),
           .monotonic = node.clock.monotonic(local),
           .proxy_calls = &proxy_calls_,
-          .sockets = (node.fault_bits & tcp_bit) != 0 ? &tcp_ : nullptr};
+          .sockets = node.has_tcp() ? &tcp_ : nullptr};
 }
 
 // If the step's write fails and the process handles that, takes the write back with all that waits
 // for it, and continues the step with the process's handler.
-void World::report_write_error(Node& node, NodeId id, EventId step) {
+void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (!effects_.broken_rule.empty() || !node.process->handles_write_errors()) return;
-  if (!refuses_write(node)) return;
+  if (!node.conditions.refuses_write(counters_.node_faults)) return;
   show_command(id, "write_failed");
   Effects failed = std::move(effects_);
   handler_watch_.leave();
@@ -272,12 +283,12 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
   if (effects_.log != nullptr) show_log(id, step);
 }
 
-[[gnu::always_inline]] inline void World::finish_step(Node& node, NodeId id, EventId step) {
+[[gnu::always_inline]] inline void World::finish_step(Machine& node, NodeId id, EventId step) {
   if (effects_.log != nullptr) show_log(id, step);
-  if (effects_.records > 0 && node.fault_bits != 0) report_write_error(node, id, step);
+  if (effects_.records > 0 && !node.conditions.empty()) report_write_error(node, id, step);
   handler_watch_.leave();
-  if ((node.fault_bits & tcp_bit) != 0) close_connections();
-  if (effects_.reached != 0) count_goals(node, effects_.reached);
+  if (node.has_tcp()) close_connections();
+  if (effects_.reached != 0) node.count_goals(effects_.reached);
   if (!effects_.broken_rule.empty()) {
     discard(effects_);
     node.disk.abandon(effects_);
@@ -295,29 +306,23 @@ void World::report_write_error(Node& node, NodeId id, EventId step) {
     return;
   }
   if (effects_.restart_after) return exit_process(node, id);
-  if (holds<condition::DoubleSubmit>(node)) count_double_submits();
+  if (node.conditions.holds<condition::DoubleSubmit>())
+    count_double_submits(effects_.sends, counters_.node_faults);
   timers_.apply(id, effects_.timers, step, scheduler_, [&](Duration span) {
-    const Time deadline = saturating_add(now(), node.clock.true_span(span));
-    return holds<condition::LateTimers>(node) ? delayed(node, deadline) : deadline;
+    return node.timer_deadline(now(), span, counters_.node_faults);
   });
-  if ((node.fault_bits & costs_bit) != 0 && occupy(node, id, step)) return;
+  if (node.has_cpu_costs() && occupy(node, id, step)) return;
   if (watcher_.states) capture_state(node);
   write_ahead(node, id, step);
-}
-
-void World::count_goals(Node& node, std::uint64_t reached) {
-  node.reached.resize(max_goals);
-  for (; reached != 0; reached &= reached - 1)
-    ++node.reached[static_cast<std::size_t>(std::countr_zero(reached))];
 }
 
 // The write-ahead rule: a step's facts and messages leave the node only when the records of this
 // step and all earlier steps are durable. A step that wrote nothing waits too, because it may refer
 // to unflushed records. A crash before the flush, or a failed write, loses both the records and the
 // messages.
-[[gnu::always_inline]] inline void World::write_ahead(Node& node, NodeId id, EventId step) {
+[[gnu::always_inline]] inline void World::write_ahead(Machine& node, NodeId id, EventId step) {
   if (!effects_.ahead.empty() || !effects_.facts_ahead.empty()) release_ahead(id, step);
-  if (effects_.records > 0 || !node.held.empty()) {
+  if (effects_.records > 0 || !node.unflushed().empty()) {
     write(node, id, step);
   } else {
     release(id, effects_, step, state_);
@@ -325,10 +330,9 @@ void World::count_goals(Node& node, std::uint64_t reached) {
 }
 
 // The slow path of write_ahead(): this step writes, or earlier writes are still unflushed.
-void World::write(Node& node, NodeId id, EventId step) {
-  SIM_ASSERT(node.up, "only a running node writes");
-  const bool writes = effects_.records > 0;
-  if (writes) {
+void World::write(Machine& node, NodeId id, EventId step) {
+  SIM_ASSERT(node.is_up(), "only a running node writes");
+  if (effects_.records > 0) {
     counters_.records += effects_.records;
     node.disk.write(journal_of(node), effects_);
     fingerprint_.fold(effects_.records_digest);
@@ -337,31 +341,28 @@ void World::write(Node& node, NodeId id, EventId step) {
       seen.records = effects_.records;
       show(seen);
     }
-    if (node.fault_bits != 0 && write_fails(node, id, step)) return;
+    if (!node.conditions.empty() && write_fails(node, id, step)) return;
   } else if (effects_.facts.empty() && effects_.sends.empty()) {
     return;
   }
   const std::uint64_t bytes = effects_.record_bytes + effects_.record_padding;
   if (effects_.background_bytes > 0)
     node.disk.write_in_background(now(), effects_.background_bytes);
-  if (!node.held.empty()) {
-    // A step without records needs no more than the flush of the steps before it.
-    if (!writes && node.flush_steps == node.held.size()) ++node.flush_steps;
-    hold(node, step).bytes = bytes;
+  if (!node.unflushed().empty()) {
+    hold(node, step).record_bytes = bytes;
     return;
   }
-  node.usage.disk += node.disk.begin_flush(now(), bytes, flush_law(node, id));
-  if (node.disk.flush_due() == now() && !holds<condition::Stall>(node)) {
+  node.begin_flush(now(), bytes, counters_.node_faults);
+  if (node.disk.flush_due() == now() && !node.conditions.holds<condition::Stall>()) {
     node.process->see_flush({});
     node.disk.report_durable(journal_of(node), node.disk.written(),
-                             holds<condition::LyingFlush>(node));
+                             node.conditions.holds<condition::LyingFlush>());
     release(id, effects_, step, state_);
     return;
   }
   hold(node, step);
-  node.flush_steps = 1;
   ++counters_.flushes;
-  queue_flush(node, id, node.disk.flush_due());
+  node.await_flush(1, held_steps_, scheduler_);
 }
 
 // Releases the effects that are exempt from the write-ahead rule, before the rest of the step.
@@ -373,20 +374,11 @@ void World::release_ahead(NodeId id, EventId step) {
 }
 
 // Holds the current step's effects until its records are durable.
-World::Held& World::hold(Node& node, EventId step) {
-  const std::uint32_t slot = held_.acquire();
-  Held& held = held_[slot];
-  // Only these effects are still pending. Swapping keeps the capacity of the vectors.
-  held.effects.facts.swap(effects_.facts);
-  held.effects.sends.swap(effects_.sends);
-  held.effects.facts_before.swap(effects_.facts_before);
-  held.effects.records = effects_.records;
-  held.step = step;
-  held.journal_size = node.disk.written();
+HeldStep& World::hold(Machine& node, EventId step) {
+  HeldStep& held = node.hold_until_durable(step, effects_, held_steps_);
   // Capture the state now: an observer may ask for it when the flush completes.
   if (watcher_.states && state_.empty()) serialise_state(node);
   held.state = state_;
-  node.held.push(slot);
   return held;
 }
 
@@ -423,7 +415,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   seen.cause = step;
   seen.at = now();
   seen.node = id;
-  seen.incarnation = at(id).incarnation;
+  seen.incarnation = at(id).incarnation();
   seen.state = state_after;
   for (std::size_t i = 0; i < facts; ++i) {
     seen.fact = &effects.facts[i];
@@ -436,7 +428,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   const std::uint64_t message = next_message_++;
   AnyPool& pool = pools_[outgoing.payload];
   ++counters_.sent;
-  ++at(from).sent;
+  ++at(from).messages_sent;
   const std::uint64_t content = pool.digest(outgoing.payload.slot);
   fingerprint_.fold(outgoing.to.value);
   fingerprint_.fold(content);
@@ -532,18 +524,17 @@ Occurrence World::occurrence(OccurrenceKind what, NodeId node, EventId cause) co
   seen.cause = cause;
   seen.at = now();
   seen.node = node;
-  seen.incarnation = at(node).incarnation;
+  seen.incarnation = machine(node).incarnation();
   return seen;
 }
 
-void World::capture_state(const Node& node) {
+void World::capture_state(const Machine& node) {
   state_.clear();
   if (watcher_.states && watcher_.observer->wants_next_state()) serialise_state(node);
 }
 
-void World::serialise_state(const Node& node) {
-  const NodeId id{static_cast<std::uint32_t>(&node - nodes_.data() + 1)};
-  watcher_.observer->write_state(id, *node.process, state_);
+void World::serialise_state(const Machine& node) {
+  watcher_.observer->write_state(node.id, *node.process, state_);
 }
 
 void Observer::write_state(NodeId, const Process& process, std::string& state) const {

@@ -11,20 +11,14 @@
 #include <vector>
 
 #include "sim/base/clone_ptr.h"
-#include "sim/base/distribution.h"
 #include "sim/base/fingerprint.h"
-#include "sim/base/hash_index.h"
 #include "sim/base/random.h"
-#include "sim/base/ring.h"
 #include "sim/base/slab.h"
-#include "sim/kernel/clock.h"
 #include "sim/kernel/condition.h"
-#include "sim/kernel/cpu.h"
-#include "sim/kernel/disk.h"
 #include "sim/kernel/handler_watch.h"
+#include "sim/kernel/machine.h"
 #include "sim/kernel/message_overrides.h"
 #include "sim/kernel/network.h"
-#include "sim/kernel/nic.h"
 #include "sim/kernel/observer.h"
 #include "sim/kernel/request_interceptor.h"
 #include "sim/kernel/resources.h"
@@ -34,16 +28,6 @@
 #include "sim/protocol/host/process.h"
 
 namespace ballast {
-
-struct NodeSettings {
-  std::string name;  // for display: "n1", "c2"
-  Clock clock;
-  DiskSpec disk;
-  std::uint32_t group = 0;                  // the nodes of a group may answer for each other
-  std::shared_ptr<const CpuSpec> cpu = {};  // null if it has no costs
-  NicSpec nic = {};
-  bool is_client = false;  // its messages count as requests, whatever their type
-};
 
 // Statistics of a run. The simulation never reads them.
 struct Counters {
@@ -205,52 +189,34 @@ class World {
   std::uint64_t fingerprint() const { return fingerprint_.value(); }
   std::uint64_t seed() const { return seed_; }
 
-  std::uint32_t node_count() const { return static_cast<std::uint32_t>(nodes_.size()); }
-  const std::string& name(NodeId node) const { return at(node).name; }
-  const Process& process(NodeId node) const { return *at(node).process; }
+  std::uint32_t node_count() const { return static_cast<std::uint32_t>(machines_.size()); }
+  const Machine& machine(NodeId node) const { return machines_[node.value - 1]; }
+  const std::string& name(NodeId node) const { return machine(node).name; }
+  const Process& process(NodeId node) const { return *machine(node).process; }
   // REQUIRES is_up(node).
   std::vector<NodeMetric> metrics(NodeId node) const {
-    return process(node).metrics(members_[at(node).members]);
+    return process(node).metrics(member_lists_[machine(node).member_list_index]);
   }
-  bool is_up(NodeId node) const { return at(node).up; }
-  bool is_paused(NodeId node) const { return at(node).pauses > 0; }
-  Incarnation incarnation(NodeId node) const { return at(node).incarnation; }
-  Time local_time(NodeId node) const { return local_time(at(node)); }
+  bool is_up(NodeId node) const { return machine(node).is_up(); }
+  bool is_paused(NodeId node) const { return machine(node).is_paused(); }
+  Incarnation incarnation(NodeId node) const { return machine(node).incarnation(); }
+  Time local_time(NodeId node) const { return machine(node).local_time(now()); }
   // Whether the node has unflushed records.
-  bool is_writing(NodeId node) const {
-    return at(node).up && at(node).process->journal_size() > at(node).disk.durable();
-  }
-  // Whether none of the node's facts and messages are waiting for its CPU or for a flush.
-  bool is_settled(NodeId node) const { return at(node).held.empty() && at(node).working.empty(); }
-  const Usage& usage(NodeId node) const { return at(node).usage; }
-  // The node's part of Counters::sent.
-  std::uint64_t sent(NodeId node) const { return at(node).sent; }
-  // How often the node reached each of its algorithm's goals; empty if it never reached any.
-  const std::vector<std::uint64_t>& reached(NodeId node) const { return at(node).reached; }
+  bool is_writing(NodeId node) const { return machine(node).is_writing(); }
   const Pools& pools() const { return pools_; }
   const Network& network() const { return network_; }
   const Tcp& tcp() const { return tcp_; }
-  // How long a flush of the node takes now, and at which rate its clock runs.
-  const Distribution& flush(NodeId node) const;
-  std::int64_t clock_drift(NodeId node) const { return at(node).clock.drift_ppb(); }
-  bool clock_stopped(NodeId node) const { return holds<condition::FrozenClock>(at(node)); }
-  // How many of the journal's records have gone to the disk; the steps of the others still run.
-  std::uint64_t written(NodeId node) const { return at(node).disk.written(); }
-  // How many of the journal's records are durable.
-  std::uint64_t durable(NodeId node) const { return at(node).disk.durable(); }
-  // The index, from 0, of the first record that no snapshot has replaced.
-  std::uint64_t first_record(NodeId node) const { return at(node).process->first_record(); }
   // The deadline of the timer that fire_now() would fire; nothing if none is armed.
   std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const {
     return timers_.next_deadline(node, timer);
   }
-  bool refuses_to_start(NodeId node) const { return at(node).disk.unreadable().has_value(); }
+  bool refuses_to_start(NodeId node) const { return machine(node).disk.unreadable().has_value(); }
   // Estimates of the memory in use, which are the same on every machine. The first covers messages,
   // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
   // nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
     return pools_.bytes() + network_.bytes_held() + tcp_.bytes_held() + scheduler_.size() * 64 +
-           held_.in_use() * 512 + 2 * bytes_journalled_;
+           held_steps_.in_use() * 512 + 2 * bytes_journalled_;
   }
   // The second covers the nodes, and takes time in proportion to their number.
   std::uint64_t bytes_of_nodes() const;
@@ -261,78 +227,7 @@ class World {
   // The fate of a message that has come to its node.
   enum class Arrival : std::uint8_t { handled, cut, refused, overflow, unsent };
 
-  // The effects of a step that wait for its end, or for its records and earlier ones to be durable.
-  struct Held {
-    Effects effects;
-    EventId step;
-    std::uint64_t journal_size = 0;  // the effects wait until this many records are durable
-    std::uint64_t bytes = 0;         // of the step's records
-    std::string state;
-  };
-
-  // A condition that holds.
-  struct Imposed {
-    std::uint64_t number = 0;
-    NodeCondition what;
-    Time since;
-    Stream draws;
-  };
-
-  // The part of a node that outlives its process.
-  struct Machine {
-    Disk disk;
-    Cpu cpu;
-    Nic nic;
-    Usage usage;
-    std::string name;
-    bool is_client = false;
-    bool refuses = false;             // connections, because it has power but no process
-    std::vector<Imposed> conditions;  // oldest first
-    std::int64_t own_drift_ppb = 0;
-    Time frozen_at;  // FrozenClock: what the clock shows
-    Clock clock;
-  };
-
-  // A machine, and the process that runs on it.
-  struct Node : Machine {
-    // The fields that every event touches lie together, for cache locality.
-    ClonePtr<Process> process;
-    // A bit for each kind of active condition, and the bits below. A healthy node without costs
-    // needs one test for 0.
-    std::uint32_t fault_bits = 0;
-    std::uint32_t pauses = 0;
-    Incarnation incarnation;
-    bool up = false;
-    std::uint32_t members = 0;  // index into members_
-    Stream choices;
-
-    Ring<std::uint32_t> held;            // the effects that wait for the disk, oldest first
-    std::size_t flush_steps = 0;         // those of them that the present flush covers
-    std::uint64_t flush_generation = 0;  // grows whenever a flush is rescheduled
-    std::vector<std::uint32_t> stalled;  // queue slots of flushes, in order
-
-    Ring<std::uint32_t> working;  // the effects that wait for the CPU, oldest first
-    std::uint32_t ordered = 0;    // those of them with records or facts, which later facts follow
-    std::uint64_t dispatch = 0;   // the sequence of the queued dispatch; 0 for none
-    bool is_overloaded = false;   // see cpu_overloaded
-
-    std::vector<std::uint32_t> waiting;           // queue entries popped during a pause, in order
-    HashMap<std::uint64_t, ConnectionId> askers;  // of its unanswered requests, by call_of()
-    std::vector<std::uint64_t> reached;
-    std::uint64_t sent = 0;
-    std::uint64_t crashed_by = 0;  // FullDisk: the condition that crashed the node
-    bool restarts_itself = false;
-  };
-
-  // Bits of Node::fault_bits: the node is paused; its CPU has costs; events wait for that; it
-  // has TCP.
-  static constexpr std::uint32_t paused_bit = 0x80000000u;
-  static constexpr std::uint32_t costs_bit = 0x40000000u;
-  static constexpr std::uint32_t queue_bit = 0x20000000u;
-  static constexpr std::uint32_t tcp_bit = 0x10000000u;
-
-  Node& at(NodeId node) { return nodes_[node.value - 1]; }
-  const Node& at(NodeId node) const { return nodes_[node.value - 1]; }
+  Machine& at(NodeId node) { return machines_[node.value - 1]; }
 
   // Numbers an event and folds it into the fingerprint. Effects are folded as they leave.
   [[gnu::always_inline]] inline EventId begin_event(OccurrenceKind what, NodeId node,
@@ -348,71 +243,43 @@ class World {
   // `admitted` means that the event comes from the CPU's queue.
   inline bool fire(std::uint32_t entry, std::uint64_t sequence, bool admitted);
   inline bool execute(std::uint32_t slot, bool admitted);
-  inline Arrival admit(const Node& node, const Event& event);
+  inline Arrival admit(const Machine& node, const Event& event);
   inline void deliver(const Event& event, Arrival arrival);
   bool dispatch(NodeId id, std::uint64_t sequence);
   inline void flush_completed(const Event& event);
   void start(NodeId id);
 
   // --- Conditions, world_conditions.cc ---
-  template <class C>
-  static constexpr std::uint32_t bit_of() {
-    return 1u << index_in<C, NodeCondition>;
-  }
-  template <class C>
-  static bool holds(const Node& node) {
-    return (node.fault_bits & bit_of<C>()) != 0;
-  }
-  template <class C>
-  static Imposed* newest(Node& node);
   Stream draws_of(Purpose purpose, NodeId node, std::uint64_t more) const;
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition);
   void show_command(NodeId id, std::string_view name);
-  void refresh_drift(Node& node, NodeId id);
-  void refresh_load(Node& node);
-  void refresh_stall(Node& node, NodeId id);
-  void end_condition(Node& node, NodeId id, const Imposed& imposed);
-  Time local_time(const Node& node) const {
-    return holds<condition::FrozenClock>(node) ? node.frozen_at : node.clock.local(now());
-  }
-  Duration slow_service(Node& node);
-  static Cpu::Bill bill_of(Node& node);
-  Time delayed(Node& node, Time deadline);
-  void count_double_submits();
+  void refresh_drift(Machine& node, NodeId id);
+  void end_condition(Machine& node, NodeId id, const NodeConditions::Imposed& imposed);
 
   // --- CPUs and NICs, world_resources.cc ---
   std::uint64_t size_of(PayloadRef payload) const;
   Time pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message);
   Cpu::Work work_of(const Event& event);
-  void state_early(Node& node, NodeId id, EventId step);
-  bool refuses_request(const Node& node) const;
-  bool hold_back(Node& node, NodeId id, std::uint32_t entry);
-  void queue_dispatch(Node& node, NodeId id);
-  std::optional<Cpu::Waiting> take_waiting(Node& node, NodeId id);
+  void state_early(Machine& node, NodeId id, EventId step);
+  bool hold_back(Machine& node, std::uint32_t entry);
+  void queue_dispatch(Machine& node, NodeId id);
   void set_overloaded(NodeId id, bool is_overloaded);
-  void stop_cpu(Node& node, NodeId id);
-  void charge_message(Node& node, Activity activity, PayloadRef payload, Cpu::Work work);
-  void refuse(Node& node, NodeId id, const Event& event, StepContext& context);
+  void charge_message(Machine& node, Activity activity, PayloadRef payload, Cpu::Work work);
+  void refuse(Machine& node, NodeId id, const Event& event, StepContext& context);
   void answer_intercepted(const Event& event);
-  bool occupy(Node& node, NodeId id, EventId step);
-  EventId resume_step(Node& node, NodeId id);
+  bool occupy(Machine& node, NodeId id, EventId step);
+  EventId resume_step(Machine& node, NodeId id);
 
   // --- Disks, world_disks.cc ---
-  Disk::Journal journal_of(Node& node) {
+  Disk::Journal journal_of(Machine& node) {
     return {*node.process, counters_.node_faults, bytes_journalled_};
   }
-  const Distribution* flush_law(Node& node, NodeId id);
-  void flush_next(Node& node, NodeId id);
-  void queue_flush(const Node& node, NodeId id, Time due, bool first = false);
-  void reschedule_flush(Node& node, NodeId id);
-  bool refuses_write(Node& node);
-  void report_write_error(Node& node, NodeId id, EventId step);
-  bool write_fails(Node& node, NodeId id, EventId step);
-  void exit_process(Node& node, NodeId id);
-  void restart_later(Node& node, NodeId id, Duration down);
-  void state_survivors(Node& node, NodeId id);
-  std::string lose_power(Node& node, NodeId id);
-  bool recover(Node& node, NodeId id);
+  void report_write_error(Machine& node, NodeId id, EventId step);
+  bool write_fails(Machine& node, NodeId id, EventId step);
+  void exit_process(Machine& node, NodeId id);
+  void state_survivors(Machine& node, NodeId id);
+  std::string lose_power(Machine& node, NodeId id);
+  bool recover(Machine& node, NodeId id);
   void damaged(NodeId id, std::uint64_t record, std::string_view how);
 
   // --- Connections, world_tcp.cc ---
@@ -424,12 +291,12 @@ class World {
   void close_connections();
   void end_connections(NodeId id, bool has_event);
 
-  inline StepContext begin_step(Node& node, NodeId id, EventId event);
-  inline void finish_step(Node& node, NodeId id, EventId step);
-  inline void write_ahead(Node& node, NodeId id, EventId step);
-  void write(Node& node, NodeId id, EventId step);
+  inline StepContext begin_step(Machine& node, NodeId id, EventId event);
+  inline void finish_step(Machine& node, NodeId id, EventId step);
+  inline void write_ahead(Machine& node, NodeId id, EventId step);
+  void write(Machine& node, NodeId id, EventId step);
   void release_ahead(NodeId id, EventId step);
-  Held& hold(Node& node, EventId step);
+  HeldStep& hold(Machine& node, EventId step);
   void release(NodeId id, const Effects& effects, EventId step, std::string_view state_after);
   void state(NodeId id, const Effects& effects, std::size_t facts, EventId step,
              std::string_view state_after);
@@ -442,11 +309,10 @@ class World {
             EventId cause);
   // The request that a payload is or answers; an empty id for any other payload.
   RequestId request_of(PayloadRef payload);
-  void discard(const Effects& effects);
+  void discard(const Effects& effects) { discard_messages(effects, pools_); }
   ConnectionError error_about(PayloadRef payload);
   void refuse_datagram(NodeId sender, NodeId killed, PayloadRef payload);
   void announce_kill(NodeId killed);
-  void discard_all(Ring<std::uint32_t>& held);
   void change_links(bool begins, const LinkSet& links, const LinkCondition* condition = nullptr);
   void change_cut(bool begins, const LinkSet& links);
   void show_severed();
@@ -457,9 +323,8 @@ class World {
   Occurrence occurrence(OccurrenceKind what, NodeId node, EventId cause) const;
   void show(const Occurrence& occurrence) { watcher_.observer->see(occurrence, *this); }
   void show_log(NodeId id, EventId step);
-  static void count_goals(Node& node, std::uint64_t reached);
-  inline void capture_state(const Node& node);
-  void serialise_state(const Node& node);
+  inline void capture_state(const Machine& node);
+  void serialise_state(const Machine& node);
 
   std::uint64_t seed_;
   Scheduler scheduler_;
@@ -467,8 +332,8 @@ class World {
   NodeId last_node_;
   std::uint64_t next_message_ = 1;
   std::uint64_t next_condition_ = 1;
-  std::vector<Node> nodes_;
-  std::vector<std::vector<NodeId>> members_{{}};  // lists that nodes share; the first is empty
+  std::vector<Machine> machines_;
+  std::vector<std::vector<NodeId>> member_lists_{{}};  // lists that nodes share; the first is empty
   Timers timers_;
   ProxyCalls proxy_calls_;
   Network network_;
@@ -477,7 +342,7 @@ class World {
   LinkSet severed_;  // by cuts between routers, as observers have last seen it
   MessageOverrides message_fates_;
   Pools pools_;
-  Slab<Held> held_;
+  HeldSteps held_steps_;
   Effects effects_;  // of the current step
   Fingerprint fingerprint_;
   Counters counters_;

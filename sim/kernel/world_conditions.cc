@@ -38,15 +38,6 @@ bool has_no_event(const NodeCondition& what) {
 
 }  // namespace
 
-template <class C>
-World::Imposed* World::newest(Node& node) {
-  if (!holds<C>(node)) return nullptr;
-  const auto found =
-      std::find_if(node.conditions.rbegin(), node.conditions.rend(),
-                   [](const Imposed& each) { return std::holds_alternative<C>(each.what); });
-  return &*found;
-}
-
 // A stream keyed by time, node and purpose. A replay gets the same stream, regardless of faults at
 // other times and nodes.
 Stream World::draws_of(Purpose purpose, NodeId node, std::uint64_t more) const {
@@ -56,68 +47,59 @@ Stream World::draws_of(Purpose purpose, NodeId node, std::uint64_t more) const {
 
 ConditionId World::impose(NodeId id, NodeCondition what) {
   if (changes_nothing(what)) return {};
-  Node& node = at(id);
+  Machine& node = at(id);
   const std::size_t kind = what.index();
-  const auto rank = std::count_if(
-      node.conditions.begin(), node.conditions.end(),
-      [&](const Imposed& each) { return each.what.index() == kind && each.since == now(); });
+  const auto rank =
+      std::ranges::count_if(node.conditions.all(), [&](const NodeConditions::Imposed& each) {
+        return each.what.index() == kind && each.since == now();
+      });
   const Stream draws =
       draws_of(Purpose::condition, id, (static_cast<std::uint64_t>(rank) << 8) + kind);
-  node.conditions.push_back({next_condition_++, std::move(what), now(), draws});
-  const Imposed& imposed = node.conditions.back();
+  if (std::holds_alternative<condition::FrozenClock>(what)) node.freeze_clock(now());
+  const NodeConditions::Imposed& imposed =
+      node.conditions.add({next_condition_++, std::move(what), now(), draws});
   const ConditionId number{id, imposed.number};
-  if (std::holds_alternative<condition::FrozenClock>(imposed.what) &&
-      !holds<condition::FrozenClock>(node)) {
-    node.frozen_at = node.clock.local(now());
-  }
-  node.fault_bits |= std::uint32_t{1} << kind;
   show_condition(OccurrenceKind::imposed, id, imposed.what);
   refresh_drift(node, id);
-  refresh_load(node);
-  if (std::holds_alternative<condition::StalledThread>(imposed.what)) refresh_stall(node, id);
+  node.process->set_load(node.conditions.load());
+  if (std::holds_alternative<condition::StalledThread>(imposed.what)) {
+    if (const auto timer = node.process->stall_thread(node.conditions.thread_stall()))
+      timers_.expire_now(id, *timer, scheduler_);
+  }
   return number;
 }
 
 void World::lift(ConditionId condition) {
   if (!condition) return;
-  Node& node = at(condition.node);
-  const auto found =
-      std::find_if(node.conditions.begin(), node.conditions.end(),
-                   [&](const Imposed& each) { return each.number == condition.number; });
-  SIM_ASSERT(found != node.conditions.end(), "a condition is lifted once");
-  const Imposed imposed = std::move(*found);
-  node.conditions.erase(found);
-  const std::size_t kind = imposed.what.index();
-  const bool another = std::any_of(node.conditions.begin(), node.conditions.end(),
-                                   [&](const Imposed& each) { return each.what.index() == kind; });
-  if (!another) node.fault_bits &= ~(std::uint32_t{1} << kind);
+  Machine& node = at(condition.node);
+  const NodeConditions::Imposed imposed = node.conditions.remove(condition.number);
   show_condition(OccurrenceKind::lifted, condition.node, imposed.what);
   refresh_drift(node, condition.node);
-  refresh_load(node);
+  node.process->set_load(node.conditions.load());
   end_condition(node, condition.node, imposed);
 }
 
-void World::end_condition(Node& node, NodeId id, const Imposed& imposed) {
-  if (std::holds_alternative<condition::Stall>(imposed.what) && !holds<condition::Stall>(node)) {
-    std::vector<std::uint32_t> stalled;
-    stalled.swap(node.stalled);
-    for (const std::uint32_t slot : stalled) scheduler_.push_ahead(now(), slot);
+void World::end_condition(Machine& node, NodeId id, const NodeConditions::Imposed& imposed) {
+  if (std::holds_alternative<condition::Stall>(imposed.what) &&
+      !node.conditions.holds<condition::Stall>()) {
+    node.requeue_stalled_flushes(scheduler_);
   } else if (std::holds_alternative<condition::LyingFlush>(imposed.what) &&
-             !holds<condition::LyingFlush>(node)) {
+             !node.conditions.holds<condition::LyingFlush>()) {
     node.disk.end_lie();
   } else if (std::holds_alternative<condition::SlowFlush>(imposed.what)) {
-    reschedule_flush(node, id);
+    node.reschedule_flush(held_steps_, scheduler_, counters_.node_faults);
   } else if (std::holds_alternative<condition::StalledThread>(imposed.what)) {
-    refresh_stall(node, id);
+    if (const auto timer = node.process->stall_thread(node.conditions.thread_stall()))
+      timers_.expire_now(id, *timer, scheduler_);
   } else if (std::holds_alternative<condition::SlowSteps>(imposed.what)) {
-    if (holds<condition::SlowSteps>(node)) return;
+    if (node.conditions.holds<condition::SlowSteps>()) return;
     node.cpu.end_service();
     queue_dispatch(node, id);
   } else if (const auto* frozen = std::get_if<condition::FrozenClock>(&imposed.what)) {
-    if (!holds<condition::FrozenClock>(node) && !frozen->catches_up) {
-      jump_clock(id, node.frozen_at - node.clock.local(now()));
+    if (!node.has_frozen_clock() && !frozen->catches_up) {
+      jump_clock(id, node.frozen_reading() - node.clock.local(now()));
     }
-  } else if (node.crashed_by == imposed.number) {
+  } else if (node.awaits_lifting_of(imposed.number)) {
     restart(id);
   }
 }
@@ -143,134 +125,45 @@ void World::show_command(NodeId id, std::string_view name) {
   }
 }
 
-void World::refresh_drift(Node& node, NodeId id) {
-  const Imposed* drift = newest<condition::Drift>(node);
-  const std::int64_t ppb =
-      drift == nullptr ? node.own_drift_ppb : std::get<condition::Drift>(drift->what).ppb;
+void World::refresh_drift(Machine& node, NodeId id) {
+  const std::int64_t ppb = node.target_drift_ppb();
   if (ppb == node.clock.drift_ppb()) return;
   const EventId event = begin_event(OccurrenceKind::clock_set, id, static_cast<std::uint64_t>(ppb));
   node.clock.set_drift(now(), ppb);
   if (watched(OccurrenceKind::clock_set)) show(occurrence(OccurrenceKind::clock_set, id, event));
 }
 
-void World::refresh_load(Node& node) {
-  Load load;
-  if (const Imposed* pace = newest<condition::RateMultiplier>(node)) {
-    load.pace = std::get<condition::RateMultiplier>(pace->what).factor;
-  }
-  if (const Imposed* twice = newest<condition::DoubleSubmit>(node)) {
-    load.twice = std::get<condition::DoubleSubmit>(twice->what).share;
-    load.elsewhere = std::get<condition::DoubleSubmit>(twice->what).elsewhere;
-  }
-  node.process->set_load(load);
-}
-
-// The time names the stall, so that removing another fault leaves the program's events as they are.
-void World::refresh_stall(Node& node, NodeId id) {
-  ThreadStall stall;
-  if (const Imposed* held = newest<condition::StalledThread>(node)) {
-    stall = {static_cast<std::uint64_t>(held->since.ns) + 1,
-             std::get<condition::StalledThread>(held->what).call};
-  }
-  if (const auto timer = node.process->stall_thread(stall))
-    timers_.expire_now(id, *timer, scheduler_);
-}
-
-const Distribution& World::flush(NodeId id) const {
-  const Node& node = at(id);
-  if (!holds<condition::SlowFlush>(node)) return node.disk.spec().flush;
-  const auto found = std::find_if(
-      node.conditions.rbegin(), node.conditions.rend(),
-      [](const Imposed& each) { return std::holds_alternative<condition::SlowFlush>(each.what); });
-  return std::get<condition::SlowFlush>(found->what).flush;
-}
-
-// --- Slow nodes ----------------------------------------------------------------------------------
-
-Duration World::slow_service(Node& node) {
-  Imposed* slow = newest<condition::SlowSteps>(node);
-  if (slow == nullptr) return {};
-  const condition::SlowSteps& steps = std::get<condition::SlowSteps>(slow->what);
-  const Duration service = steps.service.at(slow->draws.next());
-  const bool costs_more = node.cpu.has_costs() && steps.factor != Ratio{1, 1};
-  counters_.node_faults.steps_slowed += service > Duration{} || costs_more;
-  return service;
-}
-
-Cpu::Bill World::bill_of(Node& node) {
-  const Imposed* slow = newest<condition::SlowSteps>(node);
-  return {node.usage.cpu, slow == nullptr
-                              ? std::nullopt
-                              : std::optional(std::get<condition::SlowSteps>(slow->what).factor)};
-}
-
-Time World::delayed(Node& node, Time deadline) {
-  Imposed* const timers = newest<condition::LateTimers>(node);
-  const Distribution& late = std::get<condition::LateTimers>(timers->what).late;
-  const Duration delay = late.at(timers->draws.next());
-  counters_.node_faults.timers_late += delay > Duration{};
-  return saturating_add(deadline, delay);
-}
-
-// A request that is sent twice is one payload with two references.
-void World::count_double_submits() {
-  for (std::size_t i = 1; i < effects_.sends.size(); ++i) {
-    const PayloadRef a = effects_.sends[i - 1].payload;
-    const PayloadRef b = effects_.sends[i].payload;
-    const bool same = a.type == b.type && a.slot == b.slot;
-    counters_.node_faults.submitted_twice += same && a.type == Pools::request_type;
-  }
-}
-
-// --- Disks ---------------------------------------------------------------------------------------
-
-// For a process that handles write errors: whether a condition makes the current write fail.
-bool World::refuses_write(Node& node) {
-  bool refuses = holds<condition::FullDisk>(node);
-  for (Imposed& each : node.conditions) {
-    auto* const error = std::get_if<condition::CrashOnWrite>(&each.what);
-    if (error != nullptr && !error->keep && error->nth > 0 && --error->nth == 0) refuses = true;
-  }
-  counters_.node_faults.writes_failed += refuses;
-  return refuses;
-}
-
 // Crashes the node if a condition makes the current step's write fail. Returns whether it did.
-bool World::write_fails(Node& node, NodeId id, EventId step) {
-  if (holds<condition::FullDisk>(node)) {
+bool World::write_fails(Machine& node, NodeId id, EventId step) {
+  if (node.conditions.holds<condition::FullDisk>()) {
     ++counters_.node_faults.writes_failed;
-    const std::uint64_t number = newest<condition::FullDisk>(node)->number;
+    const std::uint64_t number = node.conditions.newest<condition::FullDisk>()->number;
     hold(node, step);
     crash(id);
-    node.crashed_by = number;
+    node.restart_when_lifted(number);
     return true;
   }
-  if (!holds<condition::CrashOnWrite>(node)) return false;
-  for (Imposed& each : node.conditions) {
-    auto* const crash = std::get_if<condition::CrashOnWrite>(&each.what);
-    if (crash == nullptr || (!crash->keep && node.process->handles_write_errors())) continue;
-    if (crash->nth == 0 || --crash->nth > 0) continue;
-    std::uint64_t kept = node.disk.durable();
-    if (crash->keep) {
-      const std::uint64_t before = node.disk.written() - effects_.records;
-      kept = before + std::min(effects_.records, *crash->keep);
-      ++counters_.node_faults.crashes_on_write;
-    } else {
-      ++counters_.node_faults.writes_failed;
-    }
-    const std::optional<Duration> down = crash->down;
-    hold(node, step);
-    node.disk.keep(kept);
-    World::crash(id);
-    if (down) restart_later(node, id, *down);
-    return true;
+  const std::optional<condition::CrashOnWrite> fault =
+      node.conditions.crash_at_write(*node.process);
+  if (!fault) return false;
+  std::uint64_t kept = node.disk.durable();
+  if (fault->keep) {
+    const std::uint64_t before = node.disk.written() - effects_.records;
+    kept = before + std::min(effects_.records, *fault->keep);
+    ++counters_.node_faults.crashes_on_write;
+  } else {
+    ++counters_.node_faults.writes_failed;
   }
-  return false;
+  hold(node, step);
+  node.disk.keep(kept);
+  crash(id);
+  if (fault->down) node.restart_after(*fault->down, last_event(), scheduler_);
+  return true;
 }
 
 std::vector<ActiveCondition> World::conditions(NodeId id) const {
   std::vector<ActiveCondition> all;
-  for (const Imposed& each : at(id).conditions) {
+  for (const NodeConditions::Imposed& each : machine(id).conditions.all()) {
     all.push_back({{id, each.number}, name_of_kind(each.what), each.what, each.since});
   }
   return all;

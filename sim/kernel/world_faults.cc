@@ -28,7 +28,7 @@ void World::refuse_datagram(NodeId sender, NodeId killed, PayloadRef payload) {
 void World::announce_kill(NodeId killed) {
   Effects messages;
   for (NodeId id{1}; id.value <= node_count(); ++id.value) {
-    if (!at(id).up || !at(id).process->handles_connection_errors() || tcp_.joins(id, killed))
+    if (!at(id).is_up() || !at(id).process->handles_connection_errors() || tcp_.joins(id, killed))
       continue;
     append(messages.sends, id, pools_.put({ConnectionFailure::reset, killed, {}, {}}));
   }
@@ -36,11 +36,10 @@ void World::announce_kill(NodeId killed) {
 }
 
 void World::crash(NodeId id, CrashStyle style) {
-  Node& node = at(id);
-  node.restarts_itself = false;
-  node.crashed_by = 0;
-  if (!node.up) {
-    if (node.refuses && !style.refuses) show_command(id, "power_loss");
+  Machine& node = at(id);
+  node.cancel_restart();
+  if (!node.is_up()) {
+    if (node.refuses_connections() && !style.refuses) show_command(id, "power_loss");
     const std::string undone = style.refuses ? "" : lose_power(node, id);
     if (!undone.empty()) damaged(id, node.disk.durable(), undone);
     return end_connections(id, /*has_event=*/false);
@@ -50,17 +49,15 @@ void World::crash(NodeId id, CrashStyle style) {
   const EventId event = begin_event(OccurrenceKind::crashed, id, lost);
   ++counters_.crashes;
   counters_.records_lost += lost;
-  node.up = false;
-  node.refuses = style.refuses;
-  node.pauses = 0;
-  node.fault_bits &= ~paused_bit;
-  stop_cpu(node, id);
+  node.stop(style);
+  set_overloaded(id, false);
+  node.stop_cpu(now(), held_steps_, pools_);
   node.disk.stop(journal_of(node));
   state_survivors(node, id);
   const std::string undone = style.refuses ? "" : lose_power(node, id);
   timers_.disarm_all(id);
   proxy_calls_.close_all(id);
-  discard_all(node.held);
+  node.discard_unflushed(held_steps_, pools_);
   if (watched(OccurrenceKind::crashed)) {
     Occurrence seen = occurrence(OccurrenceKind::crashed, id, event);
     seen.records = lost;
@@ -70,14 +67,7 @@ void World::crash(NodeId id, CrashStyle style) {
   }
   if (style.refuses) announce_kill(id);
   end_connections(id, /*has_event=*/true);
-  // Events that waited for a pause, the CPU or a stalled disk now find the node down.
-  std::vector<std::uint32_t> waiting;
-  waiting.swap(node.waiting);
-  waiting.insert(waiting.end(), node.stalled.begin(), node.stalled.end());
-  node.stalled.clear();
-  for (const std::uint32_t entry : waiting) {
-    if (!Scheduler::is_timer(entry)) scheduler_.push(now(), entry);
-  }
+  node.requeue_after_crash(scheduler_);
 }
 
 void World::show_log(NodeId id, EventId step) {
@@ -92,36 +82,12 @@ void World::show_log(NodeId id, EventId step) {
 }
 
 // Ends a step that has called Step::restart().
-void World::exit_process(Node& node, NodeId id) {
+void World::exit_process(Machine& node, NodeId id) {
   const Duration down = std::max(*effects_.restart_after, Duration{});
   discard(effects_);
   node.disk.abandon(effects_);
   crash(id, {.refuses = true});
-  restart_later(node, id, down);
-}
-
-void World::restart_later(Node& node, NodeId id, Duration down) {
-  node.restarts_itself = true;
-  scheduler_.schedule(
-      saturating_add(now(), down),
-      {.kind = Kind::restart, .node = id, .incarnation = node.incarnation, .cause = last_event()});
-}
-
-void World::discard(const Effects& effects) {
-  for (const auto* sends : {&effects.sends, &effects.ahead}) {
-    for (const Outgoing& outgoing : *sends) {
-      pools_[outgoing.payload].release(outgoing.payload.slot);
-    }
-  }
-}
-
-void World::discard_all(Ring<std::uint32_t>& held) {
-  for (; !held.empty(); held.pop()) {
-    Effects& effects = held_[held.front()].effects;
-    discard(effects);
-    effects.clear();
-    held_.release(held.front());
-  }
+  node.restart_after(down, last_event(), scheduler_);
 }
 
 void World::administer(NodeId id, const Command& command) {
@@ -140,43 +106,31 @@ void World::administer(NodeId id, const Command& command) {
 }
 
 void World::restart(NodeId id) {
-  Node& node = at(id);
-  if (node.up || !recover(node, id)) return;
+  Machine& node = at(id);
+  if (node.is_up() || !recover(node, id)) return;
   ++counters_.restarts;
   start(id);
 }
 
 void World::pause(NodeId id) {
-  Node& node = at(id);
-  if (!node.up) return;
-  const EventId event = begin_event(OccurrenceKind::paused, id, node.pauses);
-  ++node.pauses;
+  Machine& node = at(id);
+  if (!node.is_up()) return;
+  const EventId event = begin_event(OccurrenceKind::paused, id, node.pause_depth());
+  node.pause();
   ++counters_.node_faults.pauses;
-  node.fault_bits |= paused_bit;
   if (watched(OccurrenceKind::paused)) show(occurrence(OccurrenceKind::paused, id, event));
 }
 
 void World::resume(NodeId id) {
-  Node& node = at(id);
-  if (node.pauses == 0) return;
-  SIM_ASSERT(node.up, "a crash ends every pause");
-  SIM_ASSERT((node.fault_bits & paused_bit) != 0, "the fault bits show a pause");
-  const EventId event = begin_event(OccurrenceKind::resumed, id, node.pauses);
-  --node.pauses;
+  Machine& node = at(id);
+  if (!node.is_paused()) return;
+  const EventId event = begin_event(OccurrenceKind::resumed, id, node.pause_depth());
+  node.resume();
   if (watched(OccurrenceKind::resumed)) show(occurrence(OccurrenceKind::resumed, id, event));
-  if (node.pauses > 0) return;
-  node.fault_bits &= ~paused_bit;
-  if (!node.waiting.empty()) node.process->thaw();
+  if (node.is_paused()) return;
+  if (node.has_deferred()) node.process->thaw();
   queue_dispatch(node, id);
-  std::vector<std::uint32_t> waiting;
-  waiting.swap(node.waiting);
-  for (const std::uint32_t entry : waiting) {
-    if (Scheduler::is_timer(entry)) {
-      timers_.requeue(entry, scheduler_);
-    } else {
-      scheduler_.push_ahead(now(), entry);
-    }
-  }
+  node.requeue_deferred(scheduler_, timers_);
 }
 
 void World::change_links(bool begins, const LinkSet& links, const LinkCondition* condition) {
@@ -256,7 +210,7 @@ void World::heal_all(const LinkSet& links) {
 }
 
 void World::heal_all(NodeId id) {
-  while (!at(id).conditions.empty()) lift(ConditionId{id, at(id).conditions.back().number});
+  while (!at(id).conditions.empty()) lift(ConditionId{id, at(id).conditions.all().back().number});
 }
 
 void World::count_conditions(std::uint16_t acted) {
@@ -298,7 +252,7 @@ void World::jump_clock(NodeId id, Duration step) {
 bool World::fire_now(NodeId id, std::uint32_t kind) {
   SIM_ASSERT(kind < at(id).process->timer_count(), "a timer that is fired early exists");
   if (!timers_.next_deadline(id, kind)) return false;
-  SIM_ASSERT(at(id).up, "a node that is down has no armed timer");
+  SIM_ASSERT(at(id).is_up(), "a node that is down has no armed timer");
   show_command(id, "fire_timer");
   ++counters_.node_faults.timers_forced;
   timers_.expire_now(id, kind, scheduler_);

@@ -18,13 +18,13 @@ std::uint64_t World::size_of(PayloadRef payload) const {
   const Answer& answer = static_cast<const Pool<Answer>&>(pool)[payload.slot];
   const NodeId client = answer.request.client;
   const bool has_value = answer.response.outcome == Outcome::ok && client &&
-                         at(client).process->awaits_value(answer.request);
+                         machine(client).process->awaits_value(answer.request);
   return bytes + (has_value ? pools_.value_size : 0);
 }
 
 // Returns when the last byte of the message has left.
 Time World::pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message) {
-  Node& node = at(from);
+  Machine& node = at(from);
   if (!node.nic.has_limit() || outgoing.to == from) return now();
   const Duration time = node.nic.time_of(size_of(outgoing.payload));
   const std::string_view name = pools_[outgoing.payload].message_name(outgoing.payload.slot);
@@ -41,103 +41,66 @@ Cpu::Work World::work_of(const Event& event) {
   return reads ? Cpu::Work::read_request : Cpu::Work::request;
 }
 
-bool World::refuses_request(const Node& node) const {
-  return !node.cpu.has_room(Cpu::Work::request) || node.nic.is_backlogged(now()) ||
-         node.process->is_overloaded(node.cpu.waiting_requests());
-}
-
 // Whether a timer or a message has to wait: its node is paused, or is busy with earlier ones.
-bool World::hold_back(Node& node, NodeId id, std::uint32_t entry) {
-  if (node.pauses > 0) {
-    node.waiting.push_back(entry);
+bool World::hold_back(Machine& node, std::uint32_t entry) {
+  if (node.is_paused()) {
+    node.defer(entry);
     return true;
   }
-  const bool is_idle = !node.cpu.has_waiting() && !holds<condition::SlowSteps>(node) &&
-                       node.cpu.has_free_core(now());
-  if (is_idle || !node.up) return false;
+  if (node.can_begin_step(now()) || !node.is_up()) return false;
   if (Scheduler::is_timer(entry)) {
-    node.cpu.enqueue({Cpu::Work::timer, entry, timers_.of_entry(entry).sequence, now()});
+    node.wait_for_core({Cpu::Work::timer, entry, timers_.of_entry(entry).sequence, now()},
+                       scheduler_);
   } else {
-    node.cpu.enqueue({work_of(scheduler_.event(entry)), entry, 0, now()});
+    node.wait_for_core({work_of(scheduler_.event(entry)), entry, 0, now()}, scheduler_);
   }
-  node.fault_bits |= queue_bit;
-  if (node.dispatch == 0) queue_dispatch(node, id);
   return true;
 }
 
-// Looks at the head of the queue again as soon as it can run, and before other events of that
-// instant.
-void World::queue_dispatch(Node& node, NodeId id) {
-  if (!node.cpu.has_waiting()) {
-    node.fault_bits &= ~queue_bit;
-    return set_overloaded(id, false);
-  }
-  node.dispatch =
-      scheduler_.push_ahead(node.cpu.next_start(now()), id.value | Scheduler::dispatch_bit);
-}
-
-// Takes the head of the queue if it can run now. Otherwise arranges to be called again.
-std::optional<Cpu::Waiting> World::take_waiting(Node& node, NodeId id) {
-  const auto is_stale = [&](const Cpu::Waiting& waiting) {
-    return timers_.is_stale(waiting.entry, waiting.sequence);
-  };
-  const std::optional<Cpu::Waiting> head =
-      node.cpu.take(now(), is_stale, [&] { return slow_service(node); });
-  if (!head) queue_dispatch(node, id);
-  if (head && node.cpu.backlog_of(*head, now()) >= overload_wait) set_overloaded(id, true);
-  return head;
+void World::queue_dispatch(Machine& node, NodeId id) {
+  if (!node.queue_dispatch(scheduler_)) set_overloaded(id, false);
 }
 
 void World::set_overloaded(NodeId id, bool is_overloaded) {
   const OccurrenceKind what = is_overloaded ? OccurrenceKind::imposed : OccurrenceKind::lifted;
-  if (std::exchange(at(id).is_overloaded, is_overloaded) == is_overloaded || !watched(what)) return;
+  if (!at(id).set_overloaded(is_overloaded) || !watched(what)) return;
   Occurrence seen = occurrence(what, id, {});
   seen.sentence = cpu_overloaded;
   seen.target = FaultTarget::cpu;
   show(seen);
 }
 
-// The steps in progress are lost, with their records. Waiting messages find the node down.
-void World::stop_cpu(Node& node, NodeId id) {
-  set_overloaded(id, false);
-  node.cpu.clear(now(), node.waiting);
-  discard_all(node.working);
-  node.dispatch = node.ordered = 0;
-  node.fault_bits &= ~queue_bit;
-}
-
 // --- Costs ---------------------------------------------------------------------------------------
 
-void World::charge_message(Node& node, Activity activity, PayloadRef payload, Cpu::Work work) {
-  node.cpu.charge_message(bill_of(node), activity, work, pools_[payload].message_name(payload.slot),
-                          size_of(payload));
+void World::charge_message(Machine& node, Activity activity, PayloadRef payload, Cpu::Work work) {
+  node.cpu.charge_message(node.cpu_bill(), activity, work,
+                          pools_[payload].message_name(payload.slot), size_of(payload));
 }
 
-void World::refuse(Node& node, NodeId id, const Event& event, StepContext& context) {
+void World::refuse(Machine& node, NodeId id, const Event& event, StepContext& context) {
   node.process->refuse(event.payload, context);
   handler_watch_.leave();
   pools_[event.payload].release(event.payload.slot);
   ++node.usage.refused;
   ++counters_.refused;
   release_ahead(id, last_event());
-  if (node.cpu.has_costs()) node.cpu.pay_refusal(bill_of(node), now());
+  if (node.cpu.has_costs()) node.cpu.pay_refusal(node.cpu_bill(), now());
 }
 
 // A fact says what the handler has seen and done, and checks compare its time with the clocks that
 // the handler read. So facts wait only for records, as they do without a CPU.
-void World::state_early(Node& node, NodeId id, EventId step) {
+void World::state_early(Machine& node, NodeId id, EventId step) {
   Effects early;
   std::swap(early.facts, effects_.facts_ahead);
   release(id, early, step, state_);
-  if (effects_.records == 0 && node.held.empty() && node.ordered == 0) {
+  if (effects_.records == 0 && !node.must_hold_facts()) {
     state(id, effects_, effects_.facts.size(), step, state_);
     effects_.facts.clear();
   }
-  node.ordered += effects_.records > 0 || !effects_.facts.empty();
 }
 
 // Charges the current step, and holds its effects until it ends. Returns false if it ends now.
-bool World::occupy(Node& node, NodeId id, EventId step) {
+bool World::occupy(Machine& node, NodeId id, EventId step) {
   for (const auto* sends : {&effects_.ahead, &effects_.sends}) {
     for (const Outgoing& outgoing : *sends) {
       const bool replies = outgoing.payload.type == Pools::answer_type;
@@ -147,38 +110,22 @@ bool World::occupy(Node& node, NodeId id, EventId step) {
     }
   }
   for (const auto* facts : {&effects_.facts_ahead, &effects_.facts}) {
-    if (!facts->empty()) node.cpu.charge_commands(bill_of(node), *facts);
+    if (!facts->empty()) node.cpu.charge_commands(node.cpu_bill(), *facts);
   }
   const Time end = node.cpu.end_step(now());
-  if (end == now() && node.working.empty()) return false;
+  if (end == now() && !node.has_running_steps()) return false;
   if (watcher_.states) {
     state_.clear();
     serialise_state(node);
   }
   state_early(node, id, step);
-  const std::uint32_t slot = held_.acquire();
-  Held& held = held_[slot];
-  held.effects.swap_pending(effects_);
-  held.step = step;
-  held.state = state_;
-  node.working.push(slot);
-  scheduler_.schedule(
-      end, {.kind = Kind::finished, .node = id, .incarnation = node.incarnation, .cause = step});
+  node.hold_until(end, step, effects_, held_steps_, scheduler_).state = state_;
   return true;
 }
 
 // Steps end in order, so this is the oldest. Its effects become those of the current step again.
-EventId World::resume_step(Node& node, NodeId id) {
-  SIM_ASSERT(!node.working.empty(), "a step ends once");
-  const std::uint32_t slot = node.working.front();
-  node.working.pop();
-  Held& held = held_[slot];
-  const EventId step = held.step;
-  effects_.clear();
-  held.effects.swap_pending(effects_);
-  node.ordered -= effects_.records > 0 || !effects_.facts.empty();
-  state_ = held.state;
-  held_.release(slot);
+EventId World::resume_step(Machine& node, NodeId id) {
+  const EventId step = node.finish_oldest(effects_, state_, held_steps_);
   begin_event(OccurrenceKind::finished, id, step.value);
   if (watched(OccurrenceKind::finished)) {
     Occurrence seen = occurrence(OccurrenceKind::finished, id, step);

@@ -13,10 +13,10 @@ class World::TcpHost final : public Tcp::Host {
   bool has_event() const { return has_event_; }
   Time now() const override { return w_.now(); }
   Tcp::Machine machine(NodeId id) const override {
-    const Node& node = w_.at(id);
-    return node.up        ? Tcp::Machine::listening
-           : node.refuses ? Tcp::Machine::refusing
-                          : Tcp::Machine::off;
+    const Machine& node = w_.at(id);
+    return node.is_up()                 ? Tcp::Machine::listening
+           : node.refuses_connections() ? Tcp::Machine::refusing
+                                        : Tcp::Machine::off;
   }
 
   Tcp::Passage carry(Tcp::Path path, Tcp::Write* write) override {
@@ -50,7 +50,7 @@ class World::TcpHost final : public Tcp::Host {
     }
     if (is_late) show(OccurrenceKind::held_up, path, write.message);
     if (outgoing.payload.type == Pools::request_type)
-      w_.at(path.to).askers[w_.call_of(path.from, outgoing.payload)] = path.connection;
+      w_.at(path.to).reply_connections[w_.call_of(path.from, outgoing.payload)] = path.connection;
     hand_over(path.from, outgoing, write.message, write.cause);
   }
 
@@ -77,7 +77,7 @@ class World::TcpHost final : public Tcp::Host {
     const Outgoing outgoing{path.from, payload, path.connection};
     const std::uint64_t message = w_.next_message_++;
     ++w_.counters_.sent;
-    ++w_.at(path.from).sent;
+    ++w_.at(path.from).messages_sent;
     if (w_.watched(OccurrenceKind::sent))
       w_.show_sent(path.from, outgoing, message, {1, {}, 0, {now()}, 0}, w_.last_event(), {});
     hand_over(path.from, outgoing, message, w_.last_event());
@@ -136,8 +136,9 @@ void World::write_to_tcp(NodeId from, Outgoing outgoing, std::uint64_t message, 
   const bool is_answer = outgoing.payload.type == Pools::answer_type;
   Tcp::Path path{outgoing.connection, from, outgoing.to};
   if (is_answer)
-    path.connection =
-        at(from).askers.take(call_of(path.to, outgoing.payload)).value_or(ConnectionId{});
+    path.connection = at(from)
+                          .reply_connections.take(call_of(path.to, outgoing.payload))
+                          .value_or(ConnectionId{});
   TcpHost host(*this);
   const Tcp::Write write{outgoing.payload, message, last_event(), now()};
   const std::optional<Time> due = is_answer && !path.connection
@@ -173,9 +174,9 @@ void World::close_connections() {
 
 void World::end_connections(NodeId id, bool has_event) {
   if (!tcp_.is_used()) return;
-  at(id).askers = {};
+  at(id).reply_connections = {};
   TcpHost host(*this, has_event);
-  at(id).refuses ? tcp_.kill(host, id) : tcp_.lose_power(host, id);
+  at(id).refuses_connections() ? tcp_.kill(host, id) : tcp_.lose_power(host, id);
 }
 
 void World::reset_connections(const LinkSet& links, bool all) {

@@ -73,7 +73,7 @@ class TermsCheck final : public RunCheck {
     if (!leads || !term) return;
     if (node.latest.place.incarnation != here.incarnation)
       node = {node.group, node.field, {{}, here}};
-    const Sighting now{*term, here, run_.world.written(here.node)};
+    const Sighting now{*term, here, run_.world.machine(here.node).disk.written()};
     if (now.term < node.latest.term) {
       accuse(rising_terms,
              Sentence("the state of {} went back from {} to {} at {}, without a restart", here.node,
@@ -87,7 +87,7 @@ class TermsCheck final : public RunCheck {
     node.leads = *leads;
     // Until the flush, a crash would undo the election before anybody has heard of it.
     if (node.unflushed_election &&
-        run_.world.durable(here.node) >= node.unflushed_election->written)
+        run_.world.machine(here.node).disk.durable() >= node.unflushed_election->written)
       check_election(node, *std::exchange(node.unflushed_election, {}));
   }
 

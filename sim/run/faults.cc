@@ -28,7 +28,7 @@ std::optional<Time> last_arrival(const Occurrence& seen, const World& world) {
 // Whether the checks must learn of a change to the node's clock: it boots with a drift, is set,
 // freezes or thaws.
 bool changes_clock(const Occurrence& seen, const World& world) {
-  if (seen.what == OccurrenceKind::booted) return world.clock_drift(seen.node) != 0;
+  if (seen.what == OccurrenceKind::booted) return world.machine(seen.node).clock.drift_ppb() != 0;
   if ((clock_occurrences & mask_of(seen.what)) == 0) return false;
   return seen.what == OccurrenceKind::clock_set || seen.sentence == condition::FrozenClock::name;
 }
@@ -148,9 +148,9 @@ void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, co
     }
     if (seen.what == OccurrenceKind::crashed) checks.crashed(group, seen.node, seen.at);
     if (changes_clock(seen, world)) {
-      checks.clock_changed(
-          group, seen.node,
-          {seen.at, seen.step, world.clock_drift(seen.node), world.clock_stopped(seen.node)});
+      checks.clock_changed(group, seen.node,
+                           {seen.at, seen.step, world.machine(seen.node).clock.drift_ppb(),
+                            world.machine(seen.node).has_frozen_clock()});
     }
   });
 }

@@ -143,7 +143,7 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   measure_leaders(run, service, values);
   std::uint64_t messages = 0;
   for (NodeId node{1}; node.value <= run.world.node_count(); node = node.next()) {
-    if (service.has_node(node)) messages += run.world.sent(node);
+    if (service.has_node(node)) messages += run.world.machine(node).messages_sent;
   }
   values.set(service_metric("messages_per_operation"), messages, outcome.throughput.ok);
   if (run.options.recorder != nullptr) observe_outages(run, service, values);

@@ -36,7 +36,7 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
                       demanded,
                       info.if_idle};
       for (std::uint32_t node = 1, last = scenario.server_count(); node <= last; ++node) {
-        const auto& reached = world.reached({node});
+        const auto& reached = world.machine({node}).goals_reached;
         const bool runs_algorithm = world.process({node}).algorithm() == group.algorithm->name;
         if (runs_algorithm && !reached.empty()) tally.count += reached[goal];
       }

@@ -206,7 +206,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 [[gnu::always_inline]] inline void RunObserver::compare_account(NodeId node, const World& world) {
   if (!checks_.violations().empty() || injector_.has_left_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
-  if (check == nullptr || !world.is_up(node) || !world.is_settled(node)) return;
+  if (check == nullptr || !world.is_up(node) || !world.machine(node).is_settled()) return;
   if (!check->confirm(world.process(node), node, world.incarnation(node)))
     report_account(node, world);
 }

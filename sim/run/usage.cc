@@ -53,7 +53,8 @@ std::array<Busiest, resource_count> busiest_of(const Scenario& scenario,
 
 UsageMark mark_usage(const Scenario& scenario, const World& world) {
   UsageMark mark{world.now(), std::vector<Usage>(scenario.server_count())};
-  for (std::uint32_t i = 0; i < mark.usage.size(); ++i) mark.usage[i].add(world.usage({i + 1}), -1);
+  for (std::uint32_t i = 0; i < mark.usage.size(); ++i)
+    mark.usage[i].add(world.machine({i + 1}).usage, -1);
   return mark;
 }
 
@@ -62,7 +63,7 @@ std::string overloaded_resource(const Scenario& scenario, const World& world,
   if (world.now() <= since.at) return {};
   std::vector<Usage> usage = since.usage;
   usage.resize(scenario.server_count());
-  for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world.usage({i + 1}));
+  for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world.machine({i + 1}).usage);
   const auto busiest = busiest_of(scenario, usage, world.now() - since.at);
   const auto most = std::ranges::max_element(busiest, {}, &Busiest::share);
   if (most->share < overloaded_share) return {};

@@ -173,11 +173,11 @@ TEST_CASE("of overlapping slow disks or drifts the newest applies, and none outl
                         fault(1_s, ClockDrift{only({n1}), 100}, 9_s),
                         fault(2_s, ClockDrift{only({n1}), 200}, 1_s)});
   World& world = fixture.world();
-  const auto flush = [&](NodeId node) { return world.flush(node).at(0); };
+  const auto flush = [&](NodeId node) { return world.machine(node).flush_time().at(0); };
   fixture.run_until(3_s);
   CHECK(flush(n1) == 30_ms);
   CHECK(flush(n2) == 30_ms);
-  CHECK(world.clock_drift(n1) == 100'000);
+  CHECK(world.machine(n1).clock.drift_ppb() == 100'000);
   fixture.run_until(4_s);
   CHECK(flush(n1) == 20_ms);
   CHECK(flush(n2) == 10_ms);
@@ -186,7 +186,7 @@ TEST_CASE("of overlapping slow disks or drifts the newest applies, and none outl
   CHECK(flush(n2) == Duration{});
   fixture.run_until(10_s);
   CHECK(flush(n1) == Duration{});
-  CHECK(world.clock_drift(n1) == 0);
+  CHECK(world.machine(n1).clock.drift_ppb() == 0);
 }
 
 TEST_CASE("clocks jump once, forward or back, and drift for as long as the fault lasts") {

@@ -26,7 +26,7 @@ TEST_CASE("a stalled disk completes nothing, and afterwards everything in order"
     with.run_until(98_ms);
     CHECK(with.heard() == 9);
     CHECK(with.acted().flushes_stalled == 1);  // the later writes share the next one
-    CHECK(with.world().durable(n1) == 9);
+    CHECK(with.world().machine(n1).disk.durable() == 9);
   }
 }
 

@@ -48,16 +48,16 @@ TEST_CASE("steps take turns on a core, and their messages leave when they end") 
         "21ms n2 received 3 from n1\n"
         "22ms n1 received 2 from n2\n"
         "32ms n1 received 3 from n2\n");
-  CHECK(sim.world.usage(n2).cpu.total() == 30_ms);
+  CHECK(sim.world.machine(n2).usage.cpu.total() == 30_ms);
   CHECK(sim.world.pools().in_use() == 0);
 }
 
 TEST_CASE("a flush begins when the step ends, and covers the steps that ended meanwhile") {
   TestWorld sim(echoing(costs(10_ms, {}), 25_ms));
   sim.run_until(35_ms);
-  CHECK(sim.world.durable(n2) == 0);
+  CHECK(sim.world.machine(n2).disk.durable() == 0);
   sim.run_until(36_ms);
-  CHECK(sim.world.durable(n2) == 1);
+  CHECK(sim.world.machine(n2).disk.durable() == 1);
   sim.seen();
   sim.run_until(1_s);
   CHECK(sim.seen() ==
@@ -127,7 +127,7 @@ TEST_CASE("a power loss, but no kill, loses the messages that have not left the 
     sim.run_until(15_ms);
     sim.world.crash(NodeId{1}, {.refuses = kills});
     sim.run_until(1_s);
-    CHECK(sim.world.durable(n2) == (kills ? 3 : 1));
+    CHECK(sim.world.machine(n2).disk.durable() == (kills ? 3 : 1));
     CHECK(sim.world.pools().in_use() == 0);
   }
 }
@@ -138,5 +138,5 @@ TEST_CASE("a slow node's factor multiplies the costs, and its service time adds 
   sim.run_until(106_ms);  // 1 ms on the way, and three times 5 ms and 30 ms
   CHECK(sim.world.counters().sent == 6);
   CHECK(sim.world.counters().received == 5);
-  CHECK(sim.world.usage(n2).cpu.total() == 90_ms);
+  CHECK(sim.world.machine(n2).usage.cpu.total() == 90_ms);
 }

@@ -80,8 +80,8 @@ void EventLog::keep_records(TraceRecord& logged, const Occurrence& seen, const W
     w.raw(seen.state);
   } else if (seen.what == OccurrenceKind::persisted) {
     w.begin_array();
-    for (std::uint64_t i = world.written(seen.node) - seen.records; i < world.written(seen.node);
-         ++i) {
+    for (std::uint64_t i = world.machine(seen.node).disk.written() - seen.records;
+         i < world.machine(seen.node).disk.written(); ++i) {
       std::string record;
       JsonWriter one(record, state_style());
       one.begin_object().key(process.record_name(i)).begin_object();

@@ -56,7 +56,7 @@ void append_records(std::string& out, const World& world, NodeId node, std::uint
   out += ",\"records\":";
   JsonWriter w(out);
   w.begin_array();
-  const std::uint64_t size = world.written(node);
+  const std::uint64_t size = world.machine(node).disk.written();
   for (std::uint64_t i = size - count; i < size; ++i) {
     w.begin_object().key(process.record_name(i)).begin_object();
     process.write_record(i, w);

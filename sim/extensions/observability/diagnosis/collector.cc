@@ -141,7 +141,7 @@ void Collector::see(const Occurrence& seen, const World&) {
 
 // Effects may also wait for the CPU, and a disk that lies has records that only seem flushed.
 bool Collector::is_flushing(NodeId node) const {
-  return world_->is_writing(node) && !world_->is_settled(node);
+  return world_->is_writing(node) && !world_->machine(node).is_settled();
 }
 
 // A write that takes no time has no `flushed`.
@@ -231,7 +231,7 @@ bool Collector::end_call(NodeId balancer, Ticket ticket, std::optional<bool> fai
 // A resource that has never been used has no metric.
 void Collector::scrape_resources(NodeId node, Duration interval) {
   Host& host = hosts_[node.value];
-  const Usage& usage = world_->usage(node);
+  const Usage& usage = world_->machine(node).usage;
   const std::array busy{usage.cpu.total() / host.cores, usage.nic.total(), usage.disk};
   for (std::size_t i = 0; i < busy.size(); ++i) {
     if (busy[i] == Duration{}) continue;

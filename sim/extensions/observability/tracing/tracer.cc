@@ -157,7 +157,8 @@ std::size_t Tracer::open(const Occurrence& seen, std::string_view name, std::siz
   span.node = seen.node;
   span.start = world_->local_time(seen.node);
   span.truth = {seen.at, seen.at, seen.event, {}};
-  contexts_.push_back({{}, seen.incarnation, world_->clock_drift(seen.node), step, step});
+  contexts_.push_back(
+      {{}, seen.incarnation, world_->machine(seen.node).clock.drift_ppb(), step, step});
   return index;
 }
 

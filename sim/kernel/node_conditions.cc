@@ -1,0 +1,88 @@
+#include "sim/kernel/node_conditions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/base/assert.h"
+
+namespace ballast {
+
+const NodeConditions::Imposed& NodeConditions::add(Imposed imposed) {
+  kinds_ |= 1u << imposed.what.index();
+  return imposed_.emplace_back(std::move(imposed));
+}
+
+NodeConditions::Imposed NodeConditions::remove(std::uint64_t number) {
+  const auto found = std::ranges::find(imposed_, number, &Imposed::number);
+  SIM_ASSERT(found != imposed_.end(), "a condition is lifted once");
+  Imposed removed = std::move(*found);
+  imposed_.erase(found);
+  kinds_ = 0;
+  for (const Imposed& each : imposed_) kinds_ |= 1u << each.what.index();
+  return removed;
+}
+
+void NodeConditions::reseed(std::uint64_t seed) {
+  for (Imposed& each : imposed_) each.draws = Stream(seed, Purpose::condition, mix(each.number));
+}
+
+Load NodeConditions::load() const {
+  Load load;
+  if (const Imposed* pace = newest<condition::RateMultiplier>()) {
+    load.pace = std::get<condition::RateMultiplier>(pace->what).factor;
+  }
+  if (const Imposed* twice = newest<condition::DoubleSubmit>()) {
+    load.twice = std::get<condition::DoubleSubmit>(twice->what).share;
+    load.elsewhere = std::get<condition::DoubleSubmit>(twice->what).elsewhere;
+  }
+  return load;
+}
+
+// The time names the stall, so that removing another fault leaves the program's events as they are.
+ThreadStall NodeConditions::thread_stall() const {
+  ThreadStall stall;
+  if (const Imposed* held = newest<condition::StalledThread>()) {
+    stall = {static_cast<std::uint64_t>(held->since.ns) + 1,
+             std::get<condition::StalledThread>(held->what).call};
+  }
+  return stall;
+}
+
+bool NodeConditions::refuses_write(NodeFaultCounts& counts) {
+  bool refuses = holds<condition::FullDisk>();
+  for (Imposed& each : imposed_) {
+    auto* const error = std::get_if<condition::CrashOnWrite>(&each.what);
+    if (error != nullptr && !error->keep && error->nth > 0 && --error->nth == 0) refuses = true;
+  }
+  counts.writes_failed += refuses;
+  return refuses;
+}
+
+std::optional<condition::CrashOnWrite> NodeConditions::crash_at_write(const Process& process) {
+  if (!holds<condition::CrashOnWrite>()) return std::nullopt;
+  for (Imposed& each : imposed_) {
+    auto* const crash = std::get_if<condition::CrashOnWrite>(&each.what);
+    if (crash == nullptr || (!crash->keep && process.handles_write_errors())) continue;
+    if (crash->nth > 0 && --crash->nth == 0) return *crash;
+  }
+  return std::nullopt;
+}
+
+Duration NodeConditions::draw_step_delay(bool cpu_has_costs, NodeFaultCounts& counts) {
+  if (!holds<condition::SlowSteps>()) return {};
+  Imposed& slow = imposed_[newest_index<condition::SlowSteps>()];
+  const condition::SlowSteps& steps = std::get<condition::SlowSteps>(slow.what);
+  const Duration service = steps.service.at(slow.draws.next());
+  const bool costs_more = cpu_has_costs && steps.factor != Ratio{1, 1};
+  counts.steps_slowed += service > Duration{} || costs_more;
+  return service;
+}
+
+Duration NodeConditions::draw_timer_delay(NodeFaultCounts& counts) {
+  Imposed& timers = imposed_[newest_index<condition::LateTimers>()];
+  const Duration delay = std::get<condition::LateTimers>(timers.what).late.at(timers.draws.next());
+  counts.timers_late += delay > Duration{};
+  return delay;
+}
+
+}  // namespace ballast
