@@ -61,8 +61,8 @@ class Machine {
  public:
   Machine(NodeId node, NodeSettings settings, std::unique_ptr<Process> hosted, std::uint64_t seed);
   void reseed(std::uint64_t seed);
-  void use_tcp() { flags_ |= tcp_flag; }
-  bool has_tcp() const { return (flags_ & tcp_flag) != 0; }
+  void use_tcp() { has_tcp_ = true; }
+  bool has_tcp() const { return has_tcp_; }
   bool has_cpu_costs() const { return (flags_ & cpu_costs_flag) != 0; }
   // If this is false, no event has to wait. Healthy nodes without costs thus need a single test.
   bool may_delay_events() const { return (flags_ | conditions.kinds()) != 0; }
@@ -273,7 +273,6 @@ class Machine {
   static constexpr std::uint32_t paused_flag = 1;
   static constexpr std::uint32_t cpu_costs_flag = 2;
   static constexpr std::uint32_t cpu_queue_flag = 4;
-  static constexpr std::uint32_t tcp_flag = 8;
 
   void seed_streams(std::uint64_t seed);
   // Returns flush_time(), or null while the disk lies, and counts a flush that a fault slows down.
@@ -290,6 +289,7 @@ class Machine {
   std::uint32_t pause_depth_ = 0;
   Incarnation incarnation_;
   bool is_up_ = false;
+  bool has_tcp_ = false;
   bool refuses_connections_ = false;
 
   Ring<std::uint32_t> unflushed_;

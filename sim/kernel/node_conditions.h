@@ -52,7 +52,7 @@ class NodeConditions {
   // --- These draw a number or count down, so call them once for each step, timer or write. ---
   Duration draw_step_delay(bool cpu_has_costs, NodeFaultCounts& counts);
   // REQUIRES that LateTimers holds.
-  Duration draw_timer_delay(NodeFaultCounts& counts);
+  [[gnu::noinline]] Duration draw_timer_delay(NodeFaultCounts& counts);
   // Whether this write returns an error. Only a process that handles write errors asks.
   bool refuses_write(NodeFaultCounts& counts);
   // Returns the condition that crashes the node at this write, if any.

@@ -77,7 +77,7 @@ class Scheduler {
 
   // Sequence numbers start at 1, and decide the order of the entries of one instant.
   std::uint64_t take_sequence() { return next_sequence_++; }
-  void push(Time at, std::uint64_t sequence, std::uint32_t entry) {
+  [[gnu::noinline]] void push(Time at, std::uint64_t sequence, std::uint32_t entry) {
     queue_.push(at, tie_of(sequence), sequence, entry);
   }
   [[gnu::always_inline]] void push(Time at, std::uint32_t entry) {
@@ -90,7 +90,7 @@ class Scheduler {
   }
   // Queues the entry ahead of the ordinary ones of its instant, and returns its sequence number.
   // Such entries are never shuffled, so events that have waited, as for a pause, keep their order.
-  std::uint64_t push_ahead(Time at, std::uint32_t entry) {
+  [[gnu::noinline]] std::uint64_t push_ahead(Time at, std::uint32_t entry) {
     const std::uint64_t sequence = take_sequence();
     queue_.push(at, ahead_tie, sequence, entry);
     return sequence;

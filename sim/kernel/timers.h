@@ -123,8 +123,8 @@ class Timers {
     scheduler.push(timer.deadline, timer.sequence, index | Scheduler::timer_bit);
   }
   // Returns HashIndex::none if the change cancels a timer that is not armed.
-  std::uint32_t keyed_slot(NodeId id, const TimerChange& change);
-  void release_keyed(std::uint32_t index);
+  [[gnu::noinline]] std::uint32_t keyed_slot(NodeId id, const TimerChange& change);
+  [[gnu::noinline]] void release_keyed(std::uint32_t index);
   std::uint32_t first_due(NodeId id, std::uint32_t kind) const;
 
   std::vector<Timer> timers_;

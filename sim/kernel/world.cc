@@ -89,15 +89,13 @@ bool World::step(Time limit) {
   switch (event.kind) {
     case Kind::deliver: {
       // A message that waits at a paused or busy node has already left the link.
-      const bool cut =
-          !event.incarnation && event.from != event.node && network_.is_cut(event.from, event.node);
-      if (!cut && !event.incarnation && network_.is_clogged(event.from, event.node)) {
-        network_.hold_back(event.from, event.node, slot);
-        count_conditions(condition_bit<condition::Clog>());
+      const bool cut = !event.incarnation && event.from != event.node &&
+                       messaging_.network().is_cut(event.from, event.node);
+      if (!cut && !event.incarnation &&
+          messaging_.hold_if_clogged(event.from, event.node, slot, counters_))
         return false;
-      }
       Arrival arrival = cut ? Arrival::cut : admitted ? Arrival::handled : admit(node, event);
-      if (has_nics_ && event.from != event.node && !event.connection &&
+      if (messaging_.has_nics() && event.from != event.node && !event.connection &&
           at(event.from).nic.has_lost(event.number))
         arrival = Arrival::unsent;
       if (node.may_delay_events() && arrival == Arrival::handled && !admitted &&
@@ -141,7 +139,7 @@ bool World::step(Time limit) {
       restart(event.node);
       break;
     case Kind::packet:
-      return handle_packet(slot);
+      return messaging_.handle_packet(event_context(), slot);
     case Kind::converge: {
       scheduler_.release(slot);
       const std::uint64_t before = counters_.events;
@@ -173,19 +171,20 @@ bool World::step(Time limit) {
                               : gone                  ? DropReason::down
                                                       : DropReason::overflow;
     if (!event.incarnation && arrival == Arrival::handled && node.refuses_connections())
-      refuse_datagram(event.from, id, event.payload);
-    drop(event.from, id, event.payload, event.number, reason, event.cause);
+      messaging_.refuse_datagram(event_context(), event.from, id, event.payload);
+    Messaging::drop(event_context(), event.from, id, event.payload, event.number, reason,
+                    event.cause);
     return;
   }
   SIM_ASSERT(!node.is_paused(), "a paused node receives nothing");
   if (interceptor_ && event.payload.type == Pools::request_type &&
-      interceptor_->intercepts(request_of(event.payload), number)) {
+      interceptor_->intercepts(request_of(pools_, event.payload), number)) {
     return answer_intercepted(event);
   }
   ++counters_.received;
   last_sender_ = event.from;
   if (watched(OccurrenceKind::received) ||
-      (watcher_.requests && event.payload.type <= Pools::answer_type)) {
+      (attached_.wants_requests && event.payload.type <= Pools::answer_type)) {
     capture_state(node);
     Occurrence seen = occurrence(OccurrenceKind::received, id, event.cause);
     seen.peer = event.from;
@@ -262,7 +261,7 @@ void World::start(NodeId id) {
           .node_count = node_count(),
           .monotonic = node.clock.monotonic(local),
           .proxy_calls = &proxy_calls_,
-          .sockets = node.has_tcp() ? &tcp_ : nullptr};
+          .sockets = node.has_tcp() ? &messaging_.tcp() : nullptr};
 }
 
 // If the step's write fails and the process handles that, takes the write back with all that waits
@@ -270,7 +269,7 @@ void World::start(NodeId id) {
 void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (!effects_.broken_rule.empty() || !node.process->handles_write_errors()) return;
   if (!node.conditions.refuses_write(counters_.node_faults)) return;
-  show_command(id, "write_failed");
+  event_context().show_command(id, "write_failed");
   Effects failed = std::move(effects_);
   handler_watch_.leave();
   StepContext context = begin_step(node, id, step);
@@ -287,7 +286,7 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (effects_.log != nullptr) show_log(id, step);
   if (effects_.records > 0 && !node.conditions.empty()) report_write_error(node, id, step);
   handler_watch_.leave();
-  if (node.has_tcp()) close_connections();
+  if (node.has_tcp()) messaging_.finish_tcp_step(event_context());
   if (effects_.reached != 0) node.count_goals(effects_.reached);
   if (!effects_.broken_rule.empty()) {
     discard(effects_);
@@ -308,12 +307,16 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (effects_.restart_after) return exit_process(node, id);
   if (node.conditions.holds<condition::DoubleSubmit>())
     count_double_submits(effects_.sends, counters_.node_faults);
+  if (!effects_.timers.empty()) apply_timers(node, id, step);
+  if (node.has_cpu_costs() && occupy(node, id, step)) return;
+  if (attached_.wants_states) capture_state(node);
+  write_ahead(node, id, step);
+}
+
+[[gnu::flatten]] void World::apply_timers(Machine& node, NodeId id, EventId step) {
   timers_.apply(id, effects_.timers, step, scheduler_, [&](Duration span) {
     return node.timer_deadline(now(), span, counters_.node_faults);
   });
-  if (node.has_cpu_costs() && occupy(node, id, step)) return;
-  if (watcher_.states) capture_state(node);
-  write_ahead(node, id, step);
 }
 
 // The write-ahead rule: a step's facts and messages leave the node only when the records of this
@@ -377,7 +380,7 @@ void World::release_ahead(NodeId id, EventId step) {
 HeldStep& World::hold(Machine& node, EventId step) {
   HeldStep& held = node.hold_until_durable(step, effects_, held_steps_);
   // Capture the state now: an observer may ask for it when the flush completes.
-  if (watcher_.states && state_.empty()) serialise_state(node);
+  if (attached_.wants_states && state_.empty()) serialise_state(node);
   held.state = state_;
   return held;
 }
@@ -391,14 +394,16 @@ void World::release(NodeId id, const Effects& effects, EventId step, std::string
         interceptor_->see_answer(pools_.answers()[outgoing.payload.slot]);
     }
   }
-  for (const Outgoing& outgoing : effects.sends) transmit(id, outgoing, step, state_after);
+  for (const Outgoing& outgoing : effects.sends)
+    messaging_.send(event_context(), id, outgoing, step, state_after);
 }
 
 void World::answer_intercepted(const Event& event) {
   StepContext context = begin_step(at(event.node), event.node, last_event());
   if (const std::optional<Answer> answer = interceptor_->substitute_answer())
     context.reply(*answer, pools_.requests().path(event.payload.slot), effects_.sends);
-  drop(event.from, event.node, event.payload, event.number, DropReason::lost, event.cause);
+  Messaging::drop(event_context(), event.from, event.node, event.payload, event.number,
+                  DropReason::lost, event.cause);
   handler_watch_.leave();
   release(event.node, effects_, last_event(), {});
 }
@@ -410,7 +415,7 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   counters_.facts += facts;
   for (std::size_t i = 0; i < facts; ++i) fold(fingerprint_, effects.facts[i]);
   if (facts == 0 || !watched(OccurrenceKind::stated)) return;
-  Occurrence& seen = watcher_.stated;
+  Occurrence& seen = attached_.stated;
   seen.event = last_event();
   seen.cause = step;
   seen.at = now();
@@ -423,118 +428,15 @@ void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId 
   }
 }
 
-[[gnu::always_inline]] inline void World::transmit(NodeId from, Outgoing outgoing, EventId step,
-                                                   std::string_view state) {
-  const std::uint64_t message = next_message_++;
-  AnyPool& pool = pools_[outgoing.payload];
-  ++counters_.sent;
-  ++at(from).messages_sent;
-  const std::uint64_t content = pool.digest(outgoing.payload.slot);
-  fingerprint_.fold(outgoing.to.value);
-  fingerprint_.fold(content);
-  if (tcp_.joins(from, outgoing.to)) return write_to_tcp(from, outgoing, message, step, state);
-  const Time leaves = has_nics_ ? pass_nic(from, outgoing, message) : now();
-  // Fast path: no overrides, and no observer of sent messages.
-  if (message_fates_.empty() && !watched(OccurrenceKind::sent)) {
-    if (const std::optional<Time> arrival = network_.try_send_fast(from, outgoing.to, leaves)) {
-      schedule_delivery(from, outgoing, message, *arrival);
-      return;
-    }
-  }
-  const bool impaired = network_.may_meet_conditions(from, outgoing.to);
-  const std::uint64_t bytes = impaired ? size_of(outgoing.payload) : 0;
-  Delivery delivery = network_.send(from, outgoing.to, leaves, bytes);
-  if (delivery.arrivals > 1 && delivers_once_) {
-    const NodeId client = request_of(outgoing.payload).client;
-    if (client && client.value <= node_count() && at(client).is_client) delivery.arrivals = 1;
-  }
-  if (delivery.acted != 0) count_conditions(delivery.acted);
-  if (!message_fates_.empty()) {
-    message_fates_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), leaves,
-                          delivery);
-  }
-  if (watched(OccurrenceKind::sent)) show_sent(from, outgoing, message, delivery, step, state);
-  if (delivery.arrivals == 0) {
-    drop(from, outgoing.to, outgoing.payload, message, delivery.reason, last_event());
-    return;
-  }
-  SIM_ASSERT(delivery.arrivals <= Delivery::most, "the copies of a message are limited");
-  if (delivery.damage != 0) damage(from, outgoing, message, delivery.damage);
-  if (delivery.arrivals > 1) {
-    ++counters_.duplicated;
-    pool.retain(outgoing.payload.slot, delivery.arrivals - 1u);
-  }
-  for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
-    schedule_delivery(from, outgoing, message, delivery.at[copy]);
-  }
-}
-
-void World::show_sent(NodeId from, Outgoing outgoing, std::uint64_t message,
-                      const Delivery& delivery, EventId step, std::string_view state) {
-  Occurrence seen = occurrence(OccurrenceKind::sent, from, step);
-  seen.peer = outgoing.to;
-  seen.payload = outgoing.payload;
-  seen.message = message;
-  seen.delivery = &delivery;
-  seen.state = state;
-  show(seen);
-}
-
-[[gnu::always_inline]] inline void World::schedule_delivery(NodeId from, Outgoing outgoing,
-                                                            std::uint64_t message, Time arrival) {
-  const std::uint32_t slot = scheduler_.store({.kind = Kind::deliver,
-                                               .node = outgoing.to,
-                                               .from = from,
-                                               .payload = outgoing.payload,
-                                               .number = message,
-                                               .cause = last_event()});
-  if (network_.keeps_order()) {
-    scheduler_.push_in_order(arrival, slot);
-  } else {
-    scheduler_.push(arrival, slot);
-  }
-}
-
-RequestId World::request_of(PayloadRef payload) {
-  if (payload.type == Pools::request_type) return pools_.requests()[payload.slot].id;
-  return payload.type == Pools::answer_type ? pools_.answers()[payload.slot].request : RequestId{};
-}
-
-void World::drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t message,
-                 DropReason reason, EventId cause) {
-  ++counters_.dropped[static_cast<std::size_t>(reason)];
-  fingerprint_.fold(static_cast<std::uint64_t>(reason));
-  if (watched(OccurrenceKind::dropped)) {
-    Occurrence seen = occurrence(OccurrenceKind::dropped, from, cause);
-    seen.peer = to;
-    seen.payload = payload;
-    seen.message = message;
-    seen.reason = reason;
-    show(seen);
-  }
-  pools_[payload].release(payload.slot);
-}
-
 // --- Inspection ----------------------------------------------------------------------------------
-
-Occurrence World::occurrence(OccurrenceKind what, NodeId node, EventId cause) const {
-  Occurrence seen;
-  seen.what = what;
-  seen.event = last_event();
-  seen.cause = cause;
-  seen.at = now();
-  seen.node = node;
-  seen.incarnation = machine(node).incarnation();
-  return seen;
-}
 
 void World::capture_state(const Machine& node) {
   state_.clear();
-  if (watcher_.states && watcher_.observer->wants_next_state()) serialise_state(node);
+  if (attached_.wants_states && attached_.observer->wants_next_state()) serialise_state(node);
 }
 
 void World::serialise_state(const Machine& node) {
-  watcher_.observer->write_state(node.id, *node.process, state_);
+  attached_.observer->write_state(node.id, *node.process, state_);
 }
 
 void Observer::write_state(NodeId, const Process& process, std::string& state) const {

@@ -2,10 +2,8 @@
 // the run. The world knows algorithms only through the Process interface.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <numeric>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,9 +13,12 @@
 #include "sim/base/random.h"
 #include "sim/base/slab.h"
 #include "sim/kernel/condition.h"
+#include "sim/kernel/counters.h"
+#include "sim/kernel/event_context.h"
 #include "sim/kernel/handler_watch.h"
 #include "sim/kernel/machine.h"
 #include "sim/kernel/message_overrides.h"
+#include "sim/kernel/messaging.h"
 #include "sim/kernel/network.h"
 #include "sim/kernel/observer.h"
 #include "sim/kernel/request_interceptor.h"
@@ -28,38 +29,6 @@
 #include "sim/protocol/host/process.h"
 
 namespace ballast {
-
-// Statistics of a run. The simulation never reads them.
-struct Counters {
-  std::uint64_t events = 0;  // executed, faults included
-  std::uint64_t sent = 0;
-  std::uint64_t received = 0;
-  std::uint64_t duplicated = 0;
-  std::uint64_t retransmitted = 0;  // packets of TCP
-  // The longest that the backoff of TCP has held up a message that it delivered in the end.
-  struct {
-    Tcp::Path path;
-    Duration length;
-    Time until;
-  } longest_hold;
-  std::array<std::uint64_t, enumerators(DropReason{}).size()> dropped{};  // by DropReason
-  // By kind of LinkCondition: messages on which a condition of this kind acted. A clog acts on each
-  // arrival that it holds back.
-  std::array<std::uint64_t, link_condition_kinds> conditions_acted{};
-  std::uint64_t refused = 0;  // requests, by admission control
-  std::uint64_t timers = 0;
-  std::uint64_t flushes = 0;
-  std::uint64_t records = 0;
-  std::uint64_t records_lost = 0;  // written, and lost in a crash before they were durable
-  std::uint64_t facts = 0;
-  std::uint64_t crashes = 0;
-  std::uint64_t restarts = 0;
-  NodeFaultCounts node_faults;
-
-  std::uint64_t all_dropped() const {
-    return std::accumulate(dropped.begin(), dropped.end(), std::uint64_t{0});
-  }
-};
 
 // Invariants:
 //   - now() never decreases, and no event is due before it.
@@ -93,11 +62,11 @@ class World {
   // These pairs of nodes talk over TCP, and all others in datagrams. Follows the last add_node().
   void use_tcp(LinkSet links, Duration timeout);
   // Overrides the network's random choices for single messages.
-  void set_message_fates(MessageOverrides fates) { message_fates_ = std::move(fates); }
+  void set_message_fates(MessageOverrides fates) { messaging_.set_overrides(std::move(fates)); }
   void set_value_size(std::uint64_t bytes) { pools_.value_size = bytes; }
   // No link then duplicates or replays a client's request, on any hop. Nor does it repeat an
   // answer, because the client would follow a redirect twice.
-  void deliver_requests_once() { delivers_once_ = true; }
+  void deliver_requests_once() { messaging_.deliver_requests_once(); }
   void intercept_requests(std::unique_ptr<RequestInterceptor> interceptor) {
     interceptor_ = std::move(interceptor);
   }
@@ -172,7 +141,7 @@ class World {
   // Reverts the disk to its first `keep` records; 0 wipes it. REQUIRES that the node is down.
   void roll_back(NodeId node, std::uint64_t keep);
 
-  Network& network() { return network_; }
+  Network& network() { return messaging_.network(); }
 
   // --- Inspection ------------------------------------------------------------------------------
 
@@ -204,8 +173,8 @@ class World {
   // Whether the node has unflushed records.
   bool is_writing(NodeId node) const { return machine(node).is_writing(); }
   const Pools& pools() const { return pools_; }
-  const Network& network() const { return network_; }
-  const Tcp& tcp() const { return tcp_; }
+  const Network& network() const { return messaging_.network(); }
+  const Tcp& tcp() const { return messaging_.tcp(); }
   // The deadline of the timer that fire_now() would fire; nothing if none is armed.
   std::optional<Time> timer_due(NodeId node, std::uint32_t timer) const {
     return timers_.next_deadline(node, timer);
@@ -215,8 +184,8 @@ class World {
   // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
   // nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + network_.bytes_held() + tcp_.bytes_held() + scheduler_.size() * 64 +
-           held_steps_.in_use() * 512 + 2 * bytes_journalled_;
+    return pools_.bytes() + messaging_.network().bytes_held() + messaging_.tcp().bytes_held() +
+           scheduler_.size() * 64 + held_steps_.in_use() * 512 + 2 * bytes_journalled_;
   }
   // The second covers the nodes, and takes time in proportion to their number.
   std::uint64_t bytes_of_nodes() const;
@@ -229,15 +198,17 @@ class World {
 
   Machine& at(NodeId node) { return machines_[node.value - 1]; }
 
-  // Numbers an event and folds it into the fingerprint. Effects are folded as they leave.
-  [[gnu::always_inline]] inline EventId begin_event(OccurrenceKind what, NodeId node,
-                                                    std::uint64_t content) {
+  [[gnu::always_inline]] EventContext event_context() {
+    return {scheduler_, machines_, pools_, counters_, fingerprint_, last_node_, attached_};
+  }
+  // Equals EventContext::begin_event(). Building a context would cost each event a dozen
+  // instructions.
+  [[gnu::always_inline]] EventId begin_event(OccurrenceKind what, NodeId node,
+                                             std::uint64_t content) {
     ++counters_.events;
     last_node_ = node;
-    fingerprint_.fold(static_cast<std::uint64_t>(now().ns));
-    fingerprint_.fold((static_cast<std::uint64_t>(what) << 32) | node.value);
-    fingerprint_.fold(content);
-    return {counters_.events};
+    fold_event(fingerprint_, now(), what, node, content);
+    return last_event();
   }
   // The inline functions are the hot path of every event. All are defined and used in world.cc.
   // `admitted` means that the event comes from the CPU's queue.
@@ -252,13 +223,10 @@ class World {
   // --- Conditions, world_conditions.cc ---
   Stream draws_of(Purpose purpose, NodeId node, std::uint64_t more) const;
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition);
-  void show_command(NodeId id, std::string_view name);
   void refresh_drift(Machine& node, NodeId id);
   void end_condition(Machine& node, NodeId id, const NodeConditions::Imposed& imposed);
 
   // --- CPUs and NICs, world_resources.cc ---
-  std::uint64_t size_of(PayloadRef payload) const;
-  Time pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message);
   Cpu::Work work_of(const Event& event);
   void state_early(Machine& node, NodeId id, EventId step);
   bool hold_back(Machine& node, std::uint32_t entry);
@@ -282,17 +250,9 @@ class World {
   bool recover(Machine& node, NodeId id);
   void damaged(NodeId id, std::uint64_t record, std::string_view how);
 
-  // --- Connections, world_tcp.cc ---
-  class TcpHost;
-  std::uint64_t call_of(NodeId asker, PayloadRef payload);
-  void write_to_tcp(NodeId from, Outgoing outgoing, std::uint64_t message, EventId step,
-                    std::string_view state);
-  bool handle_packet(std::uint32_t slot);
-  void close_connections();
-  void end_connections(NodeId id, bool has_event);
-
   inline StepContext begin_step(Machine& node, NodeId id, EventId event);
   inline void finish_step(Machine& node, NodeId id, EventId step);
+  inline void apply_timers(Machine& node, NodeId id, EventId step);
   inline void write_ahead(Machine& node, NodeId id, EventId step);
   void write(Machine& node, NodeId id, EventId step);
   void release_ahead(NodeId id, EventId step);
@@ -300,28 +260,13 @@ class World {
   void release(NodeId id, const Effects& effects, EventId step, std::string_view state_after);
   void state(NodeId id, const Effects& effects, std::size_t facts, EventId step,
              std::string_view state_after);
-  inline void transmit(NodeId from, Outgoing outgoing, EventId step, std::string_view state);
-  void show_sent(NodeId from, Outgoing outgoing, std::uint64_t message, const Delivery& delivery,
-                 EventId step, std::string_view state);
-  inline void schedule_delivery(NodeId from, Outgoing outgoing, std::uint64_t message,
-                                Time arrival);
-  void drop(NodeId from, NodeId to, PayloadRef payload, std::uint64_t message, DropReason reason,
-            EventId cause);
-  // The request that a payload is or answers; an empty id for any other payload.
-  RequestId request_of(PayloadRef payload);
   void discard(const Effects& effects) { discard_messages(effects, pools_); }
-  ConnectionError error_about(PayloadRef payload);
-  void refuse_datagram(NodeId sender, NodeId killed, PayloadRef payload);
-  void announce_kill(NodeId killed);
-  void change_links(bool begins, const LinkSet& links, const LinkCondition* condition = nullptr);
-  void change_cut(bool begins, const LinkSet& links);
-  void show_severed();
-  void damage(NodeId from, Outgoing& outgoing, std::uint64_t message, std::uint64_t word);
-  void count_conditions(std::uint16_t acted);
 
-  bool watched(OccurrenceKind s) const { return (watcher_.wanted & mask_of(s)) != 0; }
-  Occurrence occurrence(OccurrenceKind what, NodeId node, EventId cause) const;
-  void show(const Occurrence& occurrence) { watcher_.observer->see(occurrence, *this); }
+  bool watched(OccurrenceKind s) const { return (attached_.wanted & mask_of(s)) != 0; }
+  [[gnu::always_inline]] Occurrence occurrence(OccurrenceKind what, NodeId node, EventId cause) {
+    return event_context().occurrence(what, node, cause);
+  }
+  void show(const Occurrence& occurrence) { attached_.observer->see(occurrence, *this); }
   void show_log(NodeId id, EventId step);
   inline void capture_state(const Machine& node);
   void serialise_state(const Machine& node);
@@ -330,40 +275,20 @@ class World {
   Scheduler scheduler_;
   NodeId last_sender_;
   NodeId last_node_;
-  std::uint64_t next_message_ = 1;
   std::uint64_t next_condition_ = 1;
   std::vector<Machine> machines_;
   std::vector<std::vector<NodeId>> member_lists_{{}};  // lists that nodes share; the first is empty
   Timers timers_;
   ProxyCalls proxy_calls_;
-  Network network_;
-  Tcp tcp_;
-  Slab<Tcp::Packet> packets_;
-  LinkSet severed_;  // by cuts between routers, as observers have last seen it
-  MessageOverrides message_fates_;
+  Messaging messaging_;
   Pools pools_;
   HeldSteps held_steps_;
   Effects effects_;  // of the current step
   Fingerprint fingerprint_;
   Counters counters_;
   std::uint64_t bytes_journalled_ = 0;
-  bool has_nics_ = false;  // some node has a NIC with a bandwidth
-  bool delivers_once_ = false;
   ClonePtr<RequestInterceptor> interceptor_;
-
-  // The observer and its subscriptions. Copies of the world do not inherit them.
-  struct Watcher {
-    Observer* observer = nullptr;
-    OccurrenceMask wanted = 0;
-    bool requests = false;
-    bool states = false;
-    Occurrence stated;  // reused, because facts are the most frequent occurrences
-    Watcher() { stated.what = OccurrenceKind::stated; }
-    Watcher(const Watcher&) : Watcher() {}
-    // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): it copies nothing
-    Watcher& operator=(const Watcher&) { return *this; }
-  };
-  Watcher watcher_;
+  AttachedObserver attached_;
   HandlerWatch handler_watch_;
   std::string state_;  // of the current step, if the observer wants it
 };

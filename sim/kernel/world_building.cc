@@ -14,7 +14,7 @@ NodeId World::add_node(NodeSettings settings, std::unique_ptr<Process> process) 
   const NodeId id{node_count() + 1};
   process->attach(pools_);
   proxy_calls_.add_node(id, settings.group);
-  has_nics_ = has_nics_ || settings.nic.bandwidth;
+  if (settings.nic.bandwidth) messaging_.use_nics();
   timers_.add_node(id, process->timer_count(), seed_);
   machines_.emplace_back(id, std::move(settings), std::move(process), seed_);
   return id;
@@ -30,16 +30,17 @@ void World::set_members(const std::vector<NodeId>& nodes, std::vector<NodeId> me
 void World::reseed(std::uint64_t seed) {
   seed_ = seed;
   scheduler_.reseed(seed);
-  network_.reseed(seed);
+  messaging_.network().reseed(seed);
   for (Machine& node : machines_) node.reseed(seed);
   timers_.reseed(seed);
 }
 
 void World::observe(Observer* observer) {
-  watcher_.observer = observer;
-  watcher_.wanted = observer == nullptr ? 0 : observer->wants();
-  watcher_.requests = observer != nullptr && observer->wants_requests();
-  watcher_.states = observer != nullptr && observer->wants_states();
+  attached_.observer = observer;
+  attached_.world = this;
+  attached_.wanted = observer == nullptr ? 0 : observer->wants();
+  attached_.wants_requests = observer != nullptr && observer->wants_requests();
+  attached_.wants_states = observer != nullptr && observer->wants_states();
 }
 
 void World::boot() {
@@ -47,11 +48,11 @@ void World::boot() {
   for (std::uint32_t id = 1; id <= node_count(); ++id) start({id});
 }
 
-void World::set_network(Network network) { network_ = std::move(network); }
+void World::set_network(Network network) { messaging_.network() = std::move(network); }
 
 void World::use_tcp(LinkSet links, Duration timeout) {
   for (const NodeId id : links.ends().nodes()) at(id).use_tcp();
-  tcp_ = Tcp(std::move(links), node_count(), timeout);
+  messaging_.use_tcp(Tcp(std::move(links), node_count(), timeout));
 }
 
 std::uint64_t World::bytes_of_nodes() const {

@@ -114,17 +114,6 @@ void World::show_condition(OccurrenceKind what, NodeId id, const NodeCondition& 
   show(seen);
 }
 
-// A command is no event itself, but causes one.
-void World::show_command(NodeId id, std::string_view name) {
-  for (const OccurrenceKind what : {OccurrenceKind::imposed, OccurrenceKind::lifted}) {
-    if (!watched(what)) continue;
-    Occurrence seen = occurrence(what, id, {});
-    seen.sentence = name;
-    seen.target = FaultTarget::command;
-    show(seen);
-  }
-}
-
 void World::refresh_drift(Machine& node, NodeId id) {
   const std::int64_t ppb = node.target_drift_ppb();
   if (ppb == node.clock.drift_ppb()) return;

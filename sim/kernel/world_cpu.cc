@@ -1,6 +1,5 @@
-// The events of CPUs and NICs; see cpu.h and nic.h. A handler runs when its step begins,
-// because only then is its cost known. The step's records and messages then wait until the cost is
-// paid.
+// The events of CPUs; see cpu.h. A handler runs when its step begins, because only then is its cost
+// known. The step's records and messages then wait until the cost is paid.
 #include <algorithm>
 #include <utility>
 
@@ -8,29 +7,6 @@
 #include "sim/kernel/world.h"
 
 namespace ballast {
-
-std::uint64_t World::size_of(PayloadRef payload) const {
-  const AnyPool& pool = pools_[payload];
-  const std::uint64_t bytes = pool.bytes_of(payload.slot) + pool.padding_of(payload.slot);
-  if (pools_.value_size == 0) return bytes;
-  if (payload.type != Pools::answer_type)
-    return bytes + pool.values_in(payload.slot) * pools_.value_size;
-  const Answer& answer = static_cast<const Pool<Answer>&>(pool)[payload.slot];
-  const NodeId client = answer.request.client;
-  const bool has_value = answer.response.outcome == Outcome::ok && client &&
-                         machine(client).process->awaits_value(answer.request);
-  return bytes + (has_value ? pools_.value_size : 0);
-}
-
-// Returns when the last byte of the message has left.
-Time World::pass_nic(NodeId from, Outgoing outgoing, std::uint64_t message) {
-  Machine& node = at(from);
-  if (!node.nic.has_limit() || outgoing.to == from) return now();
-  const Duration time = node.nic.time_of(size_of(outgoing.payload));
-  const std::string_view name = pools_[outgoing.payload].message_name(outgoing.payload.slot);
-  node.usage.nic.add(Activity::sending, name, time);
-  return node.nic.send(now(), message, time);
-}
 
 // --- The queue -----------------------------------------------------------------------------------
 
@@ -74,7 +50,8 @@ void World::set_overloaded(NodeId id, bool is_overloaded) {
 
 void World::charge_message(Machine& node, Activity activity, PayloadRef payload, Cpu::Work work) {
   node.cpu.charge_message(node.cpu_bill(), activity, work,
-                          pools_[payload].message_name(payload.slot), size_of(payload));
+                          pools_[payload].message_name(payload.slot),
+                          message_bytes(pools_, machines_, payload));
 }
 
 void World::refuse(Machine& node, NodeId id, const Event& event, StepContext& context) {
@@ -114,7 +91,7 @@ bool World::occupy(Machine& node, NodeId id, EventId step) {
   }
   const Time end = node.cpu.end_step(now());
   if (end == now() && !node.has_running_steps()) return false;
-  if (watcher_.states) {
+  if (attached_.wants_states) {
     state_.clear();
     serialise_state(node);
   }

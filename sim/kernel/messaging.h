@@ -1,0 +1,217 @@
+// Carries messages from the node that sends them to the event of their arrival.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "sim/kernel/event_context.h"
+#include "sim/kernel/message_overrides.h"
+#include "sim/kernel/network.h"
+#include "sim/kernel/tcp.h"
+
+namespace ballast {
+
+// Returns the request that a payload is or answers, and an empty id for any other payload.
+inline RequestId request_of(Pools& pools, PayloadRef payload) {
+  if (payload.type == Pools::request_type) return pools.requests()[payload.slot].id;
+  return payload.type == Pools::answer_type ? pools.answers()[payload.slot].request : RequestId{};
+}
+
+// The size of a message for NICs, links and CPU costs, including the clients' values in it.
+std::uint64_t message_bytes(const Pools& pools, const std::vector<Machine>& machines,
+                            PayloadRef payload);
+
+// Numbers each message, and passes it through the sender's NIC and then over the Network, as a
+// datagram or by Tcp. Those classes only compute what happens to it. This one turns their results
+// into scheduled events, counts and occurrences.
+//
+// Invariant: each copy of a message that is under way holds one reference to its payload.
+class Messaging {
+ public:
+  // --- Settings; see the functions of World ---
+  void use_tcp(Tcp tcp) { tcp_ = std::move(tcp); }
+  void set_overrides(MessageOverrides overrides) { overrides_ = std::move(overrides); }
+  void deliver_requests_once() { delivers_requests_once_ = true; }
+  // Messages bypass all NICs until one with a limited bandwidth is announced here.
+  void use_nics() { has_nics_ = true; }
+  bool has_nics() const { return has_nics_; }
+
+  Network& network() { return network_; }
+  const Network& network() const { return network_; }
+  Tcp& tcp() { return tcp_; }
+  const Tcp& tcp() const { return tcp_; }
+
+  // --- Messages ---
+  std::uint64_t take_message_number() { return next_message_++; }
+  // Takes over one reference to the payload. `step` and `state` only inform observers.
+  inline void send(const EventContext& context, NodeId from, Outgoing outgoing, EventId step,
+                   std::string_view state);
+  // Reports that a copy of a message will not arrive, and releases its reference.
+  static void drop(const EventContext& context, NodeId from, NodeId to, PayloadRef payload,
+                   std::uint64_t message, DropReason reason, EventId cause);
+  // Returns whether the link is clogged. It then keeps the scheduled event until the clog is
+  // lifted.
+  [[gnu::always_inline]] bool hold_if_clogged(NodeId from, NodeId to, std::uint32_t slot,
+                                              Counters& counters) {
+    if (!network_.is_clogged(from, to)) return false;
+    network_.hold_back(from, to, slot);
+    counters.count_conditions(condition_bit<condition::Clog>());
+    return true;
+  }
+  // Datagrams have no connections. The machine of a killed process answers them with an error, as
+  // ICMP does, and tells of the kill once. Both messages may be lost.
+  void refuse_datagram(const EventContext& context, NodeId sender, NodeId killed,
+                       PayloadRef payload);
+  void announce_kill(const EventContext& context, NodeId killed);
+
+  // --- Faults of links; see the functions of World ---
+  LinkFaultId cut(const EventContext& context, const LinkSet& links);
+  LinkFaultId impose(const EventContext& context, const LinkSet& links,
+                     const LinkCondition& condition);
+  void lift(const EventContext& context, LinkFaultId fault, const LinkSet& rest);
+  void converge(const EventContext& context, Time limit);
+
+  // --- Connections, messaging_tcp.cc ---
+  // Executes a scheduled packet. Returns whether that has counted as an event.
+  bool handle_packet(const EventContext& context, std::uint32_t slot);
+  // Carries out the closes and timeouts that a handler has asked for.
+  void finish_tcp_step(const EventContext& context);
+  // Ends the connections of a crashed node. `has_event` says whether the crash has begun an event.
+  void end_connections(const EventContext& context, NodeId id, bool has_event);
+  void reset_connections(const EventContext& context, const LinkSet& links, bool all, Stream draws);
+
+ private:
+  class TcpHost;
+  enum class Change : std::uint8_t { begins, ends };
+
+  // Returns when the last byte of the message has left.
+  static inline Time pass_nic(const EventContext& context, NodeId from, Outgoing outgoing,
+                              std::uint64_t message);
+  static inline void show_sent(const EventContext& context, NodeId from, Outgoing outgoing,
+                               std::uint64_t message, const Delivery& delivery, EventId step,
+                               std::string_view state);
+  inline void schedule_delivery(const EventContext& context, NodeId from, Outgoing outgoing,
+                                std::uint64_t message, Time arrival);
+  void write_to_tcp(const EventContext& context, NodeId from, Outgoing outgoing,
+                    std::uint64_t message, EventId step, std::string_view state);
+  static void corrupt(const EventContext& context, NodeId from, Outgoing& outgoing,
+                      std::uint64_t message, std::uint64_t word);
+  static ConnectionError error_about(Pools& pools, PayloadRef payload);
+  void send_errors(const EventContext& context, NodeId from, const std::vector<Outgoing>& errors);
+  // A null `condition` stands for a cut.
+  static void report_links(const EventContext& context, Change change, const LinkSet& links,
+                           const LinkCondition* condition = nullptr);
+  void change_cut(const EventContext& context, Change change, const LinkSet& links);
+  void report_severed(const EventContext& context);
+
+  std::uint64_t next_message_ = 1;
+  bool has_nics_ = false;
+  bool delivers_requests_once_ = false;
+  Network network_;
+  Tcp tcp_;
+  Slab<Tcp::Packet> packets_;
+  MessageOverrides overrides_;
+  // Observers were last told that cuts between routers separate these pairs of nodes.
+  LinkSet reported_severed_;
+};
+
+// Calls that are not inlined get a copy of the context. The original's address then never escapes,
+// and the compiler need not build it for an ordinary datagram.
+[[gnu::always_inline]] inline void Messaging::send(const EventContext& context, NodeId from,
+                                                   Outgoing outgoing, EventId step,
+                                                   std::string_view state) {
+  const std::uint64_t message = next_message_++;
+  AnyPool& pool = context.pools[outgoing.payload];
+  ++context.counters.sent;
+  ++context.machine(from).messages_sent;
+  const std::uint64_t content = pool.digest(outgoing.payload.slot);
+  context.fingerprint.fold(outgoing.to.value);
+  context.fingerprint.fold(content);
+  if (tcp_.joins(from, outgoing.to))
+    return write_to_tcp(EventContext(context), from, outgoing, message, step, state);
+  const Time leaves = has_nics_ ? pass_nic(context, from, outgoing, message) : context.now();
+  // The fast path builds no Delivery, so it serves neither overrides nor observers.
+  if (overrides_.empty() && !context.watched(OccurrenceKind::sent)) {
+    if (const std::optional<Time> arrival = network_.try_send_fast(from, outgoing.to, leaves)) {
+      schedule_delivery(context, from, outgoing, message, *arrival);
+      return;
+    }
+  }
+  const bool impaired = network_.may_meet_conditions(from, outgoing.to);
+  const std::uint64_t bytes =
+      impaired ? message_bytes(context.pools, context.machines, outgoing.payload) : 0;
+  Delivery delivery = network_.send(from, outgoing.to, leaves, bytes);
+  if (delivery.arrivals > 1 && delivers_requests_once_) {
+    const NodeId client = request_of(context.pools, outgoing.payload).client;
+    if (client && client.value <= context.machines.size() && context.machine(client).is_client)
+      delivery.arrivals = 1;
+  }
+  if (delivery.acted != 0) context.counters.count_conditions(delivery.acted);
+  if (!overrides_.empty()) {
+    overrides_.change(from, outgoing.to, pool.message_name(outgoing.payload.slot), leaves,
+                      delivery);
+  }
+  if (context.watched(OccurrenceKind::sent))
+    show_sent(context, from, outgoing, message, delivery, step, state);
+  if (delivery.arrivals == 0) {
+    drop(EventContext(context), from, outgoing.to, outgoing.payload, message, delivery.reason,
+         context.last_event());
+    return;
+  }
+  SIM_ASSERT(delivery.arrivals <= Delivery::most, "the copies of a message are limited");
+  if (delivery.damage != 0)
+    corrupt(EventContext(context), from, outgoing, message, delivery.damage);
+  if (delivery.arrivals > 1) {
+    ++context.counters.duplicated;
+    pool.retain(outgoing.payload.slot, delivery.arrivals - 1u);
+  }
+  for (std::size_t copy = 0; copy < delivery.arrivals; ++copy) {
+    schedule_delivery(context, from, outgoing, message, delivery.at[copy]);
+  }
+}
+
+[[gnu::always_inline]] inline void Messaging::show_sent(const EventContext& context, NodeId from,
+                                                        Outgoing outgoing, std::uint64_t message,
+                                                        const Delivery& delivery, EventId step,
+                                                        std::string_view state) {
+  Occurrence seen = context.occurrence(OccurrenceKind::sent, from, step);
+  seen.peer = outgoing.to;
+  seen.payload = outgoing.payload;
+  seen.message = message;
+  seen.delivery = &delivery;
+  seen.state = state;
+  context.show(seen);
+}
+
+[[gnu::always_inline]] inline void Messaging::schedule_delivery(const EventContext& context,
+                                                                NodeId from, Outgoing outgoing,
+                                                                std::uint64_t message,
+                                                                Time arrival) {
+  const std::uint32_t slot = context.scheduler.store({.kind = ScheduledEvent::Kind::deliver,
+                                                      .node = outgoing.to,
+                                                      .from = from,
+                                                      .payload = outgoing.payload,
+                                                      .number = message,
+                                                      .cause = context.last_event()});
+  if (network_.keeps_order()) {
+    context.scheduler.push_in_order(arrival, slot);
+  } else {
+    context.scheduler.push(arrival, slot);
+  }
+}
+
+[[gnu::always_inline]] inline Time Messaging::pass_nic(const EventContext& context, NodeId from,
+                                                       Outgoing outgoing, std::uint64_t message) {
+  Machine& node = context.machine(from);
+  if (!node.nic.has_limit() || outgoing.to == from) return context.now();
+  const Duration time =
+      node.nic.time_of(message_bytes(context.pools, context.machines, outgoing.payload));
+  const std::string_view name = context.pools[outgoing.payload].message_name(outgoing.payload.slot);
+  node.usage.nic.add(Activity::sending, name, time);
+  return node.nic.send(context.now(), message, time);
+}
+
+}  // namespace ballast
