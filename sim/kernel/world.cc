@@ -26,9 +26,10 @@ void count_double_submits(const std::vector<Outgoing>& sends, NodeFaultCounts& c
 bool World::step(Time limit) {
   EventQueue::Popped next;
   while (scheduler_.pop(limit, next)) {
-    const bool executed = next.slot < Scheduler::dispatch_bit ? execute(next.slot, false)
+    const bool executed = next.slot < Scheduler::dispatch_bit
+                              ? execute(next.slot, /*has_waited=*/false)
                           : next.slot >= Scheduler::timer_bit
-                              ? fire(next.slot, next.sequence, false)
+                              ? fire(next.slot, next.sequence, /*has_waited=*/false)
                               : dispatch({next.slot & ~Scheduler::dispatch_bit}, next.sequence);
     if (executed) return true;
   }
@@ -45,19 +46,20 @@ bool World::step(Time limit) {
     return false;
   }
   if (node.cpu.backlog_of(*head, now()) >= overload_wait) set_overloaded(id, true);
-  const bool executed = Scheduler::is_timer(head->entry) ? fire(head->entry, head->sequence, true)
-                                                         : execute(head->entry, true);
+  const bool executed = Scheduler::is_timer(head->entry)
+                            ? fire(head->entry, head->sequence, /*has_waited=*/true)
+                            : execute(head->entry, /*has_waited=*/true);
   queue_dispatch(node, id);
   return executed;
 }
 
 // Returns whether the timer fired. The entry may be stale, or the node may be paused or busy.
 [[gnu::always_inline]] inline bool World::fire(std::uint32_t entry, std::uint64_t sequence,
-                                               bool admitted) {
+                                               bool has_waited) {
   const Timers::Timer& timer = timers_.of_entry(entry);
   if (!timers_.handle_popped(entry, sequence, scheduler_)) return false;
   Machine& node = at(timer.node);
-  if (node.may_delay_events() && !admitted && hold_back(node, entry)) return false;
+  if (node.may_delay_events() && !has_waited && defer_if_busy(node, entry)) return false;
   SIM_ASSERT(node.is_up() && !node.is_paused(), "only a running node sees its timer fire");
   timers_.disarm(entry);
   ++counters_.timers;
@@ -80,7 +82,7 @@ bool World::step(Time limit) {
 }
 
 // Returns whether an event was executed.
-[[gnu::always_inline]] inline bool World::execute(std::uint32_t slot, bool admitted) {
+[[gnu::always_inline]] inline bool World::execute(std::uint32_t slot, bool has_waited) {
   // Copy field by field to avoid a store-forwarding stall.
   const Event& queued = scheduler_.event(slot);
   const Event event{queued.kind,    queued.node,   queued.from,  queued.incarnation,
@@ -94,12 +96,12 @@ bool World::step(Time limit) {
       if (!cut && !event.incarnation &&
           messaging_.hold_if_clogged(event.from, event.node, slot, counters_))
         return false;
-      Arrival arrival = cut ? Arrival::cut : admitted ? Arrival::handled : admit(node, event);
+      Arrival arrival = cut ? Arrival::cut : has_waited ? Arrival::handled : admit(node, event);
       if (messaging_.has_nics() && event.from != event.node && !event.connection &&
           at(event.from).nic.has_lost(event.number))
         arrival = Arrival::unsent;
-      if (node.may_delay_events() && arrival == Arrival::handled && !admitted &&
-          hold_back(node, slot)) {
+      if (node.may_delay_events() && arrival == Arrival::handled && !has_waited &&
+          defer_if_busy(node, slot)) {
         if (!event.incarnation) scheduler_.event(slot).incarnation = node.incarnation();
         return false;
       }
@@ -308,7 +310,7 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (node.conditions.holds<condition::DoubleSubmit>())
     count_double_submits(effects_.sends, counters_.node_faults);
   if (!effects_.timers.empty()) apply_timers(node, id, step);
-  if (node.has_cpu_costs() && occupy(node, id, step)) return;
+  if (node.has_cpu_costs() && occupy_cpu(node, id, step)) return;
   if (attached_.wants_states) capture_state(node);
   write_ahead(node, id, step);
 }
@@ -344,7 +346,7 @@ void World::write(Machine& node, NodeId id, EventId step) {
       seen.records = effects_.records;
       show(seen);
     }
-    if (!node.conditions.empty() && write_fails(node, id, step)) return;
+    if (!node.conditions.empty() && crash_if_write_fails(node, id, step)) return;
   } else if (effects_.facts.empty() && effects_.sends.empty()) {
     return;
   }
@@ -352,7 +354,7 @@ void World::write(Machine& node, NodeId id, EventId step) {
   if (effects_.background_bytes > 0)
     node.disk.write_in_background(now(), effects_.background_bytes);
   if (!node.unflushed().empty()) {
-    hold(node, step).record_bytes = bytes;
+    hold_for_flush(node, step).record_bytes = bytes;
     return;
   }
   node.begin_flush(now(), bytes, counters_.node_faults);
@@ -363,7 +365,7 @@ void World::write(Machine& node, NodeId id, EventId step) {
     release(id, effects_, step, state_);
     return;
   }
-  hold(node, step);
+  hold_for_flush(node, step);
   ++counters_.flushes;
   node.await_flush(1, held_steps_, scheduler_);
 }
@@ -377,7 +379,7 @@ void World::release_ahead(NodeId id, EventId step) {
 }
 
 // Holds the current step's effects until its records are durable.
-HeldStep& World::hold(Machine& node, EventId step) {
+HeldStep& World::hold_for_flush(Machine& node, EventId step) {
   HeldStep& held = node.hold_until_durable(step, effects_, held_steps_);
   // Capture the state now: an observer may ask for it when the flush completes.
   if (attached_.wants_states && state_.empty()) serialise_state(node);
@@ -387,7 +389,7 @@ HeldStep& World::hold(Machine& node, EventId step) {
 
 // Releases facts before messages, so that checkers know the facts before a receiver acts on them.
 void World::release(NodeId id, const Effects& effects, EventId step, std::string_view state_after) {
-  if (!effects.facts.empty()) state(id, effects, effects.facts.size(), step, state_after);
+  if (!effects.facts.empty()) publish_facts(id, effects, effects.facts.size(), step, state_after);
   if (interceptor_) {
     for (const Outgoing& outgoing : effects.sends) {
       if (outgoing.payload.type == Pools::answer_type)
@@ -409,8 +411,8 @@ void World::answer_intercepted(const Event& event) {
 }
 
 // Publishes the first `facts` facts of a step.
-void World::state(NodeId id, const Effects& effects, std::size_t facts, EventId step,
-                  std::string_view state_after) {
+void World::publish_facts(NodeId id, const Effects& effects, std::size_t facts, EventId step,
+                          std::string_view state_after) {
   SIM_ASSERT(facts <= effects.facts.size(), "a step publishes only its own facts");
   counters_.facts += facts;
   for (std::size_t i = 0; i < facts; ++i) fold(fingerprint_, effects.facts[i]);

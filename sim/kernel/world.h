@@ -1,5 +1,5 @@
-// The world: nodes, their clocks and disks, the network, and the event queue. Copying a world forks
-// the run. The world knows algorithms only through the Process interface.
+// The world: all that exists during a run. Copying a world forks the run. The world knows
+// algorithms only through the Process interface.
 #pragma once
 
 #include <cstdint>
@@ -30,22 +30,24 @@
 
 namespace ballast {
 
-// Invariants:
-//   - now() never decreases, and no event is due before it.
-//   - A node that is down has no armed timer, no pause and no waiting effects, and its journal
-//     holds exactly its durable records. A node that is paused runs no handler.
-//   - A node's effects wait in the order of their steps, first for the CPU and then for the
-//   disk.
-//     Each leaves once, after the records of its step and of all earlier steps.
-//   - A flush is under way exactly while effects wait for the disk.
-//   - An armed timer is queued no later than its deadline, unless it waits at a paused or busy
-//     node. A CPU's queue that is not empty has a dispatch queued, unless its node is paused.
-//   - Each message in the queue or among waiting effects holds one reference to its payload.
+// Executes events: it runs a node's handler, and takes the effects of that step through the CPU and
+// the disk to the network. It also applies faults, and reports to the observer. Its parts own the
+// state:
+//   Scheduler  the time and the future events
+//   Timers     the timers of all nodes
+//   Machine    one node's hardware, process, conditions and queues
+//   Messaging  the network, TCP and the messages under way
+//
+// Invariants, besides those of the parts:
+//   - A node that is down has no armed timer. A node that is paused runs no handler.
+//   - Each effect leaves once, after the records of its step and of all earlier steps are durable.
+//     Only effects that the algorithm sends ahead are exempt.
+//   - Each message among waiting effects holds one reference to its payload.
 //   - An observer changes nothing, so the fingerprint is the same with and without one.
 class World {
  public:
   World(std::uint64_t seed, Ties ties);
-  // Defined out of line, so that they are compiled once.
+  // These are defined out of line, so that they are compiled once.
   World(const World&);
   World(World&&) noexcept;
   World& operator=(const World&);
@@ -63,6 +65,7 @@ class World {
   void use_tcp(LinkSet links, Duration timeout);
   // Overrides the network's random choices for single messages.
   void set_message_fates(MessageOverrides fates) { messaging_.set_overrides(std::move(fates)); }
+  // Each client value in a message or a record counts with this size.
   void set_value_size(std::uint64_t bytes) { pools_.value_size = bytes; }
   // No link then duplicates or replays a client's request, on any hop. Nor does it repeat an
   // answer, because the client would follow a redirect twice.
@@ -79,8 +82,7 @@ class World {
   // by tie key, then by sequence; no two are equal. now() is then the time of the event, and never
   // later than `limit`.
   bool step(Time limit);
-  // Moves time forward to `at`. REQUIRES that no event before it is left: step(at) returned false,
-  // or step of the instant before did.
+  // Moves time forward to `at`. REQUIRES that step() has executed all events before it.
   void advance(Time at) { scheduler_.advance(at); }
 
   // Uses this seed for all further random choices. Messages in flight and armed timers keep their
@@ -100,8 +102,8 @@ class World {
   // crash ends them. No effect while down.
   void pause(NodeId node);
   void resume(NodeId node);
-  // Observers know no routers, so they see a cut between two of them as the pairs of nodes that it
-  // separates.
+  // The links drop all messages until lift(). Observers know no routers, so they see a cut between
+  // two routers as the pairs of nodes that it separates.
   LinkFaultId cut(const LinkSet& links);
   // Lets the routes learn at once of the cuts and healings that they would learn of by `limit`.
   // Without routers, observers see this as the command `rerouting`, at a node of the first such
@@ -114,6 +116,7 @@ class World {
   void lift(LinkFaultId fault, const LinkSet& rest = {});
   // Resets the TCP connections on these links, or one of them; see Tcp::open_on().
   void reset_connections(const LinkSet& links, bool all);
+  // Sets the clock forward, or back if `step` is negative. Timers keep their true deadlines.
   void jump_clock(NodeId node, Duration step);
   // Fires a timer early, now; of those with keys, the one that is due first. Returns false if none
   // is armed or the node is down.
@@ -180,21 +183,29 @@ class World {
     return timers_.next_deadline(node, timer);
   }
   bool refuses_to_start(NodeId node) const { return machine(node).disk.unreadable().has_value(); }
-  // Estimates of the memory in use, which are the same on every machine. The first covers messages,
-  // links, pending events, steps that wait for a flush, and journals. Journals count twice, because
-  // nodes also hold their content in memory.
+  // Estimates the memory of messages, links, pending events, held steps and journals. It uses round
+  // sizes instead of sizeof, so that the result is the same on every platform. Journals count
+  // twice, because nodes also hold their content in memory.
   std::uint64_t bytes_held() const {
-    return pools_.bytes() + messaging_.network().bytes_held() + messaging_.tcp().bytes_held() +
-           scheduler_.size() * 64 + held_steps_.in_use() * 512 + 2 * bytes_journalled_;
+    constexpr std::uint64_t bytes_per_event = 64;
+    constexpr std::uint64_t bytes_per_held_step = 512;
+    return pools_.bytes() + network().bytes_held() + tcp().bytes_held() +
+           scheduler_.size() * bytes_per_event + held_steps_.in_use() * bytes_per_held_step +
+           2 * bytes_journalled_;
   }
-  // The second covers the nodes, and takes time in proportion to their number.
+  // Estimates the memory of the nodes in the same way, in time proportional to their number.
   std::uint64_t bytes_of_nodes() const;
 
  private:
   using Event = ScheduledEvent;
   using Kind = ScheduledEvent::Kind;
-  // The fate of a message that has come to its node.
-  enum class Arrival : std::uint8_t { handled, cut, refused, overflow, unsent };
+  enum class Arrival : std::uint8_t {
+    handled,   // The node gets the message, provided that it is up.
+    cut,       // The link is cut.
+    refused,   // Admission control turns the request away.
+    overflow,  // The CPU's queue is full.
+    unsent     // The sender lost power before the message left its NIC.
+  };
 
   Machine& at(NodeId node) { return machines_[node.value - 1]; }
 
@@ -210,59 +221,62 @@ class World {
     fold_event(fingerprint_, now(), what, node, content);
     return last_event();
   }
-  // The inline functions are the hot path of every event. All are defined and used in world.cc.
-  // `admitted` means that the event comes from the CPU's queue.
-  inline bool fire(std::uint32_t entry, std::uint64_t sequence, bool admitted);
-  inline bool execute(std::uint32_t slot, bool admitted);
+
+  // --- Events, world.cc. The inline functions are the hot path, and only that file uses them. ---
+  // `has_waited` means that the event has already waited for its turn in the CPU's queue.
+  inline bool fire(std::uint32_t entry, std::uint64_t sequence, bool has_waited);
+  inline bool execute(std::uint32_t slot, bool has_waited);
   inline Arrival admit(const Machine& node, const Event& event);
   inline void deliver(const Event& event, Arrival arrival);
+  void answer_intercepted(const Event& event);
   bool dispatch(NodeId id, std::uint64_t sequence);
   inline void flush_completed(const Event& event);
   void start(NodeId id);
 
   // --- Conditions, world_conditions.cc ---
-  Stream draws_of(Purpose purpose, NodeId node, std::uint64_t more) const;
+  Stream fault_stream(Purpose purpose, NodeId node, std::uint64_t salt) const;
   void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition);
   void refresh_drift(Machine& node, NodeId id);
   void end_condition(Machine& node, NodeId id, const NodeConditions::Imposed& imposed);
 
-  // --- CPUs and NICs, world_resources.cc ---
+  // --- CPUs, world_cpu.cc ---
   Cpu::Work work_of(const Event& event);
-  void state_early(Machine& node, NodeId id, EventId step);
-  bool hold_back(Machine& node, std::uint32_t entry);
+  void publish_facts_early(Machine& node, NodeId id, EventId step);
+  bool defer_if_busy(Machine& node, std::uint32_t entry);
   void queue_dispatch(Machine& node, NodeId id);
   void set_overloaded(NodeId id, bool is_overloaded);
   void charge_message(Machine& node, Activity activity, PayloadRef payload, Cpu::Work work);
   void refuse(Machine& node, NodeId id, const Event& event, StepContext& context);
-  void answer_intercepted(const Event& event);
-  bool occupy(Machine& node, NodeId id, EventId step);
+  bool occupy_cpu(Machine& node, NodeId id, EventId step);
   EventId resume_step(Machine& node, NodeId id);
 
-  // --- Disks, world_disks.cc ---
+  // --- Failed writes, crashes and recovery ---
   Disk::Journal journal_of(Machine& node) {
     return {*node.process, counters_.node_faults, bytes_journalled_};
   }
   void report_write_error(Machine& node, NodeId id, EventId step);
-  bool write_fails(Machine& node, NodeId id, EventId step);
+  bool crash_if_write_fails(Machine& node, NodeId id, EventId step);
   void exit_process(Machine& node, NodeId id);
-  void state_survivors(Machine& node, NodeId id);
+  void publish_surviving_facts(Machine& node, NodeId id);
   std::string lose_power(Machine& node, NodeId id);
   bool recover(Machine& node, NodeId id);
-  void damaged(NodeId id, std::uint64_t record, std::string_view how);
+  void report_damage(NodeId id, std::uint64_t record, std::string_view how);
 
+  // --- Steps and their effects, world.cc ---
   inline StepContext begin_step(Machine& node, NodeId id, EventId event);
   inline void finish_step(Machine& node, NodeId id, EventId step);
   inline void apply_timers(Machine& node, NodeId id, EventId step);
   inline void write_ahead(Machine& node, NodeId id, EventId step);
   void write(Machine& node, NodeId id, EventId step);
   void release_ahead(NodeId id, EventId step);
-  HeldStep& hold(Machine& node, EventId step);
+  HeldStep& hold_for_flush(Machine& node, EventId step);
   void release(NodeId id, const Effects& effects, EventId step, std::string_view state_after);
-  void state(NodeId id, const Effects& effects, std::size_t facts, EventId step,
-             std::string_view state_after);
+  void publish_facts(NodeId id, const Effects& effects, std::size_t facts, EventId step,
+                     std::string_view state_after);
   void discard(const Effects& effects) { discard_messages(effects, pools_); }
 
-  bool watched(OccurrenceKind s) const { return (attached_.wanted & mask_of(s)) != 0; }
+  // --- The observer ---
+  bool watched(OccurrenceKind what) const { return (attached_.wanted & mask_of(what)) != 0; }
   [[gnu::always_inline]] Occurrence occurrence(OccurrenceKind what, NodeId node, EventId cause) {
     return event_context().occurrence(what, node, cause);
   }
@@ -277,20 +291,22 @@ class World {
   NodeId last_node_;
   std::uint64_t next_condition_ = 1;
   std::vector<Machine> machines_;
-  std::vector<std::vector<NodeId>> member_lists_{{}};  // lists that nodes share; the first is empty
+  // Nodes share these lists. The first is empty, for nodes that set_members() has not named.
+  std::vector<std::vector<NodeId>> member_lists_{{}};
   Timers timers_;
   ProxyCalls proxy_calls_;
   Messaging messaging_;
   Pools pools_;
   HeldSteps held_steps_;
-  Effects effects_;  // of the current step
+  Effects effects_;  // The current step collects its effects here.
   Fingerprint fingerprint_;
   Counters counters_;
   std::uint64_t bytes_journalled_ = 0;
   ClonePtr<RequestInterceptor> interceptor_;
   AttachedObserver attached_;
   HandlerWatch handler_watch_;
-  std::string state_;  // of the current step, if the observer wants it
+  // Holds the state of the node in the current step, if the observer wants it.
+  std::string state_;
 };
 
 }  // namespace ballast

@@ -56,10 +56,13 @@ void World::use_tcp(LinkSet links, Duration timeout) {
 }
 
 std::uint64_t World::bytes_of_nodes() const {
-  constexpr std::uint64_t of_node = 4096;
-  std::uint64_t bytes = timers_.slot_count() * 96;
+  constexpr std::uint64_t bytes_per_node = 4096;
+  constexpr std::uint64_t bytes_per_timer = 96;
+  constexpr std::uint64_t bytes_per_open_request = 48;
+  std::uint64_t bytes = timers_.slot_count() * bytes_per_timer;
   for (const Machine& node : machines_)
-    bytes += of_node + node.reply_connections.size() * 48 + node.process->bytes_held();
+    bytes += bytes_per_node + node.reply_connections.size() * bytes_per_open_request +
+             node.process->bytes_held();
   return bytes;
 }
 

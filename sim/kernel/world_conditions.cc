@@ -40,9 +40,9 @@ bool has_no_event(const NodeCondition& what) {
 
 // A stream keyed by time, node and purpose. A replay gets the same stream, regardless of faults at
 // other times and nodes.
-Stream World::draws_of(Purpose purpose, NodeId node, std::uint64_t more) const {
+Stream World::fault_stream(Purpose purpose, NodeId node, std::uint64_t salt) const {
   const std::uint64_t instant = mix(static_cast<std::uint64_t>(now().ns));
-  return {seed_, purpose, mix(instant + node.value) + more};
+  return {seed_, purpose, mix(instant + node.value) + salt};
 }
 
 ConditionId World::impose(NodeId id, NodeCondition what) {
@@ -54,7 +54,7 @@ ConditionId World::impose(NodeId id, NodeCondition what) {
         return each.what.index() == kind && each.since == now();
       });
   const Stream draws =
-      draws_of(Purpose::condition, id, (static_cast<std::uint64_t>(rank) << 8) + kind);
+      fault_stream(Purpose::condition, id, (static_cast<std::uint64_t>(rank) << 8) + kind);
   if (std::holds_alternative<condition::FrozenClock>(what)) node.freeze_clock(now());
   const NodeConditions::Imposed& imposed =
       node.conditions.add({next_condition_++, std::move(what), now(), draws});
@@ -123,11 +123,11 @@ void World::refresh_drift(Machine& node, NodeId id) {
 }
 
 // Crashes the node if a condition makes the current step's write fail. Returns whether it did.
-bool World::write_fails(Machine& node, NodeId id, EventId step) {
+bool World::crash_if_write_fails(Machine& node, NodeId id, EventId step) {
   if (node.conditions.holds<condition::FullDisk>()) {
     ++counters_.node_faults.writes_failed;
     const std::uint64_t number = node.conditions.newest<condition::FullDisk>()->number;
-    hold(node, step);
+    hold_for_flush(node, step);
     crash(id);
     node.restart_when_lifted(number);
     return true;
@@ -143,7 +143,7 @@ bool World::write_fails(Machine& node, NodeId id, EventId step) {
   } else {
     ++counters_.node_faults.writes_failed;
   }
-  hold(node, step);
+  hold_for_flush(node, step);
   node.disk.keep(kept);
   crash(id);
   if (fault->down) node.restart_after(*fault->down, last_event(), scheduler_);

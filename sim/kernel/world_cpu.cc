@@ -18,7 +18,7 @@ Cpu::Work World::work_of(const Event& event) {
 }
 
 // Whether a timer or a message has to wait: its node is paused, or is busy with earlier ones.
-bool World::hold_back(Machine& node, std::uint32_t entry) {
+bool World::defer_if_busy(Machine& node, std::uint32_t entry) {
   if (node.is_paused()) {
     node.defer(entry);
     return true;
@@ -66,18 +66,18 @@ void World::refuse(Machine& node, NodeId id, const Event& event, StepContext& co
 
 // A fact says what the handler has seen and done, and checks compare its time with the clocks that
 // the handler read. So facts wait only for records, as they do without a CPU.
-void World::state_early(Machine& node, NodeId id, EventId step) {
+void World::publish_facts_early(Machine& node, NodeId id, EventId step) {
   Effects early;
   std::swap(early.facts, effects_.facts_ahead);
   release(id, early, step, state_);
   if (effects_.records == 0 && !node.must_hold_facts()) {
-    state(id, effects_, effects_.facts.size(), step, state_);
+    publish_facts(id, effects_, effects_.facts.size(), step, state_);
     effects_.facts.clear();
   }
 }
 
 // Charges the current step, and holds its effects until it ends. Returns false if it ends now.
-bool World::occupy(Machine& node, NodeId id, EventId step) {
+bool World::occupy_cpu(Machine& node, NodeId id, EventId step) {
   for (const auto* sends : {&effects_.ahead, &effects_.sends}) {
     for (const Outgoing& outgoing : *sends) {
       const bool replies = outgoing.payload.type == Pools::answer_type;
@@ -95,7 +95,7 @@ bool World::occupy(Machine& node, NodeId id, EventId step) {
     state_.clear();
     serialise_state(node);
   }
-  state_early(node, id, step);
+  publish_facts_early(node, id, step);
   node.hold_until(end, step, effects_, held_steps_, scheduler_).state = state_;
   return true;
 }

@@ -8,7 +8,7 @@ namespace ballast {
 
 // Publishes the held facts whose records survived the crash, because checkers must know the disk's
 // content. The held messages are still lost.
-void World::state_survivors(Machine& node, NodeId id) {
+void World::publish_surviving_facts(Machine& node, NodeId id) {
   for (std::size_t i = 0; i < node.unflushed().size(); ++i) {
     const HeldStep& held = held_steps_[node.unflushed()[i]];
     const std::uint64_t written = held.effects.records;
@@ -19,20 +19,20 @@ void World::state_survivors(Machine& node, NodeId id) {
     const std::uint64_t kept = std::min(node.disk.durable() - before, written);
     const std::size_t facts =
         kept == written ? held.effects.facts.size() : held.effects.facts_before[kept];
-    state(id, held.effects, facts, held.step, held.state);
+    publish_facts(id, held.effects, facts, held.step, held.state);
   }
 }
 
 // Returns what the node's files have lost; empty if its machine has cached none.
 std::string World::lose_power(Machine& node, NodeId id) {
-  const std::string undone =
-      node.lose_power(journal_of(node), now(), draws_of(Purpose::damage, id, ~std::uint64_t{0}));
+  const std::string undone = node.lose_power(journal_of(node), now(),
+                                             fault_stream(Purpose::damage, id, ~std::uint64_t{0}));
   if (undone.empty()) return {};
   fingerprint_.fold(digest(undone));
   return "the power loss undid " + undone;
 }
 
-void World::damaged(NodeId id, std::uint64_t record, std::string_view how) {
+void World::report_damage(NodeId id, std::uint64_t record, std::string_view how) {
   const EventId event = begin_event(OccurrenceKind::damaged, id, record);
   if (!watched(OccurrenceKind::damaged)) return;
   Occurrence seen = occurrence(OccurrenceKind::damaged, id, event);
@@ -42,28 +42,30 @@ void World::damaged(NodeId id, std::uint64_t record, std::string_view how) {
 }
 
 bool World::rot(NodeId id, std::uint64_t record, Finding finding) {
-  const Stream draws = draws_of(Purpose::damage, id, 1 + record);
+  const Stream draws = fault_stream(Purpose::damage, id, 1 + record);
   if (!at(id).disk.rot(journal_of(at(id)), record, finding, draws)) return false;
-  damaged(id, record, "rotted");
+  report_damage(id, record, "rotted");
   return true;
 }
 
 bool World::misdirect(NodeId id, std::uint64_t record, std::uint64_t onto, Finding finding) {
   if (!at(id).disk.misdirect(journal_of(at(id)), record, onto, finding)) return false;
-  damaged(id, onto, "overwritten");
+  report_damage(id, onto, "overwritten");
   return true;
 }
 
 void World::roll_back(NodeId id, std::uint64_t keep) {
   Machine& node = at(id);
   SIM_ASSERT(!node.is_up(), "a disk is rolled back only while its node is down");
-  if (node.disk.roll_back(journal_of(node), keep)) damaged(id, node.disk.durable(), "rolled back");
+  if (node.disk.roll_back(journal_of(node), keep))
+    report_damage(id, node.disk.durable(), "rolled back");
 }
 
 // Whether the node can start from what is on its disk.
 bool World::recover(Machine& node, NodeId id) {
   NodeFaultCounts& count = counters_.node_faults;
-  if (node.disk.cut_at_damage(journal_of(node))) damaged(id, node.disk.durable(), "truncated");
+  if (node.disk.cut_at_damage(journal_of(node)))
+    report_damage(id, node.disk.durable(), "truncated");
   const std::optional<std::uint64_t> unreadable = node.disk.unreadable();
   if (!unreadable) return true;
   ++count.records_unreadable;

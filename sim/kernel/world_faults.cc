@@ -14,10 +14,10 @@ void World::crash(NodeId id, CrashStyle style) {
     if (node.refuses_connections() && !style.refuses)
       event_context().show_command(id, "power_loss");
     const std::string undone = style.refuses ? "" : lose_power(node, id);
-    if (!undone.empty()) damaged(id, node.disk.durable(), undone);
+    if (!undone.empty()) report_damage(id, node.disk.durable(), undone);
     return messaging_.end_connections(event_context(), id, /*has_event=*/false);
   }
-  node.disk.survive(journal_of(node), style, draws_of(Purpose::damage, id, 0));
+  node.disk.survive(journal_of(node), style, fault_stream(Purpose::damage, id, 0));
   const std::uint64_t lost = node.process->journal_size() - node.disk.durable();
   const EventId event = begin_event(OccurrenceKind::crashed, id, lost);
   ++counters_.crashes;
@@ -26,7 +26,7 @@ void World::crash(NodeId id, CrashStyle style) {
   set_overloaded(id, false);
   node.stop_cpu(now(), held_steps_, pools_);
   node.disk.stop(journal_of(node));
-  state_survivors(node, id);
+  publish_surviving_facts(node, id);
   const std::string undone = style.refuses ? "" : lose_power(node, id);
   timers_.disarm_all(id);
   proxy_calls_.close_all(id);
@@ -119,7 +119,7 @@ void World::lift(LinkFaultId fault, const LinkSet& rest) {
 }
 
 void World::reset_connections(const LinkSet& links, bool all) {
-  messaging_.reset_connections(event_context(), links, all, draws_of(Purpose::refusal, {}, 0));
+  messaging_.reset_connections(event_context(), links, all, fault_stream(Purpose::refusal, {}, 0));
 }
 
 void World::heal_all(const LinkSet& links) {
