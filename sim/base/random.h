@@ -58,7 +58,7 @@ constexpr std::uint64_t stream_key(std::uint64_t seed, Purpose purpose, std::uin
 }
 
 // Draw number `count` of a stream: SplitMix64 started at the key.
-constexpr std::uint64_t draw(std::uint64_t key, std::uint64_t count) {
+[[gnu::always_inline]] constexpr std::uint64_t draw(std::uint64_t key, std::uint64_t count) {
   return mix(key + (count + 1) * 0x9E3779B97F4A7C15u);
 }
 

@@ -22,7 +22,7 @@ class Clock {
   Clock(Duration offset, std::int64_t drift_ppb)
       : reading_{offset.ns}, jumped_(std::min(offset, Duration{})), drift_ppb_(drift_ppb) {}
 
-  Time local(Time truth) const {
+  [[gnu::always_inline]] Time local(Time truth) const {
     const Duration elapsed = truth - since_;
     if (drift_ppb_ == 0) return reading_ + elapsed;
     return reading_ + elapsed + Duration{gain(elapsed.ns)};

@@ -24,7 +24,7 @@ ConnectionError Messaging::error_about(Pools& pools, PayloadRef payload) {
 [[gnu::cold]] void Messaging::send_errors(const EventContext& context, NodeId from,
                                           const std::vector<Outgoing>& errors) {
   const EventId cause = context.last_event();
-  for (const Outgoing& error : errors) send(context, from, error, cause, {});
+  for (const Outgoing& error : errors) send([&] { return context; }, from, error, cause, {});
 }
 
 void Messaging::drop(const EventContext& context, NodeId from, NodeId to, PayloadRef payload,

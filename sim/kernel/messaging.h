@@ -47,8 +47,10 @@ class Messaging {
   // --- Messages ---
   std::uint64_t take_message_number() { return next_message_++; }
   // Takes over one reference to the payload. `step` and `state` only inform observers.
-  inline void send(const EventContext& context, NodeId from, Outgoing outgoing, EventId step,
-                   std::string_view state);
+  // `lend_context()` returns the EventContext.
+  template <class LendContext>
+  [[gnu::always_inline]] inline void send(LendContext lend_context, NodeId from, Outgoing outgoing,
+                                          EventId step, std::string_view state);
   // Reports that a copy of a message will not arrive, and releases its reference.
   static void drop(const EventContext& context, NodeId from, NodeId to, PayloadRef payload,
                    std::uint64_t message, DropReason reason, EventId cause);
@@ -87,6 +89,12 @@ class Messaging {
   class TcpHost;
   enum class Change : std::uint8_t { begins, ends };
 
+  // The context of send() is optimised away as long as only inlined code uses it. Other calls get
+  // their own from here, so that an ordinary datagram does not pay for building one.
+  template <class LendContext>
+  [[gnu::noinline]] static EventContext out_of_line(LendContext lend_context) {
+    return lend_context();
+  }
   // Returns when the last byte of the message has left.
   static inline Time pass_nic(const EventContext& context, NodeId from, Outgoing outgoing,
                               std::uint64_t message);
@@ -118,11 +126,11 @@ class Messaging {
   LinkSet reported_severed_;
 };
 
-// Calls that are not inlined get a copy of the context. The original's address then never escapes,
-// and the compiler need not build it for an ordinary datagram.
-[[gnu::always_inline]] inline void Messaging::send(const EventContext& context, NodeId from,
+template <class LendContext>
+[[gnu::always_inline]] inline void Messaging::send(LendContext lend_context, NodeId from,
                                                    Outgoing outgoing, EventId step,
                                                    std::string_view state) {
+  const EventContext context = lend_context();
   const std::uint64_t message = next_message_++;
   AnyPool& pool = context.pools[outgoing.payload];
   ++context.counters.sent;
@@ -131,7 +139,7 @@ class Messaging {
   context.fingerprint.fold(outgoing.to.value);
   context.fingerprint.fold(content);
   if (tcp_.joins(from, outgoing.to))
-    return write_to_tcp(EventContext(context), from, outgoing, message, step, state);
+    return write_to_tcp(out_of_line(lend_context), from, outgoing, message, step, state);
   const Time leaves = has_nics_ ? pass_nic(context, from, outgoing, message) : context.now();
   // The fast path builds no Delivery, so it serves neither overrides nor observers.
   if (overrides_.empty() && !context.watched(OccurrenceKind::sent)) {
@@ -157,13 +165,13 @@ class Messaging {
   if (context.watched(OccurrenceKind::sent))
     show_sent(context, from, outgoing, message, delivery, step, state);
   if (delivery.arrivals == 0) {
-    drop(EventContext(context), from, outgoing.to, outgoing.payload, message, delivery.reason,
+    drop(out_of_line(lend_context), from, outgoing.to, outgoing.payload, message, delivery.reason,
          context.last_event());
     return;
   }
   SIM_ASSERT(delivery.arrivals <= Delivery::most, "the copies of a message are limited");
   if (delivery.damage != 0)
-    corrupt(EventContext(context), from, outgoing, message, delivery.damage);
+    corrupt(out_of_line(lend_context), from, outgoing, message, delivery.damage);
   if (delivery.arrivals > 1) {
     ++context.counters.duplicated;
     pool.retain(outgoing.payload.slot, delivery.arrivals - 1u);

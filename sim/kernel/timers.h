@@ -50,8 +50,9 @@ class Timers {
   [[gnu::always_inline]] void apply(NodeId id, const std::vector<TimerChange>& changes,
                                     EventId step, Scheduler& scheduler,
                                     DeadlineAfter deadline_after) {
+    const std::uint32_t first_permanent = slots_of(id).first_permanent;
     for (const TimerChange& change : changes) {
-      const std::uint32_t permanent = slots_of(id).first_permanent + change.timer;
+      const std::uint32_t permanent = first_permanent + change.timer;
       const std::uint32_t index = change.key == 0 ? permanent : keyed_slot(id, change);
       if (index == HashIndex::none) continue;
       Timer& timer = timers_[index];

@@ -397,7 +397,7 @@ void World::release(NodeId id, const Effects& effects, EventId step, std::string
     }
   }
   for (const Outgoing& outgoing : effects.sends)
-    messaging_.send(event_context(), id, outgoing, step, state_after);
+    messaging_.send([this] { return event_context(); }, id, outgoing, step, state_after);
 }
 
 void World::answer_intercepted(const Event& event) {

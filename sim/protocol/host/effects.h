@@ -93,7 +93,7 @@ struct Effects {
           &Effects::records, &Effects::replacing, &Effects::records_digest})
       std::swap(this->*count, other.*count);
   }
-  void clear() {
+  [[gnu::always_inline]] void clear() {
     timers.clear();
     facts.clear();
     sends.clear();
