@@ -25,6 +25,10 @@ struct AttachedObserver {
   AttachedObserver(const AttachedObserver&) : AttachedObserver() {}
   // NOLINTNEXTLINE(bugprone-unhandled-self-assignment): it copies nothing
   AttachedObserver& operator=(const AttachedObserver&) { return *this; }
+
+  void write_state(const Machine& node, std::string& state) const {
+    observer->write_state(node.id, *node.process, state);
+  }
 };
 
 [[gnu::always_inline]] inline void fold_event(Fingerprint& fingerprint, Time at,
@@ -35,8 +39,8 @@ struct AttachedObserver {
   fingerprint.fold(content);
 }
 
-// What a world lends to Messaging for one call. Nothing keeps these references, because they would
-// point to the original after the world is copied.
+// Refers to the state that a world's parts share, and reports events. A world lends it for one
+// call. Nothing keeps it, because in a copy of the world it would still refer to the original.
 struct EventContext {
   Scheduler& scheduler;
   std::vector<Machine>& machines;
@@ -74,6 +78,11 @@ struct EventContext {
   }
   // REQUIRES an observer.
   void show(const Occurrence& seen) const { attached.observer->see(seen, *attached.world); }
+  // `what` is `imposed` or `lifted`. For most kinds of conditions this begins an event.
+  void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) const;
+  // Begins an event for damage to a journal. `record` is the first affected one, counted from 0.
+  void report_damage(NodeId id, std::uint64_t record, std::string_view how) const;
+  void show_log(NodeId id, EventId step, const std::vector<LogLine>& lines) const;
   // A command is no event itself, but causes one. Observers see it imposed and lifted at once.
   void show_command(NodeId id, std::string_view name) const {
     for (const OccurrenceKind what : {OccurrenceKind::imposed, OccurrenceKind::lifted}) {

@@ -10,6 +10,10 @@
 
 namespace ballast {
 
+inline std::string_view name_of_kind(const NodeCondition& what) {
+  return std::visit([](const auto& held) { return std::string_view(held.name); }, what);
+}
+
 // Invariant: kinds_ has a bit for exactly the kinds in imposed_.
 class NodeConditions {
  public:

@@ -281,11 +281,13 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   effects_.reached = failed.reached;
   discard(failed);
   node.process->write_failed(failed.records, context);
-  if (effects_.log != nullptr) show_log(id, step);
+  if (effects_.log != nullptr)
+    event_context().show_log(id, step, *std::exchange(effects_.log, nullptr));
 }
 
 [[gnu::always_inline]] inline void World::finish_step(Machine& node, NodeId id, EventId step) {
-  if (effects_.log != nullptr) show_log(id, step);
+  if (effects_.log != nullptr)
+    event_context().show_log(id, step, *std::exchange(effects_.log, nullptr));
   if (effects_.records > 0 && !node.conditions.empty()) report_write_error(node, id, step);
   handler_watch_.leave();
   if (node.has_tcp()) messaging_.finish_tcp_step(event_context());
@@ -382,7 +384,7 @@ void World::release_ahead(NodeId id, EventId step) {
 HeldStep& World::hold_for_flush(Machine& node, EventId step) {
   HeldStep& held = node.hold_until_durable(step, effects_, held_steps_);
   // Capture the state now: an observer may ask for it when the flush completes.
-  if (attached_.wants_states && state_.empty()) serialise_state(node);
+  if (attached_.wants_states && state_.empty()) attached_.write_state(node, state_);
   held.state = state_;
   return held;
 }
@@ -434,11 +436,8 @@ void World::publish_facts(NodeId id, const Effects& effects, std::size_t facts, 
 
 void World::capture_state(const Machine& node) {
   state_.clear();
-  if (attached_.wants_states && attached_.observer->wants_next_state()) serialise_state(node);
-}
-
-void World::serialise_state(const Machine& node) {
-  attached_.observer->write_state(node.id, *node.process, state_);
+  if (attached_.wants_states && attached_.observer->wants_next_state())
+    attached_.write_state(node, state_);
 }
 
 void Observer::write_state(NodeId, const Process& process, std::string& state) const {

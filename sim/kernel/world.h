@@ -235,7 +235,6 @@ class World {
 
   // --- Conditions, world_conditions.cc ---
   Stream fault_stream(Purpose purpose, NodeId node, std::uint64_t salt) const;
-  void show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition);
   void refresh_drift(Machine& node, NodeId id);
   void end_condition(Machine& node, NodeId id, const NodeConditions::Imposed& imposed);
 
@@ -260,7 +259,6 @@ class World {
   void publish_surviving_facts(Machine& node, NodeId id);
   std::string lose_power(Machine& node, NodeId id);
   bool recover(Machine& node, NodeId id);
-  void report_damage(NodeId id, std::uint64_t record, std::string_view how);
 
   // --- Steps and their effects, world.cc ---
   inline StepContext begin_step(Machine& node, NodeId id, EventId event);
@@ -281,9 +279,7 @@ class World {
     return event_context().occurrence(what, node, cause);
   }
   void show(const Occurrence& occurrence) { attached_.observer->see(occurrence, *this); }
-  void show_log(NodeId id, EventId step);
   inline void capture_state(const Machine& node);
-  void serialise_state(const Machine& node);
 
   std::uint64_t seed_;
   Scheduler scheduler_;

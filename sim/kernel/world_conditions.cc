@@ -9,10 +9,6 @@ namespace ballast {
 
 namespace {
 
-std::string_view name_of_kind(const NodeCondition& what) {
-  return std::visit([](const auto& held) { return std::string_view(held.name); }, what);
-}
-
 // A fault of zero intensity must leave the fingerprint unchanged.
 bool changes_nothing(const NodeCondition& what) {
   if (const auto* slow = std::get_if<condition::SlowSteps>(&what)) {
@@ -27,13 +23,6 @@ bool changes_nothing(const NodeCondition& what) {
     return twice->share.is_zero();
   }
   return false;
-}
-
-// Observers see these conditions, but the fingerprint has them only through flush times and
-// `clock_set`.
-bool has_no_event(const NodeCondition& what) {
-  return std::holds_alternative<condition::SlowFlush>(what) ||
-         std::holds_alternative<condition::Drift>(what);
 }
 
 }  // namespace
@@ -59,7 +48,7 @@ ConditionId World::impose(NodeId id, NodeCondition what) {
   const NodeConditions::Imposed& imposed =
       node.conditions.add({next_condition_++, std::move(what), now(), draws});
   const ConditionId number{id, imposed.number};
-  show_condition(OccurrenceKind::imposed, id, imposed.what);
+  event_context().show_condition(OccurrenceKind::imposed, id, imposed.what);
   refresh_drift(node, id);
   node.process->set_load(node.conditions.load());
   if (std::holds_alternative<condition::StalledThread>(imposed.what)) {
@@ -73,7 +62,7 @@ void World::lift(ConditionId condition) {
   if (!condition) return;
   Machine& node = at(condition.node);
   const NodeConditions::Imposed imposed = node.conditions.remove(condition.number);
-  show_condition(OccurrenceKind::lifted, condition.node, imposed.what);
+  event_context().show_condition(OccurrenceKind::lifted, condition.node, imposed.what);
   refresh_drift(node, condition.node);
   node.process->set_load(node.conditions.load());
   end_condition(node, condition.node, imposed);
@@ -102,16 +91,6 @@ void World::end_condition(Machine& node, NodeId id, const NodeConditions::Impose
   } else if (node.awaits_lifting_of(imposed.number)) {
     restart(id);
   }
-}
-
-void World::show_condition(OccurrenceKind what, NodeId id, const NodeCondition& condition) {
-  const EventId event =
-      has_no_event(condition) ? EventId{} : begin_event(what, id, condition.index());
-  if (!watched(what)) return;
-  Occurrence seen = occurrence(what, id, event);
-  seen.sentence = name_of_kind(condition);
-  seen.target = std::visit([](const auto& held) { return held.target; }, condition);
-  show(seen);
 }
 
 void World::refresh_drift(Machine& node, NodeId id) {

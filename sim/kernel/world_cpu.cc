@@ -95,7 +95,7 @@ bool World::occupy_cpu(Machine& node, NodeId id, EventId step) {
   if (end == now() && !node.has_running_steps()) return false;
   if (attached_.wants_states) {
     state_.clear();
-    serialise_state(node);
+    attached_.write_state(node, state_);
   }
   publish_facts_early(node, id, step);
   node.hold_until(end, step, effects_, held_steps_, scheduler_).state = state_;

@@ -32,25 +32,16 @@ std::string World::lose_power(Machine& node, NodeId id) {
   return "the power loss undid " + undone;
 }
 
-void World::report_damage(NodeId id, std::uint64_t record, std::string_view how) {
-  const EventId event = begin_event(OccurrenceKind::damaged, id, record);
-  if (!watched(OccurrenceKind::damaged)) return;
-  Occurrence seen = occurrence(OccurrenceKind::damaged, id, event);
-  seen.records = record;
-  seen.sentence = how;
-  show(seen);
-}
-
 bool World::rot(NodeId id, std::uint64_t record, Finding finding) {
   const Stream draws = fault_stream(Purpose::damage, id, 1 + record);
   if (!at(id).disk.rot(journal_of(at(id)), record, finding, draws)) return false;
-  report_damage(id, record, "rotted");
+  event_context().report_damage(id, record, "rotted");
   return true;
 }
 
 bool World::misdirect(NodeId id, std::uint64_t record, std::uint64_t onto, Finding finding) {
   if (!at(id).disk.misdirect(journal_of(at(id)), record, onto, finding)) return false;
-  report_damage(id, onto, "overwritten");
+  event_context().report_damage(id, onto, "overwritten");
   return true;
 }
 
@@ -58,14 +49,14 @@ void World::roll_back(NodeId id, std::uint64_t keep) {
   Machine& node = at(id);
   SIM_ASSERT(!node.is_up(), "a disk is rolled back only while its node is down");
   if (node.disk.roll_back(journal_of(node), keep))
-    report_damage(id, node.disk.durable(), "rolled back");
+    event_context().report_damage(id, node.disk.durable(), "rolled back");
 }
 
 // Whether the node can start from what is on its disk.
 bool World::recover(Machine& node, NodeId id) {
   NodeFaultCounts& count = counters_.node_faults;
   if (node.disk.cut_at_damage(journal_of(node)))
-    report_damage(id, node.disk.durable(), "truncated");
+    event_context().report_damage(id, node.disk.durable(), "truncated");
   const std::optional<std::uint64_t> unreadable = node.disk.unreadable();
   if (!unreadable) return true;
   ++count.records_unreadable;

@@ -14,7 +14,7 @@ void World::crash(NodeId id, CrashStyle style) {
     if (node.refuses_connections() && !style.refuses)
       event_context().show_command(id, "power_loss");
     const std::string undone = style.refuses ? "" : lose_power(node, id);
-    if (!undone.empty()) report_damage(id, node.disk.durable(), undone);
+    if (!undone.empty()) event_context().report_damage(id, node.disk.durable(), undone);
     return messaging_.end_connections(event_context(), id, /*has_event=*/false);
   }
   node.disk.survive(journal_of(node), style, fault_stream(Purpose::damage, id, 0));
@@ -41,17 +41,6 @@ void World::crash(NodeId id, CrashStyle style) {
   if (style.refuses) messaging_.announce_kill(event_context(), id);
   messaging_.end_connections(event_context(), id, /*has_event=*/true);
   node.requeue_after_crash(scheduler_);
-}
-
-void World::show_log(NodeId id, EventId step) {
-  const std::vector<LogLine>& lines = *std::exchange(effects_.log, nullptr);
-  if (!watched(OccurrenceKind::logged)) return;
-  Occurrence seen = occurrence(OccurrenceKind::logged, id, step);
-  for (const LogLine& line : lines) {
-    seen.sentence = line.text;
-    seen.is_notable = line.is_notable;
-    show(seen);
-  }
 }
 
 // Ends a step that has called Step::restart().
