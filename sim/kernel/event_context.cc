@@ -4,8 +4,8 @@ namespace ballast {
 
 namespace {
 
-// Observers see these conditions, but the fingerprint has them only through flush times and
-// `clock_set`.
+// Observers see these conditions, but the fingerprint has them only through
+// flush times and `clock_set`.
 bool has_no_event(const NodeCondition& what) {
   return std::holds_alternative<condition::SlowFlush>(what) ||
          std::holds_alternative<condition::Drift>(what);

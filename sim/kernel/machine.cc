@@ -35,7 +35,7 @@ Machine::Machine(NodeId node, NodeSettings settings, std::unique_ptr<Process> ho
       name(std::move(settings.name)),
       disk(std::move(settings.disk)),
       nic(settings.nic),
-      clock(settings.clock),
+      clock{settings.clock},
       process(std::move(hosted)),
       configured_drift_ppb_(settings.clock.drift_ppb()) {
   if (settings.cpu) {

@@ -54,8 +54,8 @@ class Messaging {
   // Reports that a copy of a message will not arrive, and releases its reference.
   static void drop(const EventContext& context, NodeId from, NodeId to, PayloadRef payload,
                    std::uint64_t message, DropReason reason, EventId cause);
-  // Returns whether the link is clogged. It then keeps the scheduled event until the clog is
-  // lifted.
+  // Returns whether the link is clogged. It then keeps the scheduled event
+  // until the clog is lifted.
   [[gnu::always_inline]] bool hold_if_clogged(NodeId from, NodeId to, std::uint32_t slot,
                                               Counters& counters) {
     if (!network_.is_clogged(from, to)) return false;

@@ -31,8 +31,9 @@
 namespace ballast {
 
 // Executes events: it runs a node's handler, and takes the effects of that step through the CPU and
-// the disk to the network. It also applies faults, and reports to the observer. Its parts own the
-// state:
+// the disk to the network. It also applies faults, and reports to the observer.
+//
+// Its parts own the state:
 //   Scheduler  the time and the future events
 //   Timers     the timers of all nodes
 //   Machine    one node's hardware, process, conditions and queues
@@ -85,8 +86,8 @@ class World {
   // Moves time forward to `at`. REQUIRES that step() has executed all events before it.
   void advance(Time at) { scheduler_.advance(at); }
 
-  // Uses this seed for all further random choices. Messages in flight and armed timers keep their
-  // times.
+  // Uses this seed for all further random choices. Messages in flight and armed timers
+  // keep their times.
   void reseed(std::uint64_t seed);
 
   // --- Faults, effective at now() --------------------------------------------------------------
@@ -106,13 +107,13 @@ class World {
   // two routers as the pairs of nodes that it separates.
   LinkFaultId cut(const LinkSet& links);
   // Lets the routes learn at once of the cuts and healings that they would learn of by `limit`.
-  // Without routers, observers see this as the command `rerouting`, at a node of the first such
-  // link.
+  // Without routers, observers see this as the command `rerouting`, at a node of
+  // the first such link.
   void converge(Time limit = Time::max());
   // See link_conditions.h. A fault without links gets the empty id, which lift() ignores.
   LinkFaultId impose(const LinkSet& links, const LinkCondition& condition);
-  // Ends a cut or a condition, except on the links `rest`. Observers see it end, and begin anew
-  // there.
+  // Ends a cut or a condition, except on the links `rest`. Observers see it end,
+  // and begin anew there.
   void lift(LinkFaultId fault, const LinkSet& rest = {});
   // Resets the TCP connections on these links, or one of them; see Tcp::open_on().
   void reset_connections(const LinkSet& links, bool all);
@@ -212,8 +213,8 @@ class World {
   [[gnu::always_inline]] EventContext event_context() {
     return {scheduler_, machines_, pools_, counters_, fingerprint_, last_node_, attached_};
   }
-  // Equals EventContext::begin_event(). Building a context would cost each event a dozen
-  // instructions.
+  // Equals EventContext::begin_event(). Building a context would cost each event
+  // a dozen instructions.
   [[gnu::always_inline]] EventId begin_event(OccurrenceKind what, NodeId node,
                                              std::uint64_t content) {
     ++counters_.events;
