@@ -1,6 +1,5 @@
 #include "sim/base/json_parser.h"
 
-#include <array>
 #include <cstdlib>
 #include <limits>
 #include <map>
@@ -44,23 +43,17 @@ struct SaxAdapter {
 
 }  // namespace
 
-// Uses the text parser directly: basic_json::sax_parse also instantiates the readers of CBOR,
-// MessagePack, UBJSON and BSON.
 bool parse_json_events(std::string_view text, JsonComments comments, JsonHandler& handler) {
-  auto input = nlohmann::detail::input_adapter(text.begin(), text.end());
-  nlohmann::detail::parser<WideJson, decltype(input)> parser(std::move(input), nullptr, true,
-                                                             comments == JsonComments::skipped);
   SaxAdapter adapter{handler};
-  return parser.sax_parse(&adapter);
+  return WideJson::sax_parse(text.begin(), text.end(), &adapter, WideJson::input_format_t::json,
+                             /*strict=*/true, comments == JsonComments::skipped);
 }
 
 std::optional<std::string> canonical_json_number(const std::string& digits) {
   constexpr double largest = std::numeric_limits<double>::max();
   const double value = std::strtod(digits.c_str(), nullptr);
   if (value > largest || value < -largest) return std::nullopt;
-  std::array<char, 64> text{};
-  return std::string(text.data(),
-                     nlohmann::detail::to_chars(text.data(), text.data() + text.size(), value));
+  return nlohmann::json(value).dump();
 }
 
 }  // namespace ballast
