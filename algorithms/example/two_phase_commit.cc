@@ -258,11 +258,13 @@ class Atomicity final : public Checker {
     auto& [participants, yes, commit, abort] = seen_[f.txn];
     (f.commit ? commit : abort) = {heard.node, heard.event};
     if (commit.node && abort.node) {
-      raise(heard, Sentence("{} committed {}, but {} aborted it", commit.node, f.txn, abort.node),
+      raise(heard, "split_decision",
+            Sentence("{} committed {}, but {} aborted it", commit.node, f.txn, abort.node),
             {f.commit ? abort.event : commit.event});
     } else if (f.commit && yes.size() < participants) {
-      raise(heard, Sentence("{} committed {} with {} of {} votes", heard.node, f.txn, yes.size(),
-                            participants));
+      raise(heard, "missing_votes",
+            Sentence("{} committed {} with {} of {} votes", heard.node, f.txn, yes.size(),
+                     participants));
     }
   }
 

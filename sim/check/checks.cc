@@ -253,19 +253,23 @@ void Checks::fault_changed(const FaultPeriod& period, Time at) {
 
 // REQUIRES an exception that is being handled.
 void Checks::report_exception(const StatedFact& place, const char* culprit) {
-  std::string rule;
+  Violation violation{"assertion", {}, place.event, place.at, place.node, {place.event}};
   try {
     throw;
   } catch (const std::bad_alloc&) {
     throw;
   } catch (const FailedAssertion& broken) {
-    rule = broken.sentence;
+    violation.code = "ensure";
+    violation.quote = broken.sentence;
+    violation.sentence = violation.quote;
   } catch (...) {
-    rule = std::string(culprit) + " throws no exception, but threw " + exception_text();
+    violation.code = "exception_in_check";
+    violation.quote = exception_text();
+    violation.sentence = Sentence("{} throws no exception, but threw {}", culprit, violation.quote);
   }
-  if (place.fact != nullptr) rule += ", on the fact " + std::string(place.fact->kind().name);
-  // As a C string, the rule becomes the pattern that identifies the failure.
-  violations_->raise({"assertion", rule.c_str(), place.event, place.at, place.node, {place.event}});
+  if (place.fact != nullptr)
+    violation.sentence += Sentence(", on the fact {}", place.fact->kind().name);
+  violations_->raise(std::move(violation));
 }
 
 void Checks::report_exception(const StatedFact& heard, const FactListener* culprit) {

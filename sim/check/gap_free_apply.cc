@@ -20,12 +20,14 @@ class GapFreeApply final : public Checker {
     if (!is_next(node, executed.slot)) {
       const Sentence before = node.last ? Sentence("the slot before was {}", node.last)
                                         : Sentence("it had executed none beyond {}", node.furthest);
-      raise(heard, Sentence("{} executed slot {} at {}, although {}", heard.node, executed.slot,
-                            heard.at, before));
+      raise(heard, "out_of_order",
+            Sentence("{} executed slot {} at {}, although {}", heard.node, executed.slot, heard.at,
+                     before));
     } else if (decided != executed.value && !decisions_->has_forgotten(executed.slot)) {
-      raise(heard, Sentence("{} executed slot {} at {} as {}, although {} is decided there",
-                            heard.node, executed.slot, heard.at, executed.value,
-                            decided ? Sentence("{}", decided) : "nothing"));
+      raise(heard, "wrong_value",
+            Sentence("{} executed slot {} at {} as {}, although {} is decided there", heard.node,
+                     executed.slot, heard.at, executed.value,
+                     decided ? Sentence("{}", decided) : "nothing"));
     }
     advance(node, executed.slot);
   }

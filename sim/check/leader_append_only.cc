@@ -24,15 +24,16 @@ class LeaderAppendOnly final : public Checker {
 
   void on(const Appended& appended, const StatedFact& heard) {
     if (!leaders_[heard.node].leads || appended.index > logs_->change().old_last_index) return;
-    report({"{} overwrote entry {}", leader(heard), appended.index}, heard);
+    report("overwrote", {"{} overwrote entry {}", leader(heard), appended.index}, heard);
   }
   void on(const Truncated& truncated, const StatedFact& heard) {
     if (!leaders_[heard.node].leads) return;
-    report({"{} removed what followed entry {}", leader(heard), truncated.last_kept}, heard);
+    report("truncated", {"{} removed what followed entry {}", leader(heard), truncated.last_kept},
+           heard);
   }
   void on(const SnapshotInstalled&, const StatedFact& heard) {
     if (!leaders_[heard.node].leads) return;
-    report({"{} put a snapshot in the place", leader(heard)}, heard);
+    report("installed_snapshot", {"{} put a snapshot in the place", leader(heard)}, heard);
   }
 
  private:
@@ -46,11 +47,10 @@ class LeaderAppendOnly final : public Checker {
     return {"{}, leader of term {},", heard.node, leaders_[heard.node].term};
   }
 
-  // The action comes first, because its pattern identifies the failure.
-  void report(Sentence action, const StatedFact& heard) {
+  void report(std::string_view code, Sentence action, const StatedFact& heard) {
     action += {" of its own log at {}, when the log ended at {}", heard.at,
                logs_->change().old_last_index};
-    raise(heard, action, {leaders_[heard.node].elected_in});
+    raise(heard, code, action, {leaders_[heard.node].elected_in});
   }
 
   NodeLogs* logs_ = nullptr;

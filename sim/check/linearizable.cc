@@ -323,8 +323,8 @@ void describe_violation(const history::History& history, const RunHistory& recor
   result.explanation = Sentence("key {}: {}", key, why.sentence).text();
   if (model == history::Model::append_list && headline.anomaly != history::ObjectAnomaly::unnamed)
     result.explanation = "an answer shows a list as the digits of one number, so 132 is [1 3 2]";
-  // As a C string, the name becomes the pattern that identifies the failure.
-  result.sentence = std::string(name_of(headline.anomaly)).c_str();
+  result.anomaly = name_of(headline.anomaly);
+  result.sentence = std::string(title_of(headline.anomaly));
   if (history.objects.size() > 1) result.sentence += Sentence(" on key {}", key);
   result.sentence.about(key) += ": " + headline.text;
   result.symptom = headline.text;
@@ -455,22 +455,21 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
   return result;
 }
 
-bool is_missed_write(std::string_view pattern) {
+bool is_missed_write(std::string_view code) {
   using enum history::ObjectAnomaly;
   return std::ranges::any_of(
       std::array{unnamed, non_monotonic_read, stale_read, lost_write, reordered_writes},
-      [&](auto anomaly) { return name_of(anomaly) == pattern; });
+      [&](auto anomaly) { return name_of(anomaly) == code; });
 }
 
-bool is_sharper_anomaly(std::string_view pattern, std::string_view than) {
+bool is_sharper_anomaly(std::string_view code, std::string_view than) {
   using history::ObjectAnomaly;
   constexpr auto names = enumerators(ObjectAnomaly{});
   const auto anomaly = [&](std::string_view name) {
     return static_cast<ObjectAnomaly>(std::find(names.begin(), names.end(), name) - names.begin());
   };
-  return anomaly(pattern) > anomaly(than) &&
-         anomaly(pattern) != ObjectAnomaly::duplicate_execution &&
-         (anomaly(than) == ObjectAnomaly::unnamed || anomaly(pattern) <= ObjectAnomaly::stale_read);
+  return anomaly(code) > anomaly(than) && anomaly(code) != ObjectAnomaly::duplicate_execution &&
+         (anomaly(than) == ObjectAnomaly::unnamed || anomaly(code) <= ObjectAnomaly::stale_read);
 }
 
 }  // namespace ballast

@@ -22,9 +22,8 @@ using history::Linearizability;
 struct LinearizabilityResult {
   Linearizability answer = Linearizability::yes;
   std::uint64_t succeeded = 0;  // the operations that were judged and had succeeded
-  // For `no`: the headline, whose pattern is the name of the anomaly. Its subjects are the key, and
-  // the request, client and server of each operation that clashes. For `unknown`: the budget that
-  // ran out.
+  // For `no`: the headline. Its subjects are the key, and the request, client and server of each
+  // operation that clashes. For `unknown`: the budget that ran out.
   Sentence sentence;
   std::string symptom;      // for `no`: the headline without the name of the anomaly
   std::string explanation;  // for `no`: the argument with exact times
@@ -32,6 +31,8 @@ struct LinearizabilityResult {
   NodeId client;            // for `no`: the client of that answer
   std::uint64_t key = 0;    // for `no`
   std::optional<RequestId> update = {};  // for `no`: see history::Headline
+  // If the history is not linearizable, this is the code of a history::ObjectAnomaly.
+  std::string_view anomaly = {};
 };
 
 // Tries the order of a replicated log, which `log` gives as the digests of the requests. This takes
@@ -61,12 +62,12 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
                                         std::string_view promise, std::uint64_t budget,
                                         history::Model model, std::uint32_t servers);
 
-// Whether the first of these patterns of headlines says all that the second says, and more. A lost
+// Whether the first of these codes of anomalies says all that the second says, and more. A lost
 // write does not count as a sharper stale read: removing the reads that refute a loss proves none.
 // A duplicate execution never counts, because it may be another bug.
-bool is_sharper_anomaly(std::string_view pattern, std::string_view than);
+bool is_sharper_anomaly(std::string_view code, std::string_view than);
 
-// Whether the pattern says that an operation has missed a write. Chance decides among these names.
-bool is_missed_write(std::string_view pattern);
+// Whether the anomaly says that an operation has missed a write. Chance decides among these names.
+bool is_missed_write(std::string_view code);
 
 }  // namespace ballast

@@ -52,12 +52,13 @@ class LogMatching final : public Checker {
   [[gnu::noinline]] First& unusual(LogIndex index, Term term) { return unusual_[{index, term}]; }
 
   [[gnu::noinline]] void report_gap(const Appended& appended, const StatedFact& heard) const {
-    raise(heard, Sentence("{} appended entry {} to a log that ends at entry {}", heard.node,
-                          appended.index, logs_->change().old_last_index));
+    raise(heard, "gap",
+          Sentence("{} appended entry {} to a log that ends at entry {}", heard.node,
+                   appended.index, logs_->change().old_last_index));
   }
   [[gnu::noinline]] void report_difference(const First& first, const Appended& appended,
                                            const StatedFact& heard) const {
-    raise(heard,
+    raise(heard, "entries_differ",
           Sentence("entry {} of term {} differs: {}, {}", appended.index, entry_term(appended.term),
                    claim(first.node, first.value, first.preceding_term),
                    claim(heard.node, appended.value, logs_->change().preceding_term)),

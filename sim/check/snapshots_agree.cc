@@ -22,13 +22,14 @@ class SnapshotsAgree final : public Checker {
     if (term != snapshot.term) {
       const Sentence known = term ? Sentence("the entry committed there is of term {}", term)
                                   : "no entry is known to be committed there";
-      return raise(heard, Sentence("{} has a snapshot up to entry {} of term {}, but {}",
-                                   heard.node, snapshot.index, entry_term(snapshot.term), known));
+      return raise(heard, "wrong_last_entry",
+                   Sentence("{} has a snapshot up to entry {} of term {}, but {}", heard.node,
+                            snapshot.index, entry_term(snapshot.term), known));
     }
     First& first = first_[snapshot.index];
     if (!first.event) first = {snapshot.content, heard.event, heard.node};
     if (first.content == snapshot.content) return;
-    raise(heard,
+    raise(heard, "contents_differ",
           Sentence("{} has a snapshot up to entry {} that differs from that of {}", heard.node,
                    snapshot.index, first.node),
           {first.event});

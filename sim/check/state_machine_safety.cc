@@ -63,7 +63,7 @@ class StateMachineSafety final : public Checker {
 
   void report_conflict(const Decided& decided, const StatedFact& heard) const {
     const FirstDecisions::Decision& first = decisions_->current();
-    raise(heard,
+    raise(heard, "entries_differ",
           Sentence("two entries are applied at index {}: {} applied {} at {}, {} applied {} at {}",
                    decided.slot, first.node, first.value, first.at, heard.node, decided.value,
                    heard.at),
@@ -80,7 +80,7 @@ class StateMachineSafety final : public Checker {
       sentence += Sentence("it has applied none in this incarnation and none beyond {} before",
                            node.furthest);
     }
-    raise(heard, sentence);
+    raise(heard, "out_of_order", sentence);
   }
 
   FirstDecisions* decisions_ = nullptr;

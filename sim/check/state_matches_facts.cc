@@ -156,7 +156,8 @@ void StateMatchesFacts::compare(const ReportedState& held, const StatedFact& her
                               : "{} has {} at {}, but has stated {}",
                     here.node, part_words(part, held), here.at, part_words(part, known.stated));
   if (said.event) sentence += Sentence(" at {}", said.at);
-  raise(here, sentence, {said.event == here.event ? EventId{} : said.event});
+  raise(here, restarted ? "after_restart" : "while_running", sentence,
+        {said.event == here.event ? EventId{} : said.event});
 }
 
 }  // namespace ballast

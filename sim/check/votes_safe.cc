@@ -95,14 +95,15 @@ class VotesSafe final : public Checker {
               ? "no acceptor has"
               : Sentence(promised.size() == 1 ? "only {} has" : "only {} have", promised);
       return raise(
-          heard,
+          heard, "too_few_promises",
           Sentence("{}, but {} promised that ballot: another value can still be chosen below it",
                    claim({ballot, value}, mention), who));
     }
     for (auto lower = claims.votes.lower_bound(ballot); lower != claims.votes.begin();) {
       --lower;
       if (const Choosable other = choosable_other(slot, lower->first, lower->second, value)) {
-        return report(Sentence("{}, but {}", claim({ballot, value}, mention), other.sentence),
+        return report("unsafe_vote",
+                      Sentence("{}, but {}", claim({ballot, value}, mention), other.sentence),
                       other.witnesses, heard);
       }
       if (claims.mentioned.contains({lower->first, value})) return;
@@ -130,16 +131,17 @@ class VotesSafe final : public Checker {
       if (!other) continue;
       std::vector<EventId> witnesses = other.witnesses;
       witnesses.push_back(above->second.event);
-      return report(Sentence("{}, but now {}", claim(above->first, above->second), other.sentence),
+      return report("made_unsafe_later",
+                    Sentence("{}, but now {}", claim(above->first, above->second), other.sentence),
                     std::move(witnesses), heard);
     }
   }
 
-  void report(const Sentence& sentence, std::vector<EventId> witnesses,
+  void report(std::string_view code, const Sentence& sentence, std::vector<EventId> witnesses,
               const StatedFact& heard) const {
     std::erase(witnesses, heard.event);
     std::stable_sort(witnesses.begin(), witnesses.end());
-    raise(heard, sentence, std::move(witnesses));
+    raise(heard, code, sentence, std::move(witnesses));
   }
 
   // Evidence that another value may be chosen; empty if there is none.

@@ -10,6 +10,7 @@
 #include "sim/kernel/network.h"
 #include "sim/protocol/checking/fault_timeline.h"
 #include "sim/protocol/fact.h"
+#include "sim/protocol/host/broken_rule.h"
 #include "sim/protocol/host/payload.h"
 
 namespace ballast {
@@ -96,12 +97,11 @@ struct Occurrence {
   std::uint32_t timer = 0;               // fired
   const Fact* fact = nullptr;            // stated
   std::string_view sentence;             // assertion_failed, imposed, lifted, damaged, crashed
-  std::string_view evidence;             // assertion_failed: see Effects::evidence
-  bool wrong_setting = false;            // assertion_failed: see Effects::wrong_setting
-  bool is_kill = false;                  // crashed: the machine goes on
-  bool is_notable = false;               // logged: see LogLine
-  Duration step;                         // clock_set
-  const LinkSet* links = nullptr;        // cut, healed; imposed, lifted: of links
+  const BrokenRule* broken_rule = nullptr;   // assertion_failed
+  bool is_kill = false;                      // crashed: the machine goes on
+  bool is_notable = false;                   // logged: see LogLine
+  Duration step;                             // clock_set
+  const LinkSet* links = nullptr;            // cut, healed; imposed, lifted: of links
   const LinkCondition* condition = nullptr;  // imposed, lifted: of links
   FaultTarget target = FaultTarget::link;    // imposed, lifted
   // persisted: the number of new records; crashed: the number of lost records; damaged, refused:

@@ -269,7 +269,7 @@ void World::start(NodeId id) {
 // If the step's write fails and the process handles that, takes the write back with all that waits
 // for it, and continues the step with the process's handler.
 void World::report_write_error(Machine& node, NodeId id, EventId step) {
-  if (!effects_.broken_rule.empty() || !node.process->handles_write_errors()) return;
+  if (effects_.broken_rule || !node.process->handles_write_errors()) return;
   if (!node.conditions.refuses_write(counters_.node_faults)) return;
   event_context().show_command(id, "write_failed");
   Effects failed = std::move(effects_);
@@ -292,16 +292,16 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   handler_watch_.leave();
   if (node.has_tcp()) messaging_.finish_tcp_step(event_context());
   if (effects_.reached != 0) node.count_goals(effects_.reached);
-  if (!effects_.broken_rule.empty()) {
+  if (effects_.broken_rule) {
     discard(effects_);
     node.disk.abandon(effects_);
-    fingerprint_.fold(digest(effects_.broken_rule));
+    fingerprint_.fold(digest(effects_.broken_rule->rule.code));
     if (watched(OccurrenceKind::assertion_failed)) {
       capture_state(node);
       Occurrence seen = occurrence(OccurrenceKind::assertion_failed, id, step);
-      const std::string sentence = std::string(effects_.broken_rule) + effects_.detail;
-      seen.evidence = effects_.evidence;
-      seen.wrong_setting = effects_.wrong_setting;
+      const BrokenRule& broken = *effects_.broken_rule;
+      const std::string sentence = std::string(broken.rule.sentence) + broken.detail;
+      seen.broken_rule = &broken;
       seen.sentence = sentence;
       seen.state = state_;
       show(seen);

@@ -28,7 +28,7 @@ std::string World::lose_power(Machine& node, NodeId id) {
   const std::string undone = node.lose_power(journal_of(node), now(),
                                              fault_stream(Purpose::damage, id, ~std::uint64_t{0}));
   if (undone.empty()) return {};
-  fingerprint_.fold(digest(undone));
+  fingerprint_.fold(process(id).journal_size());
   return "the power loss undid " + undone;
 }
 

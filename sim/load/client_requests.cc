@@ -158,7 +158,8 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
 
 void Client::handle_reply_begun(PayloadRef payload, StepContext& context) {
   if ((*context.pools)[payload].message_type() != typeid(ReplyBegun)) {  // The sender has a bug.
-    context.effects->broken_rule = "clients are sent nothing but answers";
+    context.effects->broken_rule = {
+        .rule = {"message_to_client", "clients are sent nothing but answers"}};
     return;
   }
   const RequestId request = context.pools->typed<ReplyBegun>(payload.type)[payload.slot].request;

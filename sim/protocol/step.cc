@@ -48,18 +48,18 @@ void StepContext::reply(const Answer& answer, ReturnPath to, std::vector<Outgoin
   send_with_path(*this, Pools::answer_type, answer.request.client, answer, {}, way);
 }
 
-void StepContext::record_exception(std::string_view rule) {
+void StepContext::record_exception(const StepRule& rule) {
   try {
     throw;
   } catch (const FailedAssertion& broken) {
-    effects->broken_rule = broken.sentence;
+    effects->broken_rule = {.rule = {"ensure", broken.sentence},
+                            .quote = std::string(broken.sentence)};
   } catch (const WrongSetting& wrong) {
-    effects->broken_rule = "the scenario is wrong";
-    effects->detail = ": " + wrong.sentence;
-    effects->wrong_setting = true;
+    effects->broken_rule = {
+        .rule = scenario_is_wrong, .detail = ": " + wrong.sentence, .is_wrong_setting = true};
   } catch (...) {
-    effects->broken_rule = rule;
-    effects->detail = ", but threw " + exception_text();
+    const std::string thrown = exception_text();
+    effects->broken_rule = {.rule = rule, .detail = ", but threw " + thrown, .quote = thrown};
   }
 }
 

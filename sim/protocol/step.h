@@ -56,7 +56,7 @@ struct StepContext {
   void reply(const Answer& answer, ReturnPath to, std::vector<Outgoing>& way);
   // Records the current exception as a broken rule: that of a failed ensure(), or else `rule`.
   // Call only in a catch clause.
-  void record_exception(std::string_view rule);
+  void record_exception(const StepRule& rule);
 };
 
 template <class T>

@@ -75,8 +75,7 @@ bool has_older_format(const std::string& trace) {
 
 // A program's last words may hold the real time or an address, as those of Go's log.Fatal do.
 std::string_view before_last_words(std::string_view line) {
-  constexpr std::string_view opening =
-      R"("what":"assertion_failed","assertion":"the program ended)";
+  constexpr std::string_view opening = R"("what":"assertion_failed","code":"program_ended")";
   const std::size_t at = line.find(opening);
   return at == std::string_view::npos ? line : line.substr(0, at + opening.size());
 }

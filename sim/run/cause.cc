@@ -45,19 +45,19 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
     cause.algorithms += algorithm_with_mutant(group) + " ";
   }
   cause.property = first.property;
-  cause.rule = first.sentence.pattern();
-  if (cause.property == "assertion") cause.rule = without_numbers(cause.rule);
+  cause.code = first.code;
+  cause.quote = without_numbers(first.quote);
   if (outcome.stall) cause.diagnosis = outcome.stall->diagnosis;
   return cause;
 }
 
 bool shows(const Cause& found, const Cause& wanted, bool may_blur) {
-  const bool is_blurred = may_blur && is_missed_write(wanted.rule) &&
-                          found.rule == name_of(history::ObjectAnomaly::stale_read);
+  const bool is_blurred = may_blur && is_missed_write(wanted.code) &&
+                          found.code == name_of(history::ObjectAnomaly::stale_read);
   Cause sharpened = wanted;
   if (wanted.property == Linearizable::name &&
-      (is_blurred || is_sharper_anomaly(found.rule, wanted.rule))) {
-    sharpened.rule = found.rule;
+      (is_blurred || is_sharper_anomaly(found.code, wanted.code))) {
+    sharpened.code = found.code;
   }
   return found == sharpened;
 }
@@ -73,7 +73,8 @@ std::string failure_id(const Cause& cause) {
   Fingerprint all;
   fold(all, cause.algorithms);
   fold(all, cause.property);
-  fold(all, cause.rule);
+  fold(all, cause.code);
+  fold(all, cause.quote);
   all.fold(static_cast<std::uint64_t>(cause.diagnosis.kind));
   for (const Obstacle each : cause.diagnosis.obstacles) all.fold(static_cast<std::uint64_t>(each));
   for (const std::string_view each : cause.diagnosis.ended_faults) fold(all, each);
@@ -82,7 +83,7 @@ std::string failure_id(const Cause& cause) {
 
 std::string shrunk_signature(const Scenario& shrunk, const RunOutcome& outcome) {
   Cause cause = cause_of(shrunk, outcome);
-  if (is_missed_write(cause.rule)) cause.rule.clear();
+  if (is_missed_write(cause.code)) cause.code.clear();
   const auto needs = [&](std::string_view prefix) {
     return std::ranges::any_of(shrunk.faults, [&](const Fault& fault) {
       return name_of(fault.action).starts_with(prefix);

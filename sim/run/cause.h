@@ -10,10 +10,11 @@ namespace ballast {
 // The cause of a failure holds no seed, time, node number or count. A sweep groups its violated
 // runs by cause, and shrinking accepts only candidates that show the same cause.
 struct Cause {
-  std::string algorithms;     // of all groups, each with its mutant if it has one
-  std::string property;       // the first property that was violated
-  std::string rule;           // tells apart the ways in which the property can be violated
-  StallCause diagnosis = {};  // for a lack of progress: the faults that keep it going
+  std::string algorithms;     // The algorithm of each group, with its mutant if it has one.
+  std::string property;       // The first property that was violated.
+  std::string code;           // See Violation::code.
+  std::string quote = {};     // Violation::quote without its numbers.
+  StallCause diagnosis = {};  // If progress has stopped, this says which faults prevent it.
 
   friend bool operator==(const Cause&, const Cause&) = default;
 };
@@ -32,7 +33,7 @@ bool is_meant_to_fail(const Scenario& scenario);
 
 // Names a cause with twelve hexadecimal digits. A failure keeps its id from the sweep that finds
 // it, through shrinking, to its repro.json in the corpus, unless its anomaly gets a sharper name.
-// The id changes if a check rewords its Sentence, whose pattern is the `rule`.
+// The wording of the violation has no part in it.
 std::string failure_id(const Cause& cause);
 
 // Tells bugs apart after shrinking. A missed write has several names, which count as one here. In

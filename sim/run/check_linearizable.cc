@@ -9,6 +9,7 @@
 
 #include "sim/check/linearizable.h"
 #include "sim/check/open_operations.h"
+#include "sim/history/history.h"
 #include "sim/run/run_check.h"
 #include "sim/scenario/programs.h"
 
@@ -239,7 +240,8 @@ class LinearizableCheck final : public RunCheck {
                                       run_.world.last_event(),
                                       result.at,
                                       result.client,
-                                      {}});
+                                      {},
+                                      std::string(result.anomaly)});
   }
 
   // Records that the history has not tested this store. Other checks usually judge the store's
@@ -330,7 +332,8 @@ class LinearizableCheck final : public RunCheck {
         repeat(run_.scenario, {.deduplicated = std::pair(op.request, second.event)});
     if (!without.violations.empty() && without.violations.front().property == property_of(store))
       return;
-    Sentence headline("Duplicate execution");
+    result.anomaly = name_of(history::ObjectAnomaly::duplicate_execution);
+    Sentence headline("{}", title_of(history::ObjectAnomaly::duplicate_execution));
     headline += Sentence(": {}'s {}{} on key {} reached {} at {} and {} at {}; {}", op.client,
                          op.operation, op.value == 0 ? "" : " " + std::to_string(op.value),
                          KeyId{op.key}, first.to, first.at, second.to, second.at, result.symptom);

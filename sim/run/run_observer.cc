@@ -193,11 +193,15 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   } else if (seen.what == OccurrenceKind::logged) {
     read_log(seen);
   } else if (seen.what == OccurrenceKind::assertion_failed) {
-    // As a C string, the rule becomes the pattern that identifies the failure.
-    Sentence sentence(std::string(seen.sentence).c_str());
-    sentence += std::string(seen.evidence);
-    const char* property = seen.wrong_setting ? wrong_setting : "assertion";
-    checks_.violations().raise({property, sentence, seen.event, seen.at, seen.node, {seen.event}});
+    const BrokenRule& broken = *seen.broken_rule;
+    checks_.violations().raise({.property = broken.is_wrong_setting ? wrong_setting : "assertion",
+                                .sentence = broken.text(),
+                                .event = seen.event,
+                                .at = seen.at,
+                                .node = seen.node,
+                                .witnesses = {seen.event},
+                                .code = std::string(broken.rule.code),
+                                .quote = broken.quote});
   }
 }
 

@@ -30,9 +30,7 @@ ClientOperation ending(ClientOperation o, Completion outcome, std::int64_t ms) {
 
 std::string headline(const std::deque<ClientOperation>& operations,
                      Model model = Model::cas_register, const std::vector<Downtime>& down = {}) {
-  const Sentence sentence = check_linearizable(operations, 100'000, model, 3, down).sentence;
-  CHECK(sentence.text(3).starts_with(sentence.pattern() + ":"));
-  return sentence.text(3);
+  return check_linearizable(operations, 100'000, model, 3, down).sentence.text(3);
 }
 
 const ClientOperation write_1 = op(1, Operation::write, 1, 0, 10, 1);
@@ -154,11 +152,11 @@ TEST_CASE("the anomalies of locks and queues") {
 }
 
 TEST_CASE("shrinking may sharpen the name of an anomaly, but not blunt or change it") {
-  CHECK(is_sharper_anomaly("Stale read", "Non-monotonic read"));
-  CHECK_FALSE(is_sharper_anomaly("Lost write", "Stale read"));
-  CHECK_FALSE(is_sharper_anomaly("Duplicate execution", "Not linearizable"));
-  CHECK_FALSE(is_sharper_anomaly("Stale read", "Lost write"));
-  CHECK_FALSE(is_sharper_anomaly("Duplicate execution", "Stale read"));
+  CHECK(is_sharper_anomaly("stale_read", "non_monotonic_read"));
+  CHECK_FALSE(is_sharper_anomaly("lost_write", "stale_read"));
+  CHECK_FALSE(is_sharper_anomaly("duplicate_execution", "not_linearizable"));
+  CHECK_FALSE(is_sharper_anomaly("stale_read", "lost_write"));
+  CHECK_FALSE(is_sharper_anomaly("duplicate_execution", "stale_read"));
 }
 
 }  // namespace ballast::headline_test

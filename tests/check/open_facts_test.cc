@@ -128,7 +128,6 @@ TEST_CASE("a sentence keeps its subjects as values, whatever its words") {
   CHECK(whole.text(2) == "slot 9: c1 in 7, 3, -4, {}");
   CHECK(whole.subjects() == Topics{client, Term{7}, Slot{3}});
   CHECK_FALSE(whole.mentions(Slot{7}));
-  CHECK(whole.pattern() == "slot 9: {}, {}, {}, {}");
 }
 
 }  // namespace

@@ -81,7 +81,7 @@ TEST_CASE("leader append-only: a leader never overwrites or deletes entries in i
           "n1, leader of term 3, removed what followed entry 1 of its own log at 0.006 s, when the "
           "log ended at 2");
     CHECK(claims.violation().witnesses.front() == election);
-    CHECK(claims.violation().sentence.pattern() == "{} removed what followed entry {}");
+    CHECK(claims.violation().code == "truncated");
   }
   SUBCASE("it overwrites") {
     claims.state(n1, appended(2, 3));

@@ -354,7 +354,7 @@ TEST_CASE("sending a client anything but an answer breaks a rule") {
   Effects effects;
   StepContext context{me, {}, {}, nullptr, &pools, &effects};
   fixture.client.deliver(n1, {Pools::request_type, pools.requests().put({})}, context);
-  CHECK(effects.broken_rule == "clients are sent nothing but answers");
+  CHECK(effects.broken_rule.value().rule.code == "message_to_client");
 }
 
 TEST_CASE("a redirection past the targets is followed, once, and only to a server") {

@@ -65,7 +65,6 @@ class ClientFixture {
 
   Client client;
   Time now;
-  std::string broken;
 
  private:
   template <class Handler>
@@ -83,7 +82,6 @@ class ClientFixture {
       if (const auto* one = fact.get_if<Invoked>()) invoked_.push_back(*one);
       if (const auto* one = fact.get_if<Returned>()) returned_.push_back(*one);
     }
-    broken = effects.broken_rule;
   }
 
   Pools pools_;

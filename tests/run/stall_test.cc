@@ -201,16 +201,17 @@ TEST_CASE("stall: the budget also ends a run that checks quorum_liveness" * need
   CHECK(outcome.reasons.size() == 1);
 }
 
-TEST_CASE("stall: numbers in the plain text of a violation are not part of its cause" *
+TEST_CASE("cause: the code and the quote identify a failure, and the wording does not" *
           needs({"balancing"})) {
-  const auto cause_with = [](const Sentence& sentence) {
+  const auto cause_with = [](const char* sentence, const char* code, const char* quote = "") {
     RunOutcome outcome;
-    outcome.violations.push_back({"agreement", sentence, {}, {}, {}, {}});
+    outcome.violations.push_back({"assertion", sentence, {}, {}, {}, {}, code, quote});
     return cause_of(coordinated(""), outcome);
   };
-  CHECK(cause_with("slot " + std::to_string(1)) == cause_with("slot " + std::to_string(2)));
-  CHECK(cause_with({"slot {} differs", 1}) == cause_with({"slot {} differs", 2}));
-  CHECK(cause_with({"slot {} differs", 1}) != cause_with({"slot {} is lost", 1}));
+  CHECK(cause_with("it threw", "exception") == cause_with("it has raised", "exception"));
+  CHECK(cause_with("it threw", "exception") != cause_with("it threw", "ensure"));
+  CHECK(cause_with("", "ensure", "slot 1 differs") == cause_with("", "ensure", "slot 2 differs"));
+  CHECK(cause_with("", "ensure", "slot 1 differs") != cause_with("", "ensure", "slot 1 is lost"));
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ class KeptTests(Case):
         again = "replay out --fixed --keep corpus --allow-programs"
         self.assertNotIn("second bug", self.command(again, 1, "NOT FIXED", "kept nothing"))
         repro = self.folder / "out/repro.json"
-        repro.write_text(repro.read_text().replace('"sentence": "', '"sentence": "Other: '))
+        repro.write_text(repro.read_text().replace('"stale_read"', '"lost_write"'))
         self.command(again, 1, "second bug")
 
     def test_fewer_events_alone_are_no_fix(self):

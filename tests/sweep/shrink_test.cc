@@ -160,11 +160,11 @@ TEST_CASE("a failure keeps its id through shrinking; another failure has another
 }
 
 TEST_CASE("a simpler run may give an anomaly a sharper name, and must keep the rest of the cause") {
-  const Cause stale{"copies", "linearizable", "Stale read"};
-  const Cause vague{"copies", "linearizable", "Non-monotonic read"};
+  const Cause stale{"copies", "linearizable", "stale_read"};
+  const Cause vague{"copies", "linearizable", "non_monotonic_read"};
   CHECK(shows(stale, vague));
   CHECK_FALSE(shows(vague, stale));
-  CHECK_FALSE(shows({"other", "linearizable", "Stale read"}, vague));
+  CHECK_FALSE(shows({"other", "linearizable", "stale_read"}, vague));
 }
 
 TEST_CASE("only a scenario with a mutant is meant to fail") {

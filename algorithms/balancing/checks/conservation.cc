@@ -90,7 +90,7 @@ class Conservation final : public Checker {
   void record(const Admitted& admitted, BalancerState& state, const StatedFact& heard) {
     if (admitted.ticket != state.admissions.next()) {
       return raise(
-          heard,
+          heard, "ticket_out_of_order",
           Sentence("{} admitted {} (ticket {}) at {}, although its next ticket is {}", heard.node,
                    admitted.request, admitted.ticket, heard.at, state.admissions.next()));
     }
@@ -105,17 +105,23 @@ class Conservation final : public Checker {
     Admission* admission = state.admissions.find(routed.ticket);
     if (admission == nullptr || admission->ended || admission->request != routed.request) {
       return raise(
-          heard, Sentence("{} sent {} (ticket {}) at {} to {}, although it is not in charge of it",
-                          heard.node, routed.request, routed.ticket, heard.at, routed.endpoint));
+          heard, "routed_without_admission",
+          Sentence("{} sent {} (ticket {}) at {} to {}, although it is not in charge of it",
+                   heard.node, routed.request, routed.ticket, heard.at, routed.endpoint));
     }
     admission->endpoint = routed.endpoint;
   }
 
+  struct WrongEnding {
+    const char* code;
+    const char* reason;
+  };
+
   void record(const Ended& ended, BalancerState& state, const StatedFact& heard) {
     Admission* admission = state.admissions.find(ended.ticket);
     decided();
-    const char* wrong = mistake(ended, admission, state);
-    if (wrong != nullptr) return report_ending(ended, admission, wrong, heard);
+    if (const std::optional<WrongEnding> wrong = mistake(ended, admission, state))
+      return report_ending(ended, admission, *wrong, heard);
     admission->ended = true;
     admission->ending = ended.ending;
     admission->event = heard.event;
@@ -124,34 +130,34 @@ class Conservation final : public Checker {
   }
 
   [[gnu::noinline]] void report_ending(const Ended& ended, const Admission* admission,
-                                       const char* wrong, const StatedFact& heard) const {
-    Sentence sentence(wrong, Sentence("{} ended {} (ticket {}) at {} as {}", heard.node,
-                                      ended.request, ended.ticket, heard.at, ended.ending));
-    if (admission == nullptr) return raise(heard, sentence);
+                                       const WrongEnding& wrong, const StatedFact& heard) const {
+    Sentence sentence("{} ended {} (ticket {}) at {} as {}, although {}", heard.node, ended.request,
+                      ended.ticket, heard.at, ended.ending, wrong.reason);
+    if (admission == nullptr) return raise(heard, wrong.code, sentence);
     if (admission->ended) sentence += Sentence(", as {} at {}", admission->ending, admission->at);
-    raise(heard, sentence, {admission->event});
+    raise(heard, wrong.code, sentence, {admission->event});
   }
 
-  // Returns the pattern of a sentence that says what is wrong with this ending; null if nothing is.
-  static const char* mistake(const Ended& ended, const Admission* admission,
-                             const BalancerState& state) {
+  static std::optional<WrongEnding> mistake(const Ended& ended, const Admission* admission,
+                                            const BalancerState& state) {
     if (admission == nullptr) {
-      return ended.ticket < state.admissions.next() ? "{}, although it had ended long before"
-                                                    : "{}, although it had never admitted it";
+      return ended.ticket < state.admissions.next()
+                 ? WrongEnding{"ended_twice", "it had ended long before"}
+                 : WrongEnding{"never_admitted", "it had never admitted it"};
     }
-    if (admission->ended) return "{}, although it had ended before";
-    if (admission->request != ended.request) {
-      return "{}, although it had admitted another request under this ticket";
-    }
+    if (admission->ended) return WrongEnding{"ended_twice", "it had ended before"};
+    if (admission->request != ended.request)
+      return WrongEnding{"wrong_ticket", "it had admitted another request under this ticket"};
     const bool needs_endpoint = ended.ending == Ending::completed || ended.ending == Ending::lost ||
                                 ended.ending == Ending::forwarded;
-    if (needs_endpoint && !admission->endpoint) return "{}, although it had sent it to no endpoint";
-    return nullptr;
+    if (needs_endpoint && !admission->endpoint)
+      return WrongEnding{"never_routed", "it had sent it to no endpoint"};
+    return std::nullopt;
   }
 
   [[gnu::noinline]] void report_overdue(const Admission& admission, const StatedFact& heard) const {
     const Sentence sent = admission.endpoint ? Sentence(", sent it to {}", admission.endpoint) : "";
-    raise(heard,
+    raise(heard, "overdue",
           Sentence("{} admitted {} at {} with a deadline of {}{} and has not ended it by {}",
                    heard.node, admission.request, admission.at, admission.deadline, sent, heard.at),
           {admission.event});

@@ -33,7 +33,7 @@ class OwnIncarnation final : public Checker {
       highest = {fact.belief, heard.event};
       return;
     }
-    raise(heard,
+    raise(heard, "invented_incarnation",
           Sentence("{}, but {} has never gone beyond incarnation {}", marks(fact, heard),
                    fact.member, highest.belief.incarnation),
           {highest.event});
@@ -52,7 +52,7 @@ class OverrideOrder final : public Checker {
     StatedBelief& held = held_[heard.node][fact.member];
     if (held.event || fact.belief != Belief{}) decided();
     if (fact.belief < (fact.revocable ? Belief{held.belief.incarnation} : held.belief)) {
-      raise(heard,
+      raise(heard, "older_belief",
             Sentence("{}, although it already knew it as {}", marks(fact, heard), held.belief),
             {held.event});
     }
@@ -78,8 +78,9 @@ class ProbedFirst final : public Checker {
     if (fact.revocable || status == Status::alive || status == Status::left) return;
     const std::vector<std::uint32_t>& missed = missed_[fact.member];
     if (std::find(missed.rbegin(), missed.rend(), fact.belief.incarnation) != missed.rend()) return;
-    raise(heard, Sentence("{}, but no probe of that incarnation has ended without an ack",
-                          marks(fact, heard)));
+    raise(heard, "no_failed_probe",
+          Sentence("{}, but no probe of that incarnation has ended without an ack",
+                   marks(fact, heard)));
   }
 
  private:

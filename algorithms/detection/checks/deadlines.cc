@@ -39,7 +39,7 @@ class DeadlineCheck : public Checker {
       const GroundTruth::View view = truth_->view(heard.node, member);
       const auto why = view.belief ? overdue(heard.node, member, heard.at) : std::nullopt;
       if (!why) continue;
-      raise(heard,
+      raise(heard, "outdated_belief",
             Sentence("{} still lists {} as {}, although {}", heard.node, member, *view.belief, *why)
                 .about(beliefs_about(member)),
             {view.stated});
@@ -109,7 +109,7 @@ class OwnPause final : public Checker {
   void on(const Believes& fact, const StatedFact& heard) {
     if (fact.belief.status == Status::alive || !ends_long_pause(heard)) return;
     const GroundTruth::Node& node = truth_->node(heard.node);
-    raise(heard,
+    raise(heard, "own_pause_ignored",
           Sentence("{} marks {} as {} the moment it resumes, although it was itself paused for {}",
                    heard.node, fact.member, fact.belief.status, heard.at - node.paused_at)
               .about(beliefs_about(fact.member)));

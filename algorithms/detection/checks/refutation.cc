@@ -48,7 +48,7 @@ class RefutationHeeded final : public Checker {
                                     truth_->node(member.accuser).guarantees.max_delay);
     if (heard.at - member.to_accuser.arrives <= delay * 5) return;
     raise(
-        heard,
+        heard, "not_refuted",
         Sentence("{} has not refuted its failure, although its packet reached its accuser {} at {}",
                  heard.node, member.accuser, member.to_accuser.arrives)
             .about(beliefs_about(heard.node)),
@@ -73,7 +73,7 @@ class RefutationHeeded final : public Checker {
     decided();
     if (fact.belief.incarnation >= packet.incarnation) return;
     raise(
-        heard,
+        heard, "refutation_ignored",
         Sentence("{} marks {} as {}, although the refutation with incarnation {} reached it at {}",
                  heard.node, fact.member, fact.belief, packet.incarnation, packet.arrives)
             .about(beliefs_about(fact.member)),

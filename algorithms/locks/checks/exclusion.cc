@@ -78,7 +78,7 @@ class Fencing final : public Checker {
       const bool is_overwritten = access.store && other.order == action.order;
       if (second.section >= first.section && !(is_overwritten && other.section != action.section))
         continue;
-      return raise(heard,
+      return raise(heard, "stale_token",
                    Sentence("{} accepted token {} of {} for lock {} at {}, {} token {} of {} at {}",
                             resource, second.section, second.node, access.key, second.at,
                             is_overwritten ? "as the same version as" : "after", first.section,
@@ -114,7 +114,7 @@ class ExclusiveWrites final : public Checker {
     for (const Action& other : latest) {
       if (!intrudes(other, first, action)) continue;
       return raise(
-          heard,
+          heard, "interleaved_access",
           Sentence("{} {} {} at {} and at {} in one critical section of lock {}, but {} {} in "
                    "between, at {}",
                    access.client, access.shared ? "read from" : "wrote to", resource, first.at,
@@ -151,7 +151,7 @@ class OneValidHolder final : public Checker {
     const Action first = replace_action(latest, action);
     for (const Action& other : latest) {
       if (!intrudes(other, first, action) || excused(action) || excused(other)) continue;
-      return raise(heard,
+      return raise(heard, "two_holders",
                    Sentence("{} found its lock {} valid at {} and still at {}, but so did {} at {}",
                             heard.node, use.key, first.at, heard.at, other.node, other.at),
                    {first.event, other.event});

@@ -19,8 +19,9 @@ class CacheConsistency final : public Checker {
     const auto* version = cell.version_at(read.key, read.as_of);
     const std::int64_t value = version == nullptr ? 0 : version->value;
     if (read.value != value) {
-      return raise(heard, Sentence("{} read {} from file {} at {}, but revision {} has {}",
-                                   heard.node, read.value, read.key, heard.at, read.as_of, value));
+      return raise(heard, "wrong_value",
+                   Sentence("{} read {} from file {} at {}, but revision {} has {}", heard.node,
+                            read.value, read.key, heard.at, read.as_of, value));
     }
     Revision& seen = seen_[heard.node];
     seen = std::max(seen, read.as_of);
@@ -33,7 +34,7 @@ class CacheConsistency final : public Checker {
         return;
       }
     }
-    raise(heard,
+    raise(heard, "stale_copy",
           Sentence("{} read {} from its copy of file {} at {}, but revision {} had changed the "
                    "file at {}; session {} had seen revision {}",
                    heard.node, read.value, read.key, heard.at, next->revision, next->at,
@@ -68,7 +69,7 @@ class EphemeralFiles final : public Checker {
     CellHistory& cell = cells_->of(change);
     const auto* file = cell.version_at(change.key, change.revision - 1);
     if (file == nullptr || cell.end_of(file->session) != nullptr) return;
-    raise(heard,
+    raise(heard, "deleted_too_early",
           Sentence("file {} was deleted at {}, though it belonged to no expired session",
                    change.key, heard.at),
           {file->event});
@@ -79,7 +80,7 @@ class EphemeralFiles final : public Checker {
     const auto* file = cell.version_at(read.key, read.as_of);
     const auto* expiry = file == nullptr ? nullptr : cell.end_of(file->session);
     if (expiry == nullptr || expiry->revision > read.as_of) return;
-    raise(heard,
+    raise(heard, "outlived_session",
           Sentence("{} read the ephemeral file {} at {}, but its session {} had expired at {}",
                    heard.node, read.key, heard.at, file->session, expiry->at),
           {file->event, expiry->event});

@@ -16,14 +16,14 @@ class LockGrant final : public Checker {
     if (!grants_lock(change.kind)) return;
     CellHistory& cell = cells_->of(change);
     if (const auto* expiry = cell.end_of(change.session)) {
-      return raise(heard,
+      return raise(heard, "expired_session",
                    Sentence("lock {} was granted at {} to session {}, which had expired at {}",
                             change.key, heard.at, change.session, expiry->at),
                    {expiry->event});
     }
     for (const CellHistory::Entry& before : cell.of(change.key).holders) {
       if (!conflict(before, change)) continue;
-      return raise(heard,
+      return raise(heard, "already_held",
                    Sentence("lock {} was granted to session {} at {}, while session {} held it",
                             change.key, change.session, heard.at, before.session),
                    {before.event});
@@ -32,7 +32,7 @@ class LockGrant final : public Checker {
       const CellHistory::Entry& end = *cell.end_of(before.session);
       if (!conflict(before, change) || heard.at - end.at >= end.lock_delay) continue;
       if (cell_ran_fast(leases_->of(cell.client_of(before.session)), end.at)) continue;
-      return raise(heard,
+      return raise(heard, "within_lock_delay",
                    Sentence("lock {} was granted at {}, within the lock-delay of session {}, which "
                             "had ended at {}",
                             change.key, heard.at, before.session, end.at),
@@ -88,7 +88,7 @@ class LockHeld final : public Checker {
                                ? Sentence("the lock was free")
                                : Sentence("session {} held it {}with token {}", grant.session,
                                           exclusive ? "" : "as a reader ", lock.token);
-    raise(heard,
+    raise(heard, "used_without_grant",
           Sentence("{} used lock {} with token {} in session {} at {}, but {}", heard.node, use.key,
                    use.section, use.session, heard.at, truth),
           {grant.event, lock.last_release});

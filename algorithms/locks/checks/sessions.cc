@@ -29,7 +29,7 @@ class LeaseOrder final : public Checker {
   void judge(SessionId session, const char* what, KeyId key, const StatedFact& heard) const {
     const auto* expiry = cells_->of_client(heard.node).end_of(session);
     if (expiry == nullptr || cells_->excused(cells_->lease_of(heard.node), session)) return;
-    raise(heard,
+    raise(heard, "relied_on_expired",
           Sentence("{} relied on {} {} at {}, but its session {} had expired at {}", heard.node,
                    what, key, heard.at, session, expiry->at),
           {expiry->event});
@@ -63,7 +63,7 @@ class GracePeriod final : public Checker {
     if (cells_->of_client(heard.node).end_of(change.session) != nullptr) return;
     if (since && heard.at - *since >= change.grace) return;
     if (since && leases_->ran_fast(heard.node, *since, leases_->of(heard.node).max_drift)) return;
-    raise(heard,
+    raise(heard, "gave_up_early",
           Sentence(
               "{} gave up session {} at {}, though the cell kept it and no grace period had passed",
               heard.node, change.session, heard.at));
@@ -117,7 +117,7 @@ class SessionHealth final : public Checker {
     const CellHistory& cell = cells_->of(change);
     const NodeId client = cell.client_of(change.session);
     if (failed_until_[{cell.master(), client}] >= cell.election().at) return;
-    raise(heard,
+    raise(heard, "no_failed_check",
           Sentence("{} ended session {} at {} for a failed health check, but had not believed {} "
                    "failed since its election",
                    cell.master(), change.session, heard.at, client),

@@ -96,7 +96,7 @@ class PageCurrent final : public Checker {
   void on(const AlertSent& sent, const StatedFact& heard) {
     const ActiveAlerts::Entry& entry = active_->all[{heard.node, digest(sent.alert)}];
     if (entry.stated.active) return;
-    raise(heard,
+    raise(heard, "sent_while_inactive",
           Sentence("{} sent {} as firing, but knew that it was resolved or muted", heard.node,
                    sent.alert),
           {entry.event});
@@ -136,7 +136,7 @@ class AlertMuting final : public Checker {
       const ActiveAlerts::Entry& entry = active_->all[{heard.node, digest(known.alert)}];
       if (entry.stated.active == muted.empty()) continue;
       return raise(
-          heard,
+          heard, muted.empty() ? "muted_without_reason" : "not_muted",
           muted.empty()
               ? Sentence("{} mutes {}, although no silence or inhibit rule applies", heard.node,
                          known.alert)
@@ -203,7 +203,7 @@ class PageDelivered final : public Checker {
            !truth_->undisturbed_since(truth_->alerting(), told->second - limit)))
         continue;
       if (!truth_->undisturbed_since({heard.node, alert.pager}, heard.at - limit)) continue;
-      return raise(heard,
+      return raise(heard, "not_told",
                    Sentence("{} has been active at {} since {}, but {} was not told within {}",
                             alert.alert, heard.node, entry.since, alert.pager, alert.within),
                    {entry.event});
@@ -246,7 +246,7 @@ class PageOnce final : public Checker {
     if (heard.at <= last.at + truth_->slowest() + processing_) return;
     if (!truth_->undisturbed_since({last.by, heard.node}, last.at)) return;
     raise(
-        heard,
+        heard, "duplicate_page",
         Sentence(
             "{} sent the page of group {} that {} had delivered at {}, with no fault between them",
             heard.node, page.group, last.by, last.at),

@@ -78,7 +78,7 @@ class FaultAlerted final : public Checker {
         first = &told;
       } else if (expected.once && told.alert.hash == first->alert.hash &&
                  (told.duplicate || told.at < fault.recurred)) {
-        return raise(end,
+        return raise(end, "paged_twice",
                      Sentence("{} was paged twice for one fault: at {} and at {}", told.alert,
                               first->at, told.at),
                      {first->event, told.event});
@@ -93,7 +93,7 @@ class FaultAlerted final : public Checker {
     Sentence late("{} was not paged within {} of the {} fault at {}", expected.alert,
                   expected.within, expected.fault, fault.from);
     if (first) late += Sentence(", but at {}", first->at);
-    raise(end, late, {first ? first->event : EventId{}});
+    raise(end, "paged_late", late, {first ? first->event : EventId{}});
   }
 
   const GroundTruth* truth_ = nullptr;

@@ -18,7 +18,7 @@ class CopiesKept final : public Checker {
     if (!before.epoch) return;
     for (const NodeId server : placed.replicas) {
       if (before.replicas.contains(server) || (server == before.learner && copied)) continue;
-      raise(heard,
+      raise(heard, "incomplete_copy",
             Sentence("{} becomes a replica of shard {} in epoch {} without a complete copy", server,
                      placed.shard, placed.epoch),
             {event});
@@ -27,7 +27,7 @@ class CopiesKept final : public Checker {
     std::uint32_t up = 0;
     for (const NodeId server : before.replicas) up += layout_->member(server).up ? 1 : 0;
     if (placed.replicas.size() >= up && !placed.replicas.empty()) return;
-    raise(heard,
+    raise(heard, "replicas_dropped",
           Sentence("shard {} had {} working replicas, but epoch {} keeps only {}", placed.shard, up,
                    placed.epoch, placed.replicas.size()),
           {event});
@@ -88,7 +88,7 @@ class MovesNeeded final : public Checker {
     for (const Change& earlier : changes_) {
       if (earlier.shard != shard || earlier.server != server) continue;
       raise(
-          heard,
+          heard, "moved_back",
           Sentence("shard {} moved both to and from {}, although no server and no load had changed",
                    shard, server),
           {earlier.event});

@@ -19,7 +19,7 @@ class ShardOwnership final : public Checker {
       edits_.push_back(edit.content);
       committed_in_.push_back(heard.event);
     } else if (edit.number > 0 && edit.content != edits_[edit.number - 1]) {
-      raise(heard,
+      raise(heard, "split_brain",
             Sentence("the directory has a split brain: {} commits a different edit {}", heard.node,
                      edit.number)
                 .about(edit_numbered(edit.number)),
@@ -29,7 +29,7 @@ class ShardOwnership final : public Checker {
 
   void on(const ShardPlaced& placed, const StatedFact& heard) {
     if (placed.epoch <= latest_) {
-      raise(heard,
+      raise(heard, "epoch_went_back",
             Sentence("shard {} gets epoch {}, but the map had reached epoch {}", placed.shard,
                      placed.epoch, latest_),
             {layout_->version(latest_).placed});
@@ -43,7 +43,7 @@ class ShardOwnership final : public Checker {
     for (const Shard& shard : layout_->shards()) {
       if (shard.first.value > next) break;
       if (shard.first.value < next) {
-        raise(heard,
+        raise(heard, "overlap",
               Sentence("shards {} and {} overlap in the map of epoch {}", previous.first,
                        shard.first, map.epoch),
               {layout_->version(previous.epoch).placed, layout_->version(shard.epoch).placed});
@@ -53,7 +53,7 @@ class ShardOwnership final : public Checker {
       previous = shard;
     }
     if (next > last_token.value) return;
-    raise(heard,
+    raise(heard, "hole",
           Sentence("the map of epoch {} has a hole: no shard begins at {}", map.epoch, next)
               .about(previous.first),
           {layout_->version(previous.epoch).placed});
@@ -64,7 +64,7 @@ class ShardOwnership final : public Checker {
     const Shard& shard = version.shard;
     if (shard.primary() == heard.node && shard.first <= served.token && served.token <= shard.last)
       return;
-    raise(heard,
+    raise(heard, "not_owner",
           Sentence("{} answered for key {} in epoch {}, in which it does not own that key",
                    heard.node, served.key, served.epoch),
           {version.placed});
@@ -111,7 +111,7 @@ class ShardFencing final : public Checker {
     if (floor.sequence != served.request.sequence) return;
     decided();
     if (served.epoch >= floor.epoch) return;
-    raise(heard,
+    raise(heard, "stale_owner",
           Sentence("{} answered {} for key {} in epoch {}, but {} had answered in epoch {} before "
                    "that request began",
                    heard.node, served.request, served.key, served.epoch, floor.server, floor.epoch),

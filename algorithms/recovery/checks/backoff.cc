@@ -49,7 +49,7 @@ class RestartBackoff final : public Checker {
     decided();
     const bool early = lasted * 2 + slack * 2 < before.least;
     if (!early && lasted <= options->max_backoff * 2 + slack) return;
-    raise(heard,
+    raise(heard, early ? "too_early" : "too_late",
           early ? Sentence("{} restarted task {} after {}, although its back-off has reached {}",
                            heard.node, now.task, lasted, before.least)
                 : Sentence("{} restarted task {} only after {}, although max_backoff is {}",

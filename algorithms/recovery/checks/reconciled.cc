@@ -54,7 +54,7 @@ class Reconciled final : public Checker {
         change.action == Action::mark_unknown || change.action == Action::mark_ready;
     if (change.by_owner() || (verdict && has_detector_)) disturb(heard.at);
     if (const std::optional<Time> due = deadline(); !due || heard.at <= *due) return;
-    raise(heard,
+    raise(heard, "still_changing",
           Sentence("the cluster still changes, although nothing has disturbed it since {}: {}",
                    undisturbed_since_, change));
   }
@@ -72,7 +72,7 @@ class Reconciled final : public Checker {
     const Sentence wrong = first_difference();
     if (wrong.empty()) return;
     raise(
-        {nullptr, last, {}, at, store_, {}},
+        {nullptr, last, {}, at, store_, {}}, "not_as_wanted",
         Sentence("nothing has disturbed the cluster since {}, but {}", undisturbed_since_, wrong));
   }
   void cut_short(Time at, EventId) override {

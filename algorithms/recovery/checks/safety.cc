@@ -17,17 +17,18 @@ class AttemptFencing final : public Checker {
   void on(const Change& change, const StatedFact& heard) {
     const Task& before = ledger_->before;
     if (change.action == Action::assign && change.attempt <= before.attempt) {
-      raise(heard, Sentence("{}, but the task has already had attempt {}", change, before.attempt));
+      raise(heard, "attempt_reused",
+            Sentence("{}, but the task has already had attempt {}", change, before.attempt));
     }
     if (change.action == Action::complete && before.complete) {
-      raise(heard, Sentence("{}, which was already complete", change));
+      raise(heard, "completed_twice", Sentence("{}, which was already complete", change));
     }
   }
   void on(const EffectJudged& effect, const StatedFact& heard) {
     const Task task = ledger_->cluster.task(effect.task);
     if (!effect.accepted || effect.attempt >= task.attempt) return;
     raise(
-        heard,
+        heard, "stale_attempt",
         Sentence(
             "{} accepted an effect of attempt {} of task {} from {} after attempt {} was assigned",
             heard.node, effect.attempt, task.id, effect.worker, task.attempt));
@@ -53,7 +54,7 @@ class ExclusiveTasks final : public Checker {
     if (now.status != Status::running || !ledger_->cluster.task(now.task).exclusive) return;
     for (const Ledger::Run& run : ledger_->runs) {
       if (run.task != now.task || run.worker == heard.node) continue;
-      return raise(heard,
+      return raise(heard, "runs_twice",
                    Sentence("the exclusive task {} runs on both {} and {}", now.task, run.worker,
                             heard.node),
                    {run.started});
@@ -79,13 +80,14 @@ class WantedKept final : public Checker {
     const Task& task = ledger_->before;
     if (task.wanted.identity == 0) return;
     if (change.action == Action::delete_volume && task.volume.identity == task.wanted.identity) {
-      raise(heard, Sentence("volume {} of task {} was deleted although its owner wants it",
-                            task.volume.identity, task.id));
+      raise(heard, "volume_deleted",
+            Sentence("volume {} of task {} was deleted although its owner wants it",
+                     task.volume.identity, task.id));
     }
     if (change.action != Action::stop && change.action != Action::release) return;
     if (!task.node || task.stopping || task.complete || task.mounted != task.wanted) return;
     if (ledger_->cluster.machine(task.node).evicted()) return;
-    raise(heard,
+    raise(heard, "attempt_ended",
           Sentence("attempt {} of task {} was ended although it is wanted and {} is not evicted",
                    task.attempt, task.id, task.node));
   }
@@ -123,18 +125,19 @@ class EvictionBudget final : public Checker {
     const Moment mark = marks_[change.node.value];
     Moment& last = evictions_[machine.zone];
     if (!machine.unknown()) {
-      raise(heard, Sentence("{} although it is ready", change));
+      raise(heard, "node_is_ready", Sentence("{} although it is ready", change));
     } else if (!interval) {
-      raise(heard,
+      raise(heard, "evictions_suspended",
             Sentence(
                 "{} although so many machines are unknown that evictions in zone {} are suspended",
                 change, machine.zone),
             {mark.event});
     } else if (is_early(heard.at, mark, ledger_->policy.least_toleration)) {
-      raise(heard, Sentence("{} only {} after it became unknown", change, heard.at - mark.at),
+      raise(heard, "too_early",
+            Sentence("{} only {} after it became unknown", change, heard.at - mark.at),
             {mark.event});
     } else if (is_early(heard.at, last, *interval)) {
-      raise(heard,
+      raise(heard, "rate_exceeded",
             Sentence("{} {} after the last eviction in zone {}, but the budget is one in {}",
                      change, heard.at - last.at, machine.zone, *interval),
             {last.event});
@@ -183,10 +186,12 @@ class DisruptionBudget final : public Checker {
     decided();
     const std::uint32_t unavailable = ledger_->cluster.unavailable();
     if (change.action == Action::drain && unavailable > budget_) {
-      raise(heard, Sentence("{}, so {} machines are unavailable, but max_unavailable is {}", change,
-                            unavailable, budget_));
+      raise(heard, "too_many_unavailable",
+            Sentence("{}, so {} machines are unavailable, but max_unavailable is {}", change,
+                     unavailable, budget_));
     } else if (change.action == Action::resume && ledger_->phase_before != Phase::starting) {
-      raise(heard, Sentence("{}, although it has not reported its restart", change));
+      raise(heard, "restart_not_reported",
+            Sentence("{}, although it has not reported its restart", change));
     }
   }
 

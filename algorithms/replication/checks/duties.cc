@@ -63,7 +63,7 @@ class MinInSync final : public Checker {
     decided();
     const std::vector<NodeId> in_sync = chosen->first.in_sync_nodes();
     if (in_sync.size() >= store.options->fewest_members()) return;
-    raise(heard,
+    raise(heard, "too_few_in_sync",
           Sentence("{} acknowledged a write in epoch {} with only {} in sync, although "
                    "min_insync_replicas is {}",
                    heard.node, write.epoch, in_sync, store.options->min_insync_replicas),
@@ -92,7 +92,7 @@ class PrimaryHoldsLock final : public Checker {
   void on(const ServedUnderLock& served, const StatedFact& heard) {
     const auto [lapses, event] = renewals_[heard.node];
     if (served.at < lapses) return;
-    raise(heard,
+    raise(heard, "no_lock",
           Sentence("{} took a request as the primary at {} by its clock, but {}", heard.node,
                    served.at,
                    event ? Sentence("its lock had lapsed at {}", lapses)

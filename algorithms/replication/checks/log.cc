@@ -17,7 +17,7 @@ class OneViewPerEpoch final : public Checker {
   void on(const ViewChosen& view, const StatedFact& heard) {
     auto& [first, event] = views_[view.epoch];
     if (first.epoch && first != view) {
-      raise(heard,
+      raise(heard, "two_views",
             Sentence("{} announced a second, different view for epoch {}", heard.node, view.epoch),
             {event});
     }
@@ -78,7 +78,7 @@ class InSyncComplete final : public Checker {
   void check(const Store& store, const StatedFact& heard) const {
     for (const NodeId node : store.in_sync) {
       if (!store.index || logs_->stated_term(node, store.index) == store.written_in) continue;
-      return raise(heard,
+      return raise(heard, "in_sync_lacks_entry",
                    Sentence("{} is in sync in epoch {}, but its disk lacks the committed entry {}",
                             node, store.epoch, store.index),
                    {store.committed_in == heard.event ? EventId{} : store.committed_in});
@@ -125,7 +125,7 @@ class LossDeclared final : public Checker {
       const WriteAcknowledged& write = earlier.last_write;
       if (!write.index) continue;
       if (logs_->stated_term(heard.node, write.index) == write.written_in) return;
-      return raise(heard,
+      return raise(heard, "primary_lacks_entry",
                    Sentence("{} became the primary of epoch {} by a clean election, but lacks "
                             "entry {}, a write that was acknowledged in epoch {}",
                             heard.node, elected.term, write.index, write.epoch),
@@ -175,13 +175,13 @@ class LocalReads final : public Checker {
     const Store& store = stores_.of(heard.node);
     if (read.applied > store.committed) {
       return raise(
-          heard,
+          heard, "uncommitted_read",
           Sentence("{} read key {} as of entry {}, which is not committed: a failover can undo it",
                    heard.node, read.key, read.applied));
     }
     const PrecedingWrites::Write write = writes_->before(read.request);
     if (!store.has(write.by) || read.applied >= write.index || read.epoch < write.epoch) return;
-    raise(heard,
+    raise(heard, "stale_read",
           Sentence("{} read key {} as of entry {}, although the write in entry {} was acknowledged "
                    "before the read began",
                    heard.node, read.key, read.applied, write.index),

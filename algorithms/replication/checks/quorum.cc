@@ -27,7 +27,7 @@ class QuorumsOverlap final : public Checker {
     if (writes_ == nullptr) return;
     const PrecedingWrites::Write write = writes_->before(read.request);
     if (read.version >= write.version || !share_ring(write, heard.node)) return;
-    raise(heard,
+    raise(heard, "stale_read",
           Sentence("{} returned {} for key {}, although {} was acknowledged before the read began",
                    heard.node, read.version, read.key, write.version),
           {write.event});
@@ -71,8 +71,9 @@ class SiblingsKept final : public Checker {
   }
   void on(const VersionDropped& old, const StatedFact& heard) {
     if (!old.by_vector_clock || replaced_.contains(identify(old.key, old.version))) return;
-    raise(heard, Sentence("{} dropped {} of key {}, which no later write had read", heard.node,
-                          old.version, old.key));
+    raise(heard, "unread_version_dropped",
+          Sentence("{} dropped {} of key {}, which no later write had read", heard.node,
+                   old.version, old.key));
   }
 
  private:
@@ -94,7 +95,7 @@ class NoResurrection final : public Checker {
   }
   void on(const VersionStored& stored, const StatedFact& heard) {
     if (!dropped_.contains(identify(stored.key, stored.version, heard.node))) return;
-    raise(heard,
+    raise(heard, "resurrected_version",
           Sentence("{} stored {} under key {} again, after it was overwritten or deleted there",
                    heard.node, stored.version, stored.key));
   }

@@ -28,16 +28,17 @@ Value parse_answer(std::string_view line) {
   const std::string error = parse_line(line, answer, Bodies::as_text);
   if (error.empty() && answer.is(Kind::object)) return answer;
   if (line.starts_with("{\"") || line == "{") {
-    throw ProgramError{"the program's answer is not one line of JSON", ": it has " + error,
+    throw ProgramError{{"not_json", "the program's answer is not one line of JSON"},
+                       ": it has " + error,
                        ": " + excerpt(line)};
   }
-  throw ProgramError{"the program printed a line that is no answer",
+  throw ProgramError{{"stray_output", "the program printed a line that is no answer"},
                      {},
                      ": \"" + excerpt(line) +
                          "\"; standard output belongs to the protocol, so log to standard error"};
 }
 
-[[noreturn]] void reject(std::string_view rule, const Problems& problems, std::string_view quoted) {
+[[noreturn]] void reject(const StepRule& rule, const Problems& problems, std::string_view quoted) {
   std::string detail;
   for (const Problem& problem : problems.sorted()) {
     detail += (detail.empty() ? ": " : "; ") + problem.sentence;
@@ -286,7 +287,10 @@ class EffectReader {
   void fail() {
     std::string sentence;
     object_.must_have("sentence", sentence);
-    if (object_.finish()) throw ProgramError{"the program reports", ": " + excerpt(sentence)};
+    if (object_.finish())
+      throw ProgramError{.rule = {"ensure", "the program reports"},
+                         .detail = ": " + excerpt(sentence),
+                         .quote = excerpt(sentence)};
   }
 
   void state(const Value& v, bool ahead) {
@@ -389,13 +393,15 @@ Hello read_hello(std::string_view line) {
   std::uint64_t protocol = protocol_version;
   object.must_have("protocol", protocol);
   if (protocol != protocol_version) {
-    throw ProgramError{"the program speaks protocol ", std::to_string(protocol) +
-                                                           ", but this Ballast speaks protocol " +
-                                                           std::to_string(protocol_version)};
+    throw ProgramError{{"wrong_protocol", "the program speaks protocol "},
+                       std::to_string(protocol) + ", but this Ballast speaks protocol " +
+                           std::to_string(protocol_version)};
   }
   std::string error;
   object.may_have("error", error);
-  if (!error.empty()) throw ProgramError{"the program refuses the scenario", ": " + excerpt(error)};
+  if (!error.empty())
+    throw ProgramError{{"scenario_refused", "the program refuses the scenario"},
+                       ": " + excerpt(error)};
 
   Hello hello;
   object.read_member({"name", {}, {}, true}, &hello.name, read_name);
@@ -445,7 +451,8 @@ Hello read_hello(std::string_view line) {
   object.may_have("non_voters_stand", hello.non_voters_stand);
   object.read_member({"term_field", {}, {}}, &hello.term_field, read_name);
   object.finish();
-  if (!problems.empty()) reject("the program's answer to hello is wrong", problems, line);
+  if (!problems.empty())
+    reject({"wrong_hello", "the program's answer to hello is wrong"}, problems, line);
   return hello;
 }
 
@@ -463,17 +470,19 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
       r.error({}, "state is no object");
     }
   }
-  for (const char* key : {"sockets", "log", "report", "ended", "refused", "real_change"}) {
+  for (const char* key :
+       {"sockets", "log", "report", "ended", "last_words", "refused", "real_change"}) {
     if (node.is_hosted) object.take(key);
   }
   object.finish();
-  if (!problems.empty()) reject("the program's answer is wrong", problems, line);
+  if (!problems.empty()) reject({"wrong_answer", "the program's answer is wrong"}, problems, line);
 
   Reader of_effect(problems, "the effect");
   for (std::size_t i = 0; i < effects.size(); ++i) {
     EffectReader(effects[i], node, of_effect).apply();
     if (!problems.empty())
-      reject("the program asked for a wrong effect", problems, quoted_effect(line, i));
+      reject({"wrong_effect", "the program asked for a wrong effect"}, problems,
+             quoted_effect(line, i));
   }
   return answer;
 }

@@ -298,13 +298,14 @@ std::string_view Child::read_line() {
 
     throw_if_ended();
     if (output_.size() > longest_line)
-      throw ProgramError{"the program wrote a line of over 64 MiB"};
+      throw ProgramError{{"too_much_output", "the program wrote a line of over 64 MiB"}};
     if (!deadline.has_passed()) continue;
-    throw ProgramError{"the program has not answered",
+    throw ProgramError{{"no_answer", "the program has not answered"},
                        " for " + to_text(timeout_) + " of real time",
                        output_.empty() ? "; it hangs, or does not flush its standard output"
                                        : "; its output lacks the newline: " + excerpt(output_),
-                       true};
+                       {},
+                       /*timed_out=*/true};
   }
   consumed_ = end + 1;
   return std::string_view(output_).substr(0, end);
@@ -333,9 +334,11 @@ void Child::read_until(int done, std::string& output) {
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();
   }
-  if (output.size() > longest_line) throw ProgramError{"the program wrote over 64 MiB at once"};
-  throw ProgramError{
-      "the program has not answered", " for " + to_text(timeout_) + " of real time", {}, true};
+  if (output.size() > longest_line)
+    throw ProgramError{{"too_much_output", "the program wrote over 64 MiB at once"}};
+  throw ProgramError{.rule = {"no_answer", "the program has not answered"},
+                     .detail = " for " + to_text(timeout_) + " of real time",
+                     .timed_out = true};
 }
 
 void Child::await_end() try {
@@ -356,8 +359,10 @@ void Child::throw_if_ended() const {
                               ? " with exit code " + std::to_string(status.si_status)
                               : std::string(" by a signal (") + strsignal(status.si_status) + ")";
   const std::string words = last_words(taken_log_ + log_);
-  throw ProgramError{program_ended,
-                     how + (words.empty() ? std::string(without_last_words) : ": " + words)};
+  throw ProgramError{
+      .rule = program_ended,
+      .detail = how + (words.empty() ? std::string(without_last_words) : ": " + words),
+      .quote = words.empty() && status.si_code != CLD_EXITED ? strsignal(status.si_status) : words};
 }
 
 }  // namespace ballast::external

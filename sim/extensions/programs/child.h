@@ -8,20 +8,23 @@
 
 #include "sim/base/text.h"
 #include "sim/base/time.h"
+#include "sim/protocol/host/broken_rule.h"
 
 namespace ballast::external {
 
 // A program has broken the protocol. In a run this exception becomes a violation.
+// Its first four members are those of BrokenRule.
 struct ProgramError {
-  std::string_view rule;      // a literal: "the program ended"
-  std::string detail = {};    // continues the sentence, and identifies the failure but for numbers
-  std::string evidence = {};  // ends the sentence, and may differ between runs of one failure
+  StepRule rule;
+  std::string detail = {};
+  std::string evidence = {};
+  std::string quote = {};
   bool timed_out = false;
 
-  std::string text() const { return std::string(rule) + detail + evidence; }
+  std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
 };
 
-constexpr std::string_view program_ended = "the program ended";
+constexpr StepRule program_ended{"program_ended", "the program ended"};
 constexpr std::string_view without_last_words = ", and wrote nothing to standard error";
 
 // Shortens a program's text, and makes it safe for a sentence.

@@ -79,7 +79,8 @@ std::string_view Conversation::ask_patiently(std::string_view event) {
 
 std::unique_ptr<Channel> Conversation::caught_up(std::unique_ptr<Channel> channel) const {
   if (too_long_)
-    throw ProgramError{"an incarnation of over 64 MiB of events and answers cannot be copied"};
+    throw ProgramError{{"too_long_to_copy",
+                        "an incarnation of over 64 MiB of events and answers cannot be copied"}};
   for (std::string_view rest = transcript_; !rest.empty();) {
     const std::string_view event = take_line(rest);
     expect_same(event, take_line(rest), channel->ask(event));
@@ -92,7 +93,7 @@ void Conversation::expect_silence() const {
   std::string_view surplus = channel_->surplus();
   if (!surplus.starts_with('{')) return;
   throw ProgramError{
-      "the program answered one event with two lines",
+      {"two_answers", "the program answered one event with two lines"},
       {},
       "; all effects belong into one answer, but it went on with " + excerpt(take_line(surplus))};
 }

@@ -10,7 +10,7 @@
 namespace ballast::external {
 
 // The rule that two different answers to the same events break, and what usually lies behind it.
-constexpr std::string_view not_deterministic = "the program is not deterministic";
+constexpr StepRule not_deterministic{"not_deterministic", "the program is not deterministic"};
 constexpr std::string_view usual_causes =
     "the real clock, the order of a hash map, a random generator without the seed of `boot`, "
     "threads, or state that survives `boot`";

@@ -440,7 +440,7 @@ std::string ExternalPrograms::why_not_deterministic(const Scenario& scenario) co
   Scenario checked = scenario;
   for (external::Settings* settings : all_settings(checked)) settings->check_determinism = true;
   for (const Violation& found : run(checked).violations) {
-    if (found.sentence.pattern() != external::not_deterministic) continue;
+    if (found.code != external::not_deterministic.code) continue;
     return Sentence("ballast: seed {}, {} at {}: {}\n", scenario.seed, found.node, found.at,
                     found.sentence)
         .text();

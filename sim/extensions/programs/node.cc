@@ -97,9 +97,9 @@ class ProgramNode final : public Process {
       sockets_.write_event(w, from, payload, context);
       ask(w, context);
     } else if (server() != nullptr && (from != context.self || payload.type != message_type_)) {
-      context.effects->broken_rule =
-          "the scenario is wrong: a real server takes only bytes over its sockets";
-      context.effects->wrong_setting = true;
+      context.effects->broken_rule = {.rule = scenario_is_wrong,
+                                      .detail = ": a real server takes only bytes over its sockets",
+                                      .is_wrong_setting = true};
     } else if (payload.type == message_type_) {
       JsonWriter w = begin_event("message", context);
       write_item(w.member("from", from.value), pools.typed<Item>(message_type_)[payload.slot]);
@@ -118,8 +118,9 @@ class ProgramNode final : public Process {
       if (error->request.client) write_request_id(w, error->request);
       ask(w, context);
     } else if (pools[payload].message_type() != typeid(ReplyBegun)) {  // which has no event
-      context.effects->broken_rule =
-          "a built-in algorithm sends a program only requests and replies";
+      context.effects->broken_rule = {
+          .rule = {"message_to_program",
+                   "a built-in algorithm sends a program only requests and replies"}};
     }
   }
 
@@ -297,11 +298,9 @@ class ProgramNode final : public Process {
       conversation_.abandon();
       if (error.rule == cannot_start || error.rule == not_allowed) throw;
       failed_ = true;
-      evidence_ = error.evidence;
-      context.effects->broken_rule = error.rule;
-      context.effects->detail = error.detail;
-      context.effects->evidence = evidence_;
-      context.effects->wrong_setting = error.rule == changes_real_file || error.rule == not_covered;
+      const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered;
+      context.effects->broken_rule = {error.rule, error.detail, error.evidence, error.quote,
+                                      is_wrong_setting};
     }
   }
 
@@ -323,7 +322,10 @@ class ProgramNode final : public Process {
       throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return;
-    if (!server()->restart) throw ProgramError{"the server ended", ended->text};
+    if (!server()->restart)
+      throw ProgramError{.rule = {"server_ended", "the server ended"},
+                         .detail = ended->text,
+                         .quote = get(answer, "last_words").text};
     // The last writes leave in this step, and the next one ends the process.
     has_ended_ = true;
     context.effects->timers.push_back({timer_count() - 1, false, {}, {}});
@@ -356,7 +358,6 @@ class ProgramNode final : public Process {
   std::optional<Time> thawed_;
   // A run ends at a mistake, but an experiment on a copy goes on. The node is then silent.
   bool failed_ = false;
-  std::string evidence_;
 };
 
 }  // namespace

@@ -17,8 +17,9 @@ struct Explanation {
   std::vector<std::uint32_t> core;
   // Operations of unknown outcome whose values occur in the core.
   std::vector<std::uint32_t> maybe;
-  bool irreducible = true;  // false if the budget ended first
-  std::string headline;     // set by judge() if the anomaly has a name; see headline.h
+  bool irreducible = true;   // false if the budget ended first
+  std::string headline;      // set by judge() if the anomaly has a name; see headline.h
+  std::string_view anomaly;  // judge() sets this code together with the headline.
   std::string sentence;
   std::vector<std::uint32_t> named;  // the operations that the sentence names, by call
   // A linearization of the prefix before that return, and up to eight states possible at its end.

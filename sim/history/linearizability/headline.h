@@ -28,9 +28,17 @@ enum class ObjectAnomaly : std::uint8_t {
 };
 constexpr auto enumerators(ObjectAnomaly) {
   return std::array<std::string_view, 11>{
+      "not_linearizable",    "non_monotonic_read", "stale_read",      "lost_write",
+      "duplicate_execution", "duplicate_delivery", "aborted_read",    "garbage_read",
+      "two_holders",         "stale_token",        "reordered_writes"};
+}
+// The words with which a headline begins. name_of() gives the stable code.
+constexpr std::string_view title_of(ObjectAnomaly anomaly) {
+  constexpr decltype(enumerators(anomaly)) titles{
       "Not linearizable",    "Non-monotonic read",  "Stale read",      "Lost write",
       "Duplicate execution", "Duplicate delivery",  "Aborted read",    "Garbage read",
       "Two lock holders",    "Stale fencing token", "Reordered writes"};
+  return titles[static_cast<std::size_t>(anomaly)];
 }
 
 // Knowledge beyond the operations. The defaults suit a file; a run also knows its servers.

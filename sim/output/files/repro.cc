@@ -116,6 +116,7 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
   return record_json(as_it_happened(scenario, outcome), outcome, [&](JsonWriter& w) {
     const Violation& first = outcome.violations.front();
     w.member("property", std::string_view(first.property));
+    w.member("code", first.code);
     w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
     w.member("event", first.event.value).member("time", first.at.ns);
     w.member("seed", scenario.seed);
@@ -125,7 +126,8 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
 
 std::string fixed_repro_json(const Repro& failure) {
   return record_json(failure.scenario, run(failure.scenario), [&](JsonWriter& w) {
-    w.member("property", failure.property).member("sentence", failure.sentence);
+    w.member("property", failure.property).member("code", failure.code);
+    w.member("sentence", failure.sentence);
   });
 }
 
@@ -155,6 +157,7 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   read_outcome(document, out);
   out.property = document.text("property");
   out.property = present_property_name(out.property);
+  if (document.has("code")) out.code = document.text("code");
   if (document.has("sentence")) out.sentence = document.text("sentence");
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);

@@ -21,6 +21,7 @@ struct Repro {
   PrefixHashes prefixes;
   std::string program_digest = {};  // as recorded; see programs_digest()
   std::string sentence = {};        // of the violation
+  std::string code = {};            // See Violation::code. Older files have none.
 };
 
 // repro.json of a run that was violated.

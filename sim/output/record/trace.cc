@@ -123,6 +123,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
     case OccurrenceKind::persisted:
       return append_records(out, world, seen.node, seen.records);
     case OccurrenceKind::assertion_failed:
+      JsonWriter(out += ",\"code\":").value(seen.broken_rule->rule.code);
       JsonWriter(out += ",\"assertion\":").value(seen.sentence);
       return;
     case OccurrenceKind::logged:

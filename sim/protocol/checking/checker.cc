@@ -27,10 +27,15 @@ void Checker::raise(const StatedFact& heard, const Sentence& sentence,
 
 void Checker::raise(const StatedFact& heard, const Sentence& sentence,
                     std::vector<EventId> witnesses) const {
+  raise(heard, /*code=*/"", sentence, std::move(witnesses));
+}
+
+void Checker::raise(const StatedFact& heard, std::string_view code, const Sentence& sentence,
+                    std::vector<EventId> witnesses) const {
   std::erase(witnesses, EventId{});
   witnesses.push_back(heard.event);
-  violations_->raise(
-      {std::string(property_), sentence, heard.event, heard.at, heard.node, std::move(witnesses)});
+  violations_->raise({std::string(property_), sentence, heard.event, heard.at, heard.node,
+                      std::move(witnesses), std::string(code)});
 }
 
 void Checker::undecided(const Sentence& why) const {

@@ -132,6 +132,10 @@ class Checker : public FactListener {
                            std::initializer_list<EventId> witnesses = {}) const;
   [[gnu::cold]] void raise(const StatedFact& heard, const Sentence& sentence,
                            std::vector<EventId> witnesses) const;
+  // If a property can break in several ways, give each a code in snake_case. A sweep then reports
+  // them as separate failures, and shrinking does not drift from one to another.
+  [[gnu::cold]] void raise(const StatedFact& heard, std::string_view code, const Sentence& sentence,
+                           std::vector<EventId> witnesses = {}) const;
 
   // For a check with CheckInfo::counts_decisions: the property could have broken here.
   void decided() const { ++decisions_->count; }

@@ -9,6 +9,7 @@
 
 #include "sim/base/time.h"
 #include "sim/protocol/fact.h"
+#include "sim/protocol/host/broken_rule.h"
 #include "sim/protocol/host/payload.h"
 
 namespace ballast {
@@ -70,14 +71,8 @@ struct Effects {
   std::uint64_t reached = 0;                // goals, a bit for each; no event ever depends on them
   // If the step ends the process: how long the node stays down. See Step::restart().
   std::optional<Duration> restart_after;
-  // The rule that the step broke, a sentence with static storage: of a failed ensure(), or that a
-  // handler throws nothing. Empty for none.
-  std::string_view broken_rule;
-  // Continues the sentence, as in ", but threw ...". Is not part of the fingerprint.
-  std::string detail;
-  // Ends the sentence, but does not identify the failure. Must last until the node's next step.
-  std::string_view evidence;
-  bool wrong_setting = false;  // the scenario broke the rule, and not the algorithm
+  // If the step has failed, none of its other effects take place.
+  std::optional<BrokenRule> broken_rule;
   // Observers see these lines at once, and the world then resets the pointer. They are not part of
   // the fingerprint.
   const std::vector<LogLine>* log = nullptr;
@@ -103,10 +98,7 @@ struct Effects {
     record_bytes = record_padding = background_bytes = records = records_digest = reached =
         replacing = 0;
     restart_after.reset();
-    if (broken_rule.empty()) return;
-    broken_rule = evidence = {};
-    detail.clear();
-    wrong_setting = false;
+    broken_rule.reset();
   }
 };
 

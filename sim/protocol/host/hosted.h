@@ -24,18 +24,17 @@ class Hosted final : public Process {
   void attach(Pools& pools) override { message_type_ = pools.index_of<typename P::Message>(); }
 
   void start(StepContext& context) override {
-    guarded(context, "on_recover and on_start throw no exception",
-            [&]([[maybe_unused]] Step<P>& step) {
-              for (const typename P::Record& record : journal_) node_->on_recover(record);
-              if constexpr (HasOnStart<P>) node_->on_start(step);
-            });
+    guarded(context, no_exception::on_start, [&]([[maybe_unused]] Step<P>& step) {
+      for (const typename P::Record& record : journal_) node_->on_recover(record);
+      if constexpr (HasOnStart<P>) node_->on_start(step);
+    });
   }
 
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
     if constexpr (requires { &P::on_answer; }) {
       if (payload.type == Pools::answer_type) {
         context.path = context.pools->answers().path(payload.slot);
-        guarded(context, "on_answer throws no exception", [&](Step<P>& step) {
+        guarded(context, no_exception::on_answer, [&](Step<P>& step) {
           node_->on_answer(from, context.pools->answers()[payload.slot], step);
         });
         return;
@@ -43,14 +42,13 @@ class Hosted final : public Process {
     }
     if constexpr (HasOnConnectionError<P>) {
       if (const auto* error = context.pools->connection_error(payload)) {
-        guarded(context, "on_connection_error throws no exception",
+        guarded(context, no_exception::on_connection_error,
                 [&](Step<P>& step) { node_->on_connection_error(*error, step); });
         return;
       }
     }
-    const std::string_view rule = payload.type == Pools::request_type
-                                      ? "on_request throws no exception"
-                                      : "on_message throws no exception";
+    const StepRule& rule =
+        payload.type == Pools::request_type ? no_exception::on_request : no_exception::on_message;
     guarded(context, rule, [&](Step<P>& step) {
       if (payload.type == message_type_) {
         node_->on_message(
@@ -66,7 +64,7 @@ class Hosted final : public Process {
   }
 
   void fire(std::uint32_t timer, StepContext& context) override {
-    guarded(context, "on_timer throws no exception",
+    guarded(context, no_exception::on_timer,
             [&](Step<P>& step) { node_->on_timer(static_cast<typename P::Timer>(timer), step); });
   }
 
@@ -78,7 +76,7 @@ class Hosted final : public Process {
       const auto first = place(journal_size() - records);
       const std::vector<typename P::Record> lost(first, journal_.end());
       journal_.erase(first, journal_.end());
-      guarded(context, "on_write_error throws no exception",
+      guarded(context, no_exception::on_write_error,
               [&](Step<P>& step) { node_->on_write_error(lost, step); });
     }
   }
@@ -185,7 +183,7 @@ class Hosted final : public Process {
   // A failed ensure() and every other exception end here: they become data, and the run a
   // violation.
   template <class Handler>
-  void guarded(StepContext& context, std::string_view throws_nothing, Handler&& handler) {
+  void guarded(StepContext& context, const StepRule& throws_nothing, Handler&& handler) {
     Step<P> step(context, message_type_, journal_);
     try {
       handler(step);

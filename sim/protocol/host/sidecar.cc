@@ -26,8 +26,7 @@ class WithSidecar final : public ProcessWrapper {
 
   void start(StepContext& context) override {
     step_sidecar(context, [&](StepContext& own) { sidecar_->start(own); });
-    if (context.effects->broken_rule.empty())
-      step_main(context, {}, [&] { inner_->start(context); });
+    if (!context.effects->broken_rule) step_main(context, {}, [&] { inner_->start(context); });
   }
   void deliver(NodeId from, PayloadRef payload, StepContext& context) override {
     if (sidecar_->owns(payload, *context.pools)) {
@@ -84,7 +83,8 @@ class WithSidecar final : public ProcessWrapper {
     context.main_members = std::exchange(context.members, *servers_);
     context.main = inner_.get();
     handler(context);
-    if (effects.records > 0) effects.broken_rule = "a sidecar writes no records";
+    if (effects.records > 0)
+      effects.broken_rule = {.rule = {"sidecar_wrote", "a sidecar writes no records"}};
     for (std::size_t i = earlier_timers; i < effects.timers.size(); ++i) {
       effects.timers[i].timer += first_timer_;
     }

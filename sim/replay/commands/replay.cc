@@ -99,10 +99,7 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
         first.property == failure.property ? "" : " instead of " + property,
         trial.other_seeds == 0 ? "" : formatted(" with seed {}; the recorded seed passes", seed));
     result.explanation = {{"", Names(trial.scenario).brief(first.sentence) + "."}};
-    // The sentence of an anomaly begins with its kind, as in "Stale read: ".
-    const auto kind = [](const std::string& text) { return text.substr(0, text.find(':')); };
-    if (!failure.sentence.empty() && failure.property == Linearizable::name &&
-        kind(failure.sentence) != kind(result.explanation.front().text)) {
+    if (!failure.code.empty() && failure.code != first.code) {
       result.explanation.push_back(
           {"", "This may be a second bug, because the recorded failure was of another kind. " +
                    visible(failure.sentence)});

@@ -34,7 +34,7 @@ World world_after_restart(const std::string& flaw) {
 struct FirstFailedAssertion final : Observer {
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::assertion_failed); }
   void see(const Occurrence& seen, const World&) override {
-    if (text.empty()) text.append(seen.sentence).append(seen.evidence);
+    if (text.empty()) text = seen.broken_rule->text();
   }
   std::string text;
 };

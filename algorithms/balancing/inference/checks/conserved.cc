@@ -14,17 +14,18 @@ class TokensConserved final : public Checker {
     // The last token of an answer never passes through the model.
     const std::uint32_t needed = f.prompt + f.wanted - 1;
     if (f.generated != f.wanted) {
-      raise(heard, Sentence("{} generated {} tokens for {}, whose answer has {}", heard.node,
-                            f.generated, f.request, f.wanted));
+      raise(heard, "generated_tokens",
+            Sentence("{} generated {} tokens for {}, whose answer has {}", heard.node, f.generated,
+                     f.request, f.wanted));
     } else if (f.reused + f.computed - f.discarded != needed) {
-      raise(heard,
+      raise(heard, "computed_tokens",
             Sentence("{} reused {}, computed {} and discarded {} tokens for {}, which needs {}",
                      heard.node, f.reused, f.computed, f.discarded, f.request, needed));
     }
   }
   void on(const EngineAudited& f, const StatedFact& heard) {
     if (f.scheduled == f.credited) return;
-    raise(heard,
+    raise(heard, "scheduled_tokens",
           Sentence("the steps of {} have computed {} tokens, but its requests have received {}",
                    heard.node, f.scheduled, f.credited));
   }
@@ -36,11 +37,13 @@ class BlocksConserved final : public Checker {
 
   void on(const EngineAudited& f, const StatedFact& heard) {
     if (std::uint64_t{f.empty} + f.cached + f.unshared != f.capacity) {
-      raise(heard, Sentence("{} has {} blocks, but counts {} empty, {} cached and {} private ones",
-                            heard.node, f.capacity, f.empty, f.cached, f.unshared));
+      raise(heard, "blocks",
+            Sentence("{} has {} blocks, but counts {} empty, {} cached and {} private ones",
+                     heard.node, f.capacity, f.empty, f.cached, f.unshared));
     } else if (f.references != f.holds) {
-      raise(heard, Sentence("the cache of {} counts {} references, but its requests hold {}",
-                            heard.node, f.references, f.holds));
+      raise(heard, "references",
+            Sentence("the cache of {} counts {} references, but its requests hold {}", heard.node,
+                     f.references, f.holds));
     }
   }
 };

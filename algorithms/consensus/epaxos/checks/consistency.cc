@@ -14,7 +14,7 @@ class Consistency final : public Checker {
     const Commit& first = *first_.try_emplace(committed.instance, now).first;
     const bool same_command = first.value == now.value;
     if (same_command && first.attributes == now.attributes) return;
-    raise(heard,
+    raise(heard, same_command ? "attributes_differ" : "commands_differ",
           Sentence(same_command ? "one command has different attributes in {}: {}, {}"
                                 : "two commands are committed in {}: {}, {}",
                    committed.instance, claim(first, same_command), claim(now, same_command)),

@@ -28,8 +28,9 @@ class ExecutionConsistency final : public Checker {
       const Sentence why = known == nullptr
                                ? "when nobody had committed it"
                                : Sentence("although {} is committed there", command_words(*known));
-      raise(heard, Sentence("{} executed {} at {} as {}, {}", heard.node, executed.instance,
-                            heard.at, executed.value, why));
+      raise(heard, "not_as_committed",
+            Sentence("{} executed {} at {} as {}, {}", heard.node, executed.instance, heard.at,
+                     executed.value, why));
     } else if (executed.reads) {
       judge_read(executed, heard);
     } else {
@@ -76,7 +77,7 @@ class ExecutionConsistency final : public Checker {
   void report(const InstanceExecuted& executed, const Execution& first, const Execution& second,
               const StatedFact& heard) const {
     raise(
-        heard,
+        heard, "two_orders",
         Sentence("two orders for key {}: {}, {}", KeyId{executed.key}, claim(first), claim(second)),
         {first.event});
   }

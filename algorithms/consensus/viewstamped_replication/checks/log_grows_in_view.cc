@@ -24,9 +24,10 @@ class LogGrowsInView final : public Checker {
     Node& node = nodes_[heard.node];
     const Slot last = logs_->of(heard.node).last();
     if (entered.view == node.view && last < node.furthest) {
-      raise(heard, Sentence("{} is back in view {} at {} with a log that ends at slot {}, but had "
-                            "one up to slot {} in this view",
-                            heard.node, node.view, heard.at, last, node.furthest));
+      raise(heard, "shorter_after_restart",
+            Sentence("{} is back in view {} at {} with a log that ends at slot {}, but had "
+                     "one up to slot {} in this view",
+                     heard.node, node.view, heard.at, last, node.furthest));
     }
     node = {entered.view, last};
   }
@@ -39,14 +40,15 @@ class LogGrowsInView final : public Checker {
                       cut.last_kept, heard.at);
     };
     if (cut.view == view) {
-      return raise(heard, Sentence("{}, although the view is still the same", action()));
+      return raise(heard, "shrank_in_view",
+                   Sentence("{}, although the view is still the same", action()));
     }
     const Slot first = cut.last_kept.next();
     const ReplicaLogs::Mark* mark = logs_->committed_by(view);
     if (mark == nullptr || first > mark->slot) return;
     const std::uint64_t removed = logs_->change().first_removed;
     if (removed == 0 || removed != logs_->committed().digest(first)) return;
-    raise(heard,
+    raise(heard, "committed_slot_dropped",
           Sentence("{}, although everything up to slot {} was committed in view {} ({} at {})",
                    action(), mark->slot, mark->view, mark->node, mark->at),
           {mark->event});

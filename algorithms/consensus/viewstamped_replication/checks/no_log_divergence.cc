@@ -18,8 +18,9 @@ class NoLogDivergence final : public Checker {
   void on(const Logged& logged, const StatedFact& heard) {
     const Slot end = logs_->change().old_last;
     if (logged.slot != end.next()) {
-      raise(heard, Sentence("{} logged slot {} at {}, when its log ended at slot {}", heard.node,
-                            logged.slot, heard.at, end));
+      raise(heard, "gap",
+            Sentence("{} logged slot {} at {}, when its log ended at slot {}", heard.node,
+                     logged.slot, heard.at, end));
     }
     check(logged.view, logged.slot, heard);
   }
@@ -51,7 +52,7 @@ class NoLogDivergence final : public Checker {
     First& first = first_[view][slot];
     if (!first.event) first = {digest, heard.event, heard.at, heard.node};
     if (first.digest == digest) return;
-    raise(heard,
+    raise(heard, "logs_differ",
           Sentence("the logs of {} at {} and of {} at {} differ up to slot {}, both in view {}",
                    heard.node, heard.at, first.node, first.at, slot, view),
           {first.event});

@@ -102,6 +102,7 @@ void write_explanation(JsonWriter& w, const Judgement& judgement, const Explanat
   const History& history = *judgement.history;
   w.begin_object();
   w.member("key", std::string_view(history.objects[explanation.object]));
+  if (!explanation.anomaly.empty()) w.member("code", explanation.anomaly);
   if (!explanation.headline.empty()) w.member("headline", std::string_view(explanation.headline));
   w.member("why", std::string_view(explanation.sentence));
   if (explanation.stuck != never) {
@@ -130,7 +131,8 @@ Judgement judge(const History& history, Model model, const LinearizabilityCheck&
     const Headline headline =
         headline_of(history, model, verdict.operations, why.stuck, Participants(history));
     if (headline.anomaly == ObjectAnomaly::unnamed) continue;
-    why.headline = std::string(name_of(headline.anomaly)) + ": " + headline.text;
+    why.anomaly = name_of(headline.anomaly);
+    why.headline = std::string(title_of(headline.anomaly)) + ": " + headline.text;
   }
   sort_by(judgement.explanations, [&](const Explanation& each) {
     return each.stuck == never ? never : history.operations[each.stuck].returned;

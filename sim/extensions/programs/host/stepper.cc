@@ -131,7 +131,7 @@ void Stepper::count_lines(std::string_view lines) {
     counted_since_ = now_.monotonic;
   }
   if (is_busy_ && (busy_lines_ += std::ranges::count(lines, '\n')) > most) {
-    throw ProgramError{"the program sends in a loop that never waits",
+    throw ProgramError{{"endless_sending", "the program sends in a loop that never waits"},
                        {},
                        "; it printed over 15,000 lines within a second, and last " +
                            excerpt(lines.substr(lines.rfind('\n', lines.size() - 2) + 1))};
@@ -269,7 +269,8 @@ void Stepper::await_wait() try {
     }
     serve_files(question);
     if (question.what == control_spinning) {
-      throw ProgramError{"the program has spun for more than a second", {}, explain_spin(question)};
+      throw ProgramError{
+          {"spinning", "the program has spun for more than a second"}, {}, explain_spin(question)};
     }
     if (question.what == control_refused && why_no_host_.empty()) {
       throw ProgramError{not_covered, ": " + text_of(question)};

@@ -59,7 +59,7 @@ class ThreadedChannel final : public Channel {
     for (Duration waited; output.empty();) {
       waited += std::min(incarnation_->sleep().value_or(longest_greeting), longest_greeting);
       if (waited >= longest_greeting) {
-        throw ProgramError{"the program waits without having answered hello",
+        throw ProgramError{{"no_answer", "the program waits without having answered hello"},
                            {},
                            "; does it end each line, and flush its standard output?"};
       }
@@ -102,7 +102,7 @@ class ThreadedChannel final : public Channel {
       if (line.empty() || !std::exchange(has_greeted_, true)) continue;
       Value value;
       if (!parse_line(line, value).empty() || !value.is(Value::Kind::object)) {
-        throw ProgramError{"the program printed something that is no effect",
+        throw ProgramError{{"stray_output", "the program printed something that is no effect"},
                            {},
                            ": " + excerpt(line) +
                                "; standard output belongs to the protocol, and each line must be "

@@ -63,7 +63,8 @@ class NodeIncarnation {
     }
     const bool may_wake = program_.sleep() && number(event, "monotonic") <= longest_setup;
     if (!awaited_.empty() && !has_sent_ && !may_wake && !program_.is_held_up()) {
-      throw ProgramError{"the node waits without having answered", " " + awaited_,
+      throw ProgramError{{"no_answer", "the node waits without having answered"},
+                         " " + awaited_,
                          "; does it end each line, and flush its standard output?"};
     }
     program_.write_effects(effects);
@@ -90,7 +91,8 @@ class NodeIncarnation {
     const std::int64_t node = id.starts_with('c') ? servers_ + n : n + 1 - options_.first_id;
     if (node >= 1 && id_of(node) == id) return node;
     throw ProgramError{
-        "the node sent a message to an unknown \"dest\"", ": " + in_quotes(id),
+        {"unknown_destination", "the node sent a message to an unknown \"dest\""},
+        ": " + in_quotes(id),
         "; expected a client, a node from " + id_of(1) + " to " + id_of(servers_) + ", or " +
             one_of(service_names) +
             (id.starts_with('n') ? "; \"count\" and \"first_id\" set the nodes' ids" : "")};
@@ -132,7 +134,7 @@ class NodeIncarnation {
         !get(message, "body").is(Value::Kind::object) ||
         !get(message, "src").is(Value::Kind::string) ||
         !get(message, "dest").is(Value::Kind::string)) {
-      throw ProgramError{"the node printed something that is no message",
+      throw ProgramError{{"stray_output", "the node printed something that is no message"},
                          {},
                          ": " + excerpt(line) +
                              "; standard output belongs to the protocol, which needs JSON with "
@@ -164,7 +166,8 @@ class NodeIncarnation {
     if (awaited_.empty()) return;
     if (get(reply, "type").text != awaited_ + "_ok") {
       throw ProgramError{
-          "the node gave a wrong answer", " to " + awaited_,
+          {"wrong_answer", "the node gave a wrong answer"},
+          " to " + awaited_,
           ": " + excerpt(to_json(reply)) + "; expected the type " + awaited_ + "_ok"};
     }
     if (awaited_ == "init" && options_.workload == WorkloadKind::broadcast) {

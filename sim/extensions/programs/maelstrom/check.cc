@@ -60,14 +60,15 @@ class MaelstromCheck final : public RunCheck {
 
   void finish() override {
     if (succeeded_ == 0) return;
-    const auto [call, sentence] = judge_calls(options_, calls_, read_all_);
+    const auto [call, sentence, code] = judge_calls(options_, calls_, read_all_);
     if (call != nullptr) {
       run_.observer.violations().raise({std::string(maelstrom::property),
                                         sentence,
                                         run_.world.last_event(),
                                         std::min(call->operation.returned, run_.world.now()),
                                         call->id.client,
-                                        {}});
+                                        {},
+                                        code});
     } else if (!sentence.empty()) {
       cannot_judge(sentence.text());
     } else if (is_eventual(options_.workload) && run_.outcome.cut_short) {

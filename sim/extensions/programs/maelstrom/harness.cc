@@ -211,10 +211,10 @@ class MaelstromClient final : public Wrapper {
   }
 
   void object(NodeId from, const Value& reply, const std::string& expected, StepContext& context) {
-    evidence_ = ", but " + to_text(from) + " sent " + external::excerpt(to_json(reply));
-    context.effects->broken_rule = "a reply has the form that Maelstrom prescribes";
-    context.effects->detail = ": expected " + expected;
-    context.effects->evidence = evidence_;
+    context.effects->broken_rule = {
+        .rule = {"malformed_reply", "a reply has the form that Maelstrom prescribes"},
+        .detail = ": expected " + expected,
+        .evidence = formatted(", but {} sent {}", from, external::excerpt(to_json(reply)))};
   }
 
   // The result as one number, for facts. A list counts as its length.
@@ -253,7 +253,6 @@ class MaelstromClient final : public Wrapper {
   std::map<std::uint64_t, std::int64_t> offsets_;  // kafka: the next offset to poll, by key
   std::map<std::uint64_t, std::int64_t> polled_;   // kafka: the end of the last poll, by key
   Services services_;                              // survive a crash
-  std::string evidence_;
 };
 
 const MaelstromClient* client_of(const World& world, const RequestId& id) {

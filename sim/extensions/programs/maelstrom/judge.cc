@@ -85,7 +85,9 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
     op.result = word_of(result_of(workload, call), set.values);
     for (const history::Word element : set.values.elements(op.result)) {
       if (added.contains(element)) continue;
-      return {&call, {"{} has the element {}, which no client has added", reply_to(call), element}};
+      return {&call,
+              {"{} has the element {}, which no client has added", reply_to(call), element},
+              "unexpected_element"};
     }
     if (!call.is_final) continue;
     put_in_order(set);
@@ -94,7 +96,7 @@ Finding judge_set(WorkloadKind workload, const Calls& calls) {
       Sentence sentence("{} lacks an element. {}", reply_to(call), breach.sentence);
       for (const std::uint32_t i : breach.operations)
         sentence.about(calls[set.operations[i].line - 1].id);
-      return {&call, sentence};
+      return {&call, sentence, "lost_element"};
     }
   }
   return {};
@@ -151,7 +153,7 @@ class LogJudge {
     }
     for (const auto& [offset, entry] : log_) {
       if (entry.polled || !read_all) continue;
-      report(*calls_.back(),
+      report(*calls_.back(), "lost_message",
              {"a message is lost: {}, but not even the final polls return it", told(offset)});
     }
     return first_;
@@ -172,9 +174,9 @@ class LogJudge {
     const Entry& entry = log_.at(offset);
     return {"{} puts message {} at offset {}", reply_to(*entry.source), entry.message, offset};
   }
-  void report(const RecordedCall& call, Sentence sentence) {
+  void report(const RecordedCall& call, const char* code, Sentence sentence) {
     if (first_.call == nullptr)
-      first_ = {&call, sentence += Sentence(" (key {})", call.command.key)};
+      first_ = {&call, sentence += Sentence(" (key {})", call.command.key), code};
   }
 
   Entry& place(std::int64_t offset, std::int64_t message, const RecordedCall& call) {
@@ -182,12 +184,13 @@ class LogJudge {
     if (entry.source == nullptr) {
       entry = {message, &call};
       if (!unplaced_.contains(message))
-        report(call, {"{}, but no client has sent it", told(offset)});
+        report(call, "unexpected_message", {"{}, but no client has sent it", told(offset)});
       if (--unplaced_[message] < 0)
-        report(call, {"{}, but it has another offset too", told(offset)});
+        report(call, "duplicate_message", {"{}, but it has another offset too", told(offset)});
     } else if (entry.message != message) {
-      report(call, {"an offset has two messages: {}, and {} puts {} there", told(offset),
-                    reply_to(call), message});
+      report(call, "inconsistent_offsets",
+             {"an offset has two messages: {}, and {} puts {} there", told(offset), reply_to(call),
+              message});
     }
     return entry;
   }
@@ -197,11 +200,13 @@ class LogJudge {
     for (const Value& pair : result_of(WorkloadKind::kafka, call).children) {
       const std::int64_t offset = *integer_of(pair.children[0]);
       if (offset < next)
-        return report(call, {"{} goes back to offset {}, where at least {} is due", reply_to(call),
-                             offset, next});
+        return report(
+            call, "nonmonotonic_poll",
+            {"{} goes back to offset {}, where at least {} is due", reply_to(call), offset, next});
       const std::int64_t due = log_.lower_bound(next)->first;
       if (due < offset)
-        report(call, {"{} skips to offset {}, but {}", reply_to(call), offset, told(due)});
+        report(call, "poll_skip",
+               {"{} skips to offset {}, but {}", reply_to(call), offset, told(due)});
       next = offset + 1;
     }
   }
@@ -211,8 +216,9 @@ class LogJudge {
     const std::int64_t offset = call.operation.result;
     const auto sender = static_cast<std::int64_t>(call.operation.process << 20 | call.server.value);
     if (last_sent_.contains(sender) && last_sent_[sender] >= offset) {
-      report(call, {"{} has offset {}, although earlier {}", reply_to(call), offset,
-                    told(last_sent_[sender])});
+      report(call, "nonmonotonic_send",
+             {"{} has offset {}, although earlier {}", reply_to(call), offset,
+              told(last_sent_[sender])});
     }
     last_sent_[sender] = offset;
   }
@@ -220,8 +226,9 @@ class LogJudge {
   void check_committed(const RecordedCall& call) {
     const auto unprocessed = log_.upper_bound(committed_);
     if (unprocessed == log_.end() || call.operation.result <= unprocessed->first) return;
-    report(call, {"{} has offset {}, but no client has committed offset {}", reply_to(call),
-                  call.operation.result, unprocessed->first});
+    report(call, "uncommitted_offset",
+           {"{} has offset {}, but no client has committed offset {}", reply_to(call),
+            call.operation.result, unprocessed->first});
   }
 
   std::vector<const RecordedCall*> calls_;
@@ -286,7 +293,8 @@ Finding judge_isolation(const Calls& calls, history::TransactionModel model,
     if (!refutes(anomaly.kind, anomaly.extra, level)) continue;
     Finding finding{nullptr,
                     {"the transactions are not {} ({}): {}", level,
-                     to_text(anomaly.kind, anomaly.extra), anomaly.sentence}};
+                     to_text(anomaly.kind, anomaly.extra), anomaly.sentence},
+                    "isolation"};
     for (std::size_t i = 0; i < anomaly.transactions.size(); ++i) {
       const RecordedCall& call = calls[all.transactions[anomaly.transactions[i]].line - 1];
       finding.sentence += Sentence("; T{} is {} at {}", i + 1,

@@ -27,6 +27,7 @@ struct RecordedCall : Call {
 struct Finding {
   const RecordedCall* call = nullptr;  // shows the violation; null if there is none
   Sentence sentence = {};              // without a call: why nothing was proved, or empty
+  std::string code = {};               // See Violation::code.
 };
 
 // `calls` are in the order of their invocations. `read_all` tells that every final read succeeded.

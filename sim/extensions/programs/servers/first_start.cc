@@ -92,8 +92,7 @@ class FirstStart final : public Observer {
   void see(const Occurrence& seen, const World&) override {
     if (seen.what == OccurrenceKind::booted) booting_ = seen.node.next();
     if (seen.what == OccurrenceKind::logged) logs_[seen.node].add(seen.at, seen.sentence);
-    if (seen.what == OccurrenceKind::assertion_failed)
-      report(seen.node, formatted("{}{}", seen.sentence, seen.evidence));
+    if (seen.what == OccurrenceKind::assertion_failed) report(seen.node, seen.broken_rule->text());
   }
 
   const NodeGroup& group_of(NodeId node) const {

@@ -87,6 +87,7 @@ class ServerChannel final : public Channel {
     const std::string words = last_words(seen_.last_output + output);
     w.member("ended", error.detail.substr(0, error.detail.find(without_last_words)) +
                           (words.empty() ? "" : ": " + words));
+    w.member("last_words", words.empty() ? error.quote : words);
     return output;
   }
 
