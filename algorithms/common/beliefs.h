@@ -6,8 +6,8 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/ids.h"
+#include "sim/base/sentence.h"
 #include "sim/base/time.h"
-#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::detection {
 

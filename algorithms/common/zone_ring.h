@@ -7,7 +7,7 @@
 
 #include "algorithms/common/hash_ring.h"
 #include "sim/base/ids.h"
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 namespace ballast::placement {
 

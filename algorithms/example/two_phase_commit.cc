@@ -68,7 +68,9 @@ struct TxnDecided {
 const RegisterFact<TxnDecided> decided_fact({
     .summary = "A participant has committed or aborted a transaction.",
     .words =
-        [](const auto& f) { return Sentence(f.commit ? "committed {}" : "aborted {}", f.txn); },
+        [](const auto& f) {
+          return f.commit ? Sentence("committed {}", f.txn) : Sentence("aborted {}", f.txn);
+        },
 });
 
 // --- The protocol --------------------------------------------------------------------------------
@@ -307,9 +309,8 @@ class DoubtNarrator final : public Narrator {
     auto longest = longest_;
     for (const auto& [key, since] : since_) longest = std::max(longest, {ended - since, key.first});
     if (!longest.second) return;
-    findings.emplace_back("{} was in doubt the longest, and held its lock for {}{}", longest.second,
-                          rounded(longest.first),
-                          longest == longest_ ? "" : " until the run ended");
+    findings.push_back({"{} was in doubt the longest, and held its lock for {}{}", longest.second,
+                        rounded(longest.first), longest == longest_ ? "" : " until the run ended"});
   }
 
  private:

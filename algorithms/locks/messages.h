@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 namespace ballast::locks {
 

@@ -18,13 +18,13 @@ AlertId AlertId::of(const Labels& labels) {
 
 namespace {
 
-Subject subject_of(const AlertId& alert) {
+Subject alert_subject(const AlertId& alert) {
   return Subject::of<AlertId>(digest(alert.alertname), alert.instance.value);
 }
 
 template <class F>
 Topics its_alert(const F& fact) {
-  return {subject_of(fact.alert)};
+  return {alert_subject(fact.alert)};
 }
 
 const RegisterFact<ConditionHeld> condition_held(
@@ -36,7 +36,7 @@ const RegisterFact<AlertChanged> alert_changed(
     {.summary = "An alert of a monitor has begun or ceased to fire.",
      .words =
          [](const AlertChanged& f) {
-           return Sentence(f.firing ? "fired {}" : "resolved {}", f.alert);
+           return f.firing ? Sentence("fired {}", f.alert) : Sentence("resolved {}", f.alert);
          },
      .topics = its_alert,
      .is_milestone = true});
@@ -46,15 +46,16 @@ const RegisterFact<AlertActive> alert_active(
     {.summary = "A monitor knows of a firing alert that nothing mutes, or no longer does.",
      .words =
          [](const AlertActive& f) {
-           return Sentence(f.active ? "took {} as active" : "took {} as resolved or muted",
-                           f.alert);
+           return f.active ? Sentence("took {} as active", f.alert)
+                           : Sentence("took {} as resolved or muted", f.alert);
          },
      .topics = its_alert});
 const RegisterFact<AlertKnown> alert_known(
     {.summary = "A monitor has learnt that an alert fires at some monitor, or no longer does.",
      .words =
          [](const AlertKnown& f) {
-           return Sentence(f.firing ? "knew {} as firing" : "knew {} as resolved", f.alert);
+           return f.firing ? Sentence("knew {} as firing", f.alert)
+                           : Sentence("knew {} as resolved", f.alert);
          },
      .topics = its_alert});
 const RegisterFact<MutingApplied> muting_applied(
@@ -90,7 +91,7 @@ const RegisterFact<AlertExpected> alert_expected(
 Sentence to_sentence(const AlertId& alert) {
   Sentence words(visible(alert.alertname.bytes()));
   if (alert.instance) words += Sentence(" of {}", alert.instance);
-  return words.about(subject_of(alert));
+  return words.about(alert_subject(alert));
 }
 
 }  // namespace ballast::monitoring

@@ -5,7 +5,7 @@
 
 #include "algorithms/monitoring/series.h"
 #include "sim/base/blob.h"
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 namespace ballast::monitoring {
 

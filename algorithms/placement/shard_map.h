@@ -7,7 +7,7 @@
 
 #include "algorithms/common/zone_ring.h"
 #include "sim/base/describe.h"
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 namespace ballast::placement {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "algorithms/recovery/messages.h"
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 namespace ballast::recovery {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "algorithms/replication/quorum/object.h"
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast::replication {

@@ -97,7 +97,7 @@ ALLOWED = {
     ("mutable static", "sim/cli/commands.cc"): "the register of commands, likewise",
     ("mutable static", "sim/cli/catalogue_entries.cc"): "the register of kinds, likewise",
     ("mutable static", "sim/protocol/mutant.h"): "the registers of mutants, likewise",
-    ("mutable static", "sim/protocol/checking/sentence.h"):
+    ("mutable static", "sim/base/sentence.h"):
         "only the address is used, to identify a type",
     ("unstable order", "sim/kernel/event_queue.cc"):
         "partitions pending events, whose order is total: no two of them are equal",

@@ -297,7 +297,7 @@ std::vector<Sentence> Checks::findings(Time ended) const {
     try {
       static_cast<const Meter&>(*each.listener).tell(all, ended);
     } catch (const std::exception& error) {
-      all.emplace_back("A meter or narrator threw an exception: {}", error.what());
+      all.push_back({"A meter or narrator threw an exception: {}", error.what()});
     }
     if (all.size() <= most + 1) continue;
     all[most] =

@@ -8,9 +8,11 @@
 #include <string>
 #include <string_view>
 
+#include "sim/base/sentence.h"
 #include "sim/check/client_operation.h"
 #include "sim/history/model.h"
-#include "sim/protocol/checking/sentence.h"
+#include "sim/protocol/fact_ids.h"
+#include "sim/protocol/request.h"
 
 namespace ballast {
 

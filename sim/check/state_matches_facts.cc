@@ -152,9 +152,11 @@ void StateMatchesFacts::compare(const ReportedState& held, const StatedFact& her
   if (part == ReportedPart::none) return;
   const Said& said = known.said[static_cast<std::size_t>(part)];
   const bool restarted = earlier < here.incarnation && here.incarnation > Incarnation{1};
-  Sentence sentence(restarted ? "{} restarted with {} at {}, although it had stated {}"
-                              : "{} has {} at {}, but has stated {}",
-                    here.node, part_words(part, held), here.at, part_words(part, known.stated));
+  Sentence sentence =
+      restarted ? Sentence("{} restarted with {} at {}, although it had stated {}", here.node,
+                           part_words(part, held), here.at, part_words(part, known.stated))
+                : Sentence("{} has {} at {}, but has stated {}", here.node, part_words(part, held),
+                           here.at, part_words(part, known.stated));
   if (said.event) sentence += Sentence(" at {}", said.at);
   raise(here, restarted ? "after_restart" : "while_running", sentence,
         {said.event == here.event ? EventId{} : said.event});

@@ -90,10 +90,9 @@ class VotesSafe final : public Checker {
       (promised_[node] >= ballot ? promised : others).push_back(node);
     }
     if (ballot != Ballot{} && quorums_->choose(slot, others)) {
-      const Sentence who =
-          promised.empty()
-              ? "no acceptor has"
-              : Sentence(promised.size() == 1 ? "only {} has" : "only {} have", promised);
+      const Sentence who = promised.empty()       ? "no acceptor has"
+                           : promised.size() == 1 ? Sentence("only {} has", promised)
+                                                  : Sentence("only {} have", promised);
       return raise(
           heard, "too_few_promises",
           Sentence("{}, but {} promised that ballot: another value can still be chosen below it",

@@ -14,7 +14,7 @@ namespace ballast {
 namespace {
 
 // The text, unless there is nothing to count.
-std::string if_any(std::uint64_t count, const char* pattern) {
+std::string if_any(std::uint64_t count, TextPattern<1> pattern) {
   return count == 0 ? "" : formatted(pattern, with_commas(count));
 }
 
@@ -47,15 +47,15 @@ std::string group_legend(const Scenario& scenario) {
 
 std::string activity(const RunOutcome& outcome) {
   const Counters& counters = outcome.counters;
-  const auto some = [](std::uint64_t count, std::string_view noun, const char* pattern = "{}") {
+  const auto some = [](std::uint64_t count, std::string_view noun, TextPattern<1> pattern) {
     return count == 0 ? "" : formatted(pattern, counted(count, noun));
   };
   return joined(
-      {some(outcome.elections, "election"),
+      {some(outcome.elections, "election", "{}"),
        some(outcome.elections == 0 ? outcome.candidacies : 0, "attempt", "no leader in {}"),
-       some(outcome.decisions, "decision"), if_any(outcome.routed, "{} routed"),
+       some(outcome.decisions, "decision", "{}"), if_any(outcome.routed, "{} routed"),
        some(counters.refused, "request", "{} refused for overload"),
-       if_any(counters.crashes, counters.crashes == 1 ? "{} crash" : "{} crashes"),
+       counters.crashes == 1 ? "1 crash" : if_any(counters.crashes, "{} crashes"),
        some(counters.records_lost, "record", "{} lost")});
 }
 

@@ -62,7 +62,8 @@ Sentence detail::default_words(const FactKind& kind,
   Sentence words("stated {}", kind.name);
   std::size_t i = 0;
   for (const SentenceArgument& value : values) {
-    words += Sentence(i == 0 ? " ({} {}" : ", {} {}", kind.field_names()[i], value);
+    words += i == 0 ? Sentence(" ({} {}", kind.field_names()[i], value)
+                    : Sentence(", {} {}", kind.field_names()[i], value);
     ++i;
   }
   if (i > 0) words += ")";

@@ -8,7 +8,7 @@ namespace {
 Sentence node_set_words(std::uint64_t set) {
   Sentence list;
   for (NodeId node{1}; set != 0; node = node.next(), set >>= 1) {
-    if ((set & 1) != 0) list += Sentence(list.empty() ? "{}" : ", {}", node);
+    if ((set & 1) != 0) list += list.empty() ? Sentence("{}", node) : Sentence(", {}", node);
   }
   return list.empty() ? "none" : list;
 }
@@ -300,9 +300,10 @@ const RegisterFact<Routed> routed_fact({
     .code = 18,
     .words =
         [](const Routed& f) {
-          return Sentence(f.redirected ? "sent {} (ticket {}) to {}, after a redirect"
-                                       : "sent {} (ticket {}) to {}",
-                          f.request, f.ticket, f.endpoint);
+          return f.redirected
+                     ? Sentence("sent {} (ticket {}) to {}, after a redirect", f.request, f.ticket,
+                                f.endpoint)
+                     : Sentence("sent {} (ticket {}) to {}", f.request, f.ticket, f.endpoint);
         },
     .topics = [](const Routed& f) { return Topics{f.ticket, f.request}; },
     .related = [](const Routed& f) { return Topics{f.endpoint}; },

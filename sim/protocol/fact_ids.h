@@ -5,6 +5,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/ids.h"
+#include "sim/base/sentence.h"
 
 namespace ballast {
 
@@ -25,5 +26,21 @@ struct Ballot {
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;
   BALLAST_DESCRIBE(Ballot, round, proposer);
 };
+
+// The term in which a log entry was written. As a subject it selects the leader of that term for a
+// story, where a Term selects the whole election.
+using EntryTerm = Id<struct EntryTermTag>;
+constexpr EntryTerm entry_term(Term term) { return {term.value}; }
+
+// The key of a register, counter, queue or lock, as a subject.
+using KeyId = Id<struct KeyIdTag>;
+
+// A log index is the same subject as the slot of that number.
+Subject subject_of(LogIndex index);
+Subject subject_of(const Ballot& ballot);
+
+// A small digest reads "-7", a large one "#00c3...", and a ballot "3.n2".
+Sentence to_sentence(ValueDigest value);
+Sentence to_sentence(const Ballot& ballot);
 
 }  // namespace ballast

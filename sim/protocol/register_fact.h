@@ -20,8 +20,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/sentence.h"
 #include "sim/protocol/any_fact.h"
-#include "sim/protocol/checking/sentence.h"
 #include "sim/protocol/field_source.h"
 
 namespace ballast {

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "sim/base/describe.h"
+#include "sim/base/sentence.h"
 
 namespace ballast {
 
@@ -50,6 +51,9 @@ struct RequestId {
   friend constexpr auto operator<=>(const RequestId&, const RequestId&) = default;
   BALLAST_DESCRIBE(RequestId, client, session, sequence);
 };
+Subject subject_of(const RequestId& request);
+// Returns "request 7 of session 2 of n4".
+Sentence to_sentence(const RequestId& request);
 
 struct Command {
   Operation operation = Operation::read;

@@ -132,8 +132,8 @@ std::vector<Sentence> election_findings(const LeaderTimeline& leaders) {
     if (findings.size() < max_groups) findings.push_back(elections_of_group(all));
   }
   if (by_group.size() > max_groups)
-    findings.emplace_back("{} elected leaders too",
-                          counted(by_group.size() - max_groups, "more group"));
+    findings.push_back(
+        {"{} elected leaders too", counted(by_group.size() - max_groups, "more group")});
   return findings;
 }
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <map>
 
+#include "sim/base/sentence.h"
 #include "sim/kernel/world.h"
-#include "sim/protocol/checking/sentence.h"
 
 namespace ballast {
 

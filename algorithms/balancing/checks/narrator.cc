@@ -150,8 +150,8 @@ class BalancerNarrator final : public Narrator {
       tell_shares(findings, who, tallies, tell_idle(findings, who, tier), tier.repeats > 0);
       tell_speeds(findings, tallies);
       if (tier.repeats == 0) continue;
-      findings.emplace_back("{} added {} to the {} that it received, as retries or hedges", who,
-                            counted(tier.repeats, "attempt"), with_commas(tier.requests));
+      findings.push_back({"{} added {} to the {} that it received, as retries or hedges", who,
+                          counted(tier.repeats, "attempt"), with_commas(tier.requests)});
     }
   }
 
@@ -184,13 +184,13 @@ class BalancerNarrator final : public Narrator {
       }
     }
     if (!overloaded.nodes.empty()) {
-      findings.emplace_back(
-          "{} became overloaded: {} of the attempts there failed, timed out or were sent again",
-          overloaded.names(), share_text(overloaded.bad, overloaded.sent));
+      findings.push_back(
+          {"{} became overloaded: {} of the attempts there failed, timed out or were sent again",
+           overloaded.names(), share_text(overloaded.bad, overloaded.sent)});
     }
     if (!failing.nodes.empty()) {
-      findings.emplace_back("At {}, {} of the attempts failed, timed out or were sent again",
-                            failing.names(), share_text(failing.bad, failing.sent));
+      findings.push_back({"At {}, {} of the attempts failed, timed out or were sent again",
+                          failing.names(), share_text(failing.bad, failing.sent)});
     }
   }
 
@@ -203,10 +203,10 @@ class BalancerNarrator final : public Narrator {
       if (struck_.contains(node)) untested.nodes.push_back(node);
     }
     if (idle.nodes.empty()) return false;
-    findings.emplace_back("{} sent no request to {} of its {} servers: {}", who, idle.nodes.size(),
-                          tier.members.size(), idle.names());
+    findings.push_back({"{} sent no request to {} of its {} servers: {}", who, idle.nodes.size(),
+                        tier.members.size(), idle.names()});
     if (!untested.nodes.empty())
-      findings.emplace_back("The faults of {} therefore met no request", untested.names());
+      findings.push_back({"The faults of {} therefore met no request", untested.names()});
     return true;
   }
 
@@ -219,12 +219,12 @@ class BalancerNarrator final : public Narrator {
         std::ranges::minmax_element(tallies, {}, [](const auto& each) { return each.second.sent; });
     const std::string low = share_text(fewest->second.sent, total);
     const std::string high = share_text(most->second.sent, total);
-    findings.emplace_back("{} sent each of {}{} servers {} of the {}", who,
-                          some_are_idle ? "the other " : "", tallies.size(),
-                          low == high ? Sentence(low)
-                                      : Sentence("between {} ({}) and {} ({})", low, fewest->first,
-                                                 high, most->first),
-                          has_repeats ? "attempts" : "requests");
+    findings.push_back({"{} sent each of {}{} servers {} of the {}", who,
+                        some_are_idle ? "the other " : "", tallies.size(),
+                        low == high ? Sentence(low)
+                                    : Sentence("between {} ({}) and {} ({})", low, fewest->first,
+                                               high, most->first),
+                        has_repeats ? "attempts" : "requests"});
   }
 
   static void tell_speeds(std::vector<Sentence>& findings, const Tallies& tallies) {
@@ -235,9 +235,8 @@ class BalancerNarrator final : public Narrator {
     if (means.empty()) return;
     const auto [fastest, slowest] = std::ranges::minmax(means);
     if (slowest.first / 2 <= fastest.first) return;
-    findings.emplace_back("The answers of {} took {} on average, those of {} only {}",
-                          slowest.second, rounded(slowest.first), fastest.second,
-                          rounded(fastest.first));
+    findings.push_back({"The answers of {} took {} on average, those of {} only {}", slowest.second,
+                        rounded(slowest.first), fastest.second, rounded(fastest.first)});
   }
 
   std::vector<Tier> tiers_;  // one for each group; those of other algorithms stay empty

@@ -54,9 +54,9 @@ const RegisterFact<LogCut> log_cut_fact({
     .code = 34,
     .words =
         [](const LogCut& f) {
-          return Sentence(f.taken_over ? "replaced its log by another's state at slot {}"
-                                       : "removed everything after slot {}",
-                          f.last_kept);
+          return f.taken_over
+                     ? Sentence("replaced its log by another's state at slot {}", f.last_kept)
+                     : Sentence("removed everything after slot {}", f.last_kept);
         },
     .topics = [](const LogCut& f) { return Topics{f.last_kept.next()}; },
     .in_stories = InStories::always,

@@ -139,21 +139,21 @@ class Quality final : public Meter {
 
   void tell(std::vector<Sentence>& findings, Time) const override {
     if (detections_.count > 0) {
-      findings.emplace_back("Observers declared a crashed member failed after {} on average",
-                            rounded(detections_.mean()));
+      findings.push_back({"Observers declared a crashed member failed after {} on average",
+                          rounded(detections_.mean())});
     }
     if (undetected_ > 0) {
-      findings.emplace_back("In {} of {}, an observer missed a crash", undetected_,
-                            counted(undetected_ + detections_.count, "case"));
+      findings.push_back({"In {} of {}, an observer missed a crash", undetected_,
+                          counted(undetected_ + detections_.count, "case")});
     }
     if (mistakes_.count > 0) {
-      findings.emplace_back(
-          "Observers suspected a running member in {}, for {} on average, and "
-          "declared it failed in {}",
-          counted(mistakes_.count, "case"), rounded(mistakes_.mean()), false_failures_);
+      findings.push_back(
+          {"Observers suspected a running member in {}, for {} on average, and "
+           "declared it failed in {}",
+           counted(mistakes_.count, "case"), rounded(mistakes_.mean()), false_failures_});
       if (false_failures_ > 0) {
-        findings.emplace_back("{} of those failures concerned a member that no fault had touched",
-                              healthy_failures_ == 0 ? "None" : with_commas(healthy_failures_));
+        findings.push_back({"{} of those failures concerned a member that no fault had touched",
+                            healthy_failures_ == 0 ? "None" : with_commas(healthy_failures_)});
       }
     } else if (messages_ > 0) {
       findings.emplace_back("No running member was suspected");

@@ -72,19 +72,19 @@ class HolderMeter final : public Meter {
         findings.push_back(lock.story(name_of_lock(key)));
     }
     if (held > max_locks)
-      findings.emplace_back("Clients held {}", counted(held - max_locks, "more lock"));
+      findings.push_back({"Clients held {}", counted(held - max_locks, "more lock")});
     if (held == 0) {
       findings.emplace_back("No client held a lock");
     } else if (doubles_ == 0) {
       findings.emplace_back("No client took a lock while another held it exclusively");
     } else {
-      findings.emplace_back(
-          "These times overlap: in {}, a client took a lock that another believed to hold",
-          counted(doubles_, "case"));
+      findings.push_back(
+          {"These times overlap: in {}, a client took a lock that another believed to hold",
+           counted(doubles_, "case")});
     }
     if (refused_ > 0) {
-      findings.emplace_back("The resource refused {} for a stale token",
-                            counted(refused_, "operation"));
+      findings.push_back(
+          {"The resource refused {} for a stale token", counted(refused_, "operation")});
     }
   }
 

@@ -142,9 +142,9 @@ class CoverageMeter final : public Meter {
         findings.push_back(unseen_words(incident));
     }
     if (unseen > max_unseen)
-      findings.emplace_back("No alert saw {}", counted(unseen - max_unseen, "more fault"));
+      findings.push_back({"No alert saw {}", counted(unseen - max_unseen, "more fault")});
     for (const auto& [alert, at] : unfounded_)
-      findings.emplace_back("{} fired without a fault, first at {}", printable(alert), at);
+      findings.push_back({"{} fired without a fault, first at {}", printable(alert), at});
   }
 
  private:

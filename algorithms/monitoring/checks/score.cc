@@ -158,15 +158,14 @@ class AlertMeter final : public Meter {
     for (const Announcements::Entry& told : told_->all) {
       if (told.duplicate || ++alerts > max_alerts) continue;
       const FaultPeriod* fault = fault_before(told);
-      findings.emplace_back(
-          "The alert {} was paged at {}, {}", told.alert, told.at,
-          fault == nullptr
-              ? Sentence("with no fault in the ten minutes before")
-              : Sentence("{} after {}", rounded(told.at - fault->from), words(*fault)));
+      findings.push_back({"The alert {} was paged at {}, {}", told.alert, told.at,
+                          fault == nullptr ? Sentence("with no fault in the ten minutes before")
+                                           : Sentence("{} after {}", rounded(told.at - fault->from),
+                                                      words(*fault))});
     }
     if (alerts == 0) findings.emplace_back("No alert was paged");
     if (alerts > max_alerts)
-      findings.emplace_back("{} followed", counted(alerts - max_alerts, "more alert"));
+      findings.push_back({"{} followed", counted(alerts - max_alerts, "more alert")});
   }
 
  private:

@@ -131,15 +131,15 @@ class PlacementMeter final : public Meter {
     }
     findings.push_back(moved);
     if (layout_->shards().size() != first_shards_) {
-      findings.emplace_back("The directory turned {} into {}", counted(first_shards_, "shard"),
-                            layout_->shards().size());
+      findings.push_back({"The directory turned {} into {}", counted(first_shards_, "shard"),
+                          layout_->shards().size()});
     }
     if (lost_ > 0) {
-      findings.emplace_back("{} of {} lost every replica", lost_,
-                            counted(layout_->shards().size(), "shard"));
+      findings.push_back(
+          {"{} of {} lost every replica", lost_, counted(layout_->shards().size(), "shard")});
     } else if (!crashed_.empty()) {
-      findings.emplace_back("Every shard kept a replica, with {} down",
-                            counted(crashed_.size(), "server"));
+      findings.push_back(
+          {"Every shard kept a replica, with {} down", counted(crashed_.size(), "server")});
     }
   }
 

@@ -105,34 +105,34 @@ class RecoveryMeter final : public Meter {
 
   void tell(std::vector<Sentence>& findings, Time) const override {
     if (detection_.count > 0) {
-      findings.emplace_back("The controller noticed a crashed machine after {}", detection_.mean());
+      findings.push_back({"The controller noticed a crashed machine after {}", detection_.mean()});
     }
     if (outage_.count > 0) {
-      findings.emplace_back("{} ran again {} after the crash", counted(outage_.count, "task"),
-                            outage_.mean());
+      findings.push_back(
+          {"{} ran again {} after the crash", counted(outage_.count, "task"), outage_.mean()});
     }
     if (replacements_.count > 0) {
-      findings.emplace_back("A spare took the place of a crashed machine after {}",
-                            replacements_.mean());
+      findings.push_back(
+          {"A spare took the place of a crashed machine after {}", replacements_.mean()});
     }
     for (const auto& [spare, since] : replacements_.began) {
       if (!since) continue;
-      findings.emplace_back(
-          "The controller chose the spare {}, but no directory or balancer confirmed that it uses "
-          "it",
-          NodeId{spare});
+      findings.push_back(
+          {"The controller chose the spare {}, but no directory or balancer confirmed that it uses "
+           "it",
+           NodeId{spare}});
     }
-    if (rollouts_.count > 0) findings.emplace_back("A rolling restart took {}", rollouts_.mean());
+    if (rollouts_.count > 0) findings.push_back({"A rolling restart took {}", rollouts_.mean()});
     if (const std::optional<Time>* open = rollouts_.began.find(0); open != nullptr && *open) {
-      findings.emplace_back("The rolling restart of {} had not ended; {} of {} unavailable", **open,
-                            ledger_->cluster.unavailable(),
-                            counted(ledger_->cluster.wanted, "machine"));
+      findings.push_back({"The rolling restart of {} had not ended; {} of {} unavailable", **open,
+                          ledger_->cluster.unavailable(),
+                          counted(ledger_->cluster.wanted, "machine")});
     }
     if (crashes_ > 0) {
-      findings.emplace_back("Tasks crashed and backed off in {}", counted(crashes_, "case"));
+      findings.push_back({"Tasks crashed and backed off in {}", counted(crashes_, "case")});
     }
     if (missing_ > 0) {
-      findings.emplace_back("At the end, {} did not run", counted(missing_, "wanted task"));
+      findings.push_back({"At the end, {} did not run", counted(missing_, "wanted task")});
     } else if (!ledger_->cluster.tasks.empty()) {
       findings.emplace_back("At the end, every wanted task ran or was complete");
     }

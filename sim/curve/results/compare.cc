@@ -189,7 +189,7 @@ class ComparisonReport {
             .push_back(formatted("{} ({})", names_[v], value(v)));
       }
     }
-    const auto about = [](const char* pattern, const std::vector<std::string>& some) {
+    const auto about = [](TextPattern<1> pattern, const std::vector<std::string>& some) {
       return some.empty()
                  ? ""
                  : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));

@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "sim/base/sentence.h"
 #include "sim/protocol/checking/fault_timeline.h"
-#include "sim/protocol/checking/sentence.h"
 
 namespace ballast {
 

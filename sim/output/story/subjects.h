@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 #include "sim/protocol/fact.h"
 
 namespace ballast {

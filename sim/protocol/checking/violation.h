@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
+#include "sim/protocol/fact_ids.h"
+#include "sim/protocol/request.h"
 
 namespace ballast {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 namespace ballast {
 

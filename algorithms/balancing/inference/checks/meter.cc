@@ -167,16 +167,16 @@ class InferenceMeter final : public Meter {
 
   void tell(std::vector<Sentence>& findings, Time) const override {
     if (whole_.count() == 0) return;
-    findings.emplace_back(
-        "{} of the requests met the objective: the first token within {}, {} "
-        "between tokens, and no gap over {}",
-        share_text(good_, whole_.count()), rounded(objective_.first_token),
-        rounded(objective_.between_tokens), rounded(objective_.longest_gap));
+    findings.push_back(
+        {"{} of the requests met the objective: the first token within {}, {} "
+         "between tokens, and no gap over {}",
+         share_text(good_, whole_.count()), rounded(objective_.first_token),
+         rounded(objective_.between_tokens), rounded(objective_.longest_gap)});
     if (objective_.from == Time{}) return;
-    findings.emplace_back(
-        "That share and the measured values leave out the warm-up until {}; the "
-        "latency covers the whole run",
-        objective_.from);
+    findings.push_back(
+        {"That share and the measured values leave out the warm-up until {}; the "
+         "latency covers the whole run",
+         objective_.from});
   }
 
  private:

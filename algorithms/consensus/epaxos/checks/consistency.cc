@@ -15,9 +15,11 @@ class Consistency final : public Checker {
     const bool same_command = first.value == now.value;
     if (same_command && first.attributes == now.attributes) return;
     raise(heard, same_command ? "attributes_differ" : "commands_differ",
-          Sentence(same_command ? "one command has different attributes in {}: {}, {}"
-                                : "two commands are committed in {}: {}, {}",
-                   committed.instance, claim(first, same_command), claim(now, same_command)),
+          same_command
+              ? Sentence("one command has different attributes in {}: {}, {}", committed.instance,
+                         claim(first, same_command), claim(now, same_command))
+              : Sentence("two commands are committed in {}: {}, {}", committed.instance,
+                         claim(first, same_command), claim(now, same_command)),
           {first.event});
   }
 

@@ -25,8 +25,8 @@ class PathNarrator final : public Narrator {
 
   void tell(std::vector<Sentence>& findings, Time) const override {
     if (commits_ == 0) return;
-    findings.emplace_back("{} of {} committed on the fast path, in one round trip",
-                          share_text(fast_, commits_), counted(commits_, "instance"));
+    findings.push_back({"{} of {} committed on the fast path, in one round trip",
+                        share_text(fast_, commits_), counted(commits_, "instance")});
   }
 
  private:

@@ -1,7 +1,7 @@
 #include "sim/extensions/histories/reading/nemesis.h"
 
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
-#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::history {
 

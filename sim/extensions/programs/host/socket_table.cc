@@ -6,11 +6,11 @@
 
 #include <algorithm>
 
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/line.h"
-#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::external {
 namespace {

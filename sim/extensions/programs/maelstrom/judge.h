@@ -1,10 +1,10 @@
 // Judges the history of a Maelstrom workload. The run's own linearizability check judges lin-kv.
 #pragma once
 
+#include "sim/base/sentence.h"
 #include "sim/check/client_operation.h"
 #include "sim/extensions/programs/maelstrom/workload.h"
 #include "sim/protocol/checking/meter.h"
-#include "sim/protocol/checking/sentence.h"
 
 namespace ballast::maelstrom {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/proxies/import/draft.h"
-#include "sim/protocol/checking/sentence.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/yaml.h"
 

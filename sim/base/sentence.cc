@@ -1,17 +1,10 @@
-#include "sim/protocol/checking/sentence.h"
+#include "sim/base/sentence.h"
 
 #include <algorithm>
 
-#include "sim/base/assert.h"
 #include "sim/base/text.h"
 
 namespace ballast {
-
-Subject::Subject(const Ballot& ballot) : Subject(of<Ballot>(ballot.round, ballot.proposer.value)) {}
-
-Subject::Subject(const RequestId& request)
-    : Subject(of<RequestId>(request.sequence,
-                            std::uint64_t{request.client.value} << 32 | request.session)) {}
 
 SentenceArgument::SentenceArgument(const char* text)
     : value_(text), append_([](Sentence& sentence, const void* value) {
@@ -25,25 +18,33 @@ Sentence& Sentence::operator=(const Sentence& other) { return *this = Sentence(o
 Sentence& Sentence::operator=(Sentence&&) noexcept = default;
 Sentence::~Sentence() = default;
 
-Sentence::Sentence(const char* text) : pattern_(text) { add(pattern_); }
+Sentence::Sentence(const char* text) { add(std::string_view(text)); }
 Sentence::Sentence(const std::string& text) { add(std::string_view(text)); }
 
-Sentence::Sentence(Pattern pattern, std::initializer_list<SentenceArgument> arguments)
-    : pattern_(pattern.text) {
+Sentence::Sentence(CheckedPattern pattern, std::initializer_list<SentenceArgument> arguments) {
   std::string_view rest = pattern.text;
   for (const SentenceArgument& argument : arguments) {
     const std::size_t gap = rest.find("{}");
-    SIM_ASSERT(gap != std::string_view::npos, "a Sentence has a {} for each argument");
     add(rest.substr(0, gap));
     argument.append_(*this, argument.value_);
     rest.remove_prefix(gap + 2);
   }
-  SIM_ASSERT(rest.find("{}") == std::string_view::npos, "a Sentence has an argument for each {}");
   add(rest);
 }
 
+Sentence Sentence::abbreviated(std::string text, std::string brief) {
+  Sentence sentence;
+  sentence.parts_.push_back({std::move(text), {}, std::move(brief)});
+  return sentence;
+}
+
+Sentence Sentence::name_only(NodeId node) {
+  Sentence sentence;
+  sentence.parts_.push_back({{}, node});
+  return sentence;
+}
+
 Sentence& Sentence::operator+=(const Sentence& more) {
-  if (pattern_.empty()) pattern_ = more.pattern_;
   for (std::size_t i = 0, n = more.parts_.size(); i < n; ++i) parts_.push_back(more.parts_[i]);
   for (const Subject& subject : more.subjects_) about(subject);
   return *this;
@@ -103,29 +104,6 @@ void Sentence::add(Duration duration) {
 void Sentence::add(NodeId node) {
   if (node) about(node);
   parts_.push_back({{}, node});
-}
-
-// A small digest is the value itself, as in single-decree Paxos; a large one is a hash.
-void Sentence::add(ValueDigest value) {
-  constexpr std::int64_t largest_plain = 1'000'000'000'000;
-  const auto number = static_cast<std::int64_t>(value.value);
-  if (-largest_plain < number && number < largest_plain) return add(number);
-  std::string hash = "#";
-  hash += to_hex(value.value);
-  parts_.push_back({hash, {}, hash.substr(0, 7)});
-}
-
-void Sentence::add(const Ballot& ballot) {
-  about(ballot).add(ballot.round);
-  if (ballot == Ballot{}) return;
-  add(".");
-  parts_.push_back({{}, ballot.proposer});
-}
-
-void Sentence::add(const RequestId& request) {
-  about(request) += Sentence("request {} of ", request.sequence);
-  if (request.session > 0) *this += Sentence("session {} of ", request.session);
-  add(request.client);
 }
 
 void Sentence::add(const std::vector<NodeId>& nodes) {

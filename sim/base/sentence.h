@@ -1,6 +1,7 @@
-// Sentences with typed arguments, for violations and for the stories that explain them.
+// Builds text from a pattern and typed arguments. The compiler checks that the two fit.
 //
 //   Sentence("two leaders in term {}: {} and {}", term, first, second)
+//   formatted("{} of {} runs", violated, all)
 //
 // A sentence keeps its terms, slots, ballots, requests and nodes as values: its subjects. A story
 // selects the events that share a subject with the violation, so the wording never matters to it.
@@ -14,21 +15,26 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/protocol/fact_ids.h"
-#include "sim/protocol/request.h"
+#include "sim/base/describe.h"
+#include "sim/base/ids.h"
+#include "sim/base/time.h"
 
 namespace ballast {
 
+template <class T>
+concept HasOwnSubject = requires(const T& value) { subject_of(value); };
+
 // A thing that a fact or a violation is about: term 7, slot 3, node n2. Every Id is a subject,
-// including those that an algorithm declares. A log index is the same subject as that slot.
+// including those that an algorithm declares. A type can instead say which subject it is, with an
+// overload `Subject subject_of(const T&)`.
 class Subject {
  public:
   Subject() = default;
   template <class Tag, class Rep>
+    requires(!HasOwnSubject<Id<Tag, Rep>>)
   Subject(Id<Tag, Rep> id) : type_(&tag<Id<Tag, Rep>>), number_(id.value) {}
-  Subject(LogIndex index) : Subject(Slot{index.value}) {}
-  Subject(const Ballot& ballot);
-  Subject(const RequestId& request);
+  template <HasOwnSubject T>
+  Subject(const T& value) : Subject(subject_of(value)) {}
   // A subject of any other type T, identified by two numbers.
   template <class T>
   static Subject of(std::uint64_t number, std::uint64_t owner) {
@@ -54,13 +60,21 @@ class Subject {
   std::uint64_t owner_ = 0;
 };
 
-// The term in which a log entry was written. As a subject it selects the leader of that term for a
-// story, where a Term selects the whole election.
-using EntryTerm = Id<struct EntryTermTag>;
-constexpr EntryTerm entry_term(Term term) { return {term.value}; }
+// This function is never defined. The compiler's error names it if a pattern is wrong.
+void a_pattern_needs_one_pair_of_braces_for_each_argument();
 
-// The key of a register, counter, queue or lock, as a subject.
-using KeyId = Id<struct KeyIdTag>;
+// A string literal with so many placeholders "{}". To choose between two patterns at run time,
+// choose between two sentences, or pass the words that differ as an argument.
+template <std::size_t Placeholders>
+struct TextPattern {
+  consteval TextPattern(const char* literal) : text(literal) {
+    std::size_t found = 0;
+    for (const char* at = literal; *at != '\0'; ++at) found += at[0] == '{' && at[1] == '}';
+    if (found != Placeholders) a_pattern_needs_one_pair_of_braces_for_each_argument();
+  }
+
+  const char* text;
+};
 
 class Sentence;
 
@@ -90,8 +104,14 @@ class Sentence {
   Sentence(const std::string& text);
   // Each "{}" in the pattern stands for the next argument.
   template <class First, class... Rest>
-  [[gnu::always_inline]] Sentence(const char* pattern, const First& first, const Rest&... rest)
-      : Sentence(Pattern{pattern}, {first, rest...}) {}
+  [[gnu::always_inline]] Sentence(TextPattern<1 + sizeof...(Rest)> pattern, const First& first,
+                                  const Rest&... rest)
+      : Sentence(CheckedPattern{pattern.text}, {first, rest...}) {}
+
+  // For overloads of to_sentence(): a text with a shorter form for brief(), and the name of a node
+  // that does not become a subject.
+  static Sentence abbreviated(std::string text, std::string brief);
+  static Sentence name_only(NodeId node);
 
   // Out of line, because sentences are built in many places and rarely.
   Sentence(const Sentence&);
@@ -105,9 +125,6 @@ class Sentence {
   Sentence& about(Subject subject);
 
   bool empty() const { return parts_.empty(); }
-  // The first pattern or literal of the sentence. Tells apart the ways in which one property can
-  // break. A std::string does not count, because it may hold numbers that vary from run to run.
-  const std::string& pattern() const { return pattern_; }
   // In the order of their first mention.
   const std::vector<Subject>& subjects() const { return subjects_; }
   bool mentions(Subject subject) const;
@@ -120,7 +137,7 @@ class Sentence {
 
  private:
   friend class SentenceArgument;
-  struct Pattern {
+  struct CheckedPattern {
     const char* text;
   };
   // A piece of text or, if that is empty, a node.
@@ -130,7 +147,7 @@ class Sentence {
     std::string brief = {};  // the short form of a time or a hash
   };
 
-  [[gnu::cold]] Sentence(Pattern pattern, std::initializer_list<SentenceArgument> arguments);
+  [[gnu::cold]] Sentence(CheckedPattern pattern, std::initializer_list<SentenceArgument> arguments);
 
   void add(std::string_view text);
   void add(std::int64_t number);
@@ -138,23 +155,20 @@ class Sentence {
   void add(Time time);
   void add(Duration duration);
   void add(NodeId node);
-  void add(ValueDigest value);                 // "-7" if it is small, else "#00c3..."
-  void add(const Ballot& ballot);              // "3.n2"
-  void add(const RequestId& request);          // "request 7 of session 2 of n4"
   void add(const std::vector<NodeId>& nodes);  // "n1, n2 and n3"
   template <class Tag, class Rep>
   void add(Id<Tag, Rep> id) {
     about(id).add(std::uint64_t{id.value});
   }
 
-  std::string pattern_;
   std::vector<Part> parts_;
   std::vector<Subject> subjects_;
 };
 
 // Formats plain text by the rules of a Sentence: formatted("{} of {}", part, whole).
 template <class... Arguments>
-[[gnu::always_inline]] inline std::string formatted(const char* pattern,
+  requires(sizeof...(Arguments) > 0)
+[[gnu::always_inline]] inline std::string formatted(TextPattern<sizeof...(Arguments)> pattern,
                                                     const Arguments&... arguments) {
   return Sentence(pattern, arguments...).text();
 }
