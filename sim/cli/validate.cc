@@ -29,7 +29,8 @@ std::vector<std::string> summaries_of(const Scenario& scenario) {
       lines.push_back(
           visible(group.name) + ": " + visible(program->command) +
           (program->has_answered
-               ? program->is_server ? " starts" : " answers as " + program->name
+               ? !group.abilities.has(Ability::instant_start) ? " starts"
+                                                              : " answers as " + program->name
                : " was not started, so its options, operations and timers are not checked; "
                  "--allow-programs starts it"));
     }

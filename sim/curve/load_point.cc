@@ -190,7 +190,7 @@ std::uint64_t RequestCounts::unserved() const {
 
 std::string why_load_is_fixed(const Scenario& scenario) {
   if (!scenario.workload) return "the scenario has no workload; add \"workload\": {}";
-  if (scenario.has_real_servers())
+  if (!scenario.all_have(Ability::simulated_capacity))
     return "a real server computes in no simulated time, so its capacity would be false. Measure "
            "that "
            "on real machines; `compare` shows what its settings do under faults";

@@ -41,34 +41,35 @@ struct OnLinks {
 template <class Condition>
 struct Imposed : Condition, OnLinks {
   static constexpr std::string_view name = Condition::name;
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc = Condition::doc;
   static constexpr auto fields = Condition::fields + OnLinks::fields;
 };
 
 struct LinkDelay : Imposed<condition::Delay> {
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "links of {} were slow"};
+  static constexpr FaultProperties properties{.phrase = "links of {} were slow"};
 };
 struct LinkLoss : Imposed<condition::Loss> {
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "links of {} lost messages"};
+  static constexpr FaultProperties properties{.phrase = "links of {} lost messages"};
 };
-using LinkDuplicate = Imposed<condition::Duplicate>;
-using LinkReplay = Imposed<condition::Replay>;
+struct LinkDuplicate : Imposed<condition::Duplicate> {
+  static constexpr FaultProperties properties{.ability = Ability::datagrams};
+};
+struct LinkReplay : Imposed<condition::Replay> {
+  static constexpr FaultProperties properties{.ability = Ability::datagrams};
+};
 using LinkReorder = Imposed<condition::Reorder>;
 using LinkCorrupt = Imposed<condition::Corrupt>;
 using LinkClog = Imposed<condition::Clog>;
 struct LinkBandwidth : Imposed<condition::Bandwidth> {
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .limits_throughput = true};
+  static constexpr FaultProperties properties{.limits_throughput = true};
 };
 
 struct ResetConnection : OnLinks {
   bool all = false;
   static constexpr std::string_view name = "reset_connection";
   static constexpr FaultProperties properties{
-      .needs = FaultNeeds::nothing, .instant = true, .phrase = "a connection of {} was reset"};
+      .ability = Ability::tcp, .instant = true, .phrase = "a connection of {} was reset"};
   static constexpr std::string_view doc =
       "Resets a TCP connection on these links, as a firewall or a NAT may do. Its messages are "
       "lost, and both ends get an error. The seed picks the connection, and prefers one with data "
@@ -101,7 +102,7 @@ struct Swizzle {
   std::uint64_t pairs = 0;
   std::optional<std::vector<ClogSpan>> spans;
   static constexpr std::string_view name = "swizzle";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "Clogs some nodes one after the other and unclogs them in a different order, to test unusual "
       "orders of recovery. Each node is clogged with probability `share`, from a random time in "

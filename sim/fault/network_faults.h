@@ -14,8 +14,7 @@ namespace ballast {
 struct Partition {
   std::vector<Selector> groups;
   static constexpr std::string_view name = "partition";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "a partition cut off {}"};
+  static constexpr FaultProperties properties{.phrase = "a partition cut off {}"};
   static constexpr std::string_view doc =
       "Splits the network: nodes of different groups cannot reach each other. Nodes in no group "
       "keep all their links.";
@@ -26,8 +25,7 @@ struct Partition {
 struct Isolate {
   Selector nodes;
   static constexpr std::string_view name = "isolate";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "a partition isolated {}"};
+  static constexpr FaultProperties properties{.phrase = "a partition isolated {}"};
   static constexpr std::string_view doc =
       "Cuts each of the nodes off from every other node, clients included, in both directions.";
   static constexpr auto fields =
@@ -38,8 +36,7 @@ struct Cut {
   Selector from;
   Selector to;
   static constexpr std::string_view name = "cut";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "links of {} were cut one way"};
+  static constexpr FaultProperties properties{.phrase = "links of {} were cut one way"};
   static constexpr std::string_view doc =
       "Cuts links in one direction: messages from `from` to `to` are lost; messages in the other "
       "direction arrive.";
@@ -61,7 +58,7 @@ struct LinkDown {
 struct Bridge {
   Selector node;
   static constexpr std::string_view name = "bridge";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "Splits the group of this node into two halves that can reach each other only through it: "
       "the "
@@ -75,8 +72,7 @@ struct Flap {
   Duration down = 100_ms;
   Duration up = 100_ms;
   static constexpr std::string_view name = "flap";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "links of {} flapped"};
+  static constexpr FaultProperties properties{.phrase = "links of {} flapped"};
   static constexpr std::string_view doc =
       "A flapping link: cut in both directions for `down`, then working for `up`, repeatedly until "
       "the fault ends.";

@@ -18,8 +18,7 @@ struct LinksOnly {
   std::vector<Selector> keep;
   Selector among = Selector::all();
   static constexpr std::string_view name = "links_only";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing,
-                                              .phrase = "a partial partition split {}"};
+  static constexpr FaultProperties properties{.phrase = "a partial partition split {}"};
   static constexpr std::string_view doc =
       "Cuts all links between the nodes except those in `keep`, in both directions: the general "
       "form of a partition. [[1, 2], [2, 3]] is a chain of three; a longer list keeps all links "
@@ -41,7 +40,7 @@ struct Split {
   Selector nodes = Selector::all();
   bool clients = false;
   static constexpr std::string_view name = "split";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
+  static constexpr FaultProperties properties{.is_shape = true};
   static constexpr std::string_view doc =
       "Splits the nodes at random into parts that cannot reach each other. The sizes: halves (as "
       "equal as possible); minority (the first part is the largest minority); majority (the first "
@@ -61,7 +60,7 @@ struct Split {
 struct ClientOnly {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "client_only";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
+  static constexpr FaultProperties properties{.is_shape = true};
   static constexpr std::string_view doc =
       "Cuts clients off from the nodes, which still reach each other.";
   static constexpr auto fields =
@@ -71,7 +70,7 @@ struct ClientOnly {
 struct DropInbound {
   Selector nodes;
   static constexpr std::string_view name = "drop_inbound";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "The nodes receive nothing, not even from clients, but can still send.";
   static constexpr auto fields =
@@ -81,7 +80,7 @@ struct DropInbound {
 struct DropOutbound {
   Selector nodes;
   static constexpr std::string_view name = "drop_outbound";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "All messages from the nodes are lost, even to clients, but the nodes still receive.";
   static constexpr auto fields =
@@ -91,7 +90,7 @@ struct DropOutbound {
 struct MajoritiesRing {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "ring";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
+  static constexpr FaultProperties properties{.is_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a ring, in random order, in which each sees a different bare majority "
       "around itself (Jepsen's majorities-ring). With 3, 7, 11 ... nodes one of them sees one more "
@@ -103,7 +102,7 @@ struct MajoritiesRing {
 struct Chain {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "chain";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
+  static constexpr FaultProperties properties{.is_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a chain, in random order; each reaches only its neighbours. An "
       "algorithm must not pass leadership back and forth forever.";
@@ -114,7 +113,7 @@ struct Star {
   Selector center = Selector::of(Role::follower);
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "star";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .is_shape = true};
+  static constexpr FaultProperties properties{.is_shape = true};
   static constexpr std::string_view doc =
       "The nodes reach only the center: the leader loses its quorum, and only the center can lead "
       "(the quorum-loss scenario of Omni-Paxos).";

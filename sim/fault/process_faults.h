@@ -26,7 +26,7 @@ struct Crash {
   bool refuse = false;
   std::optional<Duration> power_loss_after{};
   static constexpr std::string_view name = "crash";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .phrase = "{} crashed"};
+  static constexpr FaultProperties properties{.phrase = "{} crashed"};
   static constexpr std::string_view doc =
       "The nodes go down and lose their volatile state and their unflushed records. With a "
       "duration, they then restart from their durable records, unless another fault keeps them "
@@ -68,7 +68,7 @@ struct CrashAtWrite {
   std::uint64_t keep = 0;
   std::optional<Duration> down{};
   static constexpr std::string_view name = "crash_at_write";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::disk};
+  static constexpr FaultProperties properties{.ability = Ability::disk};
   static constexpr std::string_view doc =
       "Each node crashes during a step that writes, before the step's messages are sent. Records "
       "of earlier steps are durable. The fault stays armed until it fires or ends.";
@@ -91,7 +91,7 @@ struct CrashLoop {
   Duration up = 5_ms;
   bool keep_memory = false;
   static constexpr std::string_view name = "crash_loop";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "A restart storm: the nodes repeatedly crash, restart and soon crash again. They stay up "
       "after the last restart, or when the fault ends.";
@@ -117,7 +117,7 @@ struct Pause {
   Selector nodes;
   bool clock_jump = true;
   static constexpr std::string_view name = "pause";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .phrase = "{} paused"};
+  static constexpr FaultProperties properties{.phrase = "{} paused"};
   static constexpr std::string_view doc =
       "The nodes pause, as in a long garbage collection: they handle no events and complete no "
       "flushes, but their clocks keep running. They handle the queued events in order when they "
@@ -133,7 +133,7 @@ struct StallThread {
   Selector nodes;
   std::uint64_t call = 1;
   static constexpr std::string_view name = "stall_thread";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{.ability = Ability::threads};
   static constexpr std::string_view doc =
       "One thread of each node's program stops after a system call, as if the kernel had taken its "
       "CPU. The other threads go on. Needs a program that runs under the host.";
@@ -150,8 +150,7 @@ struct SlowNode {
   std::optional<Distribution> service = {};
   std::optional<Ratio> factor = {};
   static constexpr std::string_view name = "slow_node";
-  static constexpr FaultProperties properties{
-      .needs = FaultNeeds::nothing, .limits_throughput = true, .phrase = "{} ran slowly"};
+  static constexpr FaultProperties properties{.limits_throughput = true, .phrase = "{} ran slowly"};
   static constexpr std::string_view doc =
       "The nodes take more time for each message and timer; later events queue up in order. When "
       "the fault ends, the remaining queue is handled at the usual speed. For the time that a "
@@ -170,7 +169,7 @@ struct Wipe {
   Selector nodes;
   bool bounded = true;
   static constexpr std::string_view name = "wipe";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "The nodes crash and lose all durable state, but keep their identity. They restart as after "
       "a crash. Outside the model of algorithms that rely on their disks.";
@@ -187,7 +186,7 @@ struct Rollback {
   std::optional<std::uint64_t> records{};
   bool bounded = true;
   static constexpr std::string_view name = "rollback";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing};
+  static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
       "The nodes crash, and their disks revert to an older state, as if restored from a backup. "
       "They restart as after a crash. Outside the model of algorithms that rely on their disks.";
@@ -206,7 +205,7 @@ struct FireTimer {
   std::string timer{};
   std::uint64_t times = 1;
   static constexpr std::string_view name = "fire_timer";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .instant = true};
+  static constexpr FaultProperties properties{.ability = Ability::named_timers, .instant = true};
   static constexpr std::string_view doc =
       "Fires a timer of each node early; on a Raft follower this starts a needless election. Waits "
       "for a node whose timer is set. Has no duration.";
@@ -226,7 +225,7 @@ struct Administer {
   Administration command = Administration::transfer_leadership;
   std::optional<Selector> node{};
   static constexpr std::string_view name = "administer";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::nothing, .instant = true};
+  static constexpr FaultProperties properties{.ability = Ability::commands, .instant = true};
   static constexpr std::string_view doc =
       "An operator's action: each node handles an administrative command, as if a client had sent "
       "it. The response is discarded, and a node that is not the leader does not forward the "

@@ -3,29 +3,33 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
+
+#include "sim/fault/ability.h"
 
 namespace ballast {
 
-// A fault has an effect only if this exists, beside the nodes that it names.
+// What must exist for a fault to find its target, beside the nodes that it names.
 enum class FaultNeeds : std::uint8_t {
   nothing,
-  down_nodes,      // a role such as "any" then selects among the nodes that are down
-  leader,          // the fault waits for one, even if no selector names it
-  disk,            // validation notes a fault at nodes that keep nothing on disk
-  durable_record,  // as for `disk`, and the fault waits until there is such a record
-  routers,         // shrinking keeps network.topology
-  clients,         // a diagnosis places the fault at the clients
+  down_nodes,      // A role such as "any" selects among the nodes that are down.
+  leader,          // The fault waits for a leader, even if no selector names it.
+  durable_record,  // The fault waits until the node has a record on its disk.
+  routers,         // The fault names routers, so shrinking must keep network.topology.
+  clients,         // The fault acts on clients, so a diagnosis does not blame a server for it.
 };
 
 // Two more properties depend on a fault's options, so a kind that has them defines a function:
 //   bool leaves_model() const       whether it breaks the algorithms' assumptions about disks
 //   Duration own_duration() const   the time after which it ends by itself
 struct FaultProperties {
-  FaultNeeds needs;
-  bool instant = false;            // it has no end that "for" could set
-  bool is_shape = false;           // resolve() replaces it by a Partition or LinksOnly
-  bool limits_throughput = false;  // it gives the system a capacity, which a curve can find
+  FaultNeeds needs = FaultNeeds::nothing;
+  // The fault has no effect on nodes that lack this ability, and validation says so.
+  std::optional<Ability> ability = {};
+  bool instant = false;            // The fault has no end that "for" could set.
+  bool is_shape = false;           // resolve() replaces the fault by a Partition or LinksOnly.
+  bool limits_throughput = false;  // The fault gives the system a capacity, which a curve can find.
   // Says what happened, with {} for the nodes. The default is: the fault "wipe" hit {}.
   std::string_view phrase = {};
 };

@@ -18,7 +18,7 @@ bool has_bounds(const Scenario& scenario) {
 std::uint64_t spare_events(const Scenario& scenario) {
   constexpr std::uint64_t usual = 100'000;
   constexpr std::uint64_t for_bounds = 2'000'000;  // Built-in algorithms take about a second.
-  return has_bounds(scenario) && !scenario.has_programs() ? for_bounds : usual;
+  return has_bounds(scenario) && scenario.all_have(Ability::cheap_experiments) ? for_bounds : usual;
 }
 
 // An aftermath that has the ended requests, and none of the open ones yet.
@@ -270,7 +270,7 @@ bool is_copy_worthwhile(const RunContext& run) {
   if (run.scenario.has_random_faults) return false;
   if (has_bounds(run.scenario)) return true;
   if (run.observer.history().open() == 0 || !run.options.follows_open_requests) return false;
-  if (run.scenario.has_programs()) return !are_open_requests_negligible(run);
+  if (!run.scenario.all_have(Ability::cheap_experiments)) return !are_open_requests_negligible(run);
   const std::uint64_t bytes_of_world = run.world.bytes_held() + run.world.bytes_of_nodes();
   return (2 * bytes_of_world + run.observer.bytes_held()) >> 20 < run.scenario.budget.megabytes;
 }

@@ -250,7 +250,8 @@ class LinearizableCheck final : public RunCheck {
   void leave_untested(const Store& store, const std::string& why) {
     const NodeGroup& group = *store.groups.front();
     const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
-    if (group.program && run_.observer.decisions(index) == 0) return undecided(why);
+    if (!group.abilities.has(Ability::own_checks) && run_.observer.decisions(index) == 0)
+      return undecided(why);
     why_left_to_others_ = why;
   }
 

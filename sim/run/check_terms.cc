@@ -18,7 +18,8 @@ class TermsCheck final : public RunCheck {
     NodeId first{1};
     for (const NodeGroup& group : run.scenario.groups) {
       const std::string_view field = group.traits().term_field;
-      if (group.program || shows_terms(run.world.process(first), field)) {
+      if (!group.abilities.has(Ability::declared_types) ||
+          shows_terms(run.world.process(first), field)) {
         nodes_.resize(first.value);
         nodes_.insert(nodes_.end(), group.count, {first, field});
       }

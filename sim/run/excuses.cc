@@ -122,7 +122,7 @@ std::string places_held(const Silence& s) {
 // The longer the search, the fewer slow algorithms are taken for stuck. An event of a program
 // costs as much as some dozens of built-in ones.
 std::optional<Duration> answer_by_chance(const Silence& s) {
-  const bool has_program = s.run.scenario.has_programs();
+  const bool has_program = !s.run.scenario.all_have(Ability::cheap_experiments);
   return answer_with_another_seed(s.run.world, s.is_too_dear ? 1 : has_program ? 6 : 50, s.awaited);
 }
 

@@ -55,7 +55,8 @@ void LeaderFeed::look_at_role(NodeId node, const World& world) {
     shown = world.process(node).standing(*term_fields_[group]);
     // The state of a C++ class always has the same members, so one without a role will never show
     // one. A class with an account states its elections as facts. Neither needs watching.
-    if (!scenario_.groups[group].program && (!shown.leads || world.process(node).account()))
+    if (scenario_.groups[group].abilities.has(Ability::declared_types) &&
+        (!shown.leads || world.process(node).account()))
       return stop_watching(group);
   } catch (...) {
     return;  // The checks report a state or an account that throws.

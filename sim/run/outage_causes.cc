@@ -147,7 +147,8 @@ class CauseSearch {
 
 void find_causes(const Scenario& scenario, RunOutcome& outcome, const volatile int* interrupted) {
   if (scenario.has_random_faults || !outcome.violations.empty()) return;
-  const bool is_cheap = outcome.counters.events <= max_repeated_events && !scenario.has_programs();
+  const bool is_cheap = outcome.counters.events <= max_repeated_events &&
+                        scenario.all_have(Ability::cheap_experiments);
   for (OutageReport& report : outcome.outages) {
     CauseSearch search(scenario, outcome, report, interrupted);
     if (is_cheap && search.suspects() <= max_tested_faults) {

@@ -134,7 +134,7 @@ std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& ou
   for (const Store& store : stores_of(scenario)) {
     const NodeGroup& group = *store.groups.front();
     if (!store.promise.empty() && (check.linearizable || usual_linearizable(scenario))) continue;
-    if (!group.program && has_decided_safety(outcome)) continue;
+    if (group.abilities.has(Ability::own_checks) && has_decided_safety(outcome)) continue;
     return "no check judged the answers of " + in_quotes(group.name) +
            (store.promise.empty()
                 ? "; let it promise a model, as in \"consistency\": \"sequential\""

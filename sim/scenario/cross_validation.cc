@@ -123,7 +123,9 @@ class CrossValidator {
   // The checks of a replicated state machine count quorums within one group.
   void check_one_group(const NodeGroup& group, const std::string& setting) {
     const Traits traits = group.traits();
-    if (!(traits.removes_duplicates || traits.states_voters) || group.program) return;
+    if (!(traits.removes_duplicates || traits.states_voters) ||
+        !group.abilities.has(Ability::own_checks))
+      return;
     for (const NodeGroup& other : scenario_.groups) {
       if (&other == &group || other.algorithm != group.algorithm || !group.has_member(other))
         continue;

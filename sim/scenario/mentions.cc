@@ -19,7 +19,7 @@ Mentions::Mentions(const Scenario& scenario) {
       add(by_text_[options.substr(at, end + 1 - at)], group);
       at = options.find('"', end + 1);
     }
-    if (group.program) add(programs_, group);
+    if (!group.abilities.has(Ability::declared_types)) add(programs_, group);
   }
 }
 

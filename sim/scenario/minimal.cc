@@ -268,7 +268,8 @@ void add_resource(Page& page, const Spec& spec) {
 void add_workload(Page& page, const Scenario& s) {
   if (!s.workload) return;
   Workload usual;
-  if (s.has_real_servers()) usual.start = Duration::max();  // their default is measured
+  if (!s.all_have(Ability::instant_start))
+    usual.start = Duration::max();  // their default is measured
   Value changed = differing(tree(*s.workload), tree(usual));
   if (s.workload->target == s.groups.front().name) remove(changed, "target");
   if (!s.workload->script) {

@@ -90,7 +90,7 @@ void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes
       return std::none_of(own.begin(), own.end(),
                           [&](const SettingNote& other) { return other.setting == note.setting; });
     });
-    if (changed.empty() && !group.program) {
+    if (changed.empty() && group.abilities.has(Ability::declared_types)) {
       notes.add(variant, "has no effect: its options are those of the group");
     }
   }
@@ -335,7 +335,7 @@ void note_messages(const Scenario& s, const Notes& notes) {
     known.insert(known.end(), algorithm.messages.begin(), algorithm.messages.end());
   };
   for (const NodeGroup& group : s.groups) {
-    if (group.program) return;  // a program names its messages as it sends them
+    if (!group.abilities.has(Ability::declared_types)) return;
     add(*group.algorithm);
   }
   if (s.detector.algorithm != nullptr) add(*s.detector.algorithm);
@@ -349,12 +349,46 @@ void note_messages(const Scenario& s, const Notes& notes) {
   }
 }
 
+// Says why a fault or an option does nothing without this ability.
+std::string why_lacking(Ability ability) {
+  switch (ability) {
+    case Ability::disk:
+      return "its nodes keep nothing on disk";
+    case Ability::threads:
+      return R"(its nodes run no program with "threads")";
+    case Ability::commands:
+      return "its nodes do not serve the operation administer";
+    case Ability::named_timers:
+      return "its nodes keep their timers to themselves";
+    case Ability::tcp:
+      return R"(the network needs "transport": "tcp")";
+    case Ability::datagrams:
+      return "TCP removes duplicates";
+    case Ability::routes:
+      return "a full mesh has no routes; choose a topology";
+    default:
+      return "its nodes do not support it";
+  }
+}
+
+void note_network_options(const Scenario& s, const Notes& notes) {
+  struct Option {
+    const char* key;
+    bool is_set;
+    Ability needs;
+  };
+  const NetworkSpec usual;
+  for (const Option& option :
+       {Option{"convergence", s.network.convergence != usual.convergence, Ability::routes},
+        Option{"duplicate", !s.network.duplicate.is_zero(), Ability::datagrams},
+        Option{"tcp_timeout", s.network.tcp_timeout != usual.tcp_timeout, Ability::tcp}}) {
+    if (option.is_set && !s.any_has(option.needs))
+      notes.add(option.key, "has no effect: " + why_lacking(option.needs));
+  }
+}
+
 void note_transport(const Scenario& s, const Notes& notes) {
-  if (!s.network.uses(Transport::datagram) && !s.network.duplicate.is_zero())
-    notes.add("duplicate", "has no effect: TCP removes duplicates");
   if (s.network.uses(Transport::tcp)) return;
-  if (s.network.tcp_timeout != NetworkSpec{}.tcp_timeout)
-    notes.add("tcp_timeout", R"(has no effect without "transport": "tcp")");
   for (const NodeGroup& group : s.groups) {
     if (!group.forwards() || !group.traits().uses_tcp) continue;
     notes.add("transport", "is datagram, so " + in_quotes(group.name) +
@@ -371,9 +405,7 @@ void note_network(const Scenario& s, const Notes& notes) {
   } else {
     note_zones(s, notes);
   }
-  if (std::holds_alternative<FullMesh>(s.network.topology) &&
-      s.network.convergence != NetworkSpec{}.convergence)
-    notes.add("convergence", "has no effect: a full mesh has no routes; choose a topology");
+  note_network_options(s, notes);
   note_messages(s, notes);
   note_transport(s, notes);
   for (std::size_t i = 0; i < s.network.links.size(); ++i) {
@@ -393,19 +425,27 @@ class IdleFault {
 
   std::string why(const Fault& fault) {
     begins_ = fault.at;
-    return fault.action.visit([&](const auto& each) { return of(each); });
+    return fault.action.visit([&](const auto& each) {
+      const std::optional<Ability> needed = each.properties.ability;
+      return needed && !finds_ability(each, *needed) ? why_lacking(*needed) : of(each);
+    });
   }
 
  private:
   template <class T>
+  bool finds_ability(const T& fault, Ability ability) const {
+    if constexpr (requires { requires std::same_as<decltype(fault.nodes), Selector>; }) {
+      return may_hit(fault.nodes, [&](const NodeGroup& group) { return s_.has(group, ability); });
+    } else {
+      return s_.any_has(ability);
+    }
+  }
+
+  // These overloads find the options with which a fault does nothing, even to able nodes.
+  template <class T>
   std::string of(const T& fault) const {
     if constexpr (requires { fault.acts(); }) {
       return fault.acts() ? "" : "its options leave every message as it is";
-    } else if constexpr (T::properties.needs == FaultNeeds::disk ||
-                         T::properties.needs == FaultNeeds::durable_record) {
-      return may_hit(fault.nodes, [](const NodeGroup& group) { return group.algorithm->writes; })
-                 ? ""
-                 : "its nodes keep nothing on disk";
     } else {
       return {};
     }
@@ -423,21 +463,10 @@ class IdleFault {
     return timers.delay == Distribution{} ? "delay is 0" : "";
   }
 
-  std::string of(const StallThread& stall) const {
-    const auto has_threads = [](const NodeGroup& group) {
-      return group.program && group.program->is_hosted;
-    };
-    return may_hit(stall.nodes, has_threads) ? "" : "its nodes run no program with \"threads\"";
-  }
-
   std::string of(const Administer& order) const {
-    const auto has_operator = [](const NodeGroup& group) {
-      return group.support(Operation::administer).served || group.traits().takes_commands;
-    };
     if (!order.node && order.command != Administration::transfer_leadership)
       return "the command " + std::string(name_of(order.command)) + " needs a \"node\"";
-    return may_hit(order.nodes, has_operator) ? ""
-                                              : "its nodes do not serve the operation administer";
+    return {};
   }
 
   std::string of(const RateChange& change) const {
@@ -455,13 +484,9 @@ class IdleFault {
     return {};
   }
 
-  std::string of(const ResetConnection&) const {
-    return s_.network.uses(Transport::tcp) ? "" : R"(the network needs "transport": "tcp")";
-  }
   std::string of(const LinkDuplicate& fault) const { return of_copies(fault); }
   std::string of(const LinkReplay& fault) const { return of_copies(fault); }
   std::string of_copies(const OnLinks& links) const {
-    if (!s_.network.uses(Transport::datagram)) return "TCP removes duplicates";
     const auto has_servers = [&](const std::optional<Selector>& end) {
       return !end || may_hit(*end, [](const NodeGroup&) { return true; });
     };

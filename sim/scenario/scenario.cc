@@ -47,9 +47,29 @@ bool Scenario::has_pinned_clients() const {
   return dialect() != nullptr && dialect()->pins_clients();
 }
 
-bool Scenario::has_real_servers() const {
-  return std::ranges::any_of(
-      groups, [](const NodeGroup& each) { return each.program && each.program->is_server; });
+bool Scenario::has(const NodeGroup& group, Ability ability) const {
+  switch (ability) {
+    case Ability::disk:
+      return group.algorithm->writes;
+    case Ability::commands:
+      return group.support(Operation::administer).served || group.traits().takes_commands;
+    case Ability::tcp:
+      return network.uses(Transport::tcp);
+    case Ability::datagrams:
+      return network.uses(Transport::datagram);
+    case Ability::routes:
+      return !std::holds_alternative<FullMesh>(network.topology);
+    default:
+      return group.abilities.has(ability);
+  }
+}
+
+bool Scenario::all_have(Ability ability) const {
+  return std::ranges::all_of(groups, [&](const NodeGroup& each) { return has(each, ability); });
+}
+
+bool Scenario::any_has(Ability ability) const {
+  return std::ranges::any_of(groups, [&](const NodeGroup& each) { return has(each, ability); });
 }
 
 void Scenario::end_at(Duration end) {

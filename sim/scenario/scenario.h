@@ -372,11 +372,9 @@ struct ProgramInfo {
   std::string name;       // as the program calls itself
   // False if the user has not allowed the program to start, so that nothing is known of it.
   bool has_answered = true;
-  bool is_hosted = false;                  // the program gets virtual time, and may have threads
   std::uint64_t digest = 0;                // of its files
   const ClientDialect* dialect = nullptr;  // null for Ballast's own protocol
   std::string_view decided_line = {};      // states the fact `decided`, in the program's language
-  bool is_server = false;                  // an unmodified one, which speaks over sockets
 };
 
 // Nodes that run the same algorithm.
@@ -385,6 +383,8 @@ struct NodeGroup {
   std::uint32_t count = 1;
   const AlgorithmInfo* algorithm = nullptr;
   std::optional<ProgramInfo> program;
+  // What this kind of node can do in any scenario. Scenario::has() also knows the rest.
+  Abilities abilities = built_in_abilities;
   std::any config;
   std::vector<NodeVariant> variants;  // if several name a node, the last one wins
   std::vector<std::string> members;   // group names; default: this group
@@ -457,10 +457,10 @@ struct Scenario {
   // Nodes are numbered group after group in the order of the file, then the clients.
   std::uint32_t server_count() const;
   std::uint32_t client_count() const { return workload ? workload->clients : 0; }
-  bool has_programs() const {
-    return std::ranges::any_of(groups,
-                               [](const NodeGroup& each) { return each.program.has_value(); });
-  }
+  // Whether one of `groups` has the ability, with its options and on this network.
+  bool has(const NodeGroup& group, Ability ability) const;
+  bool all_have(Ability ability) const;
+  bool any_has(Ability ability) const;
   const CpuSpec& cpu_of(const NodeGroup& group) const { return group.cpu ? *group.cpu : cpu; }
   const NicSpec& nic_of(const NodeGroup& group) const { return group.nic ? *group.nic : nic; }
   const DiskSpec& disk_of(const NodeGroup& group) const { return group.disk ? *group.disk : disk; }
@@ -492,7 +492,6 @@ struct Scenario {
   // The dialect that the servers and clients speak; null for Ballast's own protocol.
   const ClientDialect* dialect() const;
   bool has_pinned_clients() const;  // see ClientDialect
-  bool has_real_servers() const;
   // The groups of servers as seen from `own`, which is one of `groups`.
   Peers peers_of(const NodeGroup& own) const;
 };

@@ -416,7 +416,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     return std::nullopt;
   }
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
-  if (s.has_real_servers() && !await_servers(value, s, r)) return std::nullopt;
+  if (!s.all_have(Ability::instant_start) && !await_servers(value, s, r)) return std::nullopt;
   find_notes(s);
   return s;
 }

@@ -83,7 +83,7 @@ bool keeps_keys_apart(Scenario s, const Baseline& baseline) {
 Baseline measure_baseline(Scenario s, const Profile& profile) {
   Baseline baseline;
   if (!may_end_early(s) || !s.faults.empty() || s.until || s.workload->final_reads) return baseline;
-  const bool is_dense = !profile.dense_share.is_zero() && !s.has_real_servers(),
+  const bool is_dense = !profile.dense_share.is_zero() && s.all_have(Ability::instant_start),
              writes_once = !profile.write_once_share.is_zero();
   if (!is_dense && !writes_once && profile.event_cap_share.is_zero()) return baseline;
   s.seed = 1;  // The result must not depend on which seed of a sweep asks first.

@@ -172,7 +172,7 @@ bool vary_retries(Scenario& s, Stream& random) {
 void vary_clients(Scenario& s, Stream& random) {
   if (!may_end_early(s) || s.has_pinned_clients()) return;
   Workload& workload = *s.workload;
-  if (!s.has_real_servers() && !vary_retries(s, random)) return;
+  if (s.all_have(Ability::client_retries) && !vary_retries(s, random)) return;
   if (workload.operations.read == 0) return;
   if (ClientOdds::spread_reads.happens(random.next())) workload.spread_reads = true;
   if (!ClientOdds::skips_read_back.happens(random.next())) workload.read_back = true;
@@ -222,8 +222,8 @@ NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
   context.forgets = first.algorithm->forgets;
   context.all_groups = has_connected_groups(s);
   context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
-  context.may_count_ticks = first.program.has_value();
-  context.has_threads = first.program && first.program->is_hosted;
+  context.may_count_ticks = !first.abilities.has(Ability::timeout_timers);
+  context.has_threads = first.abilities.has(Ability::threads);
   // Only a lone group gets commands, because other groups may rely on its members or send commands
   // themselves. A command names the voters in a bit mask, which limits their number.
   constexpr std::uint32_t voter_mask_bits = 64;
@@ -234,7 +234,7 @@ NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
 
 // A real server refuses connections while it starts, and its clients do not retry.
 Duration restart_time(const Scenario& s) {
-  return s.has_real_servers() ? inactivity_timeout_of(s) : Fault::least_gap;
+  return !s.all_have(Ability::instant_start) ? inactivity_timeout_of(s) : Fault::least_gap;
 }
 
 // A follower sends its readers to the leader, so its own data shows only once it leads. The data on
@@ -254,7 +254,8 @@ void expose_each_replica(Scenario& s, const Profile& profile, std::size_t store,
     add(Family::crash, reads.at - restart_time(s),
         Crash{.nodes = Selector::of(nodes), .keep_memory = s.groups[store].algorithm->forgets});
   }
-  for (std::size_t i = 0; i < nodes.size() && nodes.size() > 1 && !s.has_real_servers(); ++i)
+  for (std::size_t i = 0; i < nodes.size() && nodes.size() > 1 && s.all_have(Ability::named_timers);
+       ++i)
     add(Family::leadership, reads.turn(i), FireTimer{Selector::of({nodes[i]})});
 }
 
@@ -309,7 +310,7 @@ void add_faults(Scenario& s, std::vector<Fault> drawn, Stream& random) {
       std::ranges::any_of(drawn, [](const Fault& fault) { return fault.action.is<Administer>(); });
   for (Fault& fault : drawn) {
     if (fault.action.is<DoubleSubmit>() && s.workload->has_retries_off()) continue;
-    if (fault.action.is<FireTimer>() && s.has_real_servers()) continue;
+    if (fault.action.is<FireTimer>() && !s.all_have(Ability::named_timers)) continue;
     if (s.network.uses(Transport::tcp)) adapt_to_tcp(fault, s.network, random);
     if (!destroys_quorum(fault, s, has_operator)) s.faults.push_back(std::move(fault));
   }
@@ -343,7 +344,7 @@ void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baselin
 // Returns the schedule of the nemesis, shifted for servers that start slowly; see StartupOdds.
 std::vector<Fault> wide_faults(const Scenario& s, const Profile& profile) {
   NemesisContext context = context_of(s, s.groups.front());
-  if (!s.has_real_servers() || !s.workload || s.workload->start >= context.duration)
+  if (s.all_have(Ability::instant_start) || !s.workload || s.workload->start >= context.duration)
     return nemesis(profile, context, s.seed);
   Stream random = swarm_stream(s.seed, SwarmStream::server_startup);
   const bool is_early = StartupOdds::early_faults.happens(random.next());
@@ -444,7 +445,7 @@ Scenario with_random_faults(const Scenario& scenario, const Profile& profile, st
   const Baseline& baseline = baseline_runs.of(scenario, profile);
   Stream style = swarm_stream(seed, SwarmStream::style);
   const bool is_dense = profile.dense_share.happens(style.next()) && baseline.store &&
-                        !s.check.liveness && !s.has_real_servers();
+                        !s.check.liveness && s.all_have(Ability::instant_start);
   is_dense ? draw_dense_run(s, profile, baseline, style)
            : draw_wide_run(s, profile, baseline, style);
   if (!s.workload && profile.liveness > 0 && s.groups.front().algorithm->operations.empty()) {

@@ -196,7 +196,7 @@ ExitCode execute_frontier(const Arguments& arguments) {
   const Scenario highest =
       require_scenario(with_varied(options, range->path, range->text(range->high)), &paths);
   range->path = paths.front();
-  if (highest.has_real_servers() &&
+  if (!highest.all_have(Ability::simulated_capacity) &&
       (range->path.starts_with("workload.arrivals") || range->path == "workload.load"))
     throw InputError{wrap("ballast: ", why_load_is_fixed(highest), 2)};
   const VariedFile axis(options, *range);

@@ -235,6 +235,24 @@ std::string_view decided_line(const external::Launch& launch) {
   return R"({"do": "observe", "fact": {"decided": {"slot": INDEX, "value": DIGEST}}})";
 }
 
+Abilities abilities_of(const external::Program& program) {
+  Abilities abilities =
+      program.launch().server.empty()
+          ? Abilities{Ability::named_timers, Ability::instant_start, Ability::client_retries,
+                      Ability::quick_runs,   Ability::visible_steps, Ability::simulated_capacity}
+          : Abilities{Ability::configuration_files};
+  if (program.is_hosted()) abilities.add(Ability::threads);
+  return abilities;
+}
+
+bool is_server_group(const NodeGroup& group) {
+  return group.program && group.program->dialect == &external::socket_dialect();
+}
+
+bool runs_servers(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.groups, is_server_group);
+}
+
 class ExternalPrograms final : public Programs {
   std::vector<FieldInfo> fields() const override;
   void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const override;
@@ -248,7 +266,7 @@ class ExternalPrograms final : public Programs {
     return external::await_servers(scenario, r);
   }
   bool may_shrink(const Scenario& scenario, const NodeGroup& group) const override {
-    return !scenario.has_real_servers() || external::may_shrink_beside_servers(scenario, group);
+    return !runs_servers(scenario) || external::may_shrink_beside_servers(scenario, group);
   }
   std::unique_ptr<Process> adapt_server(const Scenario& scenario, const NodeGroup& group,
                                         std::unique_ptr<Process> server) const override;
@@ -274,7 +292,7 @@ std::string ExternalPrograms::adopt(Value& recorded, const std::string& file,
       return "no scenario of this sweep has its program, " + in_quotes(command_of(*group)->text) +
              " in " + visible(directory_of(*group, file));
     }
-    if (present.group->program->is_server) {
+    if (is_server_group(*present.group)) {
       Problems none;
       const Value resolved = *parse_json(resolved_json(*present.scenario), "", none);
       take_server(*group, *resolved.find("nodes")->find(present.group->name));
@@ -324,12 +342,11 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
                    .directory = recorded_directory(launch),
                    .name = program->hello().name,
                    .has_answered = program->has_answered(),
-                   .is_hosted = program->is_hosted(),
                    .digest = program->digest(),
                    .dialect = launch.server.empty() ? external::find_dialect(launch.protocol)
                                                     : &external::socket_dialect(),
-                   .decided_line = decided_line(launch),
-                   .is_server = !launch.server.empty()};
+                   .decided_line = decided_line(launch)};
+  group.abilities = abilities_of(*program);
   group.algorithm = &program->algorithm();
   group.config = group.algorithm->config.defaults;
   external::settings_of(group.config)->check_determinism = check_determinism;
@@ -343,7 +360,7 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
           formatted("workload.retry_after has no effect: a client of {} sends each request once",
                     scenario.dialect()->name()));
   }
-  if (scenario.has_real_servers()) return external::fit_to_servers(scenario, r);
+  if (runs_servers(scenario)) return external::fit_to_servers(scenario, r);
   bool good = true;
   for (const NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
@@ -371,7 +388,7 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
 std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario,
                                                         const NodeGroup& group,
                                                         std::unique_ptr<Process> server) const {
-  if (scenario.has_real_servers())
+  if (runs_servers(scenario))
     return group.traits().answers_http ? external::with_http(std::move(server)) : std::move(server);
   return external::find_dialect(scenario.dialect()->name())
       ->make_server(std::move(server), scenario.server_count());
@@ -379,7 +396,7 @@ std::unique_ptr<Process> ExternalPrograms::adapt_server(const Scenario& scenario
 
 std::unique_ptr<Process> ExternalPrograms::make_client(const Scenario& scenario,
                                                        const ClientSettings& settings) const {
-  if (scenario.has_real_servers()) return external::make_client_of_servers(scenario, settings);
+  if (runs_servers(scenario)) return external::make_client_of_servers(scenario, settings);
   return external::find_dialect(scenario.dialect()->name())->make_client(scenario, settings);
 }
 

@@ -10,7 +10,7 @@ namespace ballast {
 
 EventLog::EventLog(const Scenario& scenario)
     : dialect_(scenario.dialect()),
-      knows_answers_(!scenario.has_real_servers()),
+      knows_answers_(scenario.all_have(Ability::visible_steps)),
       checks_(scenario.node_groups(), scenario.groups.size(), checks()) {
   checks_.follow_faults();
   const std::vector<Group> groups = scenario.node_groups();

@@ -49,7 +49,7 @@ class StorySelector {
         outcome_(outcome),
         violation_(outcome.violations.front()),
         property_facts_(facts_of_property(scenario, violation_.property)) {
-    selection_.servers_are_opaque = scenario_.has_real_servers();
+    selection_.servers_are_opaque = !scenario_.all_have(Ability::visible_steps);
   }
 
   StorySelection select() {

@@ -107,7 +107,7 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
     const std::string again = shell_quoted(trial.is_exact ? file : formatted("{}@{}", file, seed));
     if (!trial.continued && !arguments.has("--servers"))
       result.next = {{"explain", own_command("shrink") + again + consent_arguments(arguments)}};
-    if (failure.scenario.has_real_servers() && !arguments.has("--servers"))
+    if (failure.scenario.any_has(Ability::configuration_files) && !arguments.has("--servers"))
       result.next.push_back(
           {"note",
            "this ran the recorded configuration; --servers SCENARIO runs your present one"});
@@ -153,7 +153,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
     }
   }
   if (arguments.has("--servers")) {
-    if (!given.scenario.has_real_servers())
+    if (!given.scenario.any_has(Ability::configuration_files))
       throw UsageError{"--servers needs a run of real servers"};
     ScenarioOptions options;
     options.file = arguments.text("--servers");

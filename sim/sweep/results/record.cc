@@ -15,15 +15,15 @@ namespace {
 
 // Real servers run more slowly than models, so shrinking gets more time. The help text of --shrink
 // states this factor.
-constexpr std::uint64_t real_server_shrink_factor = 3;
+constexpr std::uint64_t slow_run_shrink_factor = 3;
 
 // Shrinks a failure and writes the result into its folder. `written` is the user's scenario, and
 // `failing` is that scenario with the seed and the random faults of the run.
 void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     const ResultDirectory& directory) {
-  const std::uint64_t time =
-      options.shrink_milliseconds * (failing.has_real_servers() ? real_server_shrink_factor : 1);
+  const std::uint64_t time = options.shrink_milliseconds *
+                             (!failing.all_have(Ability::quick_runs) ? slow_run_shrink_factor : 1);
   const Shrunk shrunk = shrink(failing, recorded.outcome,
                                {.jobs = options.engine.jobs,
                                 .milliseconds = time,
@@ -34,7 +34,7 @@ void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& 
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
   const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
-  if (failing.has_real_servers()) kind.story = story;
+  if (!failing.all_have(Ability::visible_steps)) kind.story = story;
   kind.shrunk = schedule_text(shrunk.scenario) +
                 (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
   if (failing.has_random_faults && shrunk.complete)
@@ -57,7 +57,8 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
     const bool is_reproduced = recorded.outcome.verdict == Verdict::violated &&
                                !recorded.diverged &&
                                failure_id(cause_of(failing, recorded.outcome)) == kind.id;
-    if (recorded.story && failing.has_real_servers()) kind.story = in_short(*recorded.story);
+    if (recorded.story && !failing.all_have(Ability::visible_steps))
+      kind.story = in_short(*recorded.story);
     if (!is_reproduced) totals.note_divergence(kind.first);
     if (is_reproduced && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
       shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, directory);
@@ -84,7 +85,8 @@ std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const Sweep
   std::vector<CorpusCase> cases = replay_corpus(corpus, interrupted);
   for (const Corpus::Entry& entry : corpus.entries) {
     const auto replayed = std::ranges::find(cases, entry.file, &CorpusCase::file);
-    if (replayed == cases.end() || !entry.repro.scenario.has_real_servers()) continue;
+    if (replayed == cases.end() || !entry.repro.scenario.any_has(Ability::configuration_files))
+      continue;
     const auto cell = std::ranges::find(plan.cells, entry.repro.scenario.name, &SweepCell::name);
     replayed->servers = (cell == plan.cells.end() ? plan.cells.front() : *cell).file;
   }

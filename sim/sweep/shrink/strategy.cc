@@ -22,7 +22,7 @@ constexpr std::uint64_t events_for_triggered_faults = 3 * events_for_explicit_fa
 bool always(const Search&) { return true; }
 bool if_random_faults(const Search& search) { return search.origin().has_only_random_faults; }
 bool if_runs_are_expensive(const Search& search) {
-  return search.origin().written.has_real_servers();
+  return !search.origin().written.all_have(Ability::quick_runs);
 }
 bool if_random_faults_and_cheap_runs(const Search& search) {
   return if_random_faults(search) && !if_runs_are_expensive(search);

@@ -67,7 +67,7 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
 }
 
 Exported export_packets(Rerun& rerun, const Arguments&) {
-  if (!rerun.scenario().has_real_servers())
+  if (rerun.scenario().all_have(Ability::visible_steps))
     throw UsageError{"--to pcap needs a real server, because other nodes send no bytes"};
   Pcap capture(rerun.from(), rerun.until());
   rerun.record(capture);

@@ -1,0 +1,75 @@
+// What the nodes of a group can do, and what can be done with them.
+//
+// Built-in algorithms, programs and real servers differ in many ways. The core asks for the one
+// ability that it needs, and never for the kind of node. So a new kind of node only has to state
+// its abilities, and a kind that gains one is treated accordingly everywhere.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+
+namespace ballast {
+
+enum class Ability : std::uint8_t {
+  // --- Faults and options need these ---
+
+  disk,       // The nodes write records or files.
+  threads,    // The nodes run threads, of which a single one can stall.
+  commands,   // The nodes take an operator's commands.
+  tcp,        // Some link of the network carries TCP.
+  datagrams,  // Some link carries datagrams, which can arrive twice.
+  routes,     // The network is no full mesh, so its routes can change.
+
+  // --- Sweeps adapt their faults and their effort to these ---
+
+  // The nodes set timers through the simulator, so that a fault can fire one early.
+  named_timers,
+  // Each timer stands for a whole timeout. Some libraries count the ticks of one timer instead.
+  timeout_timers,
+  // A node serves as soon as it boots. Otherwise its start-up time is measured, and waited for.
+  instant_start,
+  // The clients of these nodes can repeat a request.
+  client_retries,
+  // A run is quick enough for searches that need thousands of them.
+  quick_runs,
+  // Events and copies are so cheap that a run can make experiments that nobody has asked for.
+  cheap_experiments,
+
+  // --- Checks and reports rely on these ---
+
+  // The messages, options and members of the state are all known before the run.
+  declared_types,
+  // The algorithm's own checks judge it, even where no check reads the history of the clients.
+  own_checks,
+  // Messages and steps have a meaning to the simulator. Otherwise it sees only bytes and logs.
+  visible_steps,
+  // Work takes simulated time, so the capacity of the nodes can be measured.
+  simulated_capacity,
+  // The nodes have configuration files, which a replay can exchange for the present ones.
+  configuration_files,
+};
+
+class Abilities {
+ public:
+  constexpr Abilities(std::initializer_list<Ability> abilities = {}) {
+    for (const Ability each : abilities) add(each);
+  }
+  constexpr void add(Ability ability) { bits_ |= bit_of(ability); }
+  constexpr bool has(Ability ability) const { return (bits_ & bit_of(ability)) != 0; }
+
+ private:
+  static constexpr std::uint32_t bit_of(Ability ability) {
+    return std::uint32_t{1} << static_cast<unsigned>(ability);
+  }
+
+  std::uint32_t bits_ = 0;
+};
+
+// The abilities of an algorithm in C++, apart from those that depend on the scenario.
+inline constexpr Abilities built_in_abilities{Ability::named_timers,   Ability::timeout_timers,
+                                              Ability::instant_start,  Ability::client_retries,
+                                              Ability::quick_runs,     Ability::cheap_experiments,
+                                              Ability::declared_types, Ability::own_checks,
+                                              Ability::visible_steps,  Ability::simulated_capacity};
+
+}  // namespace ballast
