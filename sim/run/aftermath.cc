@@ -179,7 +179,7 @@ class Continuation final : public Observer {
       period = period_of(required.metric.name);
     found_.periods.push_back(*period);
     if (period->outlasts_workload && period->length <= bound && !required.sign().starts_with('>')) {
-      run_.outcome.lack(formatted(
+      run_.outcome.mark_too_little_work(formatted(
           "{} cannot be judged: the last requests failed, and no later one shows whether the "
           "service came back; let the workload go on for longer",
           period->metric));

@@ -39,7 +39,8 @@ class QuorumLivenessCheck final : public RunCheck {
     const Duration min_client_wait = limit_ / 2;
     if (waiting_since_ > now || now - waiting_since_ < min_client_wait || is_excused({run_}))
       return;
-    raise(Sentence("a quorum of the voters has been up and connected since {}, but no operation "
+    raise(/*code=*/"",
+          Sentence("a quorum of the voters has been up and connected since {}, but no operation "
                    "was answered after {}, for {}",
                    quorum_.since(), since, limit_),
           now, diagnose_stall(run_.world, since, limit_));

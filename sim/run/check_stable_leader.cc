@@ -26,7 +26,8 @@ class StableLeaderCheck final : public RunCheck {
     if (elected < now && now - elected >= tenure_) last_stable_ = now;
     const Time since = std::max(quorum_.since(), last_stable_);
     if (now - since <= limit_ || is_leaderless() || is_excused({run_})) return;
-    raise(Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
+    raise(/*code=*/"",
+          Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
                    "in office for {} after {}; there were {} elections in the run",
                    quorum_.since(), tenure_, since, run_.observer.elections()),
           now, diagnose_leadership(run_.world, since, limit_, run_.observer.leaders(), tenure_));

@@ -8,7 +8,7 @@
 
 namespace ballast {
 
-std::vector<Voters> electorates(const Scenario& scenario) {
+std::vector<Voters> initial_voters(const Scenario& scenario) {
   std::vector<Voters> all;
   for (const Group& group : scenario.node_groups()) all.emplace_back(group);
   return all;
@@ -90,10 +90,10 @@ void heal_routes(const std::vector<NodeId>& core, World& world) {
   world.converge();
 }
 
-// The nodes that count towards the quorums of Traits.
-std::vector<NodeId> with_spared(const Core& core) {
+// A node whose loss the store survives still counts as present when quorums are tested.
+std::vector<NodeId> with_nodes_left_dead(const Core& core) {
   std::vector<NodeId> all = core.nodes;
-  all.insert(all.end(), core.spared.begin(), core.spared.end());
+  all.insert(all.end(), core.left_dead.begin(), core.left_dead.end());
   return all;
 }
 
@@ -128,12 +128,12 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
   for (; next <= world.node_count(); ++next) core.nodes.push_back({next});
   sort_ascending(core.nodes);
   // With grids, weights or non-voters, size alone does not make a quorum.
-  widen(core, world, voters);
+  restore_quorums(core, world, voters);
   return core;
 }
 
-void spare(Core& core, const Scenario& scenario, const World& world,
-           const std::vector<FaultTolerance*>& stores) {
+void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const World& world,
+                                const std::vector<FaultTolerance*>& stores) {
   // Healing a route would reconnect the nodes on it.
   if (stores.empty() || !std::holds_alternative<FullMesh>(scenario.network.topology)) return;
   Stream random(scenario.seed, Purpose::core, 1);
@@ -147,30 +147,31 @@ void spare(Core& core, const Scenario& scenario, const World& world,
       std::swap(candidates.back(), candidates[random.below(candidates.size())]);
     }
   }
-  // The other runs restart some of the dead, which must then rejoin.
+  // Half of the runs leave as many nodes dead as possible. The others leave one or none, to test
+  // that restarted nodes rejoin.
   const std::uint64_t most = random.below(2) == 0 ? candidates.size() : random.below(2);
   for (const bool up : {false, true}) {
     for (const NodeId each : candidates) {
-      if (world.is_up(each) != up || core.spared.size() == most) continue;
+      if (world.is_up(each) != up || core.left_dead.size() == most) continue;
       if (is_survived(each, core.nodes, stores) && std::erase(core.nodes, each) > 0)
-        core.spared.push_back(each);
+        core.left_dead.push_back(each);
     }
   }
 }
 
-bool recall(Core& core, const std::vector<FaultTolerance*>& stores) {
-  return std::erase_if(core.spared, [&](NodeId node) {
+bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores) {
+  return std::erase_if(core.left_dead, [&](NodeId node) {
            if (is_survived(node, core.nodes, stores)) return false;
            core.nodes.insert(std::upper_bound(core.nodes.begin(), core.nodes.end(), node), node);
            return true;
          }) > 0;
 }
 
-bool widen(Core& core, const World& world, const std::vector<Voters>& voters) {
+bool restore_quorums(Core& core, const World& world, const std::vector<Voters>& voters) {
   const std::size_t before = core.nodes.size();
   for (std::size_t g = 0; g < core.reserves.size(); ++g) {
     std::vector<NodeId>& reserve = core.reserves[g];
-    while (!reserve.empty() && !can_go_on(with_spared(core), world, voters[g])) {
+    while (!reserve.empty() && !can_go_on(with_nodes_left_dead(core), world, voters[g])) {
       core.nodes.push_back(reserve.front());
       reserve.erase(reserve.begin());
     }
@@ -189,7 +190,7 @@ std::vector<NodeId> with_reserves(const Core& core) {
 
 bool has_quorums(const Core& core, const World& world, const std::vector<Voters>& voters) {
   for (std::size_t g = 0; g < core.reserves.size(); ++g) {
-    if (!can_go_on(with_spared(core), world, voters[g])) return false;
+    if (!can_go_on(with_nodes_left_dead(core), world, voters[g])) return false;
   }
   return true;
 }

@@ -16,14 +16,19 @@
 namespace ballast {
 
 struct Core {
-  std::vector<NodeId> nodes;                  // ascending, including all clients
-  std::vector<std::vector<NodeId>> reserves;  // by group: the other nodes that can start
-  std::vector<NodeId> spared;                 // left dead, although the quorums need them
-  std::string why_none;                       // empty unless no core exists
+  // The healed nodes in ascending order. All clients are among them.
+  std::vector<NodeId> nodes;
+  // For each group, the other nodes that could start. They join the core if it loses its quorum.
+  std::vector<std::vector<NodeId>> reserves;
+  // A store without quorums, such as a primary with backups, counts as needing all its nodes. These
+  // nodes stay outside the core all the same, because the store promises to survive their loss.
+  std::vector<NodeId> left_dead;
+  // If no healing can give a group a quorum, this says why, and the other members mean nothing.
+  std::string why_none;
 };
 
 // Returns the initial voters of each group.
-std::vector<Voters> electorates(const Scenario& scenario);
+std::vector<Voters> initial_voters(const Scenario& scenario);
 
 // Picks a random quorum of each group from the nodes that can start. A group behind a balancer
 // is taken whole, unless its nodes are independent or a failure detector finds the broken ones.
@@ -31,16 +36,16 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
 
 // Takes nodes out of the core whose loss a store promises to survive. In half of the runs these are
 // as many as possible, beginning with those that are down.
-void spare(Core& core, const Scenario& scenario, const World& world,
-           const std::vector<FaultTolerance*>& stores);
+void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const World& world,
+                                const std::vector<FaultTolerance*>& stores);
 
 // Returns to the core the nodes whose loss no store survives any longer, as when the in-sync set
 // has shrunk since. Returns whether there were any.
-bool recall(Core& core, const std::vector<FaultTolerance*>& stores);
+bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores);
 
 // Adds reserves until the core holds a quorum of the current voters, and the nodes on the routes
 // within it. Returns whether it added any.
-bool widen(Core& core, const World& world, const std::vector<Voters>& voters);
+bool restore_quorums(Core& core, const World& world, const std::vector<Voters>& voters);
 
 // Whether the core holds a quorum of the current voters of every group.
 bool has_quorums(const Core& core, const World& world, const std::vector<Voters>& voters);

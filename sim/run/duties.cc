@@ -64,7 +64,8 @@ class DutyWait {
       if (const std::string busy = overloaded_resource(run_.scenario, run_.world, before);
           !busy.empty())
         return give_up(busy);
-      if (recall(core_, stores_) || !has_quorums(core_, run_.world, run_.observer.voters()))
+      if (readmit_needed_nodes(core_, stores_) ||
+          !has_quorums(core_, run_.world, run_.observer.voters()))
         return give_up("the healed nodes have lost their quorum through a change of membership");
       for (const OpenDuty& each : open_) {
         if (each.debt.amount >= each.amount_before_wait) return accuse(each);
@@ -129,7 +130,7 @@ class DutyWait {
         return true;
       }
       poll();
-      if (cost_.in_events() < WaitCost::most) continue;
+      if (cost_.in_events() < WaitCost::max_allowances) continue;
       give_up("the wait has cost a hundred times as much as the run");
       break;
     }

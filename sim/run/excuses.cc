@@ -12,29 +12,29 @@ namespace {
 
 // Each of these functions returns its reason for the user, or nothing if it does not apply.
 
-std::string nothing_asked(const Silence& s) {
-  if (s.was_asked) return {};
-  return "no operation was begun after the healing at " + to_text(s.healing.at) +
+std::string nothing_asked(const MissedDeadline& missed) {
+  if (missed.was_asked) return {};
+  return "no operation was begun after the healing at " + to_text(missed.usage_at_healing.at) +
          "; this check needs arrivals without a script or a stop";
 }
 
-std::string too_little_asked(const Silence& s) {
-  if (s.was_asked_enough) return {};
+std::string too_little_asked(const MissedDeadline& missed) {
+  if (missed.was_asked_enough) return {};
   return std::string("too few operations were begun to rule out ") +
-         (s.run.scenario.network.loss.is_zero() ? "chance; raise the request rate"
-                                                : "message loss");
+         (missed.run.scenario.network.loss.is_zero() ? "chance; raise the request rate"
+                                                     : "message loss");
 }
 
-std::string clients_idle(const Silence& s) {
-  if (s.is_pending) return {};
+std::string clients_idle(const MissedDeadline& missed) {
+  if (missed.has_unanswered_request) return {};
   return "the latest operation was answered, but the clients began no other for " +
-         to_text(s.length) + "; raise \"timeout_multiple\" or the request rate";
+         to_text(missed.time_without_answer) + "; raise \"timeout_multiple\" or the request rate";
 }
 
-std::string server_disabled(const Silence& s) {
-  if (std::ranges::none_of(s.run.scenario.groups, &NodeGroup::forwards)) return {};
+std::string server_disabled(const MissedDeadline& missed) {
+  if (std::ranges::none_of(missed.run.scenario.groups, &NodeGroup::forwards)) return {};
   std::set<std::int64_t> disabled;
-  for (const auto& [request, issued] : s.run.world.pools().commands) {
+  for (const auto& [request, issued] : missed.run.world.pools().commands) {
     const auto what = static_cast<Administration>(request.command.key);
     if (what == Administration::disable) disabled.insert(request.command.value);
     if (what == Administration::enable) disabled.erase(request.command.value);
@@ -44,39 +44,47 @@ std::string server_disabled(const Silence& s) {
              : "the operator has disabled a server, and the healing does not enable it";
 }
 
-// Servers give no sign when they finish a request of the kind `work` too late.
-std::string recording_overloads(const Silence& s) {
-  const Workload& workload = *s.run.scenario.workload;
+// The check rules out overload by slowing the clients down, but a recording keeps its pace. A store
+// shows by its facts that it is working off a backlog. A server of plain jobs does not, so there
+// overload is always possible.
+std::string recording_overloads(const MissedDeadline& missed) {
+  const Workload& workload = *missed.run.scenario.workload;
   if (!std::holds_alternative<Replay>(workload.arrivals) ||
-      (workload.operations.work == 0 && !s.nodes_worked))
+      (workload.operations.work == 0 && !missed.nodes_worked_on_backlog))
     return {};
   return "the replayed requests got no answer, but the check cannot slow down a recording to rule "
          "out overload; use \"poisson\" arrivals";
 }
 
-std::string resource_overloaded(const Silence& s) {
-  const std::string resource = overloaded_resource(s.run.scenario, s.run.world, s.healing);
-  return resource.empty()
-             ? ""
-             : "requests got no answer for " + to_text(s.length) + ", while " + resource;
+std::string resource_overloaded(const MissedDeadline& missed) {
+  const std::string resource =
+      overloaded_resource(missed.run.scenario, missed.run.world, missed.usage_at_healing);
+  return resource.empty() ? ""
+                          : "requests got no answer for " + to_text(missed.time_without_answer) +
+                                ", while " + resource;
 }
 
-std::string still_downloading(const Silence& s) {
-  if (!s.run.observer.has_downloaded_since(s.run.world.now() - s.length / 4)) return {};
+// A transfer counts as under way if it has advanced in the last quarter of the wait.
+std::string still_downloading(const MissedDeadline& missed) {
+  if (!missed.run.observer.has_downloaded_since(missed.run.world.now() -
+                                                missed.time_without_answer / 4))
+    return {};
   return "a node was still fetching a snapshot when the wait ended";
 }
 
-std::string voters_lost(const Silence& s) {
-  const bool may_lack_voter = has_unknown_voters(s.run) && !s.is_all_healed;
-  if (!may_lack_voter && has_quorums(*s.core, s.run.world, s.run.observer.voters())) return {};
+std::string voters_lost(const MissedDeadline& missed) {
+  const bool may_lack_voter = has_unknown_voters(missed.run) && !missed.is_all_healed;
+  if (!may_lack_voter && has_quorums(*missed.core, missed.run.world, missed.run.observer.voters()))
+    return {};
   return "the voters changed, and too few of them can start";
 }
 
-std::string quorum_guessed(const Silence& s) {
-  for (std::size_t g = 0; g < s.run.scenario.groups.size() && !s.is_all_healed; ++g) {
-    const NodeGroup& group = s.run.scenario.groups[g];
+std::string quorum_guessed(const MissedDeadline& missed) {
+  for (std::size_t g = 0; g < missed.run.scenario.groups.size() && !missed.is_all_healed; ++g) {
+    const NodeGroup& group = missed.run.scenario.groups[g];
     const Traits traits = group.traits();
-    if (!traits.takes_commands || traits.states_voters || s.run.observer.voters()[g].are_stated())
+    if (!traits.takes_commands || traits.states_voters ||
+        missed.run.observer.voters()[g].are_stated())
       continue;
     return in_quotes(group.name) +
            " takes an operator's commands but states no voters, so the majority that stalled may "
@@ -89,22 +97,23 @@ std::string quorum_guessed(const Silence& s) {
   return {};
 }
 
-std::string no_path(const Silence& s) {
-  const NodeId first = s.core->nodes.front();
-  for (const NodeId node : s.core->nodes) {
-    if (node.value <= s.run.scenario.server_count() && !s.run.world.network().has_path(first, node))
+std::string no_path(const MissedDeadline& missed) {
+  const NodeId first = missed.core->nodes.front();
+  for (const NodeId node : missed.core->nodes) {
+    if (node.value <= missed.run.scenario.server_count() &&
+        !missed.run.world.network().has_path(first, node))
       return "network.topology has no path between " + to_text(first) + " and " + to_text(node);
   }
   return {};
 }
 
 // A restart frees the connections of a proxy. If the stall outlasts that, it has another cause.
-std::string places_held(const Silence& s) {
-  const Counters& counters = s.run.world.counters();
+std::string proxy_connections_held(const MissedDeadline& missed) {
+  const Counters& counters = missed.run.world.counters();
   std::vector<NodeId> proxies;
   std::string name;
   NodeId node;
-  for (const NodeGroup& group : s.run.scenario.groups) {
+  for (const NodeGroup& group : missed.run.scenario.groups) {
     for (std::uint32_t i = 0; i < group.count; ++i) {
       node = node.next();
       if (!group.traits(group.config_of(node)).holds_places) continue;
@@ -113,68 +122,76 @@ std::string places_held(const Silence& s) {
     }
   }
   if (proxies.empty() || counters.all_dropped() + counters.crashes == 0 ||
-      !answers_after_restart(s.run.world, proxies, s.awaited))
+      !answers_after_restart(missed.run.world, proxies, missed.awaited))
     return {};
   return "lost requests may hold all connections of " + in_quotes(name) +
          ", because it waits for their answers; set its per_try_timeout to 10s or less";
 }
 
-// The longer the search, the fewer slow algorithms are taken for stuck. An event of a program
-// costs as much as some dozens of built-in ones.
-std::optional<Duration> answer_by_chance(const Silence& s) {
-  const bool has_program = !s.run.scenario.all_have(Ability::cheap_experiments);
-  return answer_with_another_seed(s.run.world, s.is_too_dear ? 1 : has_program ? 6 : 50, s.awaited);
+// Continues a copy of the world with another seed. The longer that takes, the fewer slow algorithms
+// are mistaken for stuck ones. But an event of a program costs as much as dozens of built-in ones.
+std::optional<Duration> answer_by_chance(const MissedDeadline& missed) {
+  // These lengths are multiples of the events of the run so far.
+  constexpr std::uint64_t long_search = 50;
+  constexpr std::uint64_t short_search = 6;
+  constexpr std::uint64_t shortest_search = 1;
+  std::uint64_t length =
+      missed.run.scenario.all_have(Ability::cheap_experiments) ? long_search : short_search;
+  if (missed.are_programs_too_slow) length = shortest_search;
+  return answer_with_another_seed(missed.run.world, length, missed.awaited);
 }
 
-// A leader that repeats one message forever is stuck, even if it may be deposed some day.
-std::string unlucky_timeouts(const Silence& s) {
-  const std::optional<Duration> later = s.nodes_competed ? answer_by_chance(s) : std::nullopt;
+// Random timeouts can split the vote many times in a row. That excuses only nodes that have held
+// elections: a leader that repeats one message forever is stuck, even if it is deposed some day.
+std::string unlucky_timeouts(const MissedDeadline& missed) {
+  const std::optional<Duration> later =
+      missed.nodes_held_elections ? answer_by_chance(missed) : std::nullopt;
   if (!later) return {};
-  return "no " + (s.awaited.stuck == nullptr ? "operation" : to_text(*s.awaited.stuck)) +
-         " was answered for " + to_text(s.length) +
+  return "no " + (missed.awaited.stuck == nullptr ? "operation" : to_text(*missed.awaited.stuck)) +
+         " was answered for " + to_text(missed.time_without_answer) +
          ", but chance can end that: with another seed one is answered within " +
-         to_text(Duration{(later->ns / 1'000'000'000 + 1) * 1'000'000'000});
+         to_text(1_s * (later->ns / (1_s).ns + 1));
 }
 
-std::string unlucky_requests(const Silence& s) {
-  const bool may_miss = s.awaited.stuck != nullptr || (!s.core->spared.empty() && !s.is_retried);
-  if (!may_miss || !answer_by_chance(s)) return {};
+std::string unlucky_requests(const MissedDeadline& missed) {
+  const bool may_miss = missed.awaited.stuck != nullptr ||
+                        (!missed.core->left_dead.empty() && !missed.is_client_retrying);
+  if (!may_miss || !answer_by_chance(missed)) return {};
   return "the few requests since the healing have failed by chance, as at a dead node";
 }
 
 struct ExcuseRule {
-  std::string (*why)(const Silence&);
-  Excuse::Weight weight;
-  bool is_for_all_checks = false;
+  std::string (*why)(const MissedDeadline&);
+  Excuse::Scope scope;
+  bool needs_no_core = false;
 };
 
-// The experiments are dear, and come last.
+// The last three rules run copies of the world, so they are tried only if no cheaper one applies.
 constexpr ExcuseRule excuse_rules[] = {
     // The clients must have asked.
-    {nothing_asked, Excuse::Weight::optional},
-    {too_little_asked, Excuse::Weight::optional},
-    {clients_idle, Excuse::Weight::optional},
+    {nothing_asked, Excuse::Scope::run_unless_optional},
+    {too_little_asked, Excuse::Scope::run_unless_optional},
+    {clients_idle, Excuse::Scope::run_unless_optional},
     // The healed nodes must be a connected quorum that is allowed to serve.
-    {server_disabled, Excuse::Weight::starved},
-    {voters_lost, Excuse::Weight::starved},
-    {quorum_guessed, Excuse::Weight::starved, /*is_for_all_checks=*/true},
-    {no_path, Excuse::Weight::starved},
+    {server_disabled, Excuse::Scope::run},
+    {voters_lost, Excuse::Scope::run},
+    {quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
+    {no_path, Excuse::Scope::run},
     // The world must give the nodes what they rely on.
-    {recording_overloads, Excuse::Weight::optional},
-    {still_downloading, Excuse::Weight::doubt},
-    {resource_overloaded, Excuse::Weight::doubt},
-    {places_held, Excuse::Weight::starved, /*is_for_all_checks=*/true},
+    {recording_overloads, Excuse::Scope::run_unless_optional},
+    {still_downloading, Excuse::Scope::sweep},
+    {resource_overloaded, Excuse::Scope::sweep},
+    {proxy_connections_held, Excuse::Scope::run, /*needs_no_core=*/true},
     // Other random choices must not end the stall.
-    {unlucky_timeouts, Excuse::Weight::doubt},
-    {unlucky_requests, Excuse::Weight::optional}};
+    {unlucky_timeouts, Excuse::Scope::sweep},
+    {unlucky_requests, Excuse::Scope::run_unless_optional}};
 
 }  // namespace
 
-std::optional<Excuse> find_excuse(const Silence& silence) {
+std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
   for (const ExcuseRule& rule : excuse_rules) {
-    if (silence.core == nullptr && !rule.is_for_all_checks) continue;
-    if (std::string why = rule.why(silence); !why.empty())
-      return Excuse{rule.weight, std::move(why)};
+    if (missed.core == nullptr && !rule.needs_no_core) continue;
+    if (std::string why = rule.why(missed); !why.empty()) return Excuse{rule.scope, std::move(why)};
   }
   return std::nullopt;
 }

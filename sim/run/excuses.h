@@ -1,4 +1,5 @@
-// The exceptions to the rule of progress. A stall accuses the nodes only if none of them applies.
+// A missed deadline is a violation only if the nodes are to blame. An excuse is a reason why they
+// may not be: nobody asked them, they had no quorum, they were overloaded, or they were unlucky.
 #pragma once
 
 #include <cstdint>
@@ -11,37 +12,43 @@
 
 namespace ballast {
 
-// A missed deadline. The members from `core` on are known only to `liveness` with a healed core.
-struct Silence {
+// What a check knows when the clients have not got their answers in time.
+struct MissedDeadline {
   const RunContext& run;
-  bool is_all_healed = false;  // every node that a quorum could need runs and is connected
+  // Whether every node that a quorum could need is running and connected.
+  bool is_all_healed = false;
 
+  // Only `liveness` with a healed core sets the remaining members.
   const Core* core = nullptr;
-  UsageMark healing = {};
-  Duration length = {};
-  Awaited awaited = {};
-  bool was_asked = true;         // for any operation, since the healing
-  bool was_asked_enough = true;  // so that chance does not explain the failures
-  bool is_pending = true;        // the latest operation is unanswered
-  bool is_retried = false;       // a client still asks for an answer
-  bool nodes_worked = false;     // on a backlog
-  bool nodes_competed = false;   // as in elections
-  bool is_too_dear = false;      // for long experiments
+  UsageMark usage_at_healing = {};
+  Duration time_without_answer = {};
+  AwaitedAnswer awaited = {};
+  // Whether a client has sent any request since the healing, and whether so many have failed that
+  // chance does not explain it.
+  bool was_asked = true;
+  bool was_asked_enough = true;
+  // This is false if the latest request was answered, and the clients have been idle since.
+  bool has_unanswered_request = true;
+  bool is_client_retrying = false;
+  bool nodes_worked_on_backlog = false;
+  bool nodes_held_elections = false;
+  // The programs have grown so slow that experiments on copies of the world must be short.
+  bool are_programs_too_slow = false;
 };
 
 struct Excuse {
-  // The run is inconclusive. A sweep of such runs is:
-  enum class Weight : std::uint8_t {
-    optional,  // the same as `starved`, unless the check is optional: then the run may hold
-    starved,   // decided by its other runs
-    doubt      // inconclusive too
+  // What becomes inconclusive. If only the run does, the other runs of a sweep decide its verdict.
+  enum class Scope : std::uint8_t {
+    run_unless_optional,  // With Liveness::optional, even the run can hold.
+    run,
+    sweep  // The stall may hide a bug, so other runs cannot make up for this one.
   };
-  Weight weight;
+  Scope scope;
   std::string why;
 };
 
-// The first exception that applies.
-std::optional<Excuse> find_excuse(const Silence& silence);
+// Returns the first excuse that applies.
+std::optional<Excuse> find_excuse(const MissedDeadline& missed);
 
 // Whether an operator may have changed the voters of nodes that state no memberships.
 bool has_unknown_voters(const RunContext& run);

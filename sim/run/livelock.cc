@@ -12,22 +12,24 @@ void LivelockDetector::look(const World& world, std::uint32_t servers) {
     world.process({node}).add_state_to(state);
   }
   const std::uint64_t digest = state.digest();
-  if (digest == last_ || seen_.size() >= max_kept) return;
-  last_ = digest;
+  if (digest == last_state_ || visits_by_state_.size() >= max_states_kept) return;
+  last_state_ = digest;
   ++changes_;
-  ++seen_[digest];
+  ++visits_by_state_[digest];
 }
 
 Sentence LivelockDetector::verdict() const {
   if (changes_ <= 1) return "no node changed its state meanwhile: they are stuck";
-  const std::uint64_t rounds = changes_ / seen_.size();
-  if (rounds >= 3) {
-    return "meanwhile the nodes went through " + with_commas(seen_.size()) + " states " +
+  // A state may come twice by chance. This limit decides only the wording, and not the verdict.
+  constexpr std::uint64_t min_rounds_of_livelock = 3;
+  const std::uint64_t rounds = changes_ / visits_by_state_.size();
+  if (rounds >= min_rounds_of_livelock) {
+    return "meanwhile the nodes went through " + with_commas(visits_by_state_.size()) + " states " +
            with_commas(changes_) +
            " times, which repeat except for time and term numbers: a livelock";
   }
   return "meanwhile the nodes went through " + with_commas(changes_) + " states, " +
-         with_commas(seen_.size()) + " of them different";
+         with_commas(visits_by_state_.size()) + " of them different";
 }
 
 }  // namespace ballast

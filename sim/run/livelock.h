@@ -16,9 +16,9 @@ class LivelockDetector {
   Sentence verdict() const;
 
  private:
-  static constexpr std::size_t max_kept = 1 << 16;
-  std::map<std::uint64_t, std::uint64_t> seen_;  // visits, by digest of the state
-  std::uint64_t last_ = 0;
+  static constexpr std::size_t max_states_kept = 1 << 16;
+  std::map<std::uint64_t, std::uint64_t> visits_by_state_;
+  std::uint64_t last_state_ = 0;
   std::uint64_t changes_ = 0;
 };
 

@@ -13,17 +13,25 @@ std::unique_ptr<RunCheck> make_liveness(const RunContext& run) {
   return nullptr;
 }
 
+// The size of an allowance of WaitCost. The fixed parts let even a very short run afford a wait.
+constexpr std::uint64_t allowed_events_per_event = 20;
+constexpr std::uint64_t extra_allowed_events = 200'000;
+constexpr std::uint64_t allowed_bytes_per_byte = 10;
+constexpr std::uint64_t min_allowed_bytes = 4 << 20;
+
 const RegisterRunCheck liveness_check({Liveness::name, Liveness::doc, 30, &make_liveness});
 
 }  // namespace
 
 std::uint64_t WaitCost::in_events() const {
-  return (world_.counters().events - events_) / (20 * events_ + 200'000);
+  return (world_.counters().events - events_before_) /
+         (allowed_events_per_event * events_before_ + extra_allowed_events);
 }
 
 std::uint64_t WaitCost::in_bytes() const {
-  return bytes_ == 0 ? 0
-                     : (bytes_exchanged() - bytes_) / std::max<std::uint64_t>(10 * bytes_, 4 << 20);
+  if (bytes_before_ == 0) return 0;
+  return (bytes_exchanged() - bytes_before_) /
+         std::max(allowed_bytes_per_byte * bytes_before_, min_allowed_bytes);
 }
 
 std::uint64_t WaitCost::bytes_exchanged() const {

@@ -7,15 +7,20 @@
 
 namespace ballast {
 
-// Measures what a wait has cost, in allowances. A stuck system may stay busy for ever, and a stuck
-// program often sends and saves ever more. An allowance is twenty times the events of the run
-// before the wait, or ten times the bytes of its programs.
+// Measures what it has cost to simulate a wait, relative to the run before it.
+//
+// A deadline in simulated time does not bound that cost: a stuck system may stay busy forever, and
+// a stuck program often sends and saves ever more. The unit is the "allowance": about twenty times
+// the events of the run before the wait, or ten times the bytes that its programs have exchanged
+// with the simulator.
 class WaitCost {
  public:
-  static constexpr std::uint64_t most = 5;  // no wait goes on beyond this
+  // A check gives up when its wait has cost this much.
+  static constexpr std::uint64_t max_allowances = 5;
 
   explicit WaitCost(const World& world)
-      : world_(world), events_(world.counters().events), bytes_(bytes_exchanged()) {}
+      : world_(world), events_before_(world.counters().events), bytes_before_(bytes_exchanged()) {}
+  // Both return the whole allowances that were spent since construction.
   std::uint64_t in_events() const;
   std::uint64_t in_bytes() const;
 
@@ -23,8 +28,8 @@ class WaitCost {
   std::uint64_t bytes_exchanged() const;
 
   const World& world_;
-  std::uint64_t events_;
-  std::uint64_t bytes_;
+  std::uint64_t events_before_;
+  std::uint64_t bytes_before_;
 };
 
 // These REQUIRE that the scenario asks for the check.

@@ -16,8 +16,6 @@ class AnswerCounter final : public Recorder {
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
-  void begin(const Scenario& /*scenario*/, const World& /*world*/) override {}
-  void sample(const Sample& /*sample*/) override {}
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     count_ += !line.invocation && op.outcome == Completion::ok && op.returned > from_;
@@ -81,7 +79,7 @@ class AllLiveness final : public RunCheck {
     run_.injector.freeze();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
     if (!core.why_none.empty()) return undecided(core.why_none);
-    heal(with_reserves(core), scenario.server_count(), true, run_.world);
+    heal(with_reserves(core), scenario.server_count(), /*may_disrupt=*/true, run_.world);
     run_.observer.listen(*this);
     run_.observer.metrics().stop_statistics();
     const Duration period = liveness_limit(scenario);
@@ -100,22 +98,27 @@ class AllLiveness final : public RunCheck {
     }
     decided_ = true;
     // The arrivals of the two runs differ, so allow four standard deviations of the difference of
-    // two Poisson counts.
+    // two Poisson counts. The variance of that difference is the sum of the counts.
+    constexpr std::uint64_t deviations = 4;
+    const std::uint64_t variance = 2 * baseline;
     const std::uint64_t wanted = scenario.check.liveness->share.of(baseline);
-    const bool is_back =
-        answered >= wanted || (wanted - answered) * (wanted - answered) <= 32 * baseline;
+    const bool is_back = answered >= wanted || (wanted - answered) * (wanted - answered) <=
+                                                   deviations * deviations * variance;
     const std::optional<RequestClass> stuck = classes_.stuck(to, period);
-    if (const std::string doubt = classes_.doubt(to, period); is_back && !stuck && !doubt.empty())
-      undecided(doubt);
-    if ((is_back && !stuck) || is_excused({run_, /*is_all_healed=*/true})) return;
+    if (const std::string why_unsure = classes_.why_unsure(to, period);
+        is_back && !stuck && !why_unsure.empty())
+      undecided(why_unsure);
+    if ((is_back && !stuck) || is_excused({.run = run_, .is_all_healed = true})) return;
     StallEvidence evidence = observe_stall(run_.world, from);
     evidence.diagnosis = diagnose_lasting_harm(run_, healed);
     if (is_back) {
       return raise(
+          "class_unanswered",
           Sentence("everything was healed at {}, but {}", healed, classes_.accusation(*stuck)), to,
           std::move(evidence));
     }
-    raise(Sentence("everything was healed at {}, but {} operations were answered from {} to {}, "
+    raise("low_throughput",
+          Sentence("everything was healed at {}, but {} operations were answered from {} to {}, "
                    "where a run without the faults answers {}",
                    healed, with_commas(answered), from, to, with_commas(baseline)),
           to, std::move(evidence));

@@ -1,5 +1,12 @@
-// The rule of liveness: after the duration, a healed core must answer each class of new requests
-// within the limit, and then do its duties. excuses.cc has the table of the exceptions.
+// Liveness with a healed core. After the duration, the check does this:
+//
+//   1. It heals a random quorum (core.h), and slows the clients down.
+//   2. It waits until new requests have been answered: a few in all, and one of each class that the
+//      clients ask for (request_classes.h). Each sign of progress renews the deadline.
+//   3. If the deadline passes, it reports a violation, unless an excuse applies (excuses.cc).
+//   4. Otherwise it waits for the background duties of the nodes (duties.h).
+//
+// Decision 0027 says why the check watches the scenario's own clients, and sends no probe.
 #include <algorithm>
 
 #include "sim/base/text.h"
@@ -27,20 +34,26 @@ bool outsiders_may_disrupt(const Scenario& scenario) {
   });
 }
 
-// The deadline for the next answer. Each sign of progress renews it, up to twenty times the budget
-// in total.
+// The deadline for the next answer. A correct cluster may have to work off a long backlog first, so
+// each sign of progress renews the deadline. A livelocked one shows such signs forever, so the
+// whole wait is bounded too.
 class ProgressDeadline {
  public:
-  ProgressDeadline(Time healed, Time clear, Duration budget)
-      : budget_(budget),
+  static constexpr std::int64_t max_wait_in_limits = 20;
+
+  // The wait counts from `links_clear`, when the messages from before the healing have arrived.
+  ProgressDeadline(Time healed, Time links_clear, Duration limit)
+      : limit_(limit),
         last_answer_(healed),
-        deadline_(saturating_add(clear, budget)),
-        latest_(saturating_add(deadline_, budget * 19)) {}
+        deadline_(saturating_add(links_clear, limit)),
+        latest_(saturating_add(deadline_, limit * (max_wait_in_limits - 1))) {}
   Time deadline() const { return deadline_; }
   Time last_answer() const { return last_answer_; }
   // The time from the last answer to the deadline, in whole milliseconds for display.
-  Duration silence() const { return {(deadline_ - last_answer_).ns / 1'000'000 * 1'000'000}; }
-  void renew(Time now) { deadline_ = std::min(saturating_add(now, budget_), latest_); }
+  Duration time_without_answer() const {
+    return {(deadline_ - last_answer_).ns / 1'000'000 * 1'000'000};
+  }
+  void renew(Time now) { deadline_ = std::min(saturating_add(now, limit_), latest_); }
   void cut_short(Time now) { deadline_ = latest_ = now; }
   void answered(Time now) { last_answer_ = now; }
   // Postpones an expired deadline, and returns whether it could.
@@ -51,7 +64,7 @@ class ProgressDeadline {
   }
 
  private:
-  Duration budget_;
+  Duration limit_;
   Time last_answer_;
   Time deadline_;
   Time latest_;
@@ -62,23 +75,23 @@ class CoreLiveness final : public RunCheck {
   explicit CoreLiveness(const RunContext& run)
       : RunCheck(Liveness::name, run),
         spec_(*run.scenario.check.liveness),
-        servers_(run.scenario.server_count()),
-        budget_(liveness_limit(run.scenario)) {
+        server_count_(run.scenario.server_count()),
+        limit_(liveness_limit(run.scenario)) {
     run.observer.listen(*this);
   }
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
     classes_.note(line, healed_);
-    begun_before_ += line.invocation && op.invoked < healed_;
+    requests_before_healing_ += line.invocation && op.invoked < healed_;
     if (op.invoked < healed_) return;
     if (line.invocation) {
-      ++begun_;
-      unanswered_ = op.invoked;
+      ++requests_;
+      unanswered_since_ = op.invoked;
     } else if (op.outcome == Completion::ok) {
-      begun_at_answer_ = begun_;
-      if (answered_++ == 0) first_answer_ = op.returned;
-      if (unanswered_ == op.invoked) unanswered_.reset();
+      requests_at_last_answer_ = requests_;
+      if (answers_++ == 0) first_answer_ = op.returned;
+      if (unanswered_since_ == op.invoked) unanswered_since_.reset();
     }
   }
 
@@ -90,28 +103,29 @@ class CoreLiveness final : public RunCheck {
       core_.nodes = with_reserves(core_);
       for (std::vector<NodeId>& reserve : core_.reserves) reserve.clear();
     }
-    if (!disrupts_) spare(core_, run_.scenario, run_.world, stores_);
+    if (!may_outsiders_disrupt_)
+      leave_tolerated_nodes_dead(core_, run_.scenario, run_.world, stores_);
     heal_core();
     run_.outcome.healed = healed_ = run_.world.now();
-    for (NodeId node{1}; node.value <= servers_; node = node.next()) {
+    for (NodeId node{1}; node.value <= server_count_; node = node.next()) {
       if (!std::ranges::binary_search(core_.nodes, node)) run_.outcome.unhealed.push_back(node);
     }
     usage_at_healing_ = mark_usage(run_.scenario, run_.world);
     work_at_healing_ = work_done();
     run_.observer.metrics().stop_statistics();
-    ProgressDeadline deadline(healed_, backlog_delivered_at(core_.nodes, run_.world), budget_);
+    ProgressDeadline deadline(healed_, backlog_delivered_at(core_.nodes, run_.world), limit_);
     const Wait wait = wait_for_answers(extension, deadline);
-    if (wait == Wait::answered) decided_ = answered_;
-    if (wait == Wait::timed_out) judge_silence(deadline);
-    if (wait != Wait::stopped && answered_ > 0) run_.outcome.recovery = first_answer_ - healed_;
+    if (wait == Wait::answered) decided_ = answers_;
+    if (wait == Wait::timed_out) judge_miss(deadline);
+    if (wait != Wait::stopped && answers_ > 0) run_.outcome.recovery = first_answer_ - healed_;
     if (wait != Wait::answered) return;
     // A store that has come to need a dead node cannot restore its copies without it.
-    if (recall(core_, stores_)) heal_core();
+    if (readmit_needed_nodes(core_, stores_)) heal_core();
     // A leader outside the core owes nothing to a follower that it cannot reach. So every node that
     // can start joins the core, and the others are cut off.
-    if (disrupts_) {
+    if (may_outsiders_disrupt_) {
       core_.nodes = with_reserves(core_);
-      heal(core_.nodes, servers_, /*may_disrupt=*/false, run_.world);
+      heal(core_.nodes, server_count_, /*may_disrupt=*/false, run_.world);
       reduce_load();
     }
     await_duties(run_, extension, core_, stores_);
@@ -127,70 +141,91 @@ class CoreLiveness final : public RunCheck {
   enum class Wait : std::uint8_t { answered, timed_out, stopped };
 
   // The clients' request rate is divided by these factors, so that the core can clear its backlog.
+  // The first applies from the healing on, and the second once a whole limit has passed in vain.
   static constexpr std::uint64_t first_slowdown = 8;
   static constexpr std::uint64_t second_slowdown = 64;
+  // Measuring the cost of the wait and asking the stores are too slow to follow every event.
+  static constexpr std::uint64_t events_between_reviews = 64;
+  // The nodes count as holding elections if one began at least every so many inactivity timeouts.
+  static constexpr std::uint64_t max_timeouts_between_elections = 10;
 
-  // Whether to wait for a class that no client has asked for again. A sweep waits only briefly,
-  // because its other seeds meet the class.
+  // Whether to go on waiting for a class of requests that occurred before the healing, but not
+  // since. A class that came once in n requests comes again within 4n in 98 % of all cases. A sweep
+  // waits only for a few requests, because its other seeds will meet the class.
   bool awaits_rare_class(const ProgressDeadline& deadline) const {
-    constexpr std::uint64_t few = 48;
+    constexpr std::uint64_t few_requests = 48;
+    constexpr std::uint64_t requests_per_earlier_request = 4;
     if (classes_.have_all_recovered()) return false;
     if (run_.scenario.has_random_faults || run_.scenario.workload->is_finite())
-      return begun_ < few && run_.world.now() - deadline.last_answer() < budget_;
-    return begun_ < few + 4 * begun_before_;
+      return requests_ < few_requests && run_.world.now() - deadline.last_answer() < limit_;
+    return requests_ < few_requests + requests_per_earlier_request * requests_before_healing_;
   }
 
   void heal_core() {
-    heal(core_.nodes, servers_, disrupts_, run_.world);
+    heal(core_.nodes, server_count_, may_outsiders_disrupt_, run_.world);
     // Maelstrom's services live on a client, and nodes call them without a timeout.
-    if (run_.scenario.has_pinned_clients()) connect_clients(servers_, run_.world);
+    if (run_.scenario.has_pinned_clients()) connect_clients(server_count_, run_.world);
     reduce_load();
   }
 
   void reduce_load() {
-    for (std::uint32_t client = servers_ + 1; client <= run_.world.node_count(); ++client) {
+    for (std::uint32_t client = server_count_ + 1; client <= run_.world.node_count(); ++client) {
       run_.world.impose({client}, condition::RateMultiplier{{1, slowdown_}});
     }
   }
 
-  // The survivors of a store may be overloaded by the work of the dead, and so may the few
-  // connections of a proxy by slow links.
+  // Whether even the reduced load may be too much, without any fact that shows a backlog. The
+  // remaining nodes of a store also get the requests of those that were left dead, and slow links
+  // can tie up all connections of a proxy.
   bool may_be_overloaded() const {
-    return !core_.spared.empty() || std::ranges::any_of(run_.scenario.groups, &NodeGroup::forwards);
+    return !core_.left_dead.empty() ||
+           std::ranges::any_of(run_.scenario.groups, &NodeGroup::forwards);
   }
 
   // Counts the signs that nodes are processing a backlog.
   std::uint64_t work_done() const {
-    return run_.observer.decisions() + run_.observer.stated(work_);
+    return run_.observer.decisions() + run_.observer.stated(work_facts_);
   }
 
   // Counts the answers that bring the wait nearer to its end.
   std::uint64_t useful_answers() const {
-    return std::min<std::uint64_t>(answered_, spec_.operations) + classes_.recovered();
+    return std::min<std::uint64_t>(answers_, spec_.operations) + classes_.recovered();
   }
-  bool answers_some() const { return answered_ >= spec_.operations; }
-  bool answers_all() const { return answers_some() && classes_.unanswered() == 0; }
+  bool has_enough_answers() const { return answers_ >= spec_.operations; }
+  bool has_answered_each_class() const {
+    return has_enough_answers() && classes_.unanswered() == 0;
+  }
 
   bool was_asked_enough(Time now) const {
-    if (answers_some()) return classes_.stuck(now, budget_).has_value();
+    if (has_enough_answers()) return classes_.stuck(now, limit_).has_value();
     return run_.scenario.network.loss.is_zero() ||
-           begun_ - begun_at_answer_ >= requests_beyond_chance;
+           requests_ - requests_at_last_answer_ >= min_failures_despite_loss;
   }
 
-  // Signs of work excuse no long silence once the wait is dear. A program with threads is so slow
-  // that a tenth of the usual silence must then do.
-  std::optional<Wait> end_if_too_dear(const WaitCost& cost, ProgressDeadline& deadline) {
+  // Background work normally extends the deadline. A livelocked cluster works forever, so once the
+  // wait is expensive to simulate, only an answer to a client counts as progress. This is how long
+  // that answer may take, after the wait has cost so many allowances.
+  Duration max_time_without_answer(std::uint64_t allowances) const {
+    // A stuck program exchanges more bytes with each step, and might never reach the usual limit.
+    const Duration for_slow_programs = limit_ / 10;
+    // Until the check must give up anyway, it leaves a margin for slow but correct nodes.
+    const Duration with_margin = limit_ * 2;
+    if (are_programs_too_slow_) return for_slow_programs;
+    return allowances < WaitCost::max_allowances ? with_margin : limit_;
+  }
+
+  // Returns how the wait ends, or nothing if it is cheap enough to go on.
+  std::optional<Wait> end_if_too_expensive(const WaitCost& cost, ProgressDeadline& deadline) {
     const Time now = run_.world.now();
-    const Duration silence = now - deadline.last_answer();
     const std::uint64_t spent = std::max(cost.in_events(), cost.in_bytes());
     if (spent == 0) return std::nullopt;
-    if (answers_all()) return Wait::answered;
-    is_too_dear_ = cost.in_bytes() > 0;
-    if (silence >= (is_too_dear_ ? budget_ / 10 : spent < WaitCost::most ? budget_ * 2 : budget_)) {
+    if (has_answered_each_class()) return Wait::answered;
+    are_programs_too_slow_ = cost.in_bytes() > 0;
+    if (now - deadline.last_answer() >= max_time_without_answer(spent)) {
       deadline.cut_short(now);
       return Wait::timed_out;
     }
-    if (spent < WaitCost::most) return std::nullopt;
+    if (spent < WaitCost::max_allowances) return std::nullopt;
     const std::string busy = overloaded_resource(run_.scenario, run_.world, usage_at_healing_);
     cannot_judge(
         "the wait after the healing cost over fifty times as much as the run, and too few "
@@ -200,144 +235,163 @@ class CoreLiveness final : public RunCheck {
   }
 
   Wait wait_for_answers(RunExtension& extension, ProgressDeadline& deadline) {
-    const RunObserver& observer = run_.observer;
     const WaitCost cost(run_.world);
-    std::uint64_t seen_work = work_done();
-    std::uint64_t seen_answers = 0;
-    std::uint64_t seen_changes = 0;
-    contests_before_ = observer.stated(contests_);
-    while (!answers_all() || awaits_rare_class(deadline)) {
+    work_at_last_progress_ = work_done();
+    contests_at_last_progress_ = run_.observer.stated(contest_facts_);
+    while (!has_answered_each_class() || awaits_rare_class(deadline)) {
       const RunExtension::Result result = extension.step(deadline.deadline());
       if (result == RunExtension::Result::stopped) return Wait::stopped;
-      const bool idle = result == RunExtension::Result::idle;
-      if (idle && answers_all()) {
-        if (!deadline.extend()) break;
-        continue;
+      if (result == RunExtension::Result::idle) {
+        if (postpone(deadline)) continue;
+        return has_answered_each_class() ? Wait::answered : Wait::timed_out;
       }
-      // A change that was under way at the healing may have made a dead node indispensable.
-      if ((idle || run_.world.counters().events % 64 == 0) && recall(core_, stores_)) {
-        heal_core();
-        deadline.renew(run_.world.now());
-        continue;
+      if (run_.world.counters().events % events_between_reviews == 0) {
+        if (heal_needed_nodes(deadline)) continue;
+        if (const std::optional<Wait> end = end_if_too_expensive(cost, deadline)) return *end;
       }
-      if (idle && slowdown_ == first_slowdown && may_be_overloaded()) {
-        slowdown_ = second_slowdown;
-        reduce_load();
-        deadline.renew(deadline.deadline());
-        continue;
-      }
-      if (idle) {
-        if (was_asked_enough(deadline.deadline()) || !deadline.extend()) return Wait::timed_out;
-        continue;
-      }
-      const Time now = run_.world.now();
-      if (run_.world.counters().events % 64 == 0) {
-        if (const std::optional<Wait> end = end_if_too_dear(cost, deadline)) return *end;
-      }
-      // A membership change may have left the core without a quorum.
-      if (observer.changes() != seen_changes) {
-        seen_changes = observer.changes();
-        if (widen(core_, run_.world, observer.voters())) {
-          heal_core();
-          deadline.renew(now);
-        }
-      }
+      follow_membership(deadline);
       // A slow leader outside the core may be overloaded, so that all its answers come too late.
       // Under a lower load it either keeps up or is really stuck.
-      if (slowdown_ == first_slowdown && !answers_all() &&
-          now - deadline.last_answer() >= budget_) {
-        slowdown_ = second_slowdown;
-        reduce_load();
-        if (may_be_overloaded()) deadline.renew(deadline.deadline());
-      }
-      if (useful_answers() > seen_answers || work_done() > seen_work) {
-        if (useful_answers() > seen_answers) deadline.answered(now);
-        seen_answers = useful_answers();
-        seen_work = work_done();
-        contests_before_ = observer.stated(contests_);
-        deadline.renew(now);
-      } else if (deadline.deadline() - now < budget_ / 2) {
-        livelock_.look(run_.world, servers_);
-      }
+      if (slowdown_ == first_slowdown && !has_answered_each_class() &&
+          run_.world.now() - deadline.last_answer() >= limit_)
+        reduce_load_further(deadline);
+      follow_progress(deadline);
     }
     return Wait::answered;
   }
 
-  Silence describe_silence(const ProgressDeadline& deadline, const RequestClass* stuck) const {
+  // Nothing more happens before the deadline. Postpones it if the nodes have not had a fair chance
+  // yet, and returns whether the wait goes on.
+  bool postpone(ProgressDeadline& deadline) {
+    if (has_answered_each_class()) return deadline.extend();  // Only a rare class is missing.
+    if (heal_needed_nodes(deadline)) return true;
+    if (slowdown_ == first_slowdown && may_be_overloaded()) {
+      reduce_load_further(deadline);
+      return true;
+    }
+    return !was_asked_enough(deadline.deadline()) && deadline.extend();
+  }
+
+  // A change that was under way at the healing may have made a dead node indispensable, as when an
+  // in-sync set shrinks. Returns whether there was such a node.
+  bool heal_needed_nodes(ProgressDeadline& deadline) {
+    if (!readmit_needed_nodes(core_, stores_)) return false;
+    heal_core();
+    deadline.renew(run_.world.now());
+    return true;
+  }
+
+  // A membership change may have left the core without a quorum.
+  void follow_membership(ProgressDeadline& deadline) {
+    if (changes_seen_ == run_.observer.changes()) return;
+    changes_seen_ = run_.observer.changes();
+    if (!restore_quorums(core_, run_.world, run_.observer.voters())) return;
+    heal_core();
+    deadline.renew(run_.world.now());
+  }
+
+  void reduce_load_further(ProgressDeadline& deadline) {
+    slowdown_ = second_slowdown;
+    reduce_load();
+    if (may_be_overloaded()) deadline.renew(deadline.deadline());
+  }
+
+  void follow_progress(ProgressDeadline& deadline) {
+    const Time now = run_.world.now();
+    const bool has_new_answer = useful_answers() > answers_at_last_progress_;
+    if (has_new_answer) deadline.answered(now);
+    if (has_new_answer || work_done() > work_at_last_progress_) {
+      answers_at_last_progress_ = useful_answers();
+      work_at_last_progress_ = work_done();
+      contests_at_last_progress_ = run_.observer.stated(contest_facts_);
+      deadline.renew(now);
+    } else if (deadline.deadline() - now < limit_ / 2) {
+      // Hashing all states is slow, so it begins only when a violation has become likely.
+      livelock_.look(run_.world, server_count_);
+    }
+  }
+
+  MissedDeadline describe_miss(const ProgressDeadline& deadline, const RequestClass* stuck) const {
     const HistoryRecorder& history = run_.observer.history();
-    Awaited awaited{&classes_, stuck, {}, run_.options.interrupted};
+    AwaitedAnswer awaited{&classes_, stuck, {}, run_.options.interrupted};
     history.for_each_open([&](const ClientOperation& op) {
       if (stuck != nullptr && classes_.class_of(op.operation, op.key) == *stuck)
         awaited.open.insert(op.request);
     });
     // A client that still waits for an earlier answer may begin no new operation.
     const bool is_retried = history.open() > 0 && asks_until_answered(*run_.scenario.workload);
-    const std::uint64_t contests = run_.observer.stated(contests_) - contests_before_;
-    return {.run = run_,
-            .is_all_healed = core_.nodes.size() + core_.spared.size() == run_.world.node_count(),
-            .core = &core_,
-            .healing = usage_at_healing_,
-            .length = deadline.silence(),
-            .awaited = std::move(awaited),
-            .was_asked = begun_ > 0 || is_retried,
-            .was_asked_enough = was_asked_enough(deadline.deadline()),
-            .is_pending = unanswered_ || is_retried || stuck != nullptr,
-            .is_retried = is_retried,
-            .nodes_worked = work_done() > work_at_healing_,
-            .nodes_competed = contests * 10 >= spec_.timeout_multiple,
-            .is_too_dear = is_too_dear_};
+    const std::uint64_t contests =
+        run_.observer.stated(contest_facts_) - contests_at_last_progress_;
+    return {
+        .run = run_,
+        .is_all_healed = core_.nodes.size() + core_.left_dead.size() == run_.world.node_count(),
+        .core = &core_,
+        .usage_at_healing = usage_at_healing_,
+        .time_without_answer = deadline.time_without_answer(),
+        .awaited = std::move(awaited),
+        .was_asked = requests_ > 0 || is_retried,
+        .was_asked_enough = was_asked_enough(deadline.deadline()),
+        .has_unanswered_request = unanswered_since_ || is_retried || stuck != nullptr,
+        .is_client_retrying = is_retried,
+        .nodes_worked_on_backlog = work_done() > work_at_healing_,
+        .nodes_held_elections = contests * max_timeouts_between_elections >= spec_.timeout_multiple,
+        .are_programs_too_slow = are_programs_too_slow_};
   }
 
-  void judge_silence(const ProgressDeadline& deadline) {
+  void judge_miss(const ProgressDeadline& deadline) {
     World& world = run_.world;
     world.advance(deadline.deadline());
     const std::optional<RequestClass> stuck =
-        answers_some() ? classes_.stuck(world.now(), budget_) : std::nullopt;
-    const Silence silence = describe_silence(deadline, stuck ? &*stuck : nullptr);
-    if (is_excused(silence, spec_.optional)) return;
-    StallEvidence evidence =
-        is_too_dear_ ? observe_stall(world, deadline.last_answer())
-                     : diagnose_stall(world, deadline.last_answer(), budget_, silence.awaited);
-    if (silence.awaited.is_interrupted()) return cannot_judge("interrupted");
+        has_enough_answers() ? classes_.stuck(world.now(), limit_) : std::nullopt;
+    const MissedDeadline missed = describe_miss(deadline, stuck ? &*stuck : nullptr);
+    if (is_excused(missed, spec_.optional)) return;
+    StallEvidence evidence = are_programs_too_slow_ ? observe_stall(world, deadline.last_answer())
+                                                    : diagnose_stall(world, deadline.last_answer(),
+                                                                     limit_, missed.awaited);
+    if (missed.awaited.is_interrupted()) return cannot_judge("interrupted");
     decided_ = 1;
     std::vector<NodeId> servers = core_.nodes;
-    std::erase_if(servers, [&](NodeId node) { return node.value > servers_; });
+    std::erase_if(servers, [&](NodeId node) { return node.value > server_count_; });
     const Sentence sentence =
         stuck ? Sentence("the core {} was healed at {} with all clients, but {}", servers, healed_,
                          classes_.accusation(*stuck))
               : Sentence(
                     "the core {} was healed at {} with all clients; of {} operations {}, {} were "
                     "answered, and none for {}; {}",
-                    servers, healed_, begun_ > 0 ? begun_ : run_.observer.history().open(),
-                    begun_ > 0 ? "begun since" : "under way", answered_, deadline.silence(),
-                    livelock_.verdict());
-    raise(sentence, deadline.deadline(), std::move(evidence));
+                    servers, healed_, requests_ > 0 ? requests_ : run_.observer.history().open(),
+                    requests_ > 0 ? "begun since" : "under way", answers_,
+                    deadline.time_without_answer(), livelock_.verdict());
+    raise(stuck ? "class_unanswered" : "no_answer", sentence, deadline.deadline(),
+          std::move(evidence));
   }
 
   const Liveness& spec_;
-  const std::uint32_t servers_;
-  const Duration budget_;
-  const bool disrupts_ = outsiders_may_disrupt(run_.scenario);
+  const std::uint32_t server_count_;
+  const Duration limit_;
+  const bool may_outsiders_disrupt_ = outsiders_may_disrupt(run_.scenario);
   const std::vector<FaultTolerance*> stores_ = run_.observer.checks().all_of<FaultTolerance>();
-  const FactSet work_ = FactSet::with(FactActivity::work);
-  const FactSet contests_ = FactSet::with(FactActivity::contest);
+  const FactSet work_facts_ = FactSet::with(FactActivity::work);
+  const FactSet contest_facts_ = FactSet::with(FactActivity::contest);
   Core core_;
   LivelockDetector livelock_;
   std::uint64_t slowdown_ = first_slowdown;
-  std::uint64_t contests_before_ = 0;  // at the last sign of progress
+  std::uint64_t contests_at_last_progress_ = 0;
+  std::uint64_t work_at_last_progress_ = 0;
+  std::uint64_t answers_at_last_progress_ = 0;
+  std::uint64_t changes_seen_ = 0;
   std::uint64_t decided_ = 0;
   RequestClasses classes_{run_.scenario};
   Time healed_ = Time::max();
   UsageMark usage_at_healing_;
   std::uint64_t work_at_healing_ = 0;
-  std::uint64_t begun_before_ = 0;  // the healing
-  bool is_too_dear_ = false;
+  std::uint64_t requests_before_healing_ = 0;
+  bool are_programs_too_slow_ = false;
   // These refer to the operations that began after the healing.
-  std::uint64_t begun_ = 0;
-  std::uint64_t begun_at_answer_ = 0;  // at the last one
-  std::uint64_t answered_ = 0;
+  std::uint64_t requests_ = 0;
+  std::uint64_t requests_at_last_answer_ = 0;
+  std::uint64_t answers_ = 0;
   Time first_answer_;
-  std::optional<Time> unanswered_;  // the start of the latest one, until it is answered
+  std::optional<Time> unanswered_since_;  // This is empty if the latest request was answered.
 };
 
 }  // namespace

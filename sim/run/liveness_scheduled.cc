@@ -30,8 +30,6 @@ class ProgressRecorder final : public Recorder {
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
-  void begin(const Scenario& /*scenario*/, const World& /*world*/) override {}
-  void sample(const Sample& /*sample*/) override {}
   void line(const HistoryLine& line) override { first_.note(line, healed_); }
   const FirstOperations& first() const { return first_; }
 
@@ -93,9 +91,9 @@ class ScheduledLiveness final : public RunCheck {
     decided_ = healed && first_.answer != Time::max() && first_.answer <= deadline;
     const std::optional<RequestClass> stuck = classes_.stuck(run_.world.now(), within);
     if (decided_ && !stuck) {
-      const std::string doubt = classes_.doubt(run_.world.now(), within);
-      decided_ = doubt.empty();
-      if (!decided_) undecided(doubt);
+      const std::string why_unsure = classes_.why_unsure(run_.world.now(), within);
+      decided_ = why_unsure.empty();
+      if (!decided_) undecided(why_unsure);
       return;
     }
     if (run_.outcome.cut_short) return undecided(cut_short_at());
@@ -107,13 +105,15 @@ class ScheduledLiveness final : public RunCheck {
       return undecided("the run ended at " + to_text(run_.world.now()) +
                        ", before the deadline at " + to_text(deadline));
     }
-    if (is_excused({run_, /*is_all_healed=*/true})) return;
+    if (is_excused({.run = run_, .is_all_healed = true})) return;
     if (std::exchange(decided_, true)) {
       return raise(
+          "class_unanswered",
           Sentence("the last fault ended at {}, but {}", *healed, classes_.accusation(*stuck)),
           run_.world.now(), observe_stall(run_.world, *healed));
     }
-    raise(Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
+    raise("no_answer",
+          Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
                    "answered within {}",
                    *healed, first_.attempt, within),
           deadline, StallEvidence{first_.attempt, diagnose_after_faults(run_, *healed)});

@@ -105,9 +105,9 @@ RunOutcome& RunOutcome::operator=(const RunOutcome& other) { return *this = RunO
 RunOutcome& RunOutcome::operator=(RunOutcome&&) noexcept = default;
 RunOutcome::~RunOutcome() = default;
 
-void RunOutcome::lack(std::string reason) {
+void RunOutcome::mark_too_little_work(std::string reason) {
   reasons.push_back(std::move(reason));
-  ++lacks;
+  ++too_little_work_count;
 }
 
 }  // namespace ballast

@@ -1,6 +1,14 @@
 #include "sim/run/request_classes.h"
 
 namespace ballast {
+namespace {
+
+// A request that is sent this often before it times out hardly ever fails through lost messages.
+constexpr std::int64_t attempts_that_mask_loss = 8;
+// Even without loss a few requests can fail, for example at a node outside the core.
+constexpr std::uint64_t min_failures_without_loss = 5;
+
+}  // namespace
 
 std::string to_text(const RequestClass& requests) {
   return std::string(name_of(requests.operation)) +
@@ -8,20 +16,24 @@ std::string to_text(const RequestClass& requests) {
 }
 
 RequestClasses::RequestClasses(const Scenario& s)
-    : clients_persist_(s.workload && asks_until_answered(*s.workload)),
-      is_failure_rare_(s.network.loss.is_zero() ||
-                       (clients_persist_ && s.workload->timeout / 8 >= *s.workload->retry_after)) {
+    : clients_retry_until_answered_(s.workload && asks_until_answered(*s.workload)),
+      is_failure_rare_(s.network.loss.is_zero() || (clients_retry_until_answered_ &&
+                                                    s.workload->timeout / attempts_that_mask_loss >=
+                                                        *s.workload->retry_after)) {
   if (!s.workload) return;
   for (const NodeGroup& group : s.groups) {
-    if (sharded_ != nullptr || !group.algorithm->connects || !s.gets_workload(group)) continue;
-    options_ = group.algorithm->connected(group.config, s.peers_of(group));
-    if (group.algorithm->options(options_).shard_of(0)) sharded_ = group.algorithm;
+    if (sharding_algorithm_ != nullptr || !group.algorithm->connects || !s.gets_workload(group))
+      continue;
+    sharding_options_ = group.algorithm->connected(group.config, s.peers_of(group));
+    if (group.algorithm->options(sharding_options_).shard_of(0))
+      sharding_algorithm_ = group.algorithm;
   }
 }
 
 RequestClass RequestClasses::class_of(Operation operation, std::uint64_t key) const {
-  return {operation,
-          sharded_ == nullptr ? std::nullopt : sharded_->options(options_).shard_of(key)};
+  return {operation, sharding_algorithm_ == nullptr
+                         ? std::nullopt
+                         : sharding_algorithm_->options(sharding_options_).shard_of(key)};
 }
 
 void RequestClasses::note(const HistoryLine& line, Time healed) {
@@ -43,19 +55,22 @@ void RequestClasses::note(const HistoryLine& line, Time healed) {
 }
 
 std::optional<RequestClass> RequestClasses::stuck(Time now, Duration limit) const {
-  const std::uint64_t enough = is_failure_rare_ ? 5 : requests_beyond_chance;
+  const std::uint64_t enough =
+      is_failure_rare_ ? min_failures_without_loss : min_failures_despite_loss;
   for (const auto& [requests, attempts] : all_) {
     if (!attempts.is_overdue(now, limit)) continue;
-    const auto young = std::distance(attempts.open.upper_bound(now - limit), attempts.open.end());
-    const bool has_old = young < std::ssize(attempts.open);
-    if (attempts.begun - static_cast<std::uint64_t>(young) >= enough ||
-        (clients_persist_ && has_old))
+    // A request that began less than `limit` ago may still succeed, and does not count as failed.
+    // A single older one is proof enough if its client has been retrying all the time.
+    const auto recent = std::distance(attempts.open.upper_bound(now - limit), attempts.open.end());
+    const bool has_overdue = recent < std::ssize(attempts.open);
+    if (attempts.begun - static_cast<std::uint64_t>(recent) >= enough ||
+        (clients_retry_until_answered_ && has_overdue))
       return requests;
   }
   return std::nullopt;
 }
 
-std::string RequestClasses::doubt(Time now, Duration limit) const {
+std::string RequestClasses::why_unsure(Time now, Duration limit) const {
   for (const auto& [requests, attempts] : all_) {
     if (attempts.is_overdue(now, limit))
       return accusation(requests).text() + "; so few may fail by chance";

@@ -20,7 +20,7 @@ struct RequestClass {
   std::optional<std::size_t> shard;
   friend auto operator<=>(const RequestClass&, const RequestClass&) = default;
 };
-// "write", "write to shard 2"
+// Returns "write" or "write to shard 2"
 std::string to_text(const RequestClass& requests);
 
 class RequestClasses {
@@ -35,21 +35,22 @@ class RequestClasses {
   bool have_all_recovered() const { return recovered_ == all_.size(); }
   // The classes that were asked for since the healing, and have had no answer.
   std::size_t unanswered() const { return asked_ - recovered_; }
-  // Such a class that has waited for `limit`, and has failed more often than chance explains.
+  // Returns a class that has had no answer for `limit`, and has failed more often than chance
+  // explains.
   std::optional<RequestClass> stuck(Time now, Duration limit) const;
   // Names a class that has waited as long, but may have failed by chance. Empty if there is none.
-  std::string doubt(Time now, Duration limit) const;
+  std::string why_unsure(Time now, Duration limit) const;
   // The violation of a class that is stuck.
   Sentence accusation(const RequestClass& requests) const;
 
   RequestClass class_of(Operation operation, std::uint64_t key) const;
 
  private:
-  // Since the healing, until the first answer.
+  // The requests of one class from the healing until its first answer.
   struct Attempts {
     Time first;
     std::uint64_t begun = 0;
-    std::multiset<Time> open;  // their invocations
+    std::multiset<Time> open;  // Each open request is represented by the time at which it began.
     Time answered = Time::max();
 
     bool is_overdue(Time now, Duration limit) const {
@@ -57,16 +58,18 @@ class RequestClasses {
     }
   };
 
-  bool clients_persist_;
-  bool is_failure_rare_;                    // for a request of a class that works
-  const AlgorithmInfo* sharded_ = nullptr;  // the algorithm that divides the keys
-  std::any options_;                        // of that algorithm
+  bool clients_retry_until_answered_;
+  // Whether a working class hardly ever fails a request, so that a few failures prove it stuck.
+  // This turns false when a class fails again after it has recovered.
+  bool is_failure_rare_;
+  const AlgorithmInfo* sharding_algorithm_ = nullptr;
+  std::any sharding_options_;
   std::map<RequestClass, Attempts> all_;
   std::size_t asked_ = 0;
   std::size_t recovered_ = 0;
 };
 
 // With 50 % loss and no retries, this many requests all fail in one case out of 5,600.
-constexpr std::uint64_t requests_beyond_chance = 30;
+constexpr std::uint64_t min_failures_despite_loss = 30;
 
 }  // namespace ballast

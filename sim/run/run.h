@@ -87,8 +87,9 @@ struct OperationTally {
 // Everything that a run has found: its verdict with the evidence, its counts and its metrics.
 struct RunOutcome {
   Verdict verdict = Verdict::inconclusive;
-  std::vector<std::string> reasons;    // Each says why the run is inconclusive.
-  std::size_t lacks = 0;               // how many of the reasons were added by lack()
+  std::vector<std::string> reasons;  // Each says why the run is inconclusive.
+  // So many of the reasons come from mark_too_little_work().
+  std::size_t too_little_work_count = 0;
   bool cut_short = false;              // A budget, an interrupt or `until` has stopped the run.
   std::vector<std::string> notes;      // These remarks do not affect the verdict.
   std::vector<Violation> violations;   // A run stops at once, so all come from one event.
@@ -182,10 +183,12 @@ struct RunOutcome {
   std::vector<std::string> missed;
 
   // Makes the run inconclusive for work that it has not shown, and that other seeds may show.
-  void lack(std::string reason);
+  void mark_too_little_work(std::string reason);
   // Whether the run is inconclusive for such reasons alone. A sweep counts a starved run, but may
   // hold in spite of it.
-  bool is_starved() const { return verdict == Verdict::inconclusive && lacks == reasons.size(); }
+  bool is_starved() const {
+    return verdict == Verdict::inconclusive && too_little_work_count == reasons.size();
+  }
 
   // The special members are defined out of line, so that they are compiled only once.
   RunOutcome();

@@ -7,23 +7,24 @@
 
 namespace ballast {
 
-bool RunCheck::is_excused(const Silence& silence, bool optional) {
-  const std::optional<Excuse> excuse = find_excuse(silence);
+bool RunCheck::is_excused(const MissedDeadline& missed, bool optional) {
+  const std::optional<Excuse> excuse = find_excuse(missed);
   if (!excuse) return false;
-  if (excuse->weight == Excuse::Weight::doubt) {
+  if (excuse->scope == Excuse::Scope::sweep) {
     cannot_judge(excuse->why);
   } else {
-    undecided(excuse->why, optional && excuse->weight == Excuse::Weight::optional);
+    undecided(excuse->why, optional && excuse->scope == Excuse::Scope::run_unless_optional);
   }
   return true;
 }
 
-void RunCheck::raise(Sentence sentence, Time at, StallEvidence stall) {
+void RunCheck::raise(std::string code, Sentence sentence, Time at, StallEvidence stall) {
   if (const std::string busy = overloaded_resource(run_.scenario, run_.world); !busy.empty())
     sentence += "; " + busy;
   Violations& violations = run_.observer.violations();
   if (violations.empty()) run_.outcome.stall = std::move(stall);
-  violations.raise({std::string(property_), sentence, run_.world.last_event(), at, {}, {}});
+  violations.raise(
+      {std::string(property_), sentence, run_.world.last_event(), at, {}, {}, std::move(code)});
 }
 
 void RunCheck::cannot_judge(const std::string& reason) {
@@ -33,7 +34,7 @@ void RunCheck::cannot_judge(const std::string& reason) {
 void RunCheck::undecided(const std::string& reason, bool optional) {
   if (!why_undecided_.empty()) return;
   why_undecided_ = reason;
-  if (!optional) run_.outcome.lack(std::string(property_) + ": " + reason);
+  if (!optional) run_.outcome.mark_too_little_work(std::string(property_) + ": " + reason);
 }
 
 std::string RunCheck::cut_short_at() const {

@@ -13,7 +13,7 @@
 
 namespace ballast {
 
-struct Silence;
+struct MissedDeadline;
 
 // The parts of a run that a check works with.
 struct RunContext {
@@ -21,7 +21,7 @@ struct RunContext {
   World& world;
   FaultInjector& injector;
   RunObserver& observer;
-  RunOutcome& outcome;  // incomplete until the run has ended
+  RunOutcome& outcome;  // It is incomplete until the run has ended.
   const RunOptions& options;
 };
 
@@ -31,8 +31,8 @@ class RunExtension {
  public:
   enum class Result : std::uint8_t {
     executed,
-    idle,    // no event is due by the limit
-    stopped  // the event violated a property, or the run is cut short
+    idle,    // No event is due by the limit.
+    stopped  // The event has violated a property, or the run is cut short.
   };
   virtual Result step(Time limit) = 0;
 
@@ -48,16 +48,17 @@ class RunCheck : public OperationListener {
 
   std::string_view property() const { return property_; }
 
-  // Needs a call of RunObserver::listen().
+  // Gets each line of the history, once the check has registered with RunObserver::listen().
   void on_operation(const HistoryLine& /*line*/) override {}
 
-  // after_event() follows no event, those within the scenario's duration, or all.
+  // A check says whether the runner calls after_event() never, after each event within the
+  // scenario's duration, or also in the phases that checks add after it.
   enum class Watch : std::uint8_t { nothing, duration, all_phases };
   virtual Watch watches() const { return Watch::nothing; }
   virtual void after_event() {}
 
-  // Follows every 256th event, in all phases. A check may then raise a violation, or forget what
-  // is settled.
+  // The runner calls this after every 256th event, in all phases. A check may then raise a
+  // violation, or free the memory of what it has finished judging.
   virtual void poll() {}
 
   // Runs a further phase after the duration. The runner skips this after a violation, or if the run
@@ -72,15 +73,17 @@ class RunCheck : public OperationListener {
 
  protected:
   // Whether an exception of excuses.h applies to a stall; the check then has no verdict.
-  bool is_excused(const Silence& silence, bool optional = false);
+  bool is_excused(const MissedDeadline& missed, bool optional = false);
   // Reports a lack of progress that became a violation at `at`, and names an overloaded resource.
-  void raise(Sentence sentence, Time at, StallEvidence stall);
+  // For `code`, see Violation.
+  void raise(std::string code, Sentence sentence, Time at, StallEvidence stall);
   // Makes the run inconclusive, and a sweep with it.
   void cannot_judge(const std::string& reason);
-  // The run has given the check nothing to judge. The run is starved (see RunOutcome), unless the
-  // check is optional. The first reason counts.
+  // Says that the run has given the check nothing to judge. The run is then inconclusive unless the
+  // check is optional, but a sweep can still hold through its other runs. Only the first reason is
+  // kept.
   void undecided(const std::string& reason, bool optional = false);
-  // The reason for that if the run was cut short.
+  // Returns the reason to pass to undecided() if the run was cut short.
   std::string cut_short_at() const;
   // Records how much the check has decided.
   void tally(std::uint64_t decided);
@@ -98,8 +101,9 @@ std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run);
 struct RunCheckInfo {
   std::string_view name;
   std::string_view summary;
-  int rank = 0;  // checks with a lower rank come first
-  // Returns null if the scenario does not ask for the check. Is null if another check raises it.
+  int rank = 0;  // Checks run and are reported in the order of their ranks, lowest first.
+  // This function returns null if the scenario does not ask for the check. A property that another
+  // check judges along with its own has no such function.
   std::unique_ptr<RunCheck> (*make)(const RunContext& run) = nullptr;
 };
 

@@ -71,7 +71,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
       history_(options.check && needs_history(scenario), min_failure_latency(scenario)),
       metrics_(scenario, history_, injector, recorder_ != nullptr),
       client_group_(scenario.groups.size()),
-      voters_(electorates(scenario)),
+      voters_(initial_voters(scenario)),
       watches_links_(scenario.check.while_faults_stand()),
       leader_feed_(scenario, group_of_, voters_, injector.leaders()),
       settled_by_group_(voters_.size()),
@@ -300,7 +300,7 @@ void RunObserver::report(RunOutcome& outcome) const {
     const std::string& why = check.decisions.why_undecided;
     outcome.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
     if (check.info.judges_objectives && !has_random_faults_ && !why.empty()) {
-      outcome.lack(std::string(check.info.name) + ": " + why);
+      outcome.mark_too_little_work(std::string(check.info.name) + ": " + why);
     }
   }
   outcome.operations = metrics_.operations();

@@ -13,7 +13,7 @@ namespace {
 
 class FirstAnswer final : public Observer {
  public:
-  explicit FirstAnswer(Awaited awaited) : awaited_(std::move(awaited)) {}
+  explicit FirstAnswer(AwaitedAnswer awaited) : awaited_(std::move(awaited)) {}
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
   void see(const Occurrence& seen, const World& /*world*/) override {
     const auto* returned = seen.fact->get_if<Returned>();
@@ -27,7 +27,7 @@ class FirstAnswer final : public Observer {
   bool came() const { return came_; }
 
  private:
-  Awaited awaited_;
+  AwaitedAnswer awaited_;
   bool came_ = false;
 };
 
@@ -50,10 +50,11 @@ class LeaderWatch final : public Observer {
   LeaderTimeline leaders_;
 };
 
+// A diagnosis makes up to eight experiments, and a livelocked world would keep each of them busy.
 constexpr std::uint64_t events_per_experiment = 40'000;
 
 // Runs the world until a client gets an answer, and returns the time of the answer.
-std::optional<Time> next_answer(World world, Time end, const Awaited& awaited,
+std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awaited,
                                 std::uint64_t events = events_per_experiment) {
   FirstAnswer answer(awaited);
   world.observe(&answer);
@@ -121,7 +122,7 @@ bool repair(Obstacle obstacle, World& world) {
 // `recovers` runs a copy of a world, and returns whether the stall ends there.
 template <class Experiment>
 StallCause diagnose(World world, const Experiment& recovers) {
-  std::vector<Obstacle> in_force;  // last kind first
+  std::vector<Obstacle> in_force;  // The later kinds come first, and so are ruled out first.
   World healthy = world;
   for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;) {
     const auto obstacle = static_cast<Obstacle>(i);
@@ -164,7 +165,7 @@ StallEvidence observe_stall(const World& world, Time since) {
 }
 
 StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
-                             const Awaited& awaited) {
+                             const AwaitedAnswer& awaited) {
   StallEvidence stall = observe_stall(world, since);
   const Time end = saturating_add(world.now(), limit);
   stall.diagnosis = diagnose(
@@ -185,8 +186,8 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 // A single long continuation draws as many timeouts as several short ones, and needs only one copy.
 // Copying a program costs a replay of its incarnation.
 std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
-                                                 const Awaited& awaited) {
-  constexpr std::uint64_t max_events = 320'000;  // some thousands of elections among five nodes
+                                                 const AwaitedAnswer& awaited) {
+  constexpr std::uint64_t max_events = 320'000;  // Five nodes can hold thousands of elections.
   World copy = world;
   copy.reseed(mix(world.seed()) + 1);
   const std::uint64_t events = std::min(times_the_run * world.counters().events, max_events);
@@ -195,7 +196,8 @@ std::optional<Duration> answer_with_another_seed(const World& world, std::uint64
   return *at - world.now();
 }
 
-bool answers_after_restart(World world, const std::vector<NodeId>& nodes, const Awaited& awaited) {
+bool answers_after_restart(World world, const std::vector<NodeId>& nodes,
+                           const AwaitedAnswer& awaited) {
   for (const NodeId node : nodes) world.crash(node);
   for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;)
     repair(static_cast<Obstacle>(i), world);

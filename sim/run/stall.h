@@ -32,38 +32,40 @@ std::optional<Obstacle> obstacle_of(const NodeCondition& c);
 
 struct StallCause {
   enum class Kind : std::uint8_t {
-    none,         // no experiments were made
-    transient,    // answers resume without any repair
-    blocked,      // answers resume after a repair
-    stuck,        // answers do not resume, even with every fault repaired
-    after_faults  // all faults have ended, but answers come in time only in a run without some
+    none,         // No experiments were made.
+    transient,    // Answers resume without any repair.
+    blocked,      // Answers resume after a repair.
+    stuck,        // Answers do not resume, even with every fault repaired.
+    after_faults  // All faults have ended, but a rerun without some of them is answered in time.
   };
   Kind kind = Kind::none;
-  std::vector<Obstacle> obstacles = {};  // if blocked: a minimal set that keeps the stall going
-  std::vector<std::string_view> ended_faults = {};  // if after_faults: a minimal set of fault names
+  // For `blocked`, this is a minimal set of obstacles that keeps the stall going.
+  std::vector<Obstacle> obstacles = {};
+  // For `after_faults`, this is a minimal set of the kinds of faults that bring the stall about.
+  std::vector<std::string_view> ended_faults = {};
 
   friend bool operator==(const StallCause&, const StallCause&) = default;
 };
 
-// The evidence for a violation of liveness, availability or stable_leader.
+// The evidence for a violation of liveness, quorum_liveness or stable_leader.
 struct StallEvidence {
-  Time since;  // the start of the period without enough progress
+  Time since;  // There has not been enough progress from this time on.
   StallCause diagnosis = {};
-  std::vector<NodeId> flushing = {};             // the nodes that wait for their disks
-  std::vector<NodeId> damaged = {};              // the nodes that cannot start
-  std::vector<ActiveCondition> conditions = {};  // faults of disks, clocks and CPUs
-  bool awaits_leader = false;  // the experiments waited for a stable leader instead of an answer
+  std::vector<NodeId> flushing = {};             // These nodes wait for their disks.
+  std::vector<NodeId> damaged = {};              // These nodes cannot start.
+  std::vector<ActiveCondition> conditions = {};  // These act on disks, clocks and CPUs.
+  bool awaits_leader = false;  // The experiments waited for a stable leader, not for an answer.
 };
 
 // Collects the evidence from the world at the time of the violation.
 StallEvidence observe_stall(const World& world, Time since);
 
 // The answers that end a stall: those of one class of requests, or by default any.
-struct Awaited {
+struct AwaitedAnswer {
   const RequestClasses* classes = nullptr;
   const RequestClass* stuck = nullptr;
-  std::set<RequestId> open = {};              // the requests of that class that are under way
-  const volatile int* interrupted = nullptr;  // ends each experiment without an answer
+  std::set<RequestId> open = {};              // These requests of the stuck class are under way.
+  const volatile int* interrupted = nullptr;  // Ctrl-C ends each experiment without an answer.
 
   bool is_interrupted() const { return interrupted != nullptr && *interrupted != 0; }
 };
@@ -71,7 +73,7 @@ struct Awaited {
 // Adds a diagnosis. Each experiment lasts for `limit` of simulated time, or for a fixed number of
 // events.
 StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
-                             const Awaited& awaited = {});
+                             const AwaitedAnswer& awaited = {});
 
 class LeaderTimeline;
 
@@ -84,10 +86,11 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 // and returns the time until a client gets an answer. A stall is a livelock only if chance does not
 // end it.
 std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
-                                                 const Awaited& awaited = {});
+                                                 const AwaitedAnswer& awaited = {});
 
 // Whether a client gets an answer in a copy of the world without faults, in which these nodes
 // restart.
-bool answers_after_restart(World world, const std::vector<NodeId>& nodes, const Awaited& awaited);
+bool answers_after_restart(World world, const std::vector<NodeId>& nodes,
+                           const AwaitedAnswer& awaited);
 
 }  // namespace ballast

@@ -12,7 +12,7 @@ namespace {
 // Makes the run inconclusive. Under random faults, a run may miss even its most basic work by
 // chance, so the reason is then one that other seeds of the sweep can make up for.
 void mark_inconclusive(const Scenario& scenario, std::string reason, RunOutcome& outcome) {
-  scenario.has_random_faults ? outcome.lack(std::move(reason))
+  scenario.has_random_faults ? outcome.mark_too_little_work(std::move(reason))
                              : outcome.reasons.push_back(std::move(reason));
 }
 
@@ -81,12 +81,15 @@ void judge_operations(const Workload& workload, RunOutcome& outcome) {
     if (tally.ok > 0) continue;
     const std::string name(name_of(operation));
     if (tally.invoked > 0) {
-      outcome.lack("no " + name + " succeeded, of " + with_commas(tally.invoked) + " asked for");
+      outcome.mark_too_little_work("no " + name + " succeeded, of " + with_commas(tally.invoked) +
+                                   " asked for");
     } else if (outcome.cut_short) {
-      outcome.lack("no " + name + " was asked for before the run was cut short at " +
-                   to_text(outcome.ended));
+      outcome.mark_too_little_work("no " + name +
+                                   " was asked for before the run was cut short at " +
+                                   to_text(outcome.ended));
     } else {
-      outcome.lack("no " + name + " was asked for; raise its weight, the rate or the duration");
+      outcome.mark_too_little_work("no " + name +
+                                   " was asked for; raise its weight, the rate or the duration");
     }
   }
 }
@@ -94,7 +97,8 @@ void judge_operations(const Workload& workload, RunOutcome& outcome) {
 void judge_services(RunOutcome& outcome) {
   for (const GoalTally& goal : outcome.goals) {
     if (goal.count > 0 || goal.if_idle.empty()) continue;
-    outcome.lack(std::string(goal.algorithm) + " had nothing to do: " + std::string(goal.if_idle));
+    outcome.mark_too_little_work(std::string(goal.algorithm) +
+                                 " had nothing to do: " + std::string(goal.if_idle));
   }
 }
 
@@ -103,7 +107,7 @@ void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outco
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided > 0 || tally.why_undecided.empty()) continue;
     if (std::count(names.begin(), names.end(), tally.property) == 0) continue;
-    outcome.lack(tally.property + ": " + tally.why_undecided);
+    outcome.mark_too_little_work(tally.property + ": " + tally.why_undecided);
   }
 }
 
@@ -146,9 +150,9 @@ std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& ou
 
 void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
   if (const std::string why = why_store_is_unjudged(scenario, outcome); !why.empty())
-    return outcome.lack(why);
+    return outcome.mark_too_little_work(why);
   if (const std::string why = why_store_is_untested(outcome); !why.empty()) {
-    return outcome.lack("linearizable: " + why);
+    return outcome.mark_too_little_work("linearizable: " + why);
   }
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
@@ -169,7 +173,7 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
                     : "; the nodes stated no fact that a check reads";
   }
-  outcome.lack("no check decided anything" + reasons);
+  outcome.mark_too_little_work("no check decided anything" + reasons);
 }
 
 }  // namespace
@@ -184,7 +188,7 @@ void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   // Split votes also help to explain a violation.
   const std::string split = leaderless ? split_votes(scenario) : "";
   if (!split.empty() && !outcome.violations.empty()) outcome.notes.push_back("no leader: " + split);
-  if (outcome.reasons.size() > outcome.lacks) return;
+  if (outcome.reasons.size() > outcome.too_little_work_count) return;
   const std::string idle = scenario.workload ? why_no_success(scenario, outcome)
                                              : why_idle_without_workload(scenario, outcome);
   for (const std::string& reason : {no_leader, idle}) {

@@ -63,7 +63,7 @@ TEST_CASE("the core is a quorum of any size, and the other nodes stay broken") {
     World world = build_world(s);
     world.boot();
     for (std::uint32_t node = 1; node <= 5; ++node) world.crash({node});
-    const Core core = choose_core(s, world, electorates(s));
+    const Core core = choose_core(s, world, initial_voters(s));
     REQUIRE(core.why_none.empty());
     sizes.insert(core.nodes.size() - 2);
     world.cut({NodeId{1}, NodeId{6}});
@@ -374,7 +374,7 @@ TEST_CASE("the core is a quorum of the current voters") {
     s.seed = seed;
     World world = build_world(s);
     world.boot();
-    std::vector<Voters> voters = electorates(s);
+    std::vector<Voters> voters = initial_voters(s);
     const Fact two{Reconfigured{{5}, 0b00011, 0, 0}};  // the others were removed, and n5 missed it
     for (std::uint32_t node = 1; node <= 4; ++node) {
       voters[0].hear({&two, {}, {}, {}, {node}, {1}});
@@ -392,15 +392,15 @@ TEST_CASE("a core takes in more nodes as voters change") {
   Scenario s = scenario("");
   World world = build_world(s);
   world.boot();
-  std::vector<Voters> voters = electorates(s);
+  std::vector<Voters> voters = initial_voters(s);
   Core core{{{1}, {2}, {3}, {6}, {7}}, {{{5}, {4}}}, {}, {}};
-  CHECK_FALSE(widen(core, world, voters));
+  CHECK_FALSE(restore_quorums(core, world, voters));
   const Fact others{Reconfigured{{5}, 0b11001, 0, 0}};
   for (std::uint32_t node = 1; node <= 5; ++node) {
     voters[0].hear({&others, {}, {}, {}, {node}, {1}});
   }
   CHECK_FALSE(has_quorums(core, world, voters));
-  CHECK(widen(core, world, voters));
+  CHECK(restore_quorums(core, world, voters));
   CHECK(core.nodes == std::vector<NodeId>{{1}, {2}, {3}, {5}, {6}, {7}});
 }
 
