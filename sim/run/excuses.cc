@@ -153,9 +153,19 @@ std::string unlucky_timeouts(const MissedDeadline& missed) {
          to_text(1_s * (later->ns / (1_s).ns + 1));
 }
 
+// A client that does not retry learns of a dead server only when a request times out there. With a
+// timeout of 30 s and two dead servers, it may need a minute to find a working one.
+bool may_have_asked_only_dead_servers(const MissedDeadline& missed) {
+  if (missed.is_client_retrying) return false;
+  if (!missed.core->left_dead.empty()) return true;
+  const std::int64_t outside_core = missed.run.world.node_count() - std::ssize(missed.core->nodes);
+  // The client may also have spent a timeout on a server of the core that had no leader yet.
+  return outside_core > 0 &&
+         missed.run.scenario.workload->timeout >= missed.time_without_answer / (outside_core + 1);
+}
+
 std::string unlucky_requests(const MissedDeadline& missed) {
-  const bool may_miss = missed.awaited.stuck != nullptr ||
-                        (!missed.core->left_dead.empty() && !missed.is_client_retrying);
+  const bool may_miss = missed.awaited.stuck != nullptr || may_have_asked_only_dead_servers(missed);
   if (!may_miss || !answer_by_chance(missed)) return {};
   return "the few requests since the healing have failed by chance, as at a dead node";
 }

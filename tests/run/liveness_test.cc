@@ -445,3 +445,13 @@ TEST_CASE("a request from before the healing must be answered if its client stil
   REQUIRE(outcome.verdict == Verdict::violated);
   CHECK(outcome.violations.front().property == "liveness");
 }
+
+TEST_CASE("the core is not blamed while a client without retries waits at dead servers") {
+  Scenario s = scenario(R"({ "at": "1s", "crash": "all" })");
+  s.workload->retry_after.reset();
+  s.workload->timeout = 30_s;
+  for (s.seed = 1; s.seed <= 40; ++s.seed) {
+    CAPTURE(s.seed);
+    CHECK(run(s).verdict != Verdict::violated);
+  }
+}
