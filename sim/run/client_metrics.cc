@@ -8,11 +8,7 @@ namespace ballast {
 
 ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
                              const FaultInjector& injector, bool sampled)
-    : history_(history),
-      injector_(injector),
-      workload_(scenario.workload),
-      run_length_(scenario.length()),
-      sampled_(sampled) {
+    : history_(history), injector_(injector), workload_(scenario.workload), sampled_(sampled) {
   if (scenario.statistics) steady_.emplace(*scenario.statistics);
   if (sampled) partial_outages_.emplace(scenario);
   if (!workload_) return;
@@ -40,9 +36,7 @@ void ClientMetrics::record(const HistoryLine& line) {
   const Duration waited = op.returned - op.invoked;
   if (!line.is_abandoned) availability_.add(op.succeeded(), waited, waited);
   occupancy_.leave(op.returned, waited);
-  if (sampled_)
-    interval_latencies_.record(
-        std::min(history_.counted(op.outcome, waited), std::max(waited, run_length_)));
+  if (sampled_) interval_latencies_.record(history_.counted(op.outcome, waited));
 }
 
 void ClientMetrics::note_idle_period(const HistoryLine& line) {

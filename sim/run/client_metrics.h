@@ -56,7 +56,6 @@ class ClientMetrics {
   const HistoryRecorder& history_;
   const FaultInjector& injector_;
   const std::optional<Workload>& workload_;
-  Duration run_length_;
   AvailabilityTally availability_;
   OutageTracker outages_;
   OutageTracker write_outages_;
