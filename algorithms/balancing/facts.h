@@ -37,7 +37,8 @@ struct EjectionRuleSet {
   BALLAST_DESCRIBE_AS("ejection_rule_set", EjectionRuleSet, consecutive);
 };
 
-// The balancer has admitted a request and will end it within a deadline.
+// The balancer has received a request, which it may still reject. Except in the mode `direct`, it
+// will end the request within a deadline.
 struct Admitted {
   Ticket ticket;
   RequestId request;

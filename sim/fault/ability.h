@@ -32,7 +32,8 @@ enum class Ability : std::uint8_t {
   client_retries,
   // A run is quick enough for searches that need thousands of them.
   quick_runs,
-  // Events and copies are so cheap that a run can make experiments that nobody has asked for.
+  // The nodes are cheap to simulate and to copy, so the simulator can afford further runs without
+  // being asked, for example to find the fault that caused an outage.
   cheap_experiments,
 
   // --- Checks and reports rely on these ---

@@ -382,7 +382,7 @@ void FaultInjector::wake(std::size_t index, World& world) {
 }
 
 void FaultInjector::end(std::size_t index, World& world) {
-  if (applied_[index].ended) return;  // the fault has already ended by itself
+  if (applied_[index].ended) return;  // The fault has already ended by itself.
   applied_[index].ended = true;
   FaultContext context{world, groups_, applied_, active_, index, random_[origins_[index].index]};
   const FaultAction action = applied_[index].action;

@@ -9,9 +9,6 @@
 namespace ballast {
 namespace {
 
-using literals::operator""_ns;
-using literals::operator""_s;
-
 // Generates the faults of one family for one run.
 class FamilyGenerator : FaultDraws {
  public:

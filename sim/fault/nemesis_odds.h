@@ -11,8 +11,6 @@
 
 namespace ballast {
 
-using literals::operator""_us;
-
 struct SwarmOdds {
   // Event-driven and combined faults need a system that works between them, so their runs get at
   // most one more family.

@@ -155,8 +155,8 @@ Curve Pacer::curve_through(const std::vector<RatePoint>& points, bool repeat,
 // --- Time ----------------------------------------------------------------------------------------
 
 void Pacer::reseed(std::uint64_t seed) {
-  holding_time_key_ = stream_key(seed, Purpose::arrival, shared_stream_id);
-  transition_key_ = stream_key(seed, Purpose::arrival, shared_stream_id + 1);
+  holding_time_seed_ = stream_key(seed, Purpose::arrival, shared_stream_id);
+  next_rate_seed_ = stream_key(seed, Purpose::arrival, shared_stream_id + 1);
   // The first segment may have a random length, so it has to wait for the first seed.
   if (segment_.length == Duration{}) load_segment();
 }
@@ -168,7 +168,7 @@ void Pacer::load_segment() {
   }
   const auto& states = std::get<RandomStates>(rates_);
   const Duration holding_time =
-      states.holding_times[states.state].at(draw(holding_time_key_, segment_number_));
+      states.holding_times[states.state].at(draw(holding_time_seed_, segment_number_));
   segment_ = {std::max(holding_time, min_holding_time), states.rates[states.state],
               states.rates[states.state]};
 }
@@ -180,7 +180,7 @@ bool Pacer::advance_segment() {
     auto& states = std::get<RandomStates>(rates_);
     // Every state but the current one is equally likely to come next.
     const std::uint64_t jump =
-        scale(draw(transition_key_, segment_number_), states.rates.size() - 1);
+        scale(draw(next_rate_seed_, segment_number_), states.rates.size() - 1);
     states.state = (states.state + 1 + static_cast<std::size_t>(jump)) % states.rates.size();
   }
   segment_start_ = saturating_add(Time{} + segment_start_, segment_.length) - Time{};

@@ -71,8 +71,9 @@ class Pacer {
   bool advance_segment();  // Returns false if there is no further segment.
 
   std::variant<pacing::Curve, pacing::RandomStates> rates_;
-  std::uint64_t holding_time_key_ = 0;
-  std::uint64_t transition_key_ = 0;
+  // These two seed the random draws of how long a rate lasts, and of which rate comes next.
+  std::uint64_t holding_time_seed_ = 0;
+  std::uint64_t next_rate_seed_ = 0;
   std::uint64_t segment_number_ = 0;
   Duration segment_start_;
   pacing::Segment segment_;

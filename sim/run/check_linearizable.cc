@@ -16,8 +16,9 @@
 namespace ballast {
 namespace {
 
-// Whether some answer depended on another operation. Otherwise the history proves nothing: even a
-// broken store can acknowledge writes, and report that an unwritten key is empty.
+// Whether some answer depended on the stored state: a read after an acknowledged update, or any
+// read-modify-write. Otherwise the history proves nothing: even a broken store can acknowledge
+// writes, and report that an unwritten key is empty.
 bool tests_the_store(const std::deque<ClientOperation>& operations, history::Model model) {
   // Maps each key to the time at which its first update was acknowledged.
   std::map<std::uint64_t, Time> first_update_at;

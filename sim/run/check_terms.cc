@@ -61,8 +61,9 @@ class TermsCheck final : public RunCheck {
     std::optional<Sighting> unflushed_election = {};
   };
 
-  // An algorithm with an account is not watched: its state is compared with its facts, and other
-  // checks judge the terms in those facts.
+  // Whether this check reads the term from the node's state. It skips algorithms that implement
+  // Process::account(). Their state is compared with the facts that they report, and other checks
+  // verify the terms in those facts.
   static bool shows_terms(const Process& process, std::string_view field) try {
     return !process.account() && process.standing(field).term;
   } catch (...) {

@@ -43,8 +43,8 @@ void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const Worl
 // has shrunk since. Returns whether there were any.
 bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores);
 
-// Adds reserves until the core holds a quorum of the current voters, and the nodes on the routes
-// within it. Returns whether it added any.
+// Adds spare nodes to the core, the set of nodes to heal, until it has a quorum of each group's
+// current voters. Also adds the nodes that route between its members. Returns whether it grew.
 bool restore_quorums(Core& core, const World& world, const std::vector<Voters>& voters);
 
 // Whether the core holds a quorum of the current voters of every group.
@@ -60,8 +60,8 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disru
 // Heals the links between all servers and all clients.
 void connect_clients(std::uint32_t servers, World& world);
 
-// Returns when the FIFO links in the core will have delivered their backlog. A slow link may hold
-// minutes of it.
+// Returns the time by which the FIFO links and TCP connections among these nodes will have
+// delivered their backlog. A slow link may hold minutes of it.
 Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world);
 
 }  // namespace ballast

@@ -50,7 +50,9 @@ struct Excuse {
 // Returns the first excuse that applies.
 std::optional<Excuse> find_excuse(const MissedDeadline& missed);
 
-// Whether an operator may have changed the voters of nodes that state no memberships.
+// Whether an admin command may have changed the set of voters, although no node has reported a
+// change to the checks. It is false if the algorithm has a FaultTolerance check, which knows
+// better.
 bool has_unknown_voters(const RunContext& run);
 
 }  // namespace ballast

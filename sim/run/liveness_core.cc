@@ -144,7 +144,8 @@ class CoreLiveness final : public RunCheck {
   // The first applies from the healing on, and the second once a whole limit has passed in vain.
   static constexpr std::uint64_t first_slowdown = 8;
   static constexpr std::uint64_t second_slowdown = 64;
-  // Measuring the cost of the wait and asking the stores are too slow to follow every event.
+  // Two questions are too slow to ask after every event: whether the wait has used up its share of
+  // the simulation budget, and whether a node that was left down is needed now.
   static constexpr std::uint64_t events_between_reviews = 64;
   // The nodes count as holding elections if one began at least every so many inactivity timeouts.
   static constexpr std::uint64_t max_timeouts_between_elections = 10;

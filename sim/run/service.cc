@@ -7,17 +7,17 @@ namespace ballast {
 
 Service::Service(const RunContext& run)
     : observer_(run.observer),
-      has_group_(run.scenario.groups.size() + 1, !run.scenario.workload),
+      is_in_service_(run.scenario.groups.size() + 1, !run.scenario.workload),
       failovers_(run.observer.leaders().failovers(run.world.now())) {
   const Scenario& scenario = run.scenario;
-  has_group_.back() = true;
+  is_in_service_.back() = true;
   for (const NodeGroup& target : scenario.groups) {
     if (!scenario.workload || target.name != scenario.workload->target) continue;
     for (const NodeGroup* group : scenario.reached_from(target))
-      has_group_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
+      is_in_service_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
   }
-  gets_requests_ = has_group_;
-  if (std::count(has_group_.begin(), has_group_.end(), false) > 0) add_partners(run.world);
+  gets_requests_ = is_in_service_;
+  if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0) add_partners(run.world);
   std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.lost); });
 }
 
@@ -30,7 +30,8 @@ void Service::add_partners(const World& world) {
   }
   for (bool has_grown = true; std::exchange(has_grown, false);) {
     for (const auto& [a, b] : partners) {
-      if (has_group_[a] != has_group_[b]) has_grown = has_group_[a] = has_group_[b] = true;
+      if (is_in_service_[a] != is_in_service_[b])
+        has_grown = is_in_service_[a] = is_in_service_[b] = true;
     }
   }
 }

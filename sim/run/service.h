@@ -13,7 +13,7 @@ class Service {
  public:
   explicit Service(const RunContext& run);
 
-  bool has_node(NodeId node) const { return has_group_[observer_.group_of(node)]; }
+  bool has_node(NodeId node) const { return is_in_service_[observer_.group_of(node)]; }
   bool gets_requests(NodeId node) const { return gets_requests_[observer_.group_of(node)]; }
   // Returns the failovers that the service's groups have had so far.
   const std::vector<Failover>& failovers() const { return failovers_; }
@@ -22,7 +22,8 @@ class Service {
   void add_partners(const World& world);
 
   const RunObserver& observer_;
-  std::vector<bool> has_group_;  // Each group has an entry, and the clients have the last.
+  // Whether each group is part of the service. A last entry, always true, stands for the clients.
+  std::vector<bool> is_in_service_;
   std::vector<bool> gets_requests_;
   std::vector<Failover> failovers_;
 };

@@ -9,9 +9,6 @@
 
 namespace ballast {
 
-using literals::operator""_us;
-using literals::operator""_ms;
-
 // Numbers the streams of Purpose::swarm. Turning one variation off leaves the draws of the other
 // streams unchanged. The numbers are part of a seed's meaning: append, never renumber.
 enum class SwarmStream : std::uint64_t {

@@ -15,7 +15,8 @@ std::string sweep_json(const SweepResult& result);
 std::string grid_csv(const SweepResult& result);
 // Returns summary.md, which suits the page of a CI job.
 std::string sweep_md(const SweepResult& result);
-// Returns junit.xml, which has a test case for each cell and each corpus entry.
+// Returns junit.xml, which has a test case for each cell and each corpus entry. Too few runs, or a
+// run that differs when it is repeated, add a failing case.
 std::string junit_xml(const SweepResult& result);
 
 // Writes these four files, report.html, the histograms, and scenario.resolved.json unless

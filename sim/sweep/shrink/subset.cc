@@ -8,7 +8,7 @@
 namespace ballast {
 namespace {
 
-// Maps the old renumbering of the nodes to the renumbering that they have after some are removed.
+// Maps the old numbers of the nodes to the numbers that they have after some are removed.
 class Renumbering {
  public:
   explicit Renumbering(const std::vector<bool>& kept) {
