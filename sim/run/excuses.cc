@@ -153,15 +153,25 @@ std::string unlucky_timeouts(const MissedDeadline& missed) {
          to_text(1_s * (later->ns / (1_s).ns + 1));
 }
 
-// A client that does not retry learns of a dead server only when a request times out there. With a
-// timeout of 30 s and two dead servers, it may need a minute to find a working one.
+bool was_told_to_change_voters(const World& world) {
+  return std::ranges::any_of(world.pools().commands, [](const auto& issued) {
+    return static_cast<Administration>(issued.first.command.key) !=
+           Administration::transfer_leadership;
+  });
+}
+
+// A client that does not retry learns of a dead or removed server only when a request times out
+// there. With a timeout of 30 s and two such servers, it may need a minute to find a working one.
 bool may_have_asked_only_dead_servers(const MissedDeadline& missed) {
   if (missed.is_client_retrying) return false;
   if (!missed.core->left_dead.empty()) return true;
-  const std::int64_t outside_core = missed.run.world.node_count() - std::ssize(missed.core->nodes);
+  const RunContext& run = missed.run;
+  const std::int64_t max_dead = was_told_to_change_voters(run.world)
+                                    ? run.scenario.server_count() - 1
+                                    : run.world.node_count() - std::ssize(missed.core->nodes);
   // The client may also have spent a timeout on a server of the core that had no leader yet.
-  return outside_core > 0 &&
-         missed.run.scenario.workload->timeout >= missed.time_without_answer / (outside_core + 1);
+  return max_dead > 0 &&
+         run.scenario.workload->timeout >= missed.time_without_answer / (max_dead + 1);
 }
 
 std::string unlucky_requests(const MissedDeadline& missed) {
@@ -207,13 +217,9 @@ std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
 }
 
 bool has_unknown_voters(const RunContext& run) {
-  const auto changes_voters = [](const auto& issued) {
-    return static_cast<Administration>(issued.first.command.key) !=
-           Administration::transfer_leadership;
-  };
   return run.observer.checks().all_of<FaultTolerance>().empty() &&
          run.observer.stated(facts<Reconfigured, VotersChanged>()) == 0 &&
-         std::ranges::any_of(run.world.pools().commands, changes_voters);
+         was_told_to_change_voters(run.world);
 }
 
 }  // namespace ballast

@@ -446,12 +446,16 @@ TEST_CASE("a request from before the healing must be answered if its client stil
   CHECK(outcome.violations.front().property == "liveness");
 }
 
-TEST_CASE("the core is not blamed while a client without retries waits at dead servers") {
-  Scenario s = scenario(R"({ "at": "1s", "crash": "all" })");
-  s.workload->retry_after.reset();
-  s.workload->timeout = 30_s;
-  for (s.seed = 1; s.seed <= 40; ++s.seed) {
-    CAPTURE(s.seed);
-    CHECK(run(s).verdict != Verdict::violated);
+TEST_CASE("the core is not blamed while a client without retries waits at useless servers") {
+  const char* const removal = R"({ "at": "1s",
+    "administer": { "nodes": "leader", "command": "set_voters", "node": [3, 4, 5] } })";
+  for (const char* fault : {R"({ "at": "1s", "crash": "all" })", removal}) {
+    Scenario s = scenario(fault);
+    s.workload->retry_after.reset();
+    s.workload->timeout = 30_s;
+    for (s.seed = 1; s.seed <= 40; ++s.seed) {
+      CAPTURE(s.seed);
+      CHECK(run(s).verdict != Verdict::violated);
+    }
   }
 }
