@@ -12,6 +12,8 @@ namespace ballast {
 // storage, as a literal does.
 struct FailedAssertion {
   std::string_view sentence;
+  // A rule of the simulator has a code. An algorithm's own assertion has only its sentence.
+  std::string_view code = {};
 };
 
 // Asserts an invariant of the algorithm; `sentence` states it for the report. If `condition` is

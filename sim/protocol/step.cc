@@ -8,7 +8,7 @@ namespace {
 template <class Payload>
 void send_with_path(StepContext& context, std::uint32_t type, NodeId to, const Payload& payload,
                     ReturnPath path, std::vector<Outgoing>& way) {
-  ensure(to && to.value <= context.node_count, "a message is sent to a node that exists");
+  enforce(to && to.value <= context.node_count, receiver_exists);
   Pool<Payload>& pool = context.pools->typed<Payload>(type);
   const std::uint32_t slot = pool.put(payload, 1);
   pool.set_path(slot, path);
@@ -24,7 +24,7 @@ void StepContext::forward(NodeId to, const Request& request) {
 
 CallId StepContext::proxy(NodeId to, const Request& request, Ticket ticket, ConnectionId over) {
   // A fault may have corrupted the id.
-  ensure(request.id.client.value <= node_count, "a message is sent to a node that exists");
+  enforce(request.id.client.value <= node_count, receiver_exists);
   send_with_path(*this, Pools::request_type, to, request, {self, ticket}, effects->sends);
   effects->sends.back().connection = over;
   return proxy_calls->open(request.id, {self, ticket}, to);
@@ -52,8 +52,12 @@ void StepContext::record_exception(const StepRule& rule) {
   try {
     throw;
   } catch (const FailedAssertion& broken) {
-    effects->broken_rule = {.rule = {"ensure", broken.sentence},
-                            .quote = std::string(broken.sentence)};
+    if (broken.code.empty()) {
+      effects->broken_rule = {.rule = {"ensure", broken.sentence},
+                              .quote = std::string(broken.sentence)};
+    } else {
+      effects->broken_rule = {.rule = {broken.code, broken.sentence}};
+    }
   } catch (const WrongSetting& wrong) {
     effects->broken_rule = {
         .rule = scenario_is_wrong, .detail = ": " + wrong.sentence, .is_wrong_setting = true};
@@ -65,7 +69,7 @@ void StepContext::record_exception(const StepRule& rule) {
 
 void StepContext::begin_reply(RequestId request) {
   if (!request.client) return;
-  ensure(request.client.value <= node_count, "a message is sent to a node that exists");
+  enforce(request.client.value <= node_count, receiver_exists);
   const std::uint32_t type = pools->index_of<ReplyBegun>();
   const PayloadRef payload{type, pools->typed<ReplyBegun>(type).put(ReplyBegun{request}, 1)};
   append(effects->sends, request.client, payload);

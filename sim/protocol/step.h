@@ -209,7 +209,8 @@ class Step {
   // session numbers. peers.h shows how to find the nodes of another group.
   void call(NodeId to, const Request& request) {
     static_assert(requires { &P::on_answer; }, "an algorithm that calls others has on_answer()");
-    ensure(request.id.client == self(), "a call names the calling node as its client");
+    enforce(request.id.client == self(),
+            {"call_for_another_client", "a call names the calling node as its client"});
     forward(to, request);
   }
 
@@ -300,7 +301,7 @@ class Step {
   Pool<Message>& pool() { return context_.pools->template typed<Message>(message_type_); }
   template <class M>
   [[gnu::always_inline]] void send(NodeId to, M&& message, std::vector<Outgoing>& way) {
-    ensure(to && to.value <= context_.node_count, "a message is sent to a node that exists");
+    enforce(to && to.value <= context_.node_count, receiver_exists);
     if constexpr (Encodable<Message>)
       append(way, to, PayloadRef{message_type_, pool().put(std::forward<M>(message), 1)});
   }

@@ -93,7 +93,7 @@ class FaultAlerted final : public Checker {
     Sentence late("{} was not paged within {} of the {} fault at {}", expected.alert,
                   expected.within, expected.fault, fault.from);
     if (first) late += Sentence(", but at {}", first->at);
-    raise(end, "paged_late", late, {first ? first->event : EventId{}});
+    raise(end, first ? "paged_late" : "never_paged", late, {first ? first->event : EventId{}});
   }
 
   const GroundTruth* truth_ = nullptr;

@@ -38,13 +38,15 @@ Value parse_answer(std::string_view line) {
                          "\"; standard output belongs to the protocol, so log to standard error"};
 }
 
-[[noreturn]] void reject(const StepRule& rule, const Problems& problems, std::string_view quoted) {
+// `effect` is the program's word for a wrong effect. Mistakes in two effects are two failures.
+[[noreturn]] void reject(const StepRule& rule, const Problems& problems, std::string_view quoted,
+                         std::string effect = {}) {
   std::string detail;
   for (const Problem& problem : problems.sorted()) {
     detail += (detail.empty() ? ": " : "; ") + problem.sentence;
     if (!problem.suggestion.empty()) detail += " (did you mean \"" + problem.suggestion + "\"?)";
   }
-  throw ProgramError{rule, detail, "; the program wrote " + excerpt(quoted)};
+  throw ProgramError{rule, detail, "; the program wrote " + excerpt(quoted), std::move(effect)};
 }
 
 // The functions below are ReadFunctions.
@@ -480,9 +482,10 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
   Reader of_effect(problems, "the effect");
   for (std::size_t i = 0; i < effects.size(); ++i) {
     EffectReader(effects[i], node, of_effect).apply();
-    if (!problems.empty())
-      reject({"wrong_effect", "the program asked for a wrong effect"}, problems,
-             quoted_effect(line, i));
+    if (problems.empty()) continue;
+    const Value* const name = effects[i].find("do");
+    reject({"wrong_effect", "the program asked for a wrong effect"}, problems,
+           quoted_effect(line, i), name != nullptr ? name->text : "");
   }
   return answer;
 }

@@ -20,8 +20,8 @@ struct Violation {
   NodeId node;
   // The events in which the clashing facts were stated; the last of them is `event`.
   std::vector<EventId> witnesses;
-  // A stable name for the way in which the property broke, such as "stale_read". It is empty if
-  // there is only one way. Programs read the code, so that the sentence is free to change.
+  // A stable name for the way in which the property broke, such as "stale_read". It may be empty
+  // if there is only one way. Programs read the code, so that the sentence is free to change.
   std::string code = {};
   // For the property "assertion": what the code under test has said in its own words, such as the
   // message of an exception. That is all that tells two such failures apart.

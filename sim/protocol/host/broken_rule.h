@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "sim/base/assert.h"
+
 namespace ballast {
 
 // A rule that every step must keep. Both texts have static storage.
@@ -29,6 +31,13 @@ struct BrokenRule {
   std::string text() const { return std::string(rule.sentence) + detail + evidence; }
 };
 
+// Like ensure(), for a rule that the simulator imposes on every algorithm.
+inline void enforce(bool condition, const StepRule& rule) {
+  if (!condition) throw FailedAssertion{rule.sentence, rule.code};
+}
+
+inline constexpr StepRule receiver_exists{"no_such_receiver",
+                                          "a message is sent to a node that exists"};
 inline constexpr StepRule scenario_is_wrong{"wrong_setting", "the scenario is wrong"};
 
 // No handler of an algorithm may throw.

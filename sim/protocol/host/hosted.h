@@ -58,7 +58,8 @@ class Hosted final : public Process {
         if constexpr (HasOnRequest<P>)
           node_->on_request(context.pools->requests()[payload.slot], step);
       } else {
-        ensure(false, "a node is only sent messages of its own algorithm, and requests");
+        enforce(false, {"foreign_message",
+                        "a node is only sent messages of its own algorithm, and requests"});
       }
     });
   }

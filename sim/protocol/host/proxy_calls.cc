@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/random.h"
+#include "sim/protocol/host/broken_rule.h"
 
 namespace ballast {
 namespace {
@@ -43,7 +44,8 @@ void ProxyCalls::note_proxy(const Call& call) {
 }
 
 void ProxyCalls::close(CallId call) {
-  ensure(by_request_.contains(call.value - 1), "a proxy hangs up once on each call");
+  enforce(by_request_.contains(call.value - 1),
+          {"hung_up_twice", "a proxy hangs up once on each call"});
   by_request_.remove(call.value - 1);
   calls_.release(call.value - 1);
 }

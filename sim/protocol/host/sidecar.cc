@@ -108,12 +108,14 @@ bool StepContext::suspects(NodeId node) const {
 }
 
 std::optional<bool> StepContext::main_leads() const {
-  ensure(main != nullptr, "only a sidecar asks for the role of its main process");
+  enforce(main != nullptr,
+          {"not_a_sidecar", "only a sidecar asks for the role of its main process"});
   return main->standing({}).leads;
 }
 
 std::string StepContext::main_state() const {
-  ensure(main != nullptr, "only a sidecar asks for the state of its main process");
+  enforce(main != nullptr,
+          {"not_a_sidecar", "only a sidecar asks for the state of its main process"});
   std::string state;
   JsonWriter w(state);
   main->write_state(w.begin_object());
@@ -122,7 +124,8 @@ std::string StepContext::main_state() const {
 }
 
 std::vector<NodeMetric> StepContext::main_metrics() const {
-  ensure(main != nullptr, "only a sidecar asks for the metrics of its main process");
+  enforce(main != nullptr,
+          {"not_a_sidecar", "only a sidecar asks for the metrics of its main process"});
   return main->metrics(main_members);
 }
 

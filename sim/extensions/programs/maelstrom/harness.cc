@@ -214,7 +214,8 @@ class MaelstromClient final : public Wrapper {
     context.effects->broken_rule = {
         .rule = {"malformed_reply", "a reply has the form that Maelstrom prescribes"},
         .detail = ": expected " + expected,
-        .evidence = formatted(", but {} sent {}", from, external::excerpt(to_json(reply)))};
+        .evidence = formatted(", but {} sent {}", from, external::excerpt(to_json(reply))),
+        .quote = get(reply, "type").text};
   }
 
   // The result as one number, for facts. A list counts as its length.
