@@ -1,6 +1,7 @@
 #include "sim/check/lost_writes.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -83,6 +84,16 @@ std::uint64_t count_lost_writes(const std::deque<ClientOperation>& history) {
     first = end;
   }
   return lost;
+}
+
+bool has_unread_write(const std::deque<ClientOperation>& history, Time time) {
+  std::set<std::uint64_t> unread_keys;
+  for (const ClientOperation& op : history) {
+    if (!op.succeeded()) continue;
+    if (op.returned < time && value_written(op).value_or(0) != 0) unread_keys.insert(op.key);
+    if (op.invoked >= time && op.operation == Operation::read) unread_keys.erase(op.key);
+  }
+  return !unread_keys.empty();
 }
 
 }  // namespace ballast

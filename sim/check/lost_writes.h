@@ -12,4 +12,8 @@ namespace ballast {
 // linearizable history has no lost write. `history` is in the order of the invocations.
 std::uint64_t count_lost_writes(const std::deque<ClientOperation>& history);
 
+// Whether a write that was acknowledged before `time` has a key without a successful read from then
+// on. The history cannot tell whether that write has survived until that time.
+bool has_unread_write(const std::deque<ClientOperation>& history, Time time);
+
 }  // namespace ballast

@@ -124,6 +124,13 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
   return formatted("{} {}, but the scenario expects {}", metric.name, value, bound_text(required));
 }
 
+bool final_reads_missed_keys(const RunContext& run) {
+  const Scenario& scenario = run.scenario;
+  return scenario.workload && scenario.workload->final_reads && !scenario.has_random_faults &&
+         run.observer.violations().empty() &&
+         has_unread_write(run.observer.history().kept(), scenario.workload->final_reads->at);
+}
+
 }  // namespace
 
 MetricValues measure_service(const RunContext& run, bool was_stopped) {
@@ -168,7 +175,13 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
       (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
       (has(Operation::read) && !has(Operation::add));
   const std::uint64_t lost = has(Operation::read) ? count_lost_writes(history.kept()) : 0;
-  if (lost > 0 || (would_notice_loss && run.observer.violations().empty()))
+  const bool misses_keys = final_reads_missed_keys(run);
+  if (misses_keys) {
+    run.outcome.notes.push_back(
+        "the final reads have missed some keys, so lost_writes may be incomplete; the clients and "
+        "the store must be up for them, and workload.final_reads.interval long enough");
+  }
+  if (lost > 0 || (would_notice_loss && !misses_keys && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);
 }
 

@@ -246,6 +246,13 @@ class Outages(Case):
                         code=3, duration="8s")
         self.assertNotIn("workload.final_reads", " ".join(told["notes"]))
 
+    def test_a_bound_on_lost_writes_is_not_met_if_the_final_reads_fail(self):
+        scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
+        scenario["workload"] |= {"write_once": True, "final_reads": {"at": "4s"}}
+        self.ask(scenario, duration="8s", faults=[])
+        for victim in ("c1", "replica"):
+            self.ask(scenario, code=3, duration="8s", faults=[{"at": "3s", "crash": victim}])
+
     def test_an_outage_that_outlasts_the_workload_cannot_be_judged(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}
         for arrivals in {"poisson": "100/s"}, {"closed": {"think": "10ms"}}:
