@@ -21,7 +21,7 @@ std::uint64_t spare_events(const Scenario& scenario) {
   return has_bounds(scenario) && scenario.all_have(Ability::cheap_experiments) ? for_bounds : usual;
 }
 
-// An aftermath that has the ended requests, and none of the open ones yet.
+// Returns the latencies of the requests that have ended. The caller adds the open requests.
 Aftermath without_open_requests(const RunContext& run) {
   const AvailabilityTally& tally = run.observer.metrics().availability();
   Aftermath aftermath;
@@ -49,7 +49,7 @@ class LastOutage {
   std::optional<Outage> ended_;
 };
 
-// A copy of the run that goes on without checks.
+// Simulates a copy of the run past its end, without checks, to see how the open requests end.
 class Continuation final : public Observer {
  public:
   Continuation(const RunContext& run, const Service& service)
@@ -119,8 +119,9 @@ class Continuation final : public Observer {
     return true;
   }
 
-  // A bound must not be met for lack of events. Without bounds, the requests that are still open
-  // are judged by their age, so that a long queue is not taken for failures.
+  // Accounts for the requests that are still open when the simulation can go no further. If the
+  // scenario has bounds on its metrics, all count as failed, so that stopping early cannot meet a
+  // bound. Otherwise only those fail that have waited longer than the slowest success.
   void give_up_on_requests() {
     found_.is_presumed = true;
     while (!awaited_.empty()) {
@@ -199,7 +200,8 @@ class Continuation final : public Observer {
     return period;
   }
 
-  // An outage is also over if nobody waits, and nobody has failed or will ask again.
+  // Returns the length of the outage so far, and whether it has ended. A success ends it. It also
+  // ends when no request is open, provided that none has failed or the workload may be over.
   FinalPeriod period_of_outage(std::string_view metric, const LastOutage& last) const {
     const Outage outage = last.until(world_.now());
     const bool is_quiet = outage.is_final && open_.empty();
@@ -220,13 +222,14 @@ class Continuation final : public Observer {
   LastOutage write_outage_;
   std::uint64_t events_left_;
   std::map<RequestId, Operation> open_;
-  // The open requests of the duration, with the times of their invocations.
+  // Maps each unfinished request that began by `end_` to the time at which it began.
   std::map<RequestId, Time> awaited_;
   Aftermath found_;
 };
 
-// Judges the open requests by their age. One counts as failed once it has waited longer than any
-// success took, and as bad once it exceeds the limit. Younger ones do not count.
+// Estimates the results of the open requests without simulating further. One counts as failed once
+// it has waited longer than the slowest success. It lowers the availability from then on, or from
+// the latency limit if that is shorter. Younger requests do not count.
 Aftermath presume_aftermath(const RunContext& run, bool was_stopped) {
   const HistoryRecorder& history = run.observer.history();
   const Duration slowest_success = history.latencies().max();
@@ -248,8 +251,9 @@ Aftermath presume_aftermath(const RunContext& run, bool was_stopped) {
   return presumed;
 }
 
-// Whether the open requests are no backlog, by number or by their weight in the availability, and
-// presume_aftermath() would accuse none of them.
+// Whether the requests that are still open can be ignored. They must make up at most 1 % of all
+// requests, by number and by weight in the availability, and none may have waited longer than the
+// slowest success.
 bool are_open_requests_negligible(const RunContext& run) {
   const HistoryRecorder& history = run.observer.history();
   const AvailabilityTally& ended = run.observer.metrics().availability();
@@ -265,7 +269,8 @@ bool are_open_requests_negligible(const RunContext& run) {
          !is_backlog(open.all, open.all + ended.all);
 }
 
-// The copy of a world needs as much memory again, and that of a program repeats all its steps.
+// Whether to simulate a copy of the run past its end, to see how the open requests end. Copying
+// doubles the memory of the simulation, and an external program must repeat all its steps for it.
 bool is_copy_worthwhile(const RunContext& run) {
   if (run.scenario.has_random_faults) return false;
   if (has_bounds(run.scenario)) return true;

@@ -1,4 +1,5 @@
-// Finds out how the things end that are under way at the end of a run's duration.
+// Finds out how the requests, outages and failovers end that are still under way when the
+// scenario's duration is over.
 //
 // A history cannot tell a request that is about to be answered from one that never will be, nor a
 // short failover from an endless one. So a copy of the run goes on, under the scenario's own
@@ -12,11 +13,12 @@
 namespace ballast {
 
 struct Aftermath {
-  // The operations of the duration, with the open ones as they end.
+  // These hold the latencies of the successful and of the failed requests. A request that was still
+  // open at the end of the duration counts with its eventual result.
   Histogram latencies;
   Histogram failures;
   std::set<NodeId> clients_of_open_failures;
-  AvailabilityTally open_requests;  // This has the open ones alone.
+  AvailabilityTally open_requests;  // This counts only the requests that were still open.
   // Whether a request fails in the outage that was under way, before any succeeds.
   bool outage_has_failures = false;
   std::vector<FinalPeriod> periods;
@@ -28,8 +30,9 @@ struct Aftermath {
 // adds a note. An outage that outlasts a finite workload makes a run with such a bound
 // inconclusive.
 //
-// The aftermath is only presumed where a copy is too expensive, and if a violation or a budget has
-// stopped the run (`was_stopped`).
+// The results are only estimated from the age of the open requests if a copy of the run is too
+// expensive, if the faults are random, or if a violation or a budget has stopped the run
+// (`was_stopped`).
 Aftermath find_aftermath(const RunContext& run, const Service& service, bool was_stopped);
 
 }  // namespace ballast

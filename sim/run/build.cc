@@ -26,7 +26,7 @@ Clock draw_clock(const ClockSpec& spec, std::uint64_t seed, NodeId node) {
   return {spec.offset.min + Duration{offset}, drift};
 }
 
-// The options of each group, after connect().
+// Holds a group's view of all server groups, and its options once they are bound to those groups.
 struct ConnectedGroup {
   Peers peers;
   std::any config;
@@ -174,7 +174,8 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
   }
 }
 
-// A dialect may fix the latency between clients and servers, regardless of network.latency.
+// A client protocol such as Maelstrom's may prescribe the latency between clients and servers. If
+// so, this applies it to those links in place of network.latency.
 void apply_client_latency(const Scenario& s, std::uint32_t nodes, LinkProfile profile,
                           Network& network) {
   const std::optional<Duration> latency =

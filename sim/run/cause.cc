@@ -17,9 +17,9 @@ std::string algorithm_with_mutant(const NodeGroup& group) {
   return std::string(group.algorithm->name) + (mutant.empty() ? "" : "." + mutant);
 }
 
-// A broken rule may quote the exception or the panic of a user's code, which has no types. Keeps
-// the words without a digit, so that "tocommit(28)" and "tocommit(3)" are one failure. The line in
-// "node.py:12" stays, because two places are two bugs.
+// Returns the message of an exception or panic without the words that contain a digit, so that
+// "tocommit(28)" and "tocommit(3)" count as one failure. The line number in "node.py:12" stays,
+// because two places are two bugs.
 std::string without_numbers(const std::string& text) {
   std::string kept;
   bool follows_file = false;

@@ -12,8 +12,8 @@ namespace ballast {
 struct Cause {
   std::string algorithms;     // The algorithm of each group, with its mutant if it has one.
   std::string property;       // The first property that was violated.
-  std::string code;           // See Violation::code.
-  std::string quote = {};     // Violation::quote without its numbers.
+  std::string code;           // Names the way in which it broke, such as "stale_read".
+  std::string quote = {};     // The message of an exception or panic, without its numbers.
   StallCause diagnosis = {};  // If progress has stopped, this says which faults prevent it.
 
   friend bool operator==(const Cause&, const Cause&) = default;
@@ -22,23 +22,23 @@ struct Cause {
 // REQUIRES that the outcome comes from a run of the scenario and holds a violation.
 Cause cause_of(const Scenario& scenario, const RunOutcome& outcome);
 
-// Whether a simpler run with the cause `found` still shows the failure `wanted`. The causes must be
-// equal, except that an anomaly may get a sharper name: a non-monotonic read becomes a stale
-// read when its write is acknowledged. Refusing that run would keep operations that only serve the
-// name. With `may_blur`, a missed write of any name may also become a stale read.
+// Whether a shrunk run with the cause `found` still shows the original failure `wanted`. The causes
+// must be equal, except that a linearizability anomaly may become more specific: a non-monotonic
+// read becomes a stale read when its write is acknowledged. With `may_blur`, any anomaly in which
+// an operation misses a write, such as a lost write, may also become a stale read.
 bool shows(const Cause& found, const Cause& wanted, bool may_blur = false);
 
-// Whether the scenario expects a violation, or runs a mutant. Nobody fixes such a failure.
+// Whether the scenario expects a violation, or runs a mutant: an algorithm with a deliberate bug.
 bool is_meant_to_fail(const Scenario& scenario);
 
-// Names a cause with twelve hexadecimal digits. A failure keeps its id from the sweep that finds
-// it, through shrinking, to its repro.json in the corpus, unless its anomaly gets a sharper name.
-// The wording of the violation has no part in it.
+// Returns a hash of the cause as twelve hexadecimal digits. Shrinking and saving a failure keep
+// this id, unless its anomaly changes as shows() allows. The wording of the violation does not
+// affect it.
 std::string failure_id(const Cause& cause);
 
-// Tells bugs apart after shrinking. A missed write has several names, which count as one here. In
-// return the signature holds what the schedule needs beyond a bad network: a restart, a clock fault
-// or an operator's command. Failures with one signature are reported as one.
+// Returns a key under which shrunk failures are reported as one bug. It holds the cause, with stale
+// reads, lost writes and similar anomalies counted as the same. It also says whether the run has a
+// restart, a clock fault or an operator's command.
 std::string shrunk_signature(const Scenario& shrunk, const RunOutcome& outcome);
 
 }  // namespace ballast

@@ -1,6 +1,6 @@
-// Judges the client history when the run has ended: as one linearizable store, or each store by its
-// own promise. A long history of the first kind is also checked in parts, so that the run can
-// forget what is settled.
+// Checks the client history when the run has ended: either all of it for linearizability, or each
+// data store's part for the consistency model that it promises. In the first case, a long history
+// is also checked during the run, so that old operations can be freed.
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -84,7 +84,8 @@ std::deque<ClientOperation> with_repeats(std::deque<ClientOperation> operations,
   return operations;
 }
 
-// The history of one key, as the clients knew it at a time.
+// Returns the history of one key up to `end`. Of the operations that were open then, updates get an
+// unknown outcome and reads are left out.
 std::deque<ClientOperation> prefix_of(const std::deque<ClientOperation>& all, std::uint64_t key,
                                       Time end) {
   std::deque<ClientOperation> known;
@@ -245,9 +246,9 @@ class LinearizableCheck final : public RunCheck {
                                       std::string(result.anomaly)});
   }
 
-  // Records that the history has not tested this store. Other checks usually judge the store's
-  // facts instead. But nothing judges a program that states no decisions: the checks of a balancer
-  // or a monitor say nothing about it.
+  // Records why the client history says nothing about this store's consistency. That makes the run
+  // inconclusive only if no other check covers the store, because its algorithm has no checks of
+  // its own and has reported no decided value.
   void leave_untested(const Store& store, const std::string& why) {
     const NodeGroup& group = *store.groups.front();
     const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
@@ -256,7 +257,7 @@ class LinearizableCheck final : public RunCheck {
     why_left_to_others_ = why;
   }
 
-  // Repeats the run so far. The programs get a log of their own, which is dropped.
+  // Reruns the scenario up to the current time, and discards the log output of external programs.
   RunOutcome repeat(Scenario scenario, RunOptions options) const {
     scenario.until = run_.world.now() - Time{};
     scenario.expect.reset();
@@ -266,7 +267,9 @@ class LinearizableCheck final : public RunCheck {
     return ballast::run(scenario, options);
   }
 
-  // The violation may concern a forgotten write, so a replay collects the whole history of the key.
+  // Old operations were dropped to save memory, but the violation may involve one. So this reruns
+  // the scenario to collect the key's whole history. If that fails the check too, it replaces
+  // `operations` and `result`.
   void recall_key(const Store& store, Operations& operations, LinearizabilityResult& result) const {
     Scenario scenario = run_.scenario;
     scenario.check.linearizable.reset();
@@ -278,7 +281,8 @@ class LinearizableCheck final : public RunCheck {
     operations = std::move(recorder.operations);
   }
 
-  // Judges a violated history again, with an execution for each delivery of an update.
+  // Tests whether duplicate execution explains a violation, and updates `result`. It checks the
+  // history again, and lets each update take effect as often as it was delivered.
   void consider_repeats(const Store& store, const Operations& operations,
                         LinearizabilityResult& result) {
     const auto executions = run_.observer.deliveries().executions(run_.scenario, store);
@@ -325,8 +329,9 @@ class LinearizableCheck final : public RunCheck {
     }
   }
 
-  // A retried write would also explain a true stale read of its value. So the headline changes only
-  // if a run without the second delivery shows no violation that duplicates leave unexplained.
+  // Reports the violation as a duplicate execution of `update`. A real stale read of its value
+  // would look the same, so this first reruns the scenario with the duplicate suppressed. If the
+  // property is still violated there, `result` stays as it is.
   void blame(const RepeatedUpdate& update, const Store& store, LinearizabilityResult& result) {
     const ClientOperation& op = *update.operation;
     const auto &first = update.arrivals[0], &second = update.arrivals[1];
@@ -349,10 +354,11 @@ class LinearizableCheck final : public RunCheck {
   const Linearizable& options_;
   history::Model model_;
   std::vector<Store> stores_;
-  std::size_t next_part_size_;      // poll() checks the history when it has this many operations.
-  std::string why_left_to_others_;  // Says why a store that other checks judge is untested.
+  std::size_t next_part_size_;  // poll() checks the history when it has this many operations.
+  // Says why the history has not tested a store, if other checks cover that store.
+  std::string why_left_to_others_;
   bool has_forgotten_ = false;
-  bool was_tested_ = false;  // tests_the_store() held for a forgotten part.
+  bool was_tested_ = false;  // An answer that has since been freed depended on the stored state.
   std::uint64_t forgotten_successes_ = 0;
   std::uint64_t judged_successes_ = 0;
   std::uint64_t weakly_judged_successes_ = 0;

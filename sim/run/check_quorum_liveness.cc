@@ -46,8 +46,9 @@ class QuorumLivenessCheck final : public RunCheck {
           now, diagnose_stall(run_.world, since, limit_));
   }
 
-  // Each answer under a connected quorum has met a deadline. A few requests are always under way at
-  // the end, but a wait of a tenth of the limit may be the beginning of a violation.
+  // Makes the run inconclusive if nothing succeeded while a quorum was connected, or if clients
+  // have been waiting at the end for over a tenth of the limit. Such a wait might have become a
+  // violation in a longer run.
   void finish() override {
     const Time since =
         std::max({quorum_.since(), run_.observer.history().last_ok(), waiting_since_});

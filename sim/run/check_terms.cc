@@ -1,5 +1,5 @@
-// Checks election_safety and term_monotonic on the members `role` and `term` of the nodes' visible
-// state, so that a node need not state any fact for them.
+// Checks that each term has at most one leader, and that no running node's term decreases. It reads
+// the fields `role` and `term` of the nodes' state, so the nodes need not report their elections.
 #include <algorithm>
 #include <map>
 
@@ -61,9 +61,9 @@ class TermsCheck final : public RunCheck {
     std::optional<Sighting> unflushed_election = {};
   };
 
-  // Whether this check reads the term from the node's state. It skips algorithms that implement
-  // Process::account(). Their state is compared with the facts that they report, and other checks
-  // verify the terms in those facts.
+  // Whether this check should read the term from the node's state. It should not if the state has
+  // no term, or if the algorithm implements Process::account(). Such an algorithm reports its terms
+  // to other checks, which verify them.
   static bool shows_terms(const Process& process, std::string_view field) try {
     return !process.account() && process.standing(field).term;
   } catch (...) {

@@ -34,7 +34,8 @@ class ClientMetrics {
   const AvailabilityTally& availability() const { return availability_; }
   const OutageTracker& outages() const { return outages_; }
   const OutageTracker& write_outages() const { return write_outages_; }
-  // See PartialOutages::worst(). REQUIRES a sampled run.
+  // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
+  // REQUIRES that the constructor got `sampled`.
   std::optional<OutageReport> worst_partial_outage(Time now) {
     SIM_ASSERT(partial_outages_.has_value(), "only a sampled run tracks partial outages");
     return partial_outages_->worst(now, outages_.ongoing(now));

@@ -16,7 +16,8 @@ std::vector<Voters> initial_voters(const Scenario& scenario) {
 
 namespace {
 
-// A node that has lost its state does not count: it needs a quorum of others to recover.
+// Whether the nodes include a quorum of the voters. A node that has lost its state does not count,
+// because it needs a quorum of others to recover.
 bool can_go_on(std::vector<NodeId> nodes, const World& world, const Voters& voters) {
   std::erase_if(nodes, [&](NodeId node) { return !world.process(node).remembers(); });
   return voters.can_go_on(std::move(nodes));
@@ -48,7 +49,8 @@ bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
   });
 }
 
-// Adds the reserves through which nodes of the core reach each other, and then their routers.
+// Adds to the nodes to heal each spare node that lies on a route between two of them. The routes to
+// and from the added nodes count too.
 void add_routers(Core& core, const Network& present) {
   if (!present.has_routes()) return;
   const std::optional<Network> first = present.with_first_routes();
@@ -74,13 +76,14 @@ bool is_survived(NodeId lost, std::vector<NodeId> core,
                      [&](const FaultTolerance* store) { return store->survives(lost, rest); });
 }
 
-// Restores the routes that the run began with, because the timeouts may not suit a detour.
+// Heals the links between these nodes, and each hop of their original routes. A detour would not
+// do, because it may be too slow for the timeouts.
 void heal_routes(const std::vector<NodeId>& core, World& world) {
   world.heal_all({core, core});
   if (!world.network().has_routes()) return;
   const std::optional<Network> first = world.network().with_first_routes();
   const Network& network = first ? *first : world.network();
-  // A router that cannot start stays outside the core.
+  // A route may lead through nodes that are not in `core`, so its hops are healed one by one.
   std::set<std::pair<NodeId, NodeId>> hops;
   for (const NodeId from : core) {
     for (const NodeId to : core)
@@ -90,7 +93,8 @@ void heal_routes(const std::vector<NodeId>& core, World& world) {
   world.converge();
 }
 
-// A node whose loss the store survives still counts as present when quorums are tested.
+// Returns the nodes that count towards a quorum: the healed ones, and those that are left broken
+// because their system promises to work without them.
 std::vector<NodeId> with_nodes_left_dead(const Core& core) {
   std::vector<NodeId> all = core.nodes;
   all.insert(all.end(), core.left_dead.begin(), core.left_dead.end());

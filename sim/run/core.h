@@ -20,8 +20,9 @@ struct Core {
   std::vector<NodeId> nodes;
   // For each group, the other nodes that could start. They join the core if it loses its quorum.
   std::vector<std::vector<NodeId>> reserves;
-  // A store without quorums, such as a primary with backups, counts as needing all its nodes. These
-  // nodes stay outside the core all the same, because the store promises to survive their loss.
+  // These nodes are not healed, because their system promises to survive their loss, as a primary
+  // survives that of a backup. They still count as present in tests for a quorum, because a system
+  // without quorums would otherwise seem to need all its nodes.
   std::vector<NodeId> left_dead;
   // If no healing can give a group a quorum, this says why, and the other members mean nothing.
   std::string why_none;
@@ -30,32 +31,33 @@ struct Core {
 // Returns the initial voters of each group.
 std::vector<Voters> initial_voters(const Scenario& scenario);
 
-// Picks a random quorum of each group from the nodes that can start. A group behind a balancer
-// is taken whole, unless its nodes are independent or a failure detector finds the broken ones.
+// Chooses the nodes to heal: all clients, and a random quorum of each group from the nodes that can
+// start. A group is taken whole if a balancer in front of it cannot tell which nodes are broken.
 Core choose_core(const Scenario& scenario, const World& world, const std::vector<Voters>& voters);
 
-// Takes nodes out of the core whose loss a store promises to survive. In half of the runs these are
-// as many as possible, beginning with those that are down.
+// Moves nodes from those to heal into `core.left_dead`, to force a failover. Each of `stores` says
+// which losses one replicated system promises to survive. Half of the runs move as many nodes as
+// possible, and the others at most one. Nodes that are down go first.
 void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const World& world,
                                 const std::vector<FaultTolerance*>& stores);
 
-// Returns to the core the nodes whose loss no store survives any longer, as when the in-sync set
-// has shrunk since. Returns whether there were any.
+// Moves the nodes of `core.left_dead` back among those to heal if their system can no longer do
+// without them, as when its in-sync set has shrunk. Returns whether it moved any.
 bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores);
 
 // Adds spare nodes to the core, the set of nodes to heal, until it has a quorum of each group's
 // current voters. Also adds the nodes that route between its members. Returns whether it grew.
 bool restore_quorums(Core& core, const World& world, const std::vector<Voters>& voters);
 
-// Whether the core holds a quorum of the current voters of every group.
+// Whether the healed nodes and `core.left_dead` include a quorum of each group's current voters.
 bool has_quorums(const Core& core, const World& world, const std::vector<Voters>& voters);
 
-// Returns all nodes that can start.
+// Returns the nodes to heal and the spare ones in ascending order, without `core.left_dead`.
 std::vector<NodeId> with_reserves(const Core& core);
 
-// Restarts, resumes and reconnects the core, and lifts every condition within it. Servers outside
-// the core are reconnected to the clients if `may_disrupt`, else cut off from the core. Nodes 1 to
-// `servers` are servers.
+// Restarts, resumes and reconnects the nodes in `core`, and ends all other faults on and between
+// them. The other servers are reconnected to the clients if `may_disrupt`, and otherwise cut off
+// from `core`. Nodes 1 to `servers` are servers.
 void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disrupt, World& world);
 // Heals the links between all servers and all clients.
 void connect_clients(std::uint32_t servers, World& world);

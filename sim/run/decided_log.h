@@ -14,8 +14,8 @@
 
 namespace ballast {
 
-// Facts carry only digests of decided values. A request is found in the log if the algorithm states
-// the digest of that request.
+// Nodes report only a hash of each decided value. So a client request is found in this log only if
+// that hash is the request's own.
 class DecidedLog {
  public:
   void decide(const Decided& decided) {
@@ -39,7 +39,8 @@ class DecidedLog {
   // forgotten slots.
   std::span<const std::uint64_t> values() const { return values_; }
 
-  // Sets ClientOperation::slot. A request that was decided twice took effect the first time.
+  // Sets each operation's `slot` to its position in the log. A request that was decided twice gets
+  // the first position, where it took effect.
   void assign_slots(std::deque<ClientOperation>& operations) const;
   // Forgets all but the latest slots, which may not be decided yet. Call assign_slots() first.
   void forget();

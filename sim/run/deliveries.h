@@ -36,7 +36,8 @@ class RequestDeliveries {
   // The arrivals at which the store may have executed a request. An arrival does not count if the
   // store has refused or redirected it, or if one of the store's nodes has only passed it on.
   ByRequest executions(const Scenario& scenario, const Store& store) const;
-  // Says who has repeated a request, and names the setting.
+  // Returns a sentence that says who duplicated the request (the network, a balancer, a fault or
+  // the client), and which setting of the scenario allowed it.
   std::string why_repeated(const Scenario& scenario, RequestId request) const;
 
  private:

@@ -10,11 +10,11 @@
 namespace ballast {
 namespace {
 
-// A transfer of a snapshot or a shard may take many round trips without any fact, so a debt gets
-// this many times the usual limit of `liveness` to fall.
+// A transfer of a snapshot or a shard may take many round trips without visible progress. So
+// background work may stand still for this many times the default time limit of `liveness`.
 constexpr std::int64_t duty_limit_factor = 10;
-// A node may be unable to act on Debt::command at first. So the command is sent this many times,
-// spread evenly over the usual limit.
+// Some background work needs an operator's command, which a node may be unable to act on at first.
+// So the command is sent up to this many times, spread evenly over that default limit.
 constexpr int duty_command_attempts = 10;
 
 class DutyWait {
@@ -85,8 +85,8 @@ class DutyWait {
   }
   void guarded(const auto& call) { run_.observer.checks().guarded(here(), call); }
 
-  // Describes a permanent setting under which even correct nodes may never finish their duties.
-  // Returns null if the scenario has none.
+  // Returns why even correct nodes may never finish background work, such as catching up a
+  // follower, under the scenario's permanent settings. Returns null if there is no such reason.
   const char* excuse() const {
     const NetworkSpec& network = run_.scenario.network;
     const auto loses = [](const LinkSpec& link) { return link.loss && !link.loss->is_zero(); };
@@ -115,8 +115,8 @@ class DutyWait {
     std::erase_if(open_, [](const OpenDuty& each) { return each.duty == nullptr; });
   }
 
-  // Executes events for at most `time`. Returns true if all of it has passed and debts are left,
-  // and false if the duties are done or the run cannot go on.
+  // Executes events for at most `time`. Returns true if the nodes still have background work left
+  // after that, and false if they have finished it or the run cannot go on.
   bool wait(Duration time) {
     const Time end = saturating_add(run_.world.now(), time);
     while (!open_.empty() && run_.observer.violations().empty()) {

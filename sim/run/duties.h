@@ -1,5 +1,6 @@
-// The last part of the check `liveness`: the healed core must do its duties, such as bringing a
-// follower up to date. The checks of the duties are in sim/check and beside the algorithms.
+// The last part of the check `liveness`: the healed nodes must finish their background work, such
+// as bringing a follower up to date. Each kind of work has a check of the class Duty, in sim/check
+// or beside its algorithm.
 #pragma once
 
 #include "sim/run/core.h"
@@ -7,8 +8,8 @@
 
 namespace ballast {
 
-// Runs until no duty has a debt, which usually takes few events or none. Raises a violation for a
-// debt that stops falling.
+// Simulates until the nodes of `core` have finished that work, which usually takes few events or
+// none. Raises a violation if the amount of outstanding work stops falling.
 void await_duties(const RunContext& run, RunExtension& extension, Core core,
                   const std::vector<FaultTolerance*>& stores);
 

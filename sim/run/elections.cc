@@ -70,7 +70,8 @@ std::string to_text(std::size_t number) {
   return number < words.size() ? std::string(words[number]) : with_commas(number);
 }
 
-// Nodes whose timers always go off together vote for themselves, and leave no quorum of votes.
+// Returns a text such as "all five election timeouts are 300 ms" if so many nodes always time out
+// together, and vote for themselves, that none can win. Otherwise returns an empty string.
 std::string equal_timeouts(const Timeouts& all) {
   const std::size_t nodes = all.ranges.size();
   const Duration soonest =

@@ -7,7 +7,7 @@
 
 namespace ballast {
 
-// A finding for each of the first few groups that have had a leader.
+// Returns a sentence on who was elected when, for each of the first few groups that had a leader.
 std::vector<Sentence> election_findings(const LeaderTimeline& leaders);
 
 // Returns a reason why every election may split the vote, or an empty string: "all five election

@@ -10,7 +10,8 @@
 namespace ballast {
 namespace {
 
-// Each of these functions returns its reason for the user, or nothing if it does not apply.
+// Each rule below returns a reason why unanswered requests may not be the nodes' fault, or an empty
+// string if that reason does not apply.
 
 std::string nothing_asked(const MissedDeadline& missed) {
   if (missed.was_asked) return {};
@@ -44,9 +45,9 @@ std::string server_disabled(const MissedDeadline& missed) {
              : "the operator has disabled a server, and the healing does not enable it";
 }
 
-// The check rules out overload by slowing the clients down, but a recording keeps its pace. A store
-// shows by its facts that it is working off a backlog. A server of plain jobs does not, so there
-// overload is always possible.
+// Returns a reason if replayed traffic may be overloading the servers, because the liveness check
+// cannot slow a recording down. That is assumed if the nodes were working off a backlog, and always
+// for `work` requests, whose servers report no such progress.
 std::string recording_overloads(const MissedDeadline& missed) {
   const Workload& workload = *missed.run.scenario.workload;
   if (!std::holds_alternative<Replay>(workload.arrivals) ||
@@ -64,7 +65,7 @@ std::string resource_overloaded(const MissedDeadline& missed) {
                                 ", while " + resource;
 }
 
-// A transfer counts as under way if it has advanced in the last quarter of the wait.
+// Returns a reason if a snapshot download has advanced in the last quarter of the clients' wait.
 std::string still_downloading(const MissedDeadline& missed) {
   if (!missed.run.observer.has_downloaded_since(missed.run.world.now() -
                                                 missed.time_without_answer / 4))
@@ -107,7 +108,8 @@ std::string no_path(const MissedDeadline& missed) {
   return {};
 }
 
-// A restart frees the connections of a proxy. If the stall outlasts that, it has another cause.
+// Returns a reason if lost requests may be holding all connections of a proxy. To test that, it
+// restarts the proxies in a fault-free copy of the simulation, and sees whether answers resume.
 std::string proxy_connections_held(const MissedDeadline& missed) {
   const Counters& counters = missed.run.world.counters();
   std::vector<NodeId> proxies;
@@ -128,8 +130,10 @@ std::string proxy_connections_held(const MissedDeadline& missed) {
          ", because it waits for their answers; set its per_try_timeout to 10s or less";
 }
 
-// Continues a copy of the world with another seed. The longer that takes, the fewer slow algorithms
-// are mistaken for stuck ones. But an event of a program costs as much as dozens of built-in ones.
+// Continues a copy of the simulation with another seed, and returns the time until a client gets an
+// answer, if one does. A longer search mistakes fewer slow algorithms for stuck ones. External
+// programs get a shorter one, because each of their events costs as much as dozens of built-in
+// ones.
 std::optional<Duration> answer_by_chance(const MissedDeadline& missed) {
   // These lengths are multiples of the events of the run so far.
   constexpr std::uint64_t long_search = 50;
@@ -141,8 +145,9 @@ std::optional<Duration> answer_by_chance(const MissedDeadline& missed) {
   return answer_with_another_seed(missed.run.world, length, missed.awaited);
 }
 
-// Random timeouts can split the vote many times in a row. That excuses only nodes that have held
-// elections: a leader that repeats one message forever is stuck, even if it is deposed some day.
+// Returns a reason if the stall may be a streak of split votes: the nodes kept holding elections,
+// and another seed brings an answer. The seed alone is not enough, because a leader that repeats
+// one message forever is stuck, even if it is deposed some day.
 std::string unlucky_timeouts(const MissedDeadline& missed) {
   const std::optional<Duration> later =
       missed.nodes_held_elections ? answer_by_chance(missed) : std::nullopt;
@@ -186,7 +191,8 @@ struct ExcuseRule {
   bool needs_no_core = false;
 };
 
-// The last three rules run copies of the world, so they are tried only if no cheaper one applies.
+// These are the reasons not to report a stall as a violation, in the order in which they are tried.
+// The last three are expensive, because they simulate a copy of the run.
 constexpr ExcuseRule excuse_rules[] = {
     // The clients must have asked.
     {nothing_asked, Excuse::Scope::run_unless_optional},
@@ -197,7 +203,7 @@ constexpr ExcuseRule excuse_rules[] = {
     {voters_lost, Excuse::Scope::run},
     {quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
     {no_path, Excuse::Scope::run},
-    // The world must give the nodes what they rely on.
+    // The nodes must not be overloaded, fetching a snapshot, or out of connections.
     {recording_overloads, Excuse::Scope::run_unless_optional},
     {still_downloading, Excuse::Scope::sweep},
     {resource_overloaded, Excuse::Scope::sweep},

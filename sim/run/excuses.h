@@ -18,7 +18,7 @@ struct MissedDeadline {
   // Whether every node that a quorum could need is running and connected.
   bool is_all_healed = false;
 
-  // Only `liveness` with a healed core sets the remaining members.
+  // The remaining members are set only if the check has healed a chosen quorum, which is `core`.
   const Core* core = nullptr;
   UsageMark usage_at_healing = {};
   Duration time_without_answer = {};
@@ -32,7 +32,7 @@ struct MissedDeadline {
   bool is_client_retrying = false;
   bool nodes_worked_on_backlog = false;
   bool nodes_held_elections = false;
-  // The programs have grown so slow that experiments on copies of the world must be short.
+  // External programs have grown so slow to simulate that any further simulation must be short.
   bool are_programs_too_slow = false;
 };
 
@@ -47,12 +47,13 @@ struct Excuse {
   std::string why;
 };
 
-// Returns the first excuse that applies.
+// Returns the first reason why the missed deadline may not be the nodes' fault. If there is none,
+// the caller reports a violation.
 std::optional<Excuse> find_excuse(const MissedDeadline& missed);
 
 // Whether an admin command may have changed the set of voters, although no node has reported a
-// change to the checks. It is false if the algorithm has a FaultTolerance check, which knows
-// better.
+// change to the checks. It is false if the algorithm has a FaultTolerance, which tracks by itself
+// which nodes are needed.
 bool has_unknown_voters(const RunContext& run);
 
 }  // namespace ballast

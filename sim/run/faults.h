@@ -29,8 +29,8 @@ std::string fault_words(Fault fault, std::uint32_t servers);
 // The occurrences that notify_checks() needs for these checks.
 OccurrenceMask wanted_by(const Checks& checks);
 
-// Tells the checks about an occurrence. Ignores facts, which go to Checks::hear(). `group` is
-// the group of the occurrence's node.
+// Tells the checks about a message, a fault or a change of a clock. What nodes report themselves
+// goes to Checks::hear() instead. `group` is the group of the occurrence's node.
 void notify_checks(Checks& checks, std::size_t group, const Occurrence& seen, const World& world);
 
 }  // namespace ballast

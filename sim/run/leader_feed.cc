@@ -53,13 +53,13 @@ void LeaderFeed::look_at_role(NodeId node, const World& world) {
   Standing shown;
   try {
     shown = world.process(node).standing(*term_fields_[group]);
-    // The state of a C++ class always has the same members, so one without a role will never show
-    // one. A class with an account states its elections as facts. Neither needs watching.
+    // A built-in algorithm's state has fixed fields, so if it has no role now, it never will. An
+    // algorithm that implements account() reports its elections itself. Neither needs polling.
     if (scenario_.groups[group].abilities.has(Ability::declared_types) &&
         (!shown.leads || world.process(node).account()))
       return stop_watching(group);
   } catch (...) {
-    return;  // The checks report a state or an account that throws.
+    return;  // The checks make the same calls, and report the exception.
   }
   is_reachability_stale_ |= timeline_.see(node, shown, world.now(), world.last_event());
 }

@@ -1,5 +1,5 @@
-// Tells the timeline of leaders what no fact says: the roles that nodes show in their state, and
-// whether a leader is frozen or isolated.
+// Tells the timeline of leaders what nodes do not report themselves: the role that their state
+// shows, and whether a leader is paused or isolated.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ class LeaderFeed {
     return {scenario_, group_of_, voters_, other};
   }
 
-  // Call this when the timeline has heard the node's fact Elected.
+  // Call this when the node has reported its election, after the timeline has recorded that.
   void elected(NodeId node, const World& world);
   void booted(NodeId node);
   // Call this when a fault has begun or ended, or the voters have changed.

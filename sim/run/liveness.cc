@@ -13,7 +13,8 @@ std::unique_ptr<RunCheck> make_liveness(const RunContext& run) {
   return nullptr;
 }
 
-// The size of an allowance of WaitCost. The fixed parts let even a very short run afford a wait.
+// These set the unit in which the cost of waiting for recovery is measured: a multiple of the
+// events or bytes of the run before the wait. The fixed parts let a very short run wait too.
 constexpr std::uint64_t allowed_events_per_event = 20;
 constexpr std::uint64_t extra_allowed_events = 200'000;
 constexpr std::uint64_t allowed_bytes_per_byte = 10;

@@ -20,7 +20,8 @@ class WaitCost {
 
   explicit WaitCost(const World& world)
       : world_(world), events_before_(world.counters().events), bytes_before_(bytes_exchanged()) {}
-  // Both return the whole allowances that were spent since construction.
+  // These return the cost since construction, in allowances and rounded down. One allowance is
+  // about twenty times the earlier events, or ten times the earlier bytes of external programs.
   std::uint64_t in_events() const;
   std::uint64_t in_bytes() const;
 

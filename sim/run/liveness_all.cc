@@ -38,8 +38,9 @@ std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time 
   return answers.count();
 }
 
-// No fault is left to repair, so each experiment replays the run without one kind of fault. A
-// replay that still fails diagnoses its own, smaller set of faults in the same way.
+// Returns the kinds of faults that kept the system from recovering, although they have ended. It
+// reruns the scenario without each kind in turn. A rerun that still fails diagnoses its own,
+// smaller set of faults in the same way.
 StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
   Scenario replay = context.scenario;
   replay.check = {};
@@ -55,7 +56,7 @@ StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
       if (each.fault.action.index() == kind) {
         omitted = true;
       } else {
-        // Event numbers shift with every omission.
+        // Omitting a fault renumbers the events, so the other faults must fire by time alone.
         replay.faults.emplace_back(each.fault).after_event.reset();
       }
     }

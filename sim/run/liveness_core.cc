@@ -119,10 +119,11 @@ class CoreLiveness final : public RunCheck {
     if (wait == Wait::timed_out) judge_miss(deadline);
     if (wait != Wait::stopped && answers_ > 0) run_.outcome.recovery = first_answer_ - healed_;
     if (wait != Wait::answered) return;
-    // A store that has come to need a dead node cannot restore its copies without it.
+    // A node that was left broken may have become indispensable. It is healed now, because the
+    // system cannot re-replicate its data without it.
     if (readmit_needed_nodes(core_, stores_)) heal_core();
-    // A leader outside the core owes nothing to a follower that it cannot reach. So every node that
-    // can start joins the core, and the others are cut off.
+    // Next, the followers must catch up, but an unhealed leader may be unable to reach them. So
+    // every node that can start is healed, and the others are cut off.
     if (may_outsiders_disrupt_) {
       core_.nodes = with_reserves(core_);
       heal(core_.nodes, server_count_, /*may_disrupt=*/false, run_.world);
@@ -140,19 +141,21 @@ class CoreLiveness final : public RunCheck {
  private:
   enum class Wait : std::uint8_t { answered, timed_out, stopped };
 
-  // The clients' request rate is divided by these factors, so that the core can clear its backlog.
-  // The first applies from the healing on, and the second once a whole limit has passed in vain.
+  // The clients' request rate is divided by these factors, so that the healed nodes can clear their
+  // backlog. The first applies from the healing on, and the second after `limit_` without an
+  // answer.
   static constexpr std::uint64_t first_slowdown = 8;
   static constexpr std::uint64_t second_slowdown = 64;
-  // Two questions are too slow to ask after every event: whether the wait has used up its share of
-  // the simulation budget, and whether a node that was left down is needed now.
+  // While it waits for answers, the check tests only once in this many events whether the wait has
+  // become too expensive to simulate, and whether a node that it left broken must be healed.
   static constexpr std::uint64_t events_between_reviews = 64;
   // The nodes count as holding elections if one began at least every so many inactivity timeouts.
   static constexpr std::uint64_t max_timeouts_between_elections = 10;
 
-  // Whether to go on waiting for a class of requests that occurred before the healing, but not
-  // since. A class that came once in n requests comes again within 4n in 98 % of all cases. A sweep
-  // waits only for a few requests, because its other seeds will meet the class.
+  // Whether to go on waiting for a class of requests, such as writes to one shard, that clients
+  // sent before the healing but not since. A class that came once in n requests comes again within
+  // 4n in 98 % of all cases. The wait is short if the workload is finite, and under random faults,
+  // where other seeds will meet the class.
   bool awaits_rare_class(const ProgressDeadline& deadline) const {
     constexpr std::uint64_t few_requests = 48;
     constexpr std::uint64_t requests_per_earlier_request = 4;
@@ -164,7 +167,8 @@ class CoreLiveness final : public RunCheck {
 
   void heal_core() {
     heal(core_.nodes, server_count_, may_outsiders_disrupt_, run_.world);
-    // Maelstrom's services live on a client, and nodes call them without a timeout.
+    // Maelstrom's services, such as its key-value store, run on a client node. Servers call them
+    // without a timeout, so even the unhealed servers must reach the clients.
     if (run_.scenario.has_pinned_clients()) connect_clients(server_count_, run_.world);
     reduce_load();
   }
@@ -175,9 +179,9 @@ class CoreLiveness final : public RunCheck {
     }
   }
 
-  // Whether even the reduced load may be too much, without any fact that shows a backlog. The
-  // remaining nodes of a store also get the requests of those that were left dead, and slow links
-  // can tie up all connections of a proxy.
+  // Whether even the reduced load may be too much, although no node reports a backlog. If some
+  // nodes were left broken, the others get their requests too. If there is a proxy, slow links can
+  // tie up all its connections.
   bool may_be_overloaded() const {
     return !core_.left_dead.empty() ||
            std::ranges::any_of(run_.scenario.groups, &NodeGroup::forwards);
@@ -188,7 +192,8 @@ class CoreLiveness final : public RunCheck {
     return run_.observer.decisions() + run_.observer.stated(work_facts_);
   }
 
-  // Counts the answers that bring the wait nearer to its end.
+  // Measures progress since the healing: the successes, up to the required number, plus the classes
+  // of requests (by operation and shard) that have had one.
   std::uint64_t useful_answers() const {
     return std::min<std::uint64_t>(answers_, spec_.operations) + classes_.recovered();
   }
@@ -203,9 +208,9 @@ class CoreLiveness final : public RunCheck {
            requests_ - requests_at_last_answer_ >= min_failures_despite_loss;
   }
 
-  // Background work normally extends the deadline. A livelocked cluster works forever, so once the
-  // wait is expensive to simulate, only an answer to a client counts as progress. This is how long
-  // that answer may take, after the wait has cost so many allowances.
+  // Returns how long clients may go without an answer once the wait has become expensive to
+  // simulate. Background work then no longer counts as progress, because a livelocked cluster works
+  // forever. `allowances` is the cost so far; the check gives up at WaitCost::max_allowances.
   Duration max_time_without_answer(std::uint64_t allowances) const {
     // A stuck program exchanges more bytes with each step, and might never reach the usual limit.
     const Duration for_slow_programs = limit_ / 10;
@@ -251,8 +256,8 @@ class CoreLiveness final : public RunCheck {
         if (const std::optional<Wait> end = end_if_too_expensive(cost, deadline)) return *end;
       }
       follow_membership(deadline);
-      // A slow leader outside the core may be overloaded, so that all its answers come too late.
-      // Under a lower load it either keeps up or is really stuck.
+      // A leader that was not healed may be slow and overloaded, so that all its answers come too
+      // late. Under a lower load it either keeps up or is really stuck.
       if (slowdown_ == first_slowdown && !has_answered_each_class() &&
           run_.world.now() - deadline.last_answer() >= limit_)
         reduce_load_further(deadline);
@@ -261,8 +266,8 @@ class CoreLiveness final : public RunCheck {
     return Wait::answered;
   }
 
-  // Nothing more happens before the deadline. Postpones it if the nodes have not had a fair chance
-  // yet, and returns whether the wait goes on.
+  // Handles an expired deadline, and returns whether to go on waiting. The nodes get more time if
+  // another node must be healed, if the load may be too high, or if too few requests were sent.
   bool postpone(ProgressDeadline& deadline) {
     if (has_answered_each_class()) return deadline.extend();  // Only a rare class is missing.
     if (heal_needed_nodes(deadline)) return true;
@@ -273,8 +278,8 @@ class CoreLiveness final : public RunCheck {
     return !was_asked_enough(deadline.deadline()) && deadline.extend();
   }
 
-  // A change that was under way at the healing may have made a dead node indispensable, as when an
-  // in-sync set shrinks. Returns whether there was such a node.
+  // Heals the nodes that were left broken but have become indispensable, as when an in-sync set
+  // shrinks. Returns whether there were any, and if so renews the deadline.
   bool heal_needed_nodes(ProgressDeadline& deadline) {
     if (!readmit_needed_nodes(core_, stores_)) return false;
     heal_core();
@@ -282,7 +287,7 @@ class CoreLiveness final : public RunCheck {
     return true;
   }
 
-  // A membership change may have left the core without a quorum.
+  // If a membership change has left the healed nodes without a quorum, this heals more of them.
   void follow_membership(ProgressDeadline& deadline) {
     if (changes_seen_ == run_.observer.changes()) return;
     changes_seen_ = run_.observer.changes();

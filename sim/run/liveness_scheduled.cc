@@ -38,7 +38,8 @@ class ProgressRecorder final : public Recorder {
   FirstOperations first_;
 };
 
-// Runs the scenario without checks, and judges its progress from `healed` on.
+// Reruns the scenario, and returns true if no operation begun from `healed` on succeeds within the
+// liveness limit. The limit counts from the first of them, and must expire within the run.
 bool misses_deadline(const Scenario& scenario, Time healed) {
   ProgressRecorder recorder(healed);
   const Time ended =
@@ -47,13 +48,14 @@ bool misses_deadline(const Scenario& scenario, Time healed) {
   return deadline < recorder.first().answer && deadline <= ended;
 }
 
-// No fault is left to repair, so the experiments replay the run. Each omits one more kind of fault,
-// and the omission stands if the deadline is still missed.
+// Returns the kinds of faults that caused the missed deadline, although they have ended. It reruns
+// the scenario without each kind in turn, and leaves a kind out for good if the deadline is still
+// missed.
 StallCause diagnose_after_faults(const RunContext& context, Time healed) {
   Scenario needed = context.scenario;
   needed.faults.clear();
   for (const FiredFault& each : context.injector.fired()) {
-    // Event numbers shift with every omission.
+    // Omitting a fault renumbers the events, so the other faults must fire by time alone.
     if (each.fired) needed.faults.emplace_back(each.fault).after_event.reset();
   }
   StallCause diagnosis;

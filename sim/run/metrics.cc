@@ -50,7 +50,8 @@ void measure_requests(const RunContext& run, const Aftermath& aftermath, MetricV
     values.set(service_metric("availability"), *share, scale_of(MetricUnit::share));
 }
 
-// See RunMetrics::spared_leader_among.
+// Returns the size of a group whose leader the faults have missed by chance, while they hit other
+// members. Returns 0 if there is none, if there was a failover, or if a fault aims by leadership.
 std::uint32_t spared_leader_among(const RunContext& run, const Service& service) {
   if (!service.failovers().empty() || run.injector.asks_for_leader()) return 0;
   for (const NodeId leader : run.observer.leaders().in_office()) {
@@ -93,7 +94,7 @@ bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
   return metric == "failover_time" && outcome.ends_in_failover;
 }
 
-// Decides a limit on failover_time for a run without a failover. A leader that hangs and is never
+// Whether a run without a failover meets a limit on failover_time. A leader that hangs and is never
 // replaced has no failover either. So the limit is missed if requests failed until the end, or for
 // longer than the limit after the first success.
 bool has_kept_working_leader(const RunOutcome& outcome, const Requirement& limit) {

@@ -10,15 +10,16 @@ namespace ballast {
 // before a check heals the faults. Also observes the outages of a recorded run, and notes idle
 // faults. `was_stopped` says that a violation or a budget has ended the run.
 MetricValues measure_service(const RunContext& run, bool was_stopped);
-// Sets RunOutcome::metrics from the meters and from measure_service().
+// Sets RunOutcome::metrics: the algorithms' own metrics, `service_values`, and the lost writes.
 void report_metrics(const RunContext& run, const MetricValues& service_values);
 
 RunMetrics metrics_of(const RunOutcome& outcome);
-// The metrics to which the bounds of `expect` apply. The end of the run shortens none of them.
+// Returns the metrics that the scenario's `expect` is tested on. Unlike in metrics_of(), an outage
+// or failover that was under way at the end of the run includes its part after the end.
 RunMetrics final_metrics_of(const RunOutcome& outcome);
-// Judges the final metrics. A run without a value misses the requirement, with one exception: a run
-// that has kept its leader meets any limit on failover_time. A failover or an outage that does not
-// end meets no upper bound.
+// Whether the run meets a bound on a metric. It does not if the metric has no value, with one
+// exception: a run that has kept a working leader meets any upper bound on failover_time. A
+// failover or an outage that does not end meets no upper bound.
 bool meets(const RunOutcome& outcome, const Requirement& required);
 
 // Fills in RunOutcome::missed, or adds a note on why the bounds of `expect` do not apply.

@@ -18,7 +18,8 @@ constexpr std::size_t max_tested_faults = 12;
 // A fault may have saved work, so a rerun without it may need more events than the run did.
 constexpr std::uint64_t max_rerun_events = 4 * max_repeated_events;
 
-// One pair has the run's own seed. The other two keep luck from being taken for an effect.
+// A fault is tested by comparing this many pairs of runs, with it and without it. One pair has the
+// original seed. The others have new seeds, so that luck is not taken for an effect.
 constexpr std::uint64_t pairs_of_reruns = 3;
 
 // Measures the longest outage that a rerun has within the period of a reported one.
@@ -52,8 +53,8 @@ class OutageProbe final : public Recorder {
   Duration longest_;
 };
 
-// The random choices of a fault depend on the other faults of its instant. So a fault is not
-// removed from the schedule, but made to wait for one that does not exist.
+// Keeps the fault from firing, by making it wait for a fault that does not exist. Removing it from
+// the schedule would change the random choices of other faults with the same time.
 void disarm(Fault& fault) {
   fault.when.reset();
   fault.every.reset();
@@ -82,7 +83,7 @@ class CauseSearch {
     for (const auto& [index, firings] : firings_) test_fault(index, firings);
     report_.is_finding |= !report_.causes.empty();
     // If either of two faults suffices, removing one changes nothing, and neither counts as a
-    // cause. The outage is still a finding if it goes away without all faults.
+    // cause. The outage is still reported if it goes away when all faults are removed.
     if (!report_.is_finding && suspects() > 1) report_.is_finding = goes_away_without_faults();
   }
 
@@ -113,7 +114,8 @@ class CauseSearch {
     return remainder_without_fault(experiment).has_value();
   }
 
-  // Returns what is left of the outage with the run's own seed, if it goes away in every pair.
+  // Returns how long the outage lasts without the fault, under the original seed. Returns nothing
+  // unless removing the fault more than halves the outage under every seed that is tried.
   std::optional<Duration> remainder_without_fault(const FaultExperiment& experiment) const {
     std::optional<Duration> remainder;
     for (std::uint64_t pair = 0; pair < pairs_of_reruns; ++pair) {
@@ -127,7 +129,8 @@ class CauseSearch {
     return remainder;
   }
 
-  // Returns nothing if the rerun ends too early to tell.
+  // Reruns the scenario with or without the fault, and returns its longest downtime within the
+  // period of the original outage. Returns nothing if the rerun ends too early to tell.
   std::optional<Duration> measure(const FaultExperiment& experiment, std::uint64_t pair,
                                   bool has_fault) const {
     OutageProbe probe(scenario_, report_);

@@ -1,4 +1,4 @@
-// Finds the causes of outages by experiment.
+// Finds the causes of outages by rerunning the scenario without each of its faults.
 //
 // A fault of the scenario is a cause if the outage goes away without it: in the same period, less
 // than half as much of an outage is left. That must hold for the run's own seed and for two others;
@@ -10,9 +10,10 @@
 
 namespace ballast {
 
-// Sets `causes` and `is_finding` of RunOutcome::outages. Does nothing after random faults or a
-// violation. A run with programs, over a million events or over a dozen faults is too expensive to
-// repeat; its longest outage is then a finding without a cause, if a fault has preceded it.
+// Sets the `causes` of each of RunOutcome::outages, and marks those that faults have caused for the
+// report. Does nothing after random faults or a violation. A run with external programs, over a
+// million events or over a dozen faults is too expensive to repeat. An outage of the whole service
+// is then marked without a cause, if something like a lost quorum was observed during it.
 void find_causes(const Scenario& scenario, RunOutcome& outcome, const volatile int* interrupted);
 
 }  // namespace ballast

@@ -5,10 +5,12 @@
 
 namespace ballast {
 
-// Sets RunOutcome::impact, and puts into RunOutcome::outages those that may be findings: the
-// longest, the final and the worst partial one. Call this at the end of the duration.
+// Sets RunOutcome::impact, and puts into RunOutcome::outages those that may be worth reporting: the
+// longest, the longest after the first success, the final, and the worst that hit only some
+// requests. Call this at the end of the duration.
 void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics);
-// Keeps the outages that are findings, and puts a sentence on each before the other findings.
+// Drops the outages that are not worth reporting, and describes each of the others in a sentence at
+// the front of RunOutcome::findings.
 void report_outages(const Scenario& scenario, RunOutcome& outcome);
 
 // Adds a finding if clients crashed with open requests, and if all failed requests were those of a

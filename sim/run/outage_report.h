@@ -27,14 +27,15 @@ struct OutageCause {
 struct OutageReport {
   RequestSet requests;
   Outage outage;
-  // For a partial outage: the other requests that succeeded during it, and the further shards or
-  // clients that had an outage at the same time.
+  // If the outage hit only some requests, these count the other requests that succeeded during it,
+  // and the other shards, clients or kinds of operations that had an outage at the same time.
   std::uint64_t other_successes = 0;
   std::uint64_t further_sets = 0;
   // Whether a request failed in the outage, or is still waiting for longer than any success took.
   bool has_failures = false;
-  // Every run has outages. One is a finding if it has failures, if a leader was lost during it, or
-  // if reruns show that faults bring it about.
+  // Whether the outage is reported to the user, since even a normal wait for an answer counts as
+  // one. It is if requests failed, if a leader was missing, or if reruns show that faults caused
+  // it.
   bool is_finding = false;
   // Says what else happened during the outage, such as "no leader from 3.000 s to 3.200 s". An
   // observation does not claim to be the cause.

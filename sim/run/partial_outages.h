@@ -32,7 +32,7 @@ class PartialOutages {
   // `service_outage` is the outage of the whole service that this line ends, or null.
   void record(const HistoryLine& line, const Outage* service_outage);
 
-  // The partial outage that concerns the most requests; one with failures comes first.
+  // Returns the partial outage that hit the most requests, and prefers one in which some failed.
   // `service_outage` is the ongoing outage of the whole service. Call this once, at the end.
   std::optional<OutageReport> worst(Time now, const std::optional<Outage>& service_outage);
 

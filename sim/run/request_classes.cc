@@ -5,7 +5,8 @@ namespace {
 
 // A request that is sent this often before it times out hardly ever fails through lost messages.
 constexpr std::int64_t attempts_that_mask_loss = 8;
-// Even without loss a few requests can fail, for example at a node outside the core.
+// A class of requests counts as stuck after this many failures. Fewer can happen by chance even
+// without message loss, for example at a node that was not healed.
 constexpr std::uint64_t min_failures_without_loss = 5;
 
 }  // namespace

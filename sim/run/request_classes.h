@@ -30,17 +30,18 @@ class RequestClasses {
   // Takes every line of the history. `healed` is Time::max() until the healing.
   void note(const HistoryLine& line, Time healed);
 
-  // The classes that have had an answer since the healing, and whether those are all of the run.
+  // These return how many classes have had a success since the healing, and whether every class
+  // that occurred in the run has.
   std::size_t recovered() const { return recovered_; }
   bool have_all_recovered() const { return recovered_ == all_.size(); }
-  // The classes that were asked for since the healing, and have had no answer.
+  // Counts the classes that clients have sent since the healing, so far without a success.
   std::size_t unanswered() const { return asked_ - recovered_; }
   // Returns a class that has had no answer for `limit`, and has failed more often than chance
   // explains.
   std::optional<RequestClass> stuck(Time now, Duration limit) const;
   // Names a class that has waited as long, but may have failed by chance. Empty if there is none.
   std::string why_unsure(Time now, Duration limit) const;
-  // The violation of a class that is stuck.
+  // Returns the sentence that reports this class as unanswered, with the number of its requests.
   Sentence accusation(const RequestClass& requests) const;
 
   RequestClass class_of(Operation operation, std::uint64_t key) const;

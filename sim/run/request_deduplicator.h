@@ -1,4 +1,4 @@
-// The experiment that asks whether a violation needs a request to be executed twice.
+// Suppresses the duplicates of a request in a rerun, to test whether they have caused a violation.
 #pragma once
 
 #include <memory>

@@ -51,7 +51,7 @@ class Runner final : public RunExtension {
     if (ends_early_ && !scenario_.has_random_faults) outcome_.ended_early = world_.now();
     std::erase_if(event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
-    // Metrics and bounds are about the scenario, and not about what `liveness` heals afterwards.
+    // The metrics are taken now, before the liveness check heals faults and extends the run.
     service_metrics_ = measure_service(context(), stopped_);
     if (!stopped_ && !ends_early_ && scenario_.length() < scenario_.duration) stop_at_until();
     const bool owes_progress = within_fault_model();
@@ -183,9 +183,9 @@ class Runner final : public RunExtension {
     return false;
   }
 
-  // Detects nodes that answer each other forever, which would spend the whole default budget in one
-  // run of a sweep. All useful work, a client's request included, begins at a timer. So the last
-  // window of events was a storm if too few timers have fired to account for it.
+  // Whether nodes seem to answer each other forever, which would spend the whole event budget. All
+  // useful work, a client's request included, begins at a timer, so the sign is that too few timers
+  // fired in the last window of events. Applies only under random faults with the default budget.
   bool is_message_storm() {
     // The limit is generous, because a false alarm would make a correct run inconclusive.
     constexpr std::uint64_t max_events_per_timer_and_node = 1000;

@@ -66,10 +66,11 @@ struct GoalTally {
   std::string_view goal;
   std::uint64_t count = 0;
   bool open = true;  // The goal is reachable with the options and operations of this run.
-  // Whether a sweep is expected to reach the goal. It is not if the workload is finite, or if the
-  // algorithm does not get the workload: few sweeps drive such a service to all its goals.
+  // Whether some run of a sweep over many seeds is expected to reach the goal. None is if the
+  // workload is finite, or if the clients' requests do not go to this algorithm.
   bool demanded = true;
-  std::string_view if_idle = {};  // See GoalInfo::if_idle.
+  // If this is not empty, a run that misses the goal is inconclusive, with this text as the reason.
+  std::string_view if_idle = {};
 };
 
 // The fingerprint after every `interval` events, for finding where two runs diverge.
@@ -88,7 +89,7 @@ struct OperationTally {
 struct RunOutcome {
   Verdict verdict = Verdict::inconclusive;
   std::vector<std::string> reasons;  // Each says why the run is inconclusive.
-  // So many of the reasons come from mark_too_little_work().
+  // Counts the `reasons` that only say that this run tested too little, which other seeds can fix.
   std::size_t too_little_work_count = 0;
   bool cut_short = false;              // A budget, an interrupt or `until` has stopped the run.
   std::vector<std::string> notes;      // These remarks do not affect the verdict.
@@ -99,7 +100,7 @@ struct RunOutcome {
   // arrivals, and a sentence that names the setting which repeated it.
   std::vector<EventId> deliveries;
   std::string why_repeated;
-  // The update that a wrong answer has missed, or shows twice.
+  // If the history is not linearizable, this may name the update that was missed or applied twice.
   std::optional<RequestId> update;
   Time ended;
   // The time at which precise statistics or budget.duration_events ended the scenario's duration.
@@ -120,17 +121,20 @@ struct RunOutcome {
   // The index is the Operation.
   std::array<OperationTally, enumerators(Operation{}).size()> operations{};
   Throughput throughput;
-  // The latencies of the requests of the duration that succeed, and those charged to the others
-  // (measure/latency.h). A request that is open at the end counts as it ends; see aftermath.h.
+  // These hold the latencies of the successful and of the failed requests; a failure counts at
+  // least the client's timeout. A request that is open at the end of the duration counts with its
+  // eventual result; see aftermath.h.
   Histogram latencies;
   Histogram failures;
   std::uint64_t open_failures = 0;  // The number of `failures` that were still open at the end.
   std::set<NodeId> clients_of_open_failures;
-  // Whether those requests are only presumed to fail, because no copy of the run has followed them.
+  // Whether those failures are estimates, because the requests were not simulated to their end.
   bool are_open_failures_presumed = false;
-  std::vector<FinalPeriod> final_periods;  // These are for the bounds of `expect`.
+  // Holds the outages and failovers that were followed past the end of the run to test `expect`.
+  std::vector<FinalPeriod> final_periods;
   AvailabilityTally open_requests;  // What the requests that were open add to the availability.
-  std::uint32_t spared_leader_among = 0;  // See RunMetrics.
+  // This is the size of a group whose leader the faults have missed by chance, or else 0.
+  std::uint32_t spared_leader_among = 0;
   Time measured_until;  // The service_metrics end here, before a check heals the faults.
   Histogram failovers;  // Holds the lengths of the completed failovers; see leader_timeline.h.
   bool has_serving_leader = false;  // A group that gets the requests has had a leader.
@@ -138,7 +142,7 @@ struct RunOutcome {
   // Whether the service is down at the end. A request that merely waits is not enough.
   bool ends_in_outage = false;
   std::optional<Outage> outage;       // This is the longest outage of the whole service.
-  std::vector<OutageReport> outages;  // The findings of a recorded run.
+  std::vector<OutageReport> outages;  // Holds those worth reporting, if the run is recorded.
   // Sums up for the headline of a recorded run how its clients were affected, as in "unavailable
   // from 10.0 s on".
   std::string impact;
@@ -147,26 +151,28 @@ struct RunOutcome {
   std::uint64_t candidacies = 0;  // Counts how often any node stood for election.
   std::uint32_t servers_up = 0;   // Counts the servers that were running at the end.
   std::uint64_t decisions = 0;    // Sums the decided slots of all groups.
-  std::uint64_t routed = 0;       // Counts the facts Routed, which balancers state.
+  std::uint64_t routed = 0;       // Counts how often a balancer has routed a request.
   std::vector<FiredFault> faults;
   std::vector<CheckTally> checks;  // The safety checks come first, then the RunChecks.
   std::vector<GoalTally> goals;    // The algorithms appear in the order of the scenario.
   MetricValues metrics;            // metrics_of() adds the latencies and the throughput.
 
-  // The sentences of meters and narrators, without full stops; none unless the run is recorded.
+  // Tells the user what happened, such as elections and outages, in sentences without full stops.
+  // It is empty unless the run is recorded.
   std::vector<std::string> findings;
 
   // This is set if the scenario asks for statistics.
   std::optional<StatisticsReport> statistics;
 
-  // The time from healing the core to the first answer, in the liveness check.
+  // The time from when the liveness check healed a quorum until a new request first succeeded.
   std::optional<Duration> recovery;
-  // The time of that healing, and the servers outside the core.
+  // The time of that healing, and the servers that it left out.
   std::optional<Time> healed;
   std::vector<NodeId> unhealed;
 
   LeaderTimeline leaders;
-  // The longest change of leaders; nothing if no leader was heard by all.
+  // The slowest change of leaders, up to when all running followers had heard from the new one. It
+  // is empty if no change got that far.
   std::optional<LeaderChange> leader_change;
   // The election time of the leader that is in office at the end, if any.
   std::optional<Time> leader_since;
@@ -182,10 +188,11 @@ struct RunOutcome {
   // A sentence for each bound of `expect` that the run has missed.
   std::vector<std::string> missed;
 
-  // Makes the run inconclusive for work that it has not shown, and that other seeds may show.
+  // Makes the run inconclusive because it has tested too little, as when no read succeeded. Runs
+  // with other seeds can make up for that.
   void mark_too_little_work(std::string reason);
-  // Whether the run is inconclusive for such reasons alone. A sweep counts a starved run, but may
-  // hold in spite of it.
+  // Whether the run is inconclusive only because it has tested too little. A sweep over many seeds
+  // counts such runs, but can still pass.
   bool is_starved() const {
     return verdict == Verdict::inconclusive && too_little_work_count == reasons.size();
   }
@@ -221,8 +228,8 @@ struct RunOptions {
   const volatile int* interrupted = nullptr;
   std::optional<Reseed> reseed = {};
   RunProgress* progress = nullptr;
-  // For the experiment that asks whether a violation needs a duplicate: see RequestDeduplicator.
-  // All other requests may then take effect once for each delivery.
+  // Suppresses the duplicates of this request from this event on, to test whether they have caused
+  // a violation. The history check then lets other requests take effect once for each delivery.
   std::optional<std::pair<RequestId, EventId>> deduplicated = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
   bool seeks_causes = false;

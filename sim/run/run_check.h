@@ -1,6 +1,6 @@
-// The checks that need more than facts: they look at the world, at the faults, or at the whole
-// client history. Each lives in a file check_NAME.cc. Safety checks are Checkers instead
-// (sim/protocol/checking/checker.h).
+// The checks that need more than what nodes report: they look at the world, at the faults, or at
+// the whole client history. Each lives in a file check_NAME.cc or liveness*.cc. Safety checks are
+// Checkers instead (sim/protocol/checking/checker.h).
 #pragma once
 
 #include <memory>
@@ -68,14 +68,15 @@ class RunCheck : public OperationListener {
   // Judges a run that has ended without a violation, even if it was cut short.
   virtual void finish() {}
 
-  // Calls tally(), however the run has ended.
+  // Adds to the outcome how much the check has verified. It is called however the run has ended.
   virtual void report() {}
 
  protected:
-  // Whether an exception of excuses.h applies to a stall; the check then has no verdict.
+  // Returns true if the missed deadline may not be the nodes' fault, as under overload. It then
+  // records the reason as inconclusive, and the caller must not report a violation.
   bool is_excused(const MissedDeadline& missed, bool optional = false);
-  // Reports a lack of progress that became a violation at `at`, and names an overloaded resource.
-  // For `code`, see Violation.
+  // Reports a lack of progress that became a violation at `at`, and names any overloaded resource.
+  // `code` is a stable name for the kind of failure, such as "no_answer".
   void raise(std::string code, Sentence sentence, Time at, StallEvidence stall);
   // Makes the run inconclusive, and a sweep with it.
   void cannot_judge(const std::string& reason);
@@ -85,7 +86,7 @@ class RunCheck : public OperationListener {
   void undecided(const std::string& reason, bool optional = false);
   // Returns the reason to pass to undecided() if the run was cut short.
   std::string cut_short_at() const;
-  // Records how much the check has decided.
+  // Records how many operations or deadlines the check has verified. With 0, it has proved nothing.
   void tally(std::uint64_t decided);
 
   const RunContext run_;
@@ -110,12 +111,12 @@ struct RunCheckInfo {
 // Null if no run check has this name.
 const RunCheckInfo* find_run_check(std::string_view name);
 
-// Define one at namespace scope.
+// Registers a check at program start. Define one at namespace scope for each check.
 struct RegisterRunCheck {
   explicit RegisterRunCheck(const RunCheckInfo& info);
 };
 
-// The `make` of a check that runs if a member of CheckSpec is set.
+// Creates the check if the scenario sets the member `Wanted` of CheckSpec, and else returns null.
 template <class Check, auto Wanted>
 std::unique_ptr<RunCheck> make_if(const RunContext& run) {
   return run.scenario.check.*Wanted ? std::make_unique<Check>(run) : nullptr;

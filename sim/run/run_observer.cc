@@ -31,8 +31,8 @@ Duration min_failure_latency(const Scenario& scenario) {
                                                                : Duration{};
 }
 
-// The history also serves the metric lost_writes, which matters most for a store that promises
-// no consistency, and whose history no check reads.
+// Whether the run must keep all client operations. The consistency check needs them, and so does
+// the metric lost_writes, if it has a bound or some data store promises no consistency.
 bool needs_history(const Scenario& scenario) {
   if (scenario.check.linearizable) return true;
   if (!scenario.workload) return false;
@@ -50,7 +50,8 @@ std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions&
   return wanted;
 }
 
-// Only a recorded run has findings, so other runs skip the narrators, which meters() lists first.
+// Returns the collectors of metrics for this run. The list begins with the narrators, which only
+// write sentences for the report, so a run without a recorder skips them.
 std::span<const MeterInfo> wanted_meters(const RunOptions& options) {
   std::span<const MeterInfo> all = meters();
   while (options.recorder == nullptr && !all.empty() && !all.front().narrator.empty()) {
@@ -98,8 +99,8 @@ OccurrenceMask RunObserver::wants() const {
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
 
-// Marks the node for compare_accounts(). Consecutive facts usually come from one node, which is
-// then marked only once.
+// Queues the node, so that its state is compared with its reports after this event. Consecutive
+// reports usually come from one node, which is then queued only once.
 [[gnu::always_inline]] inline void RunObserver::mark_changed(NodeId node, std::size_t group) {
   if (node == last_changed_node_ || checks_.accounts(group) == nullptr) return;
   if (last_changed_node_) earlier_changed_nodes_.emplace_back(last_changed_node_);
@@ -115,7 +116,8 @@ OccurrenceMask RunObserver::wants() const {
   mark_changed(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
-    // A program on the client's own node does not say which server has answered.
+    // The sender of the last message is the server that answered. If that message came from a
+    // program on the client's own node, the server is unknown.
     if (group == client_group_)
       record(
           history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
@@ -205,8 +207,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   }
 }
 
-// Compares the state of a node with the facts that it has stated. Skips a node that is down or
-// whose facts wait for a flush, and all nodes once a disk may have lost durable data.
+// Verifies that a node's actual state matches what it has reported to the checks. Skips a node that
+// is down or whose reports wait for a flush, and all nodes once a disk may have lost durable data.
 [[gnu::always_inline]] inline void RunObserver::compare_account(NodeId node, const World& world) {
   if (!checks_.violations().empty() || injector_.has_left_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
@@ -221,7 +223,9 @@ void RunObserver::compare_accounts(const World& world) {
   compare_account(std::exchange(last_changed_node_, {}), world);
 }
 
-// The node's account differs from its facts or throws, or its algorithm has no account.
+// Handles a node whose actual state, from account(), was not confirmed to match its reports. A
+// difference or an exception is a violation. If the algorithm does not implement account(), its
+// group is no longer compared.
 [[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
   const std::size_t group = group_of_[node.value];
   const StatedFact here{nullptr, world.last_event(),     {}, world.now(),

@@ -49,8 +49,9 @@ class RunObserver final : public Observer {
 
   void listen(OperationListener& listener) { listeners_.push_back(&listener); }
 
-  // Call this after each event and after faults have acted: only then can a node's state be
-  // compared with its facts.
+  // Returns whether a property is violated. It first updates who leads, and verifies that the
+  // nodes' state matches what they have reported. Call this after each event and after faults have
+  // acted.
   bool has_violation(const World& world) {
     leader_feed_.update(world);
     if (last_changed_node_) compare_accounts(world);
@@ -81,7 +82,7 @@ class RunObserver final : public Observer {
   RequestDeliveries& deliveries() { return deliveries_; }
   DecidedLog& log() { return log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
-  // Returns a feed for a copy of that timeline. It must not outlive this object.
+  // Returns an object that keeps a copy of leaders() up to date. It must not outlive this observer.
   LeaderFeed feed_for(LeaderTimeline& copy) const { return leader_feed_.redirected(copy); }
   // Returns an index into Scenario::groups, or the number of those groups for a client.
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
@@ -116,8 +117,8 @@ class RunObserver final : public Observer {
   bool has_random_faults_;
   FaultInjector& injector_;
   Checks checks_;
-  // The nodes that have stated facts or booted since their state was last compared with their
-  // facts. There is usually at most one, so the latest is kept outside the vector.
+  // These nodes have booted or reported something since their state was last compared with their
+  // reports. There is usually at most one, so the latest is kept outside the vector.
   NodeId last_changed_node_;
   std::vector<NodeId> earlier_changed_nodes_;
 

@@ -11,8 +11,8 @@
 
 namespace ballast {
 
-// A node can state facts about the slots from its snapshot, where a restart begins, to the end of
-// its log. The slots that lie more than `margin` from this window for every node of the group are
+// A node can still report on the slots from its snapshot, where a restart begins, to the end of its
+// log. The slots that lie more than `margin` from this window for every node of the group are
 // settled, and the checks may forget them.
 //
 // For example, n3 stays down with the slots 20,000 to 21,000, while the others take snapshots at
@@ -27,7 +27,7 @@ class SettledSlots {
     std::uint64_t& last = windows_[node].last;
     last = std::max(last, slot.value);
   }
-  // Returns the ranges that this snapshot has settled, each from its first slot to before its end.
+  // Records the node's snapshot. Returns the half-open ranges of slots that checks may now forget.
   std::vector<std::pair<Slot, Slot>> snapshot(NodeId node, Slot slot);
 
  private:

@@ -50,7 +50,8 @@ class LeaderWatch final : public Observer {
   LeaderTimeline leaders_;
 };
 
-// A diagnosis makes up to eight experiments, and a livelocked world would keep each of them busy.
+// Diagnosing a stall simulates up to eight copies of the world. Each stops after this many events,
+// because livelocked nodes would keep it busy.
 constexpr std::uint64_t events_per_experiment = 40'000;
 
 // Runs the world until a client gets an answer, and returns the time of the answer.
@@ -65,8 +66,8 @@ std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awai
   return std::nullopt;
 }
 
-// Runs the world until a leader has been in office for `tenure`. If the events run out first, a
-// leader that has been in office for most of the experiment counts as stable.
+// Runs the world, and returns whether a leader stays in office for `tenure` by `end`. If the events
+// run out first, it suffices that the leader has been in office for over half the time simulated.
 bool gets_stable_leader(World world, Time end, const LeaderTimeline& so_far, Duration tenure) {
   LeaderWatch leader(so_far);
   world.observe(&leader);
@@ -119,7 +120,8 @@ bool repair(Obstacle obstacle, World& world) {
   return any;
 }
 
-// `recovers` runs a copy of a world, and returns whether the stall ends there.
+// Finds a minimal set of the kinds of faults that keep a stall going, by repairing one kind at a
+// time. `recovers` runs a copy of a world, and returns whether the stall ends there.
 template <class Experiment>
 StallCause diagnose(World world, const Experiment& recovers) {
   std::vector<Obstacle> in_force;  // The later kinds come first, and so are ruled out first.
@@ -183,8 +185,8 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
   return stall;
 }
 
-// A single long continuation draws as many timeouts as several short ones, and needs only one copy.
-// Copying a program costs a replay of its incarnation.
+// One long run with a new seed tries as many random timeouts as several short ones, and copies the
+// world only once. To be copied, an external program must repeat all its steps since it booted.
 std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
                                                  const AwaitedAnswer& awaited) {
   constexpr std::uint64_t max_events = 320'000;  // Five nodes can hold thousands of elections.

@@ -27,12 +27,13 @@ constexpr auto enumerators(Obstacle) {
                                          "disk faults", "slow nodes or clocks", "degraded links"};
 }
 
-// Changes to a client's load are not obstacles: repairing them would only add requests.
+// Returns whether a condition of a node is a fault of its disk or of its timing. Returns nothing
+// for a change of a client's load, because undoing that would only add requests.
 std::optional<Obstacle> obstacle_of(const NodeCondition& c);
 
 struct StallCause {
   enum class Kind : std::uint8_t {
-    none,         // No experiments were made.
+    none,         // No cause was looked for, or none was found.
     transient,    // Answers resume without any repair.
     blocked,      // Answers resume after a repair.
     stuck,        // Answers do not resume, even with every fault repaired.
@@ -54,7 +55,7 @@ struct StallEvidence {
   std::vector<NodeId> flushing = {};             // These nodes wait for their disks.
   std::vector<NodeId> damaged = {};              // These nodes cannot start.
   std::vector<ActiveCondition> conditions = {};  // These act on disks, clocks and CPUs.
-  bool awaits_leader = false;  // The experiments waited for a stable leader, not for an answer.
+  bool awaits_leader = false;  // What is missing is a stable leader, and not an answer.
 };
 
 // Collects the evidence from the world at the time of the violation.
@@ -65,20 +66,21 @@ struct AwaitedAnswer {
   const RequestClasses* classes = nullptr;
   const RequestClass* stuck = nullptr;
   std::set<RequestId> open = {};              // These requests of the stuck class are under way.
-  const volatile int* interrupted = nullptr;  // Ctrl-C ends each experiment without an answer.
+  const volatile int* interrupted = nullptr;  // Ctrl-C sets this flag, which ends the wait.
 
   bool is_interrupted() const { return interrupted != nullptr && *interrupted != 0; }
 };
 
-// Adds a diagnosis. Each experiment lasts for `limit` of simulated time, or for a fixed number of
-// events.
+// Returns the evidence of a stall, with the kinds of faults that keep it going. To find them, it
+// repairs faults in copies of the world, and runs each until a client gets an answer, for at most
+// `limit` of simulated time and a fixed number of events.
 StallEvidence diagnose_stall(const World& world, Time since, Duration limit,
                              const AwaitedAnswer& awaited = {});
 
 class LeaderTimeline;
 
-// The same for a lack of stable leaders: an experiment waits until a node has led the highest term
-// for `tenure`.
+// Like diagnose_stall(), but a copy has recovered once a node has led the highest term for
+// `tenure`.
 StallEvidence diagnose_leadership(const World& world, Time since, Duration limit,
                                   const LeaderTimeline& leadership, Duration tenure);
 

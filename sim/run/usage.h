@@ -10,7 +10,7 @@
 
 namespace ballast {
 
-// The workers are those of an algorithm that states a capacity, such as an endpoint.
+// `workers` are the request handlers of a server that declares how many jobs it can do per second.
 BALLAST_ENUM(Resource, cpu, nic, disk, workers);
 constexpr std::size_t resource_count = 4;
 

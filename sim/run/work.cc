@@ -9,8 +9,8 @@
 namespace ballast {
 namespace {
 
-// Makes the run inconclusive. Under random faults, a run may miss even its most basic work by
-// chance, so the reason is then one that other seeds of the sweep can make up for.
+// Makes the run inconclusive. Random faults may by chance prevent any election or success, so under
+// them a sweep can still pass through its other seeds.
 void mark_inconclusive(const Scenario& scenario, std::string reason, RunOutcome& outcome) {
   scenario.has_random_faults ? outcome.mark_too_little_work(std::move(reason))
                              : outcome.reasons.push_back(std::move(reason));
@@ -20,7 +20,7 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
                                      [](const FiredFault& fault) { return fault.fired; });
   for (const FiredFault& fault : outcome.faults) {
-    // A fault that a bound suppressed is acceptable, as long as some other fault fired.
+    // A fault may be skipped to limit disk damage to a minority. That is fine if another one fired.
     if (fault.fired || fault.fault.optional || (any_fired && !fault.why_suppressed.empty()))
       continue;
     mark_inconclusive(scenario,
@@ -102,7 +102,7 @@ void judge_services(RunOutcome& outcome) {
   }
 }
 
-// A check that the user has named, and that says why it could not decide, needs another run.
+// Makes the run inconclusive if a check that the user has named verified nothing, and says why.
 void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outcome) {
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided > 0 || tally.why_undecided.empty()) continue;
@@ -117,8 +117,8 @@ bool has_decided_safety(const RunOutcome& outcome) {
   });
 }
 
-// Returns why `linearizable` is undecided, if no safety check has decided anything either. A store
-// that merely answers satisfies the checks of progress.
+// Returns why `linearizable` had nothing to verify, if no safety check verified anything either, or
+// else an empty string. Liveness checks do not count, because wrong answers satisfy them too.
 std::string why_store_is_untested(const RunOutcome& outcome) {
   std::string why;
   for (const CheckTally& tally : outcome.checks) {
@@ -127,8 +127,8 @@ std::string why_store_is_untested(const RunOutcome& outcome) {
   return why.empty() || has_decided_safety(outcome) ? "" : why;
 }
 
-// Returns a reason if no check has looked at the answers of some store, unless the scenario has
-// chosen so. A built-in store that promises no model has checks of its own, which read its facts.
+// Returns a reason if no check has looked at the answers of some data store, unless the scenario
+// has chosen so. A built-in algorithm is exempt if a safety check has verified something instead.
 std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& outcome) {
   const CheckSpec& check = scenario.check;
   if (check.linearizable ? !check.linearizable->as_promised
@@ -157,7 +157,7 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
                   [](const CheckTally& tally) { return tally.decided > 0; })) {
-    // Random faults may keep a check from deciding in every run, such as one of objectives.
+    // Random faults may leave a check, such as that of an SLO, without a result in every run.
     if (named && !scenario.has_random_faults) judge_named_checks(*scenario.check.safety, outcome);
     return;
   }
@@ -165,7 +165,7 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
   for (const CheckTally& tally : outcome.checks) {
     if (!tally.why_undecided.empty()) reasons += "; " + tally.property + ": " + tally.why_undecided;
   }
-  // A job has no result that could be wrong, so a plain queue has shown its work by serving jobs.
+  // A `work` request has no result that could be wrong, so a run with only those needs no check.
   if (!named && scenario.workload &&
       operations_of(*scenario.workload) == std::vector{Operation::work})
     return;
