@@ -1,7 +1,7 @@
 // What the nodes of a group can do, and what can be done with them.
 //
-// Built-in algorithms, programs and real servers differ in many ways. The core asks for the one
-// ability that it needs, and never for the kind of node. So a new kind of node only has to state
+// Built-in algorithms, programs and real servers differ in many ways. The simulator asks for the
+// one ability that it needs, and never for the kind of node. So a new kind of node only has to list
 // its abilities, and a kind that gains one is treated accordingly everywhere.
 #pragma once
 
@@ -46,7 +46,7 @@ enum class Ability : std::uint8_t {
   visible_steps,
   // Work takes simulated time, so the capacity of the nodes can be measured.
   simulated_capacity,
-  // The nodes have configuration files, which a replay can exchange for the present ones.
+  // The nodes have configuration files, so a saved failure can be replayed with edited ones.
   configuration_files,
 };
 

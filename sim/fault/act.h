@@ -29,8 +29,8 @@ struct AppliedFault {
   bool has_scheduled_end = false;
   bool ended = false;
   LinkSet flapping_links;
-  // The cuts and link conditions that the fault has imposed. A swizzle has one entry for each of
-  // its spans, which is empty while that span is not clogged.
+  // The cuts and link conditions that the fault has imposed. A Swizzle has one entry for each
+  // period in which it blocks links, and the entry is empty outside that period.
   std::vector<LinkFaultId> link_faults;
   std::vector<PausedNode> paused;
   std::vector<NodeId> nodes_held_down;
@@ -64,10 +64,12 @@ struct SelectorContext {
 // for lack of a timer, `without_timer` receives its nodes.
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
              std::vector<NodeId>& without_timer);
-// Makes the random choices that remain once the nodes are explicit; see random_choices.cc.
+// Makes a fault's random choices other than its nodes, such as which record to corrupt. Returns
+// false if the fault cannot fire now.
 bool resolve_random_choices(FaultAction& action, const World& world, Stream& random);
 
-// Steps of resolve(): turn a partition shape into links, and draw the clogs of a swizzle.
+// resolve_shape() turns a partition such as a ring or a star into explicit links, and returns false
+// if the nodes cannot form it now. draw_spans() draws which links a swizzle blocks, and when.
 bool resolve_shape(FaultAction& action, const SelectorContext& context, Stream& random);
 void draw_spans(Swizzle& swizzle, Stream& random);
 

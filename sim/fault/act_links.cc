@@ -11,7 +11,8 @@ LinkSet links_of(const OnLinks& on, const World& world) {
 
 namespace {
 
-// Begins and ends the clogs that are due at `elapsed`. Returns the delay until the next change.
+// Blocks or releases the links whose period begins or ends at `elapsed` into the fault. Returns the
+// delay until the next change, if there is one.
 Wake swizzle_at(const Swizzle& swizzle, Duration elapsed, FaultContext& context) {
   Wake next;
   const auto look_ahead = [&](Duration at) {
@@ -63,9 +64,9 @@ Wake wake(const Swizzle& swizzle, FaultContext& context) {
   return swizzle_at(swizzle, context.world.now() - context.applied().began_at, context);
 }
 
-// Clogs begin in the first half of `over` and end in the second, which is why `over` must be at
-// least 2 ns. Every node draws its times, chosen or not, so that choosing one node does not affect
-// the others.
+// Draws the periods in which links hold their messages back. A node's period begins in the first
+// half of `over` and ends in the second, so `over` must be at least 2 ns. Every node draws its
+// times, chosen or not, so that choosing one node does not affect the others.
 void draw_spans(Swizzle& swizzle, Stream& random) {
   if (swizzle.spans) return;
   swizzle.spans.emplace();

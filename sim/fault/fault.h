@@ -28,7 +28,7 @@ struct FaultKinds {
   static constexpr std::size_t index_of = index_in<T, std::variant<Ts...>>;
   static constexpr std::array<std::string_view, sizeof...(Ts)> names{Ts::name...};
   static constexpr std::array<FaultProperties, sizeof...(Ts)> properties{Ts::properties...};
-  // Scripts learn this property from the schema.
+  // The JSON schema has the `doc` texts, so scripts tell by this ending that a fault is instant.
   static_assert(((Ts::properties.instant == Ts::doc.ends_with("Has no duration.")) && ...),
                 "the doc of each instant fault, and of no other, ends with: Has no duration.");
 };

@@ -11,11 +11,11 @@
 
 namespace ballast {
 
-// Numbers the streams of Purpose::nemesis. The numbers are part of a seed's meaning.
+// Numbers the random streams that generate faults. Changing a number gives each seed other faults.
 struct NemesisStream {
-  // Decides whether a run is event-driven, combined or neither.
+  // This stream decides whether a run gets the fault family `event_driven`, `combined` or neither.
   static constexpr std::uint64_t style = ~std::uint64_t{0};
-  // Chooses the families of a run that is neither.
+  // This stream chooses the fault families of a run that gets neither.
   static constexpr std::uint64_t families = 0;
   static constexpr std::uint64_t of(Family family) {
     return static_cast<std::uint64_t>(family) + 1;

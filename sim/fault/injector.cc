@@ -68,7 +68,8 @@ void FaultInjector::derive_needs(std::size_t index) {
     needs.leader |= selector.asks_for_leader();
     for (const Selector::Part& part : selector.parts) {
       if (part.node || !part.group.empty()) continue;
-      // The roles that are listed after `random` depend on more facts than those of elections.
+      // The roles after `random` in the enum, such as `shortest_log`, need the nodes' reports on
+      // more than elections.
       if (part.role > Role::random && part.role != Role::trigger)
         facts_ |= RoleTracker::all_role_facts();
       needs.unflushed_records |= part.role == Role::unflushed;
@@ -216,8 +217,8 @@ bool FaultInjector::has_leader() {
   return has_leader_;
 }
 
-// An attempt to begin a fault costs more than an event. A failed attempt draws nothing, so it
-// fails again until its inputs change.
+// Whether a fault that has found no target should look again, which costs more than an event. A
+// failed attempt uses up no random numbers, so it fails again until its inputs change.
 bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) const {
   const std::size_t index = waiting.firing.index;
   if (waiting.failed_version != target_version(world) || needs_[index].any_event) return true;
@@ -337,7 +338,7 @@ bool FaultInjector::try_begin(Waiting& waiting, World& world) {
   return true;
 }
 
-// Records the fault, which is explicit, and begins it.
+// Records the fault and begins it. REQUIRES that its time and its nodes have been chosen.
 void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world) {
   SIM_ASSERT(!fault.has_trigger(), "a fault is made explicit before it is applied");
   SIM_ASSERT(origins_.size() == applied_.size(), "each applied fault has its origin");

@@ -105,7 +105,8 @@ class FaultInjector {
   struct Waiting {
     Firing firing;
     Time since;
-    // The value of target_version() at the last attempt that failed.
+    // The value of target_version() when no target was last found. While it stays the same, most
+    // faults need not try again.
     std::uint64_t failed_version = ~std::uint64_t{0};
     // The nodes that a FireTimer chose in that attempt, none of which had the timer set.
     std::vector<NodeId> without_timer = {};
@@ -114,7 +115,7 @@ class FaultInjector {
   struct Needs {
     bool leader = false;
     bool unflushed_records = false;
-    // A target may appear at any event, even if target_version() stays the same.
+    // A target may appear at any event, so the fault must look for one after each.
     bool any_event = false;
   };
   // A fault that waits for its trigger.

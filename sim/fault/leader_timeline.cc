@@ -27,7 +27,8 @@ void LeaderTimeline::hear(const StatedFact& heard) {
   }
 }
 
-// A fact may wait for a flush, so a node can show its role before it states the same election.
+// Records an election that a node has reported. The report may have waited for a disk flush while
+// the node's state already showed it as leader. That tenure is then updated, and not counted twice.
 void LeaderTimeline::hear_election(const StatedFact& heard, Term term) {
   const Node& node = nodes_[heard.node];
   GroupState& group = groups_[node.group];

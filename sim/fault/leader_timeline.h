@@ -30,7 +30,7 @@ struct Tenure : Period {
   std::size_t group = 0;
   Ballot term;              // This is zero if the node shows no term.
   EventId election;         // The event in which the node took office.
-  bool is_stated = false;   // The node has stated the fact Elected, and not only shown its role.
+  bool is_stated = false;   // The node reported its election; it was not read from its state.
   bool is_renewal = false;  // The leader has only moved to a new term, as for a change of members.
 };
 
@@ -56,7 +56,7 @@ class LeaderTimeline {
   // --- Input, in the order of time ---
 
   static FactSet interests() { return facts<Campaigned, Elected, SteppedDown>(); }
-  // Ignores all other facts.
+  // Records a node's report that it has campaigned, won or stepped down, and ignores other reports.
   void hear(const StatedFact& heard);
   // Takes the role that a node's state shows after an event. Returns whether it has taken office.
   bool see(NodeId node, const Standing& shown, Time at, EventId event);

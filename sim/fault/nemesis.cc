@@ -124,7 +124,7 @@ class FamilyGenerator : FaultDraws {
     }
   }
 
-  // The constructor draws these two, so their order is part of a seed's meaning.
+  // The constructor draws these two at random, so swapping them would give each seed other faults.
   Duration mean_gap_;
   Duration mean_duration_;
   Stream refusal_random_;
@@ -148,8 +148,8 @@ FaultAction FamilyGenerator::split() {
   return split;
 }
 
-// A ring, a chain, a star and a swizzle list every node, or every pair. They are aimed at quorums,
-// and would cost a larger group more than its traffic does.
+// A larger group gets no ring, chain, star or swizzle fault. These list every node or every pair,
+// which would cost more to simulate than the group's traffic.
 constexpr std::uint32_t max_listed_nodes = 64;
 
 FaultAction FamilyGenerator::partial_partition() {

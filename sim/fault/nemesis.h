@@ -25,9 +25,9 @@ struct NemesisContext {
 
   // The remaining fields describe the first group's algorithm.
   std::vector<std::string> timers;  // The nemesis may fire the timers with these names early.
-  bool forgets = false;             // It keeps nothing on disk, so crashes spare its memory.
+  bool forgets = false;             // It has no disk, so crashes must leave a majority with state.
   bool may_count_ticks = false;     // It is a program, which may need many ticks to time out.
-  bool has_threads = false;         // It runs under the host, which can stall single threads.
+  bool has_threads = false;         // It is a program in which a fault can stall one thread.
   bool takes_commands = false;      // An operator may move its leader and change its members.
 };
 
@@ -41,8 +41,8 @@ std::vector<Family> swarm(const Profile& profile, std::uint64_t seed);
 std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context,
                            std::uint64_t seed);
 
-// Says where, when and how fast the faults of a dense run strike. They come in rounds of a few
-// message delays each.
+// Says where, when and how fast the faults of a dense run strike. Such a run forces elections and
+// cuts links in quick rounds of a few message delays each.
 struct DenseStage {
   std::vector<NodeId> nodes;
   Time start;

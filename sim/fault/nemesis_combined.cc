@@ -17,10 +17,12 @@ struct EpisodeOdds {
   static constexpr Ratio first_wait{1, 2};
   static constexpr Ratio max_extra_first_wait{2, 1};
   static constexpr PercentOfTimeout gap{1, 100};
-  // The victim is drawn like the target of any fault. Otherwise it is the leader.
+  // With this probability, the outage hits a server chosen as for other faults, and else the
+  // leader.
   static constexpr Ratio any_victim{1, 4};
   static constexpr UniformRange second_faults{1, 3};
-  // The followers wait for their own timeouts. Otherwise their timers fire early.
+  // With this probability, the followers wait for their timeouts. Otherwise their timers fire
+  // early.
   static constexpr Ratio natural_election{1, 3};
   static constexpr LogRange early_timers{1, 4};
   static constexpr PercentOfTimeout early_timer_gap{1, 50};

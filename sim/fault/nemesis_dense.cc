@@ -10,21 +10,22 @@
 namespace ballast {
 namespace {
 
-// A log-uniform range of times, in multiples of DenseStage::trip.
+// A log-uniform range of times, in multiples of the usual time for one exchange of messages.
 struct TripRange {
   Ratio min;
   Ratio max;
 };
 
 struct RoundOdds {
-  // A run has rounds, or else crashes at one write after another. A single node has no links to
-  // cut, so it usually gets the crashes.
+  // A run has rounds of forced elections and link faults, or else crashes nodes at one disk write
+  // after another. A single node has no links to cut, so it usually gets the crashes.
   static constexpr Ratio single_node_has_rounds{1, 3};
   static constexpr Ratio write_crashes{1, 16};
   static constexpr Ratio write_crashes_with_threads{1, 4};
   static constexpr LogRange count{10, 70};
   static constexpr LogRange single_node_count{3, 12};
-  // All rounds of a run are terms (see add_term()), or else all are unstructured.
+  // With this probability, each round of a run elects a leader and then cuts it off. Otherwise the
+  // rounds are unstructured: elections and link faults overlap at random.
   static constexpr Ratio terms{65, 100};
   // A run draws the length of its typical round once. Several other times are multiples of it.
   static constexpr TripRange typical_length{{1, 2}, {3, 1}};
@@ -114,12 +115,13 @@ struct WriteCrashOdds {
   static constexpr LogRange first_write{1, 12};
   static constexpr LogRange crashes{2, 8};
   static constexpr std::array<std::uint64_t, 2> kept_records{0, 2};
-  // A crash stays armed for one trip for each write that it awaits, and for this many more.
+  // A crash at the nth write is called off after the time of n message exchanges, plus this many.
   static constexpr std::uint64_t spare_trips = 4;
   static constexpr Ratio downtime_in_trips{1, 2};
 };
 
-// A dense run enables no family, so this generator can borrow the stream of `leadership`.
+// Generates rapid forced elections, link faults and restarts. They replace the ordinary families of
+// faults, so this class can reuse the random stream of the family `leadership`.
 class DenseGenerator : FaultDraws {
  public:
   DenseGenerator(const Profile& profile, const NemesisContext& context, const DenseStage& stage,
@@ -158,7 +160,8 @@ class DenseGenerator : FaultDraws {
                                         : RoundOdds::write_crashes);
   }
 
-  // The rounds are planned first, because a term must know when its leader is next elected.
+  // Draws each round's length and candidate. This comes before the faults, because add_term()
+  // delays messages until the same node's next election.
   void plan_rounds() {
     constexpr std::int64_t spread = UnstructuredRoundOdds::length_spread;
     const LogRange count =
@@ -247,7 +250,7 @@ class DenseGenerator : FaultDraws {
     }
   }
 
-  // The candidate gets a bare majority, or sometimes less.
+  // Partitions the nodes in two. The candidate's side is the smallest majority, or sometimes less.
   void split(NodeId candidate, Time at, Duration lasts) {
     Nodes in{candidate}, out = stage_.nodes;
     std::erase(out, candidate);
@@ -353,7 +356,7 @@ class DenseGenerator : FaultDraws {
   std::vector<Round> rounds_;
   std::vector<Fault> faults_;
 
-  // These members are drawn as they are initialised, so their order is part of a seed's meaning.
+  // The initialisers draw random numbers, so reordering them would give each seed other faults.
   const bool has_terms_ = chance(RoundOdds::terms);
   const Duration typical_round_ = draw_trips(RoundOdds::typical_length);
   const int max_term_trips_ = pick(TermOdds::max_trips);

@@ -43,8 +43,8 @@ struct BurstMixOdds {
 };
 
 struct EventFaultOdds {
-  // Most faults hit the node at which their event happened. Some of the others aim at the leader,
-  // if they also pass the profile's `targeted`.
+  // A fault hits the node whose event triggered it, except with the probability `other_node`. It
+  // then aims at the leader with the probability `leader` times Profile::targeted.
   static constexpr Ratio other_node{1, 3};
   static constexpr Ratio leader{1, 2};
   // A link fault affects the node's links with all servers, or else with one.

@@ -35,7 +35,8 @@ struct TimingOdds {
 
 // Crashes, pauses, slow disks and lying disks may hit several nodes at once.
 struct ScopeOdds {
-  // `beyond_minority` must also pass the profile's `all_down`, and otherwise means one node.
+  // A draw of `beyond_minority` stands with the probability Profile::all_down, or else hits one
+  // node.
   enum class Scope : std::uint8_t { minority, beyond_minority, one_node };
   static constexpr std::array scopes{Scope::minority, Scope::beyond_minority, Scope::one_node,
                                      Scope::one_node};

@@ -29,7 +29,7 @@ struct FaultProperties {
   std::optional<Ability> ability = {};
   bool instant = false;            // The fault has no end that "for" could set.
   bool is_shape = false;           // resolve() replaces the fault by a Partition or LinksOnly.
-  bool limits_throughput = false;  // The fault gives the system a capacity, which a curve can find.
+  bool limits_throughput = false;  // The fault caps the request rate that the system can serve.
   // Says what happened, with {} for the nodes. The default is: the fault "wipe" hit {}.
   std::string_view phrase = {};
 };

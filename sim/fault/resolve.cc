@@ -33,7 +33,8 @@ void keep_random(std::vector<NodeId>& nodes, std::size_t count, Stream& random) 
   nodes.resize(count);
 }
 
-// Appends the nodes that have the role. Chooses at random if more are eligible than needed.
+// Appends the nodes that have the role, and returns false if there are too few. Chooses at random
+// if more are eligible than needed.
 bool resolve_role(Role role, bool must_be_up, const SelectorContext& context, Stream& random,
                   std::vector<NodeId>& out) {
   const std::vector<NodeId>& members = context.groups.front().nodes;

@@ -18,7 +18,7 @@ RoleTracker::State& RoleTracker::state_of(NodeId node) {
   return states_[node.value];
 }
 
-// Returns whether the fact is about the log.
+// Updates the log length and commit index from a node's report. Returns false for other reports.
 bool RoleTracker::follow_log(const Fact& fact, State& state) {
   if (const auto* appended = fact.get_if<Appended>()) {
     state.log_length = appended->index.value;
@@ -100,13 +100,14 @@ void RoleTracker::infer_leader(const World& world) {
     highest = rank;
     best = member;
   }
-  // Nodes that show their roles have no leader during a failover.
+  // Once any node's state has shown it as leader, traffic alone no longer makes a leader. If no
+  // state shows one now, a failover is under way.
   has_shown_leader_ = has_shown_leader_ || highest.first;
   if (has_shown_leader_ && !highest.first) best = {};
   changes_ += std::exchange(inferred_leader_, best) != best;
 }
 
-// A crash keeps the log's length: the log is durable, and a restarted node states only changes.
+// A crash keeps the log's length: the log is durable, and a restarted node reports only changes.
 void RoleTracker::crashed(NodeId node, Time at) {
   leaders_.crashed(node, at);
   State& state = state_of(node);

@@ -1,6 +1,6 @@
-// Tracks each node's role from the facts that it states: leader, candidate, length of the log.
-// Selectors use it to find the node that has a role now. If the timeline of leaders cannot
-// name one leader, because the nodes state no elections, their traffic decides.
+// Tracks what each node reports about itself: whether it leads or campaigns, and how long its log
+// is. Faults use this to find the node that has a role now. If the nodes report no elections, the
+// leader is inferred from their state and their traffic.
 #pragma once
 
 #include <algorithm>
@@ -32,13 +32,13 @@ class RoleTracker {
   void crashed(NodeId node, Time at);
   void booted(NodeId node, Time at);
 
-  // Whether the facts tell who leads: a member has stated an election, or has shown that it is a
-  // balancer, which has no leader. From then on, sent() need not be called.
+  // Whether the leader need not be inferred: a member has reported an election, or has shown that
+  // it is a balancer, which has no leader. From then on, sent() need not be called.
   bool states_roles() const { return states_roles_; }
   // Counts a message towards its sender's traffic, from which the leader is inferred.
   void sent(const Occurrence& seen, const World& world, bool to_client);
-  // Brings the inferred leader up to date. Does nothing until a member has answered a request: a
-  // group that states elections has had one by then.
+  // Guesses the leader from the nodes' state and traffic. Does nothing until a member has answered
+  // a request, because a group that reports its elections has reported one by then.
   void infer_leader(const World& world);
 
   // Counts the changes of all roles but "shortest_log", which changes with every entry of a log.
@@ -70,7 +70,7 @@ class RoleTracker {
     std::uint64_t traffic = 0;  // Scores the node's recent messages and answers; see sent().
   };
   static bool follow_log(const Fact& fact, State& state);
-  // The term in which the node has stated its election, or zero unless it is in office.
+  // Returns the term that the node has reported winning, or zero unless it is still in office.
   Ballot stated_term(NodeId node) const;
   State& state_of(NodeId node);
   State state(NodeId node) const {

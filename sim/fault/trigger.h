@@ -94,10 +94,12 @@ class Trigger {
   bool asks_for_leader() const {
     return when_.what == TriggerEvent::leaderless || (when_.node && when_.node->asks_for_leader());
   }
-  // These return the occurrences that see() must get, and the facts that `roles` must hear.
+  // These return the kinds of events to pass to see(), and the kinds of node reports that the
+  // RoleTracker needs for this trigger.
   OccurrenceMask occurrences() const;
   FactSet facts() const;
-  // Whether this occurrence fires the trigger. REQUIRES that `roles` has already heard the fact.
+  // Counts a matching occurrence, and returns whether the trigger fires. If the occurrence is a
+  // node's report, `roles` must have received it first.
   bool see(const Occurrence& seen, const World& world, const std::vector<Group>& groups,
            const RoleTracker& roles);
 
