@@ -6,7 +6,8 @@
 namespace ballast {
 namespace {
 
-// Settles the options that override each other, so that the client's parts need not.
+// Returns the workload with its conflicting options resolved. Recorded jobs replace the arrival
+// process, and read_back is off for a script or a workload without reads.
 Workload effective_workload(Workload workload) {
   if (workload.jobs.recorded_count() > 0) workload.arrivals = Replay{};
   if (workload.script || workload.operations.read == 0) workload.read_back = false;
@@ -160,15 +161,15 @@ void Client::begin_arrival(StepContext& context) {
   const Command command = commands_.next();
   if (jobs_) {
     if (!jobs_->opens_session(command)) return;
-    // JobSource::ask() prefers a ready turn to a new command. So the turns that are ready at this
-    // instant must go first, or one of them would replace the arrival.
+    // begin() would send an earlier user's follow-up request, if one is due, in place of this new
+    // command. So the follow-ups that are due go first.
     begin_ready_turns(context);
   }
   begin(sessions_.acquire(), command, context);
 }
 
-// Begins the turns of a partly open loop whose think time is over. The job source supplies their
-// commands in begin().
+// Sends the follow-up request of each user whose think time is over. The command is left empty,
+// because begin() gets it from `jobs_`.
 void Client::begin_ready_turns(StepContext& context) {
   if (has_stopped(workload_, context.local_now)) return;
   while (jobs_->next_ready() <= context.local_now) begin(sessions_.acquire(), {}, context);

@@ -1,5 +1,5 @@
-// A client sends requests, follows redirects, retries, times out, and states the results as facts.
-// Unlike an algorithm's process, it is part of the simulator and has its own random streams.
+// A client sends requests, follows redirects, retries, times out, and reports the results. Unlike
+// an algorithm's process, it is part of the simulator and has its own random streams.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ struct ClientSettings {
   bool leaves_after_errors = false;
 };
 
-// States Invoked when an operation begins and Returned when it is over, for the history. An
+// Reports Invoked to the history when an operation begins, and Returned when it is over. An
 // operation begins when it is due; retries repeat its request id and are not operations.
 //
 // Other classes decide what to ask, when, and of which server. They set no timers and never call
@@ -77,7 +77,7 @@ class Client final : public Process {
 
   // The arrival timer begins the next request of an open loop, a script or a recording.
   static constexpr std::uint32_t arrival_timer = 0;
-  // Timeouts, retries, extra reads and the turns of a job model share one timer; see wake_by().
+  // Timeouts, retries, extra reads and users' follow-up requests share one timer; see wake_by().
   static constexpr std::uint32_t deadline_timer = 1;
   // Session i of a closed loop has the timer first_think_timer + i.
   static constexpr std::uint32_t first_think_timer = 2;

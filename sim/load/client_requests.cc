@@ -264,7 +264,7 @@ void Client::end(std::uint32_t index, Completion outcome, std::int64_t value, St
     }
   }
   if (outcome == Completion::ok && jobs_) {
-    // The end of an answer may overtake its beginning.
+    // The final answer may overtake the message that announces the start of a streamed reply.
     if (!session.has_reply_begun) {
       jobs_->reply_begun(sessions_.request_id(context.self, index), context);
     }

@@ -176,7 +176,8 @@ void write_operation(JsonWriter& w, const HistoryLine& line) {
   w.member("key", op.key);
   w.key("value");
   write_value(w, line);
-  // A refused operation still observed the state, so it is ok with "applied": false.
+  // An operation such as a cas that did not match has still observed the state. So it is recorded
+  // as ok, with "applied": false.
   const bool ok = !line.invocation && op.outcome == Completion::ok;
   const bool may_be_refused =
       op.operation == Operation::cas || op.operation == Operation::delete_ ||

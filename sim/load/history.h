@@ -37,8 +37,8 @@ class HistoryRecorder {
   explicit HistoryRecorder(bool keep, Duration timeout = {})
       : keeps_operations_(keep), client_timeout_(timeout) {}
 
-  // Records an Invoked or a Returned, and returns its line, which is valid until the next call. If
-  // the client stated the fact while it handled a message, `sender` is the source of that message.
+  // Records the start or the end of an operation, and returns its line, which is valid until the
+  // next call. If the client was handling a message then, `sender` is the source of that message.
   HistoryLine hear(const StatedFact& heard, NodeId sender = {});
   // Notes that `proxy` has received a successful answer from `from`. If that answer reaches the
   // client, the history names the server behind the proxy as the one that answered.

@@ -148,9 +148,9 @@ struct FinalReads {
                  .at_most((3600_s).ns)};
 };
 
-// Makes the clients use `replacement` wherever they would write or expect `value` at `key`. A story
-// follows one write by repeating the run in this way: the messages and records that differ between
-// the two runs are those that carry the write.
+// Makes the clients use `replacement` wherever they would write or expect `value` at `key`.
+// Repeating a run in this way traces one write: the messages and records that differ between the
+// two runs are those that carry it.
 struct Substitution {
   std::uint64_t key = 0;
   std::int64_t value = 0;
