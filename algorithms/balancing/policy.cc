@@ -94,7 +94,7 @@ bool read(const Value& v, PolicyChoice& out, Reader& r, const Limits&) {
     std::vector<std::string_view> names = policy_names();
     for (const Alias& alias : policy_aliases) names.push_back(alias.name);
     return r.error(
-        named->name_at,
+        ErrorCode::unknown_name, named->name_at,
         std::string(r.path()) + " is " + in_quotes(named->name) + "; expected " + expected,
         closest(named->name, names));
   }
@@ -103,7 +103,7 @@ bool read(const Value& v, PolicyChoice& out, Reader& r, const Limits&) {
   for (const char* key : {"max_fails", "fail_timeout"}) {
     if (const Value* misplaced = may_have_balancer_options ? named->body->find(key) : nullptr)
       return r.error(
-          misplaced->key_at,
+          ErrorCode::unknown_key, misplaced->key_at,
           "max_fails and fail_timeout are options of the balancer; write them beside policy");
   }
   const ConfigSpec spec = entry->options();

@@ -465,7 +465,7 @@ void write_json(JsonWriter& w, const Query& query) { w.value(std::string_view(qu
 bool read(const Value& v, Query& out, Reader& r, const Limits&) {
   if (!v.is(Value::Kind::string)) return r.wrong(v, "a query, such as \"up == 0\"");
   const std::string error = out.parse(v.text);
-  return error.empty() || r.error(v.at, std::string(r.path()) + ": " + error);
+  return error.empty() || r.error(ErrorCode::syntax, v.at, std::string(r.path()) + ": " + error);
 }
 
 TypeInfo make_type_info(Type<Query>, const Limits&) { return TypeInfo::of(TypeInfo::Kind::text); }

@@ -133,7 +133,7 @@ bool read(const Value& v, MetricNames& out, Reader& r, const Limits&) {
     Query query;
     good = read(value, query, r, {}) && good;
     if (const std::string error = out.add(key, query); !error.empty())
-      good = r.error(value.key_at, std::string(r.path()) + ": " + error);
+      good = r.error(ErrorCode::wrong_value, value.key_at, std::string(r.path()) + ": " + error);
   };
   return for_each_member(v, r, read_entry) && good;
 }

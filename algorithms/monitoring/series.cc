@@ -91,7 +91,8 @@ bool read(const Value& v, Labels& out, Reader& r, const Limits&) {
   out = {};
   const auto read_label = [&](std::string_view name, const Value& value) {
     if (name.empty() || name.find('\0') != std::string_view::npos) {
-      good = r.error(value.key_at, in_quotes(name) + " is not a label name; expected a text");
+      good = r.error(ErrorCode::wrong_value, value.key_at,
+                     in_quotes(name) + " is not a label name; expected a text");
     } else if (!value.is(Value::Kind::string)) {
       good = r.wrong(value, "a text in quotes");
     } else {

@@ -105,5 +105,6 @@ ALLOWED = {
         "writes manifest.json, the one file of a result that may hold the time",
     ("environment", "sim/command/terminal.cc"): "NO_COLOR and its kin: colours of the output only",
     ("global", "sim/command/interrupt.cc"): "a signal handler can reach nothing else",
+    ("global", "sim/command/terminal.cc"): "a process has one standard output",
     ("mutable static", "algorithms/balancing/policy.cc"): "the register of policies, likewise",
 }

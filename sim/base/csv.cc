@@ -29,8 +29,9 @@ std::optional<std::size_t> CsvRow::find(std::initializer_list<std::string_view> 
 
 bool CsvRow::has_cells(std::size_t count, Problems& problems) const {
   if (cells.size() == count) return true;
-  problems.add({source, line, 1}, "the line has " + std::to_string(cells.size()) +
-                                      " fields, the header " + std::to_string(count));
+  problems.add(ErrorCode::syntax, {source, line, 1},
+               "the line has " + std::to_string(cells.size()) + " fields, the header " +
+                   std::to_string(count));
   return false;
 }
 

@@ -2,13 +2,19 @@
 // machine. The command line catches them, prints them, and exits with their code.
 //
 // A reader of a file first collects every mistake in Problems (problems.h). Its caller then throws
-// them all at once: `throw InputError{problems.to_text()}`.
+// them all at once: `throw problems.to_error()`.
 #pragma once
 
+#include <cstdint>
 #include <string>
-#include <utility>
+#include <string_view>
+#include <vector>
+
+#include "sim/base/error_code.h"
 
 namespace ballast {
+
+class JsonWriter;
 
 // The exit codes of the program; 0 means "as expected". The numbers avoid those that shells, ctest,
 // git bisect and timeout use themselves.
@@ -28,22 +34,47 @@ enum class ExitCode {
   interrupted = 130,
 };
 
+// One error as data, which --json prints for other programs.
+struct ErrorReport {
+  ErrorCode code;
+  std::string message;
+  std::string suggestion = {};  // The word that was probably meant, or empty.
+  std::string source = {};      // A file or an option such as "--set seed"; empty if unknown.
+  std::uint32_t line = 0;       // Lines and columns count from 1, and are 0 if unknown.
+  std::uint32_t column = 0;
+};
+
+// Writes the member "errors" of the open object. Each report leaves out what is unknown.
+void write_errors(JsonWriter& w, const std::vector<ErrorReport>& reports);
+
 // A file is missing or invalid, or the command line is wrong.
 struct InputError {
-  std::string text;  // whole lines
-  ExitCode code = ExitCode::invalid_scenario;
+  std::string text = {};                  // People read these whole lines.
+  std::vector<ErrorReport> reports = {};  // Programs read the same errors here.
+  ExitCode exit_code = ExitCode::invalid_scenario;
+
+  // Adds the errors of a further file. A missing file takes priority over an invalid one.
+  void append(const InputError& more);
 };
+
+// Returns an error without a position. Its text is the line "<command>: <sentence>".
+InputError input_error(ErrorCode code, const std::string& sentence,
+                       ExitCode exit_code = ExitCode::invalid_scenario,
+                       std::string_view command = "ballast");
 
 // The InputError of a wrong command line. Its text is one sentence without a line break, such as
 // "--vary: got one value; expected two or more". The program adds the command and points to --help.
+// The suggestion goes only into the report, so the sentence should mention it too.
 struct UsageError : InputError {
-  explicit UsageError(std::string sentence) : InputError{std::move(sentence), ExitCode::usage} {}
+  UsageError(ErrorCode code, const std::string& sentence, std::string_view suggestion = {});
 };
 
 // The destination cannot be created (exit 73), or writing failed (exit 74).
 struct OutputError {
-  bool cannot_create = false;
+  ErrorCode code;
   std::string sentence;  // with path and reason
+
+  ExitCode exit_code() const;
 };
 
 }  // namespace ballast

@@ -1,10 +1,10 @@
 #include "sim/base/problems.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "sim/base/embedded.h"
 #include "sim/base/escape.h"
-#include "sim/base/json_writer.h"
 #include "sim/base/text.h"
 
 namespace ballast {
@@ -118,9 +118,9 @@ std::uint32_t Problems::add_source(std::string name, std::string_view text) {
   return static_cast<std::uint32_t>(sources_.size() - 1);
 }
 
-void Problems::add(Position at, std::string sentence, std::string suggestion) {
+void Problems::add(ErrorCode code, Position at, std::string sentence, std::string suggestion) {
   ++count_;
-  Problem problem{at, std::move(sentence), std::move(suggestion)};
+  Problem problem{code, at, std::move(sentence), std::move(suggestion)};
   if (std::find(problems_.begin(), problems_.end(), problem) != problems_.end()) return;
   if (problems_.size() < max_kept) {
     problems_.push_back(std::move(problem));
@@ -129,9 +129,15 @@ void Problems::add(Position at, std::string sentence, std::string suggestion) {
   }
 }
 
+bool Problems::has(ErrorCode code) const {
+  return std::ranges::count(problems_, code, &Problem::code) > 0;
+}
+
 std::vector<Problem> Problems::sorted() const {
   std::vector<Problem> all = problems_;
-  std::stable_sort(all.begin(), all.end());
+  std::stable_sort(all.begin(), all.end(), [](const Problem& a, const Problem& b) {
+    return std::tie(a.at, a.sentence, a.suggestion) < std::tie(b.at, b.sentence, b.suggestion);
+  });
   return all;
 }
 
@@ -167,18 +173,19 @@ std::string Problems::to_text() const {
   return out;
 }
 
-void write_json(JsonWriter& w, const Problems& problems) {
-  w.begin_array();
-  for (const Problem& problem : problems.sorted()) {
-    w.begin_object();
-    if (problem.at.source < problems.sources_.size())
-      w.member("source", visible(problems.sources_[problem.at.source].name));
-    if (problem.at.line != 0) w.member("line", problem.at.line).member("column", problem.at.column);
-    w.member("message", visible(problem.sentence));
-    if (!problem.suggestion.empty()) w.member("suggestion", visible(problem.suggestion));
-    w.end_object();
+InputError Problems::to_error() const {
+  InputError error{to_text()};
+  for (const Problem& problem : sorted()) {
+    const Position at = problem.at;
+    error.reports.push_back(
+        {.code = problem.code,
+         .message = visible(problem.sentence),
+         .suggestion = visible(problem.suggestion),
+         .source = at.source < sources_.size() ? visible(sources_[at.source].name) : "",
+         .line = at.line,
+         .column = at.column});
   }
-  w.end_array();
+  return error;
 }
 
 std::string_view closest(std::string_view word, std::span<const std::string_view> candidates) {

@@ -13,17 +13,17 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/errors.h"
 #include "sim/base/value.h"
 
 namespace ballast {
 
-class JsonWriter;
-
 struct Problem {
+  ErrorCode code;
   Position at = {};
   std::string sentence = {};    // without a full stop, as it follows "error: "
   std::string suggestion = {};  // the word that was probably meant, or empty
-  friend auto operator<=>(const Problem&, const Problem&) = default;
+  friend bool operator==(const Problem&, const Problem&) = default;
 };
 
 class Problems {
@@ -36,11 +36,13 @@ class Problems {
   // text get the same number, so input that is read twice is reported once.
   std::uint32_t add_source(std::string name, std::string_view text = {});
 
-  void add(Position at, std::string sentence, std::string suggestion = {});
+  void add(ErrorCode code, Position at, std::string sentence, std::string suggestion = {});
 
   bool empty() const { return count_ == 0; }
   // The number of calls of add.
   std::size_t count() const { return count_; }
+  // Whether one of the problems that were kept has this code.
+  bool has(ErrorCode code) const;
 
   // The problems that were kept, each once, in the order of their positions.
   std::vector<Problem> sorted() const;
@@ -48,9 +50,8 @@ class Problems {
   // All problems in the format above, ending in a newline; empty if there are none.
   std::string to_text() const;
 
-  // Writes a list of objects with "message" and, where known, "source", "line", "column" and
-  // "suggestion".
-  friend void write_json(JsonWriter& w, const Problems& problems);
+  // The same text with a report for each problem that was kept, ready to be thrown.
+  InputError to_error() const;
 
  private:
   struct Source {

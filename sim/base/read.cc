@@ -75,8 +75,8 @@ std::string_view Reader::path() const {
   return path.substr(root_length_);
 }
 
-bool Reader::error(Position at, std::string sentence, std::string_view suggestion) {
-  problems_.add(at, std::move(sentence), std::string(suggestion));
+bool Reader::error(ErrorCode code, Position at, std::string sentence, std::string_view suggestion) {
+  problems_.add(code, at, std::move(sentence), std::string(suggestion));
   return false;
 }
 
@@ -87,27 +87,29 @@ bool Reader::wrong(const Value& v, std::string_view expected) {
     const std::string example = hints_->example(path());
     if (!example.empty()) sentence += ", as in " + example;
   }
-  return error(v.at, std::move(sentence));
+  return error(ErrorCode::wrong_value, v.at, std::move(sentence));
 }
 
 bool Reader::unknown_key(const Value& member, std::span<const std::string_view> keys) {
   std::string sentence = "unknown key " + in_quotes(member.key) + " in " + std::string(path());
   if (const std::string part = needs_absent_part(member.key); !part.empty())
-    return error(member.key_at, sentence + part);
+    return error(ErrorCode::not_in_build, member.key_at, sentence + part);
   // Deep in a document, a key of another place is more often a wrong word than a wrong place.
   if (hints_ != nullptr && path().find('[') == std::string_view::npos &&
       path().find(".config") == std::string_view::npos) {
     const std::string places = hints_->places_of(member.key);
     if (!places.empty()) sentence += "; that key belongs in " + places;
   }
-  return error(member.key_at, std::move(sentence), closest(member.key, keys));
+  return error(ErrorCode::unknown_key, member.key_at, std::move(sentence),
+               closest(member.key, keys));
 }
 
 bool Reader::unknown(Position at, std::string_view word, std::span<const std::string_view> words) {
   const std::string sentence = std::string(path()) + " is " + in_quotes(word);
   if (const std::string part = needs_absent_part(word); !part.empty())
-    return error(at, sentence + part);
-  return error(at, sentence + "; expected " + one_of(words), closest(word, words));
+    return error(ErrorCode::not_in_build, at, sentence + part);
+  return error(ErrorCode::unknown_name, at, sentence + "; expected " + one_of(words),
+               closest(word, words));
 }
 
 std::string one_of(std::span<const std::string_view> words) {
@@ -142,7 +144,8 @@ void ObjectReader::read_member(const FieldSpec& spec, void* out, ReadFunction re
 
 void ObjectReader::missing(std::string_view key) {
   if (!object_.is(Value::Kind::object)) return;
-  reader_.error(object_.at, "missing key " + in_quotes(key) + " in " + std::string(reader_.path()));
+  reader_.error(ErrorCode::missing_key, object_.at,
+                "missing key " + in_quotes(key) + " in " + std::string(reader_.path()));
   good_ = false;
 }
 
@@ -177,8 +180,9 @@ std::optional<NamedBody> read_named(const Value& v, std::string_view expected, R
   if (members == 0) {
     reader.wrong(v, expected);
   } else {
-    reader.error(v.at, std::string(reader.path()) + " has " + std::to_string(members) +
-                           " keys; expected " + std::string(expected));
+    reader.error(ErrorCode::wrong_value, v.at,
+                 std::string(reader.path()) + " has " + std::to_string(members) +
+                     " keys; expected " + std::string(expected));
   }
   return std::nullopt;
 }
@@ -190,7 +194,8 @@ bool read_fields(const Value& v, Reader& r, std::initializer_list<FieldToRead> f
 }
 
 bool accept_unless(const std::string& problem, const Value& v, Reader& r) {
-  return problem.empty() || r.error(v.at, std::string(r.path()) + ": " + problem);
+  return problem.empty() ||
+         r.error(ErrorCode::invalid_config, v.at, std::string(r.path()) + ": " + problem);
 }
 
 bool read_body(const NamedBody& named, const FieldSpec* first, void* out, ReadFunction read,
@@ -278,9 +283,9 @@ bool read(const Value& v, DurationRange& out, Reader& r, const Limits& limits) {
   }
   if (!good) return false;
   if (range.max < range.min) {
-    return r.error(v.at, std::string(r.path()) + " starts at " + to_text(range.min) +
-                             " and ends at " + to_text(range.max) +
-                             "; expected the smaller bound first");
+    return r.error(ErrorCode::wrong_value, v.at,
+                   std::string(r.path()) + " starts at " + to_text(range.min) + " and ends at " +
+                       to_text(range.max) + "; expected the smaller bound first");
   }
   out = range;
   return true;

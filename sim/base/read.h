@@ -95,7 +95,7 @@ class Reader {
   // "unknown key <key> in <path>", with the key that was probably meant and its proper place,
   bool unknown_key(const Value& member, std::span<const std::string_view> keys);
   // and any other sentence.
-  bool error(Position at, std::string sentence, std::string_view suggestion = {});
+  bool error(ErrorCode code, Position at, std::string sentence, std::string_view suggestion = {});
   // Also counts the problems that were known before this reader began.
   bool has_problems() const { return !problems_.empty(); }
 

@@ -28,8 +28,10 @@ const Kind* find_kind(std::string_view word) {
 [[noreturn]] void reject_kind(std::string_view word, bool many) {
   std::vector<std::string_view> words;
   for (const Kind& kind : kinds()) words.push_back(many ? kind.many : kind.one);
-  throw UsageError{formatted("there is no category {}{}\nExpected {}.", in_quotes(word),
-                             did_you_mean(word, words), one_of(words))};
+  throw UsageError{ErrorCode::unknown_name,
+                   formatted("there is no category {}{}\nExpected {}.", in_quotes(word),
+                             did_you_mean(word, words), one_of(words)),
+                   closest(word, words)};
 }
 
 std::string paragraph(const OptionRow& row) {
@@ -203,7 +205,8 @@ Description describe_setting(const std::string& path) {
     const bool is_element = field->type.kind == TypeInfo::Kind::map ||
                             (field->type.kind == TypeInfo::Kind::list && parse_seed(word));
     if (!field->chosen_by.empty()) {
-      throw UsageError{formatted("the members of {} depend on the {}; see {}{}", field->name,
+      throw UsageError{ErrorCode::ambiguous,
+                       formatted("the members of {} depend on the {}; see {}{}", field->name,
                                  field->chosen_by, own_command("describe"), field->chosen_by)};
     }
     // A group may have the name of a key, as in nodes.server.count.
@@ -213,8 +216,11 @@ Description describe_setting(const std::string& path) {
     const std::string meant = did_you_mean(word, names);
     const bool is_typo = !meant.empty() && path.ends_with(word);
     if (found == nullptr && (in_element || !is_element || is_typo)) {
-      throw UsageError{field->name + " has no member " + in_quotes(word) +
-                       (meant.empty() && !names.empty() ? "; expected " + one_of(names) : meant)};
+      throw UsageError{
+          ErrorCode::unknown_name,
+          field->name + " has no member " + in_quotes(word) +
+              (meant.empty() && !names.empty() ? "; expected " + one_of(names) : meant),
+          closest(word, names)};
     }
     in_element = found == nullptr;
     if (found != nullptr) field = found;
@@ -276,7 +282,9 @@ Descriptions describe_items(const Kind& kind, const std::string& name) {
   }
   if (!found.empty()) return found;
   throw UsageError{
-      formatted("there is no {} {}{}", kind.one, in_quotes(name), did_you_mean(name, names))};
+      ErrorCode::unknown_name,
+      formatted("there is no {} {}{}", kind.one, in_quotes(name), did_you_mean(name, names)),
+      closest(name, names)};
 }
 
 // Whether the word is a name of the entry, in any case, in the singular or the plural.
@@ -363,8 +371,11 @@ Descriptions describe_any_item(const std::string& name) {
     return describe_items(*find_kind("scenario"), name);
   }
   if (found.empty()) {
-    throw UsageError{"nothing is called " + in_quotes(name) +
-                     did_you_mean(name, std::vector<std::string_view>(known.begin(), known.end()))};
+    const std::vector<std::string_view> names(known.begin(), known.end());
+    throw UsageError{
+        ErrorCode::unknown_name,
+        formatted("nothing is called {}{}", in_quotes(name), did_you_mean(name, names)),
+        closest(name, names)};
   }
   if (!see_also.empty()) found.back().entry.appendix += "\n" + see_also;
   return found;
@@ -372,7 +383,8 @@ Descriptions describe_any_item(const std::string& name) {
 
 Descriptions describe_key(const std::string& name) {
   Descriptions found = describe_keys(name, all_keys());
-  if (found.empty()) throw UsageError{"no key is called " + in_quotes(name)};
+  if (found.empty())
+    throw UsageError{ErrorCode::unknown_name, "no key is called " + in_quotes(name)};
   return found;
 }
 
@@ -418,7 +430,8 @@ ExitCode execute_describe(const Arguments& arguments) {
   if (arguments.has("--markdown")) {
     const Kind* kind = find_kind(word);
     if (kind == nullptr || !name.empty() || format_of(arguments) == Format::json) {
-      throw UsageError{"--markdown takes a kind alone, as in: describe faults --markdown"};
+      throw UsageError{ErrorCode::conflict,
+                       "--markdown takes a kind alone, as in: describe faults --markdown"};
     }
     return print_text(reference::markdown_page(*kind));
   }

@@ -4,6 +4,7 @@
 #include "sim/cli/command_line.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <exception>
@@ -11,6 +12,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/base/parts.h"
+#include "sim/base/problems.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/help.h"
 #include "sim/command/interrupt.h"
@@ -114,11 +116,15 @@ class CommandLine {
     } catch (const CLI::CallForHelp&) {
       const std::string help = command_ == nullptr ? short_help() : parser().help("ballast");
       return print_text(help);
+    } catch (const CLI::RequiredError& error) {
+      throw UsageError{ErrorCode::missing_argument, error.what()};
     } catch (const CLI::ParseError& error) {
-      throw UsageError{error.what()};
+      throw UsageError{ErrorCode::syntax, error.what()};
     }
     if (app_.count("--version") > 0) return show_version(app_.count("--json") > 0);
-    if (command_ == nullptr) throw UsageError{"a command is needed; ballast --help lists them"};
+    if (command_ == nullptr)
+      throw UsageError{ErrorCode::missing_argument,
+                       "a command is needed; ballast --help lists them"};
     Arguments arguments("ballast" + shell_arguments(words));
     for (const OptionSpec& option : command_->options) {
       const std::string_view key = option.long_name();
@@ -151,11 +157,14 @@ class CommandLine {
     }
     for (const auto& [old_name, verb, arguments] : folded_commands) {
       if (word != old_name) continue;
-      throw UsageError{word + " is now " + own_command(verb) + std::string(arguments)};
+      throw UsageError{ErrorCode::unknown_name,
+                       word + " is now " + own_command(verb) + std::string(arguments)};
     }
-    const std::string part = needs_absent_part(word);
-    throw UsageError{formatted("unknown command \"{}\"{}", word,
-                               part.empty() ? did_you_mean(word, known) : part)};
+    const std::string unknown = formatted("unknown command \"{}\"", word);
+    if (const std::string part = needs_absent_part(word); !part.empty())
+      throw UsageError{ErrorCode::not_in_build, unknown + part};
+    throw UsageError{ErrorCode::unknown_name, unknown + did_you_mean(word, known),
+                     closest(word, known)};
   }
 
  private:
@@ -187,7 +196,9 @@ class CommandLine {
       for (const OptionSpec& each : command_->options) known.push_back(each.long_name());
     }
     if (std::find(known.begin(), known.end(), word) != known.end()) return;
-    throw UsageError{formatted("unknown option \"{}\"{}", word, did_you_mean(word, known))};
+    throw UsageError{ErrorCode::unknown_option,
+                     formatted("unknown option \"{}\"{}", word, did_you_mean(word, known)),
+                     closest(word, known)};
   }
 
   CLI::App app_{"", "ballast"};
@@ -198,9 +209,10 @@ class CommandLine {
 ExitCode execute_help(const Arguments& arguments) {
   const std::string name = arguments.text("COMMAND");
   if (!name.empty()) CommandLine().command_named(name);
-  if (arguments.has("--all") && !name.empty()) throw UsageError{"--all takes no COMMAND"};
+  if (arguments.has("--all") && !name.empty())
+    throw UsageError{ErrorCode::conflict, "--all takes no COMMAND"};
   if (arguments.has("--markdown") && arguments.has("--json")) {
-    throw UsageError{"give --markdown or --json, not both"};
+    throw UsageError{ErrorCode::conflict, "give --markdown or --json, not both"};
   }
   if (format_of(arguments) == Format::json) return print_text(help_as_json(name));
   if (arguments.has("--markdown")) return print_text(help_as_markdown(name));
@@ -214,18 +226,35 @@ std::vector<std::string> command_names(std::string_view) {
   return names;
 }
 
+// This searches the words themselves, because a wrong command line yields no Arguments.
+bool asks_for_json(const std::vector<std::string>& words) {
+  const auto options_end = std::find(words.begin(), words.end(), "--");
+  return std::find(words.begin(), options_end, json_option.names) != options_end;
+}
+
+void print_errors_as_json(const std::vector<ErrorReport>& reports) {
+  if (has_printed()) return;  // A second document would make the output invalid JSON.
+  std::string json;
+  JsonWriter w(json, JsonWriter::Style::indented);
+  write_errors(w.begin_object(), reports);
+  w.end_object();
+  print(json + "\n");
+}
+
 ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   CommandLine line;
   try {
     return line.execute(words);
   } catch (const InputError& error) {
-    complain(error.code == ExitCode::usage
+    complain(error.exit_code == ExitCode::usage
                  ? line.name() + ": " + error.text + "\nSee " + line.help_command() + ".\n"
                  : error.text);
-    return error.code;
+    if (asks_for_json(words)) print_errors_as_json(error.reports);
+    return error.exit_code;
   } catch (const OutputError& error) {
     complain("ballast: " + visible(error.sentence) + "\n");
-    return error.cannot_create ? ExitCode::cannot_create : ExitCode::io_error;
+    if (asks_for_json(words)) print_errors_as_json({{error.code, error.sentence}});
+    return error.exit_code();
   } catch (const std::bad_alloc&) {
     complain("ballast: out of memory\n");
   } catch (const std::exception& error) {

@@ -69,7 +69,8 @@ void refuse_to_overwrite(const Starter& starter) {
     existing += (existing.empty() ? "" : ", ") + path;
   }
   if (existing.empty()) return;
-  throw OutputError{true, "will not overwrite " + existing + "; choose another name"};
+  throw OutputError{ErrorCode::would_overwrite,
+                    "will not overwrite " + existing + "; choose another name"};
 }
 
 std::string starter_text(const Starter& starter) {
@@ -106,7 +107,8 @@ ExitCode execute_new(const Arguments& arguments) {
   }
   const std::string folder = node_folder(arguments);
   if (arguments.text("--language") != "cpp") {
-    throw UsageError{"without --language cpp, a node is a program" + needs_absent_part("programs")};
+    throw UsageError{ErrorCode::not_in_build,
+                     "without --language cpp, a node is a program" + needs_absent_part("programs")};
   }
   Starter starter{node_name_of(folder), "Paxos for one value", "cpp"};
   copy_files(starter, "sim/cli/starters/node/cpp/", folder);
@@ -129,7 +131,7 @@ void refuse_options(const Arguments& arguments, std::initializer_list<std::strin
                     const std::string& purpose) {
   for (const std::string_view option : options) {
     if (arguments.has(option))
-      throw UsageError{std::string(option) + " applies only to " + purpose};
+      throw UsageError{ErrorCode::conflict, std::string(option) + " applies only to " + purpose};
   }
 }
 
@@ -146,9 +148,11 @@ Starter scenario_starter(const Arguments& arguments, std::string_view sources) {
 }
 
 std::string node_folder(const Arguments& arguments) {
-  if (arguments.has("FILE")) throw UsageError{"only a scenario takes a FILE; NAME is the folder"};
+  if (arguments.has("FILE"))
+    throw UsageError{ErrorCode::conflict, "only a scenario takes a FILE; NAME is the folder"};
   if (!arguments.has("NAME")) {
-    throw UsageError{"give the NAME of a folder, as in: new " + arguments.text("KIND") + " mynode"};
+    throw UsageError{ErrorCode::missing_argument,
+                     "give the NAME of a folder, as in: new " + arguments.text("KIND") + " mynode"};
   }
   std::string folder = unlike_an_option(arguments.text("NAME"));
   return folder.erase(folder.find_last_not_of('/') + 1);

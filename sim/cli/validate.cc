@@ -57,13 +57,13 @@ ExitCode for_each_file(const Arguments& arguments, Examine examine) {
     options.recordings = arguments.text("--recordings");
     options.program = arguments.text("--program");
     const Loaded loaded = load(options);
-    code = both(code, loaded.error.code);
+    code = both(code, loaded.error.exit_code);
     w.begin_object().member("file", visible(file)).member("valid", loaded.scenario.has_value());
     if (loaded.scenario) {
       const std::string text = examine(file, *loaded.scenario, w);
       if (!as_json && !print(text)) return ExitCode::io_error;
     } else {
-      write_json(w.key("errors"), loaded.problems);
+      write_errors(w, loaded.error.reports);
       complain(loaded.error.text);
     }
     w.end_object();
@@ -105,9 +105,10 @@ std::string fingerprint(const std::string& file, const Scenario& scenario, JsonW
 
 ExitCode execute_validate(const Arguments& arguments) {
   if (arguments.all("FILES").empty()) {
-    throw UsageError{arguments.has("--program")
-                         ? "--program talks to a program" + needs_absent_part("programs")
-                         : "name a scenario file, or --program COMMAND"};
+    if (arguments.has("--program"))
+      throw UsageError{ErrorCode::not_in_build,
+                       "--program talks to a program" + needs_absent_part("programs")};
+    throw UsageError{ErrorCode::missing_argument, "name a scenario file, or --program COMMAND"};
   }
   return for_each_file(arguments, validate);
 }

@@ -11,7 +11,16 @@
 namespace ballast {
 
 void reject_value(std::string_view option, std::string_view value, std::string_view expected) {
-  throw UsageError{formatted("{} is \"{}\"; expected {}", option, value, expected)};
+  throw UsageError{ErrorCode::wrong_value,
+                   formatted("{} is \"{}\"; expected {}", option, value, expected)};
+}
+
+void reject_name(std::string_view option, std::string_view word, std::string_view expected,
+                 std::span<const std::string_view> names) {
+  throw UsageError{
+      ErrorCode::unknown_name,
+      formatted("{} is \"{}\"; expected {}{}", option, word, expected, did_you_mean(word, names)),
+      closest(word, names)};
 }
 
 std::string did_you_mean(std::string_view word, std::span<const std::string_view> candidates) {
@@ -24,7 +33,7 @@ std::size_t parse_choice(std::string_view option, std::string_view value,
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (value == words[i]) return i;
   }
-  reject_value(option, value, one_of(words) + did_you_mean(value, words));
+  reject_name(option, value, one_of(words), words);
 }
 
 void Arguments::add(std::string_view name, std::vector<std::string> values) {

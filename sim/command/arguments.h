@@ -17,6 +17,10 @@ namespace ballast {
 [[noreturn]] void reject_value(std::string_view option, std::string_view value,
                                std::string_view expected);
 
+// Like reject_value(), for a word that is none of the names. Suggests the closest one.
+[[noreturn]] void reject_name(std::string_view option, std::string_view word,
+                              std::string_view expected, std::span<const std::string_view> names);
+
 // Returns "; did you mean X?" if a candidate is close to the word, else an empty string.
 std::string did_you_mean(std::string_view word, std::span<const std::string_view> candidates);
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "sim/base/read.h"
+#include "sim/command/terminal.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
@@ -59,16 +60,13 @@ Loaded load(const ScenarioOptions& options, std::vector<std::string>* varied_pat
   Loaded loaded;
   const FileText file = read_scenario_file(options.file);
   if (file.status != FileStatus::complete) {
-    loaded.error.code =
-        file.status == FileStatus::too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
-    loaded.error.text = "ballast: " + file.why + "\n";
-    loaded.problems.add({loaded.problems.add_source(options.file)}, file.why);
+    loaded.error = file.to_error(options.file);
+    loaded.problems.add(file.error_code(), {loaded.problems.add_source(options.file)}, file.why);
     return loaded;
   }
   loaded.scenario = load_text(options, file.text, loaded.problems, varied_paths);
   if (!loaded.scenario) {
-    loaded.error.code = ExitCode::invalid_scenario;
-    loaded.error.text = loaded.problems.to_text();
+    loaded.error = loaded.problems.to_error();
     if (foreign_format() && foreign_format()->recognises(file.text))
       loaded.error.text += foreign_format()->advice;
     return loaded;
@@ -102,13 +100,12 @@ Profile require_profile(const std::string& word) {
     std::vector<std::string_view> names;
     const std::vector<NamedProfile> known = built_in_profiles();
     for (const NamedProfile& each : known) names.push_back(each.name);
-    reject_value("--profile", word,
-                 one_of(names) + ", \"none\", or a file" + did_you_mean(word, names));
+    reject_name("--profile", word, one_of(names) + ", \"none\", or a file", names);
   }
   Problems problems;
   const std::optional<Value> value = parse_limited_json(file.text, word, problems);
   std::optional<Profile> profile = value ? read_profile(*value, problems) : std::nullopt;
-  if (!profile || !problems.empty()) throw InputError{problems.to_text()};
+  if (!profile || !problems.empty()) throw problems.to_error();
   return std::move(*profile);
 }
 
@@ -134,6 +131,10 @@ Scenario require_scenario(const ScenarioOptions& options, std::vector<std::strin
   Loaded loaded = load(options, varied_paths);
   if (!loaded.scenario) throw loaded.error;
   return std::move(*loaded.scenario);
+}
+
+InputError unsuitable_scenario(const std::string& sentence) {
+  return {wrap("ballast: ", sentence, 2), {{ErrorCode::unsupported, sentence}}};
 }
 
 Scenario ScenarioLoader::load(ScenarioOptions options, std::vector<std::string>* varied_paths) {

@@ -16,7 +16,7 @@ namespace ballast {
 
 struct Loaded {
   std::optional<Scenario> scenario;
-  InputError error = {{}, ExitCode::held};  // why there is no scenario
+  InputError error = {.exit_code = ExitCode::held};  // why there is no scenario
   // A digest of the changed scenario, in eight digits; empty if the options changed nothing.
   std::string changed;
   Problems problems = {};  // the errors, one by one
@@ -51,6 +51,9 @@ Scenario require_scenario(const ScenarioOptions& options,
                           std::vector<std::string>* varied_paths = nullptr);
 // Loads a profile by its built-in name or from a file. Throws InputError.
 Profile require_profile(const std::string& word);
+
+// Returns the error for a valid scenario that a command cannot work with.
+InputError unsuitable_scenario(const std::string& sentence);
 
 // Loads the files of a command that also takes other formats than scenarios. This class knows none.
 class ScenarioLoader {

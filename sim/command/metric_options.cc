@@ -1,5 +1,6 @@
 #include "sim/command/metric_options.h"
 
+#include "sim/base/problems.h"
 #include "sim/base/text.h"
 #include "sim/base/value.h"
 #include "sim/command/terminal.h"
@@ -8,17 +9,19 @@
 namespace ballast {
 namespace {
 
-// For an unknown name, adds a line to `mistakes`.
+// For an unknown name, adds a report to `mistakes`.
 std::optional<Metric> look_up_metric(std::string_view name, std::span<const Metric> known,
-                                     std::string& mistakes) {
+                                     std::vector<ErrorReport>& mistakes) {
   if (std::optional<Metric> found = find_metric(name, known)) return found;
   std::vector<std::string_view> names;
   for (const Metric& each : known) names.push_back(each.name);
-  mistakes += formatted("\n  unknown metric {}{}", in_quotes(name), did_you_mean(name, names));
+  mistakes.push_back({ErrorCode::unknown_name,
+                      formatted("unknown metric {}{}", in_quotes(name), did_you_mean(name, names)),
+                      std::string(closest(name, names))});
   return std::nullopt;
 }
 
-void reject_metrics(std::string_view option, const std::string& mistakes,
+void reject_metrics(std::string_view option, const std::vector<ErrorReport>& mistakes,
                     std::span<const Metric> known) {
   if (mistakes.empty()) return;
   std::vector<std::string> names;
@@ -26,7 +29,13 @@ void reject_metrics(std::string_view option, const std::string& mistakes,
   std::string list = wrap(
       "The metrics of this scenario: ", joined(names) + ", and any percentile, such as p95", 2);
   list.pop_back();
-  throw UsageError{formatted("{}:{}\n{}", option, mistakes, list)};
+  InputError error{formatted("{}:\n", option), mistakes, ExitCode::usage};
+  for (ErrorReport& each : error.reports) {
+    each.source = option;
+    error.text += formatted("  {}\n", each.message);
+  }
+  error.text += list;
+  throw error;
 }
 
 }  // namespace
@@ -34,7 +43,7 @@ void reject_metrics(std::string_view option, const std::string& mistakes,
 std::vector<Metric> parse_metrics(const std::string& list, std::span<const Metric> known) {
   std::vector<Metric> metrics;
   if (list.empty()) return metrics;
-  std::string mistakes;
+  std::vector<ErrorReport> mistakes;
   for (const std::string& name : parts_between(',', list)) {
     if (const auto metric = look_up_metric(name, known, mistakes))
       add_metrics(metrics, {&*metric, 1});
@@ -47,21 +56,24 @@ std::vector<Requirement> parse_requirements(std::string_view option,
                                             const std::vector<std::string>& texts,
                                             std::span<const Metric> known) {
   std::vector<Requirement> required;
-  std::string mistakes;
+  std::vector<ErrorReport> mistakes;
   for (const std::string& written : texts) {
     std::string text = replaced(written, " ", "");
     const std::size_t at = text.find_first_of("<>=");
     if (at == std::string::npos) {
-      mistakes += formatted(
-          "\n  got {}; expected a metric, <, <=, > or >=, and a bound, in quotes: 'p99<=200ms'",
-          in_quotes(written));
+      mistakes.push_back(
+          {ErrorCode::wrong_value,
+           formatted(
+               "got {}; expected a metric, <, <=, > or >=, and a bound, in quotes: 'p99<=200ms'",
+               in_quotes(written))});
     } else if (const auto metric = look_up_metric(text.substr(0, at), known, mistakes)) {
       if (text[at] == '=') text.insert(at, 1, metric->higher_is_better ? '>' : '<');
       if (const auto requirement = parse_requirement(*metric, text.substr(at))) {
         required.push_back(*requirement);
       } else {
-        mistakes += formatted("\n  {} has an invalid bound; expected {}", in_quotes(written),
-                              bound_form(metric->unit));
+        mistakes.push_back(
+            {ErrorCode::wrong_value, formatted("{} has an invalid bound; expected {}",
+                                               in_quotes(written), bound_form(metric->unit))});
       }
     }
   }

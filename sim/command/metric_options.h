@@ -1,5 +1,5 @@
-// Reads the metrics and bounds that options name. A mistake throws a UsageError that lists the
-// metrics.
+// Reads the metrics and bounds that options name. A mistake throws an InputError with the exit
+// code of a wrong command line, which lists the metrics.
 #pragma once
 
 #include "sim/command/arguments.h"

@@ -81,7 +81,7 @@ class PlotCode {
     std::error_code error;
     folder_ = (std::filesystem::temp_directory_path(error) / "ballast-plot-XXXXXX").string();
     if (error || mkdtemp(folder_.data()) == nullptr) {
-      throw OutputError{true,
+      throw OutputError{ErrorCode::cannot_create,
                         "cannot create a temporary folder for the plotting code; check TMPDIR"};
     }
   }

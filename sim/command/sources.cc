@@ -43,21 +43,21 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
   }
   const Sources sources = find_sources(follow_to_earlier(file));
   if (!sources.error.empty())
-    throw InputError{"ballast: " + sources.error + "\n", ExitCode::no_input};
+    throw input_error(ErrorCode::cannot_read, sources.error, ExitCode::no_input);
   NamedRun run;
   Problems problems;
   std::optional<Value> value = parse_json(sources.texts[0].text, sources.texts[0].name, problems);
-  if (!value || !problems.empty()) throw InputError{problems.to_text()};
+  if (!value || !problems.empty()) throw problems.to_error();
   if (sources.texts.size() == 2 || value->find("scenario") != nullptr) {
     run.repro = read_sources(sources, problems, arguments.text("--program"));
-    if (!run.repro) throw InputError{problems.to_text()};
+    if (!run.repro) throw problems.to_error();
     run.scenario = run.repro->scenario;
   } else {
     embed_recordings(*value, sources.texts[0].name, problems, arguments.text("--recordings"));
     replace_program(*value, arguments.text("--program"), problems);
     programs().locate(*value, sources.texts[0].name, problems);
     std::optional<Scenario> scenario = read_scenario(*value, problems, file);
-    if (!scenario || !problems.empty()) throw InputError{problems.to_text()};
+    if (!scenario || !problems.empty()) throw problems.to_error();
     run.scenario = std::move(*scenario);
   }
   if (seed) {

@@ -12,6 +12,8 @@
 namespace ballast {
 namespace {
 
+bool stdout_is_used = false;  // Only the main thread prints results.
+
 bool is_set(const char* variable) {
   const char* value = std::getenv(variable);
   return value != nullptr && *value != '\0';
@@ -109,10 +111,13 @@ std::string Painter::operator()(Color color, std::string_view text) const {
 bool print(std::string_view text) { return print_commands(harmless(text)); }
 
 bool print_commands(std::string_view commands) {
+  if (!commands.empty()) stdout_is_used = true;
   const bool good = write(stdout, commands);
   if (!good) complain("ballast: cannot write to the standard output\n");
   return good;
 }
+
+bool has_printed() { return stdout_is_used; }
 
 void complain(std::string_view text) { write(stderr, harmless(text)); }
 

@@ -37,6 +37,8 @@ bool print(std::string_view text);
 void complain(std::string_view text);
 // Writes GitHub workflow commands to stdout, unescaped.
 bool print_commands(std::string_view commands);
+// Whether print() or print_commands() has been given any text.
+bool has_printed();
 
 // Shows progress on stderr: one line that is rewritten on a terminal, else a line every 10 s.
 class ProgressLine {

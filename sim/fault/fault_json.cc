@@ -42,7 +42,7 @@ void read_until(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
   if (until == nullptr || until->text.empty() || until->text[0] < '0' || until->text[0] > '9') {
     return read_trigger(object, out.until, r);
   }
-  r.error(object.take("until")->at,
+  r.error(ErrorCode::wrong_value, object.take("until")->at,
           R"(a fault's "until" is an event, such as {"what": "stated", "of": "elected"}; )"
           R"("for" gives a duration)");
   object.fail();
@@ -54,7 +54,8 @@ bool validate_trigger_role(Fault& fault, Reader& r) {
   const auto refuse = [&](const Selector& selector, std::string_view why) {
     for (const Selector::Part& part : selector.parts) {
       if (!part.is(Role::trigger)) continue;
-      r.error(part.at, std::string(r.path()) + ": \"trigger\" " + std::string(why));
+      r.error(ErrorCode::conflict, part.at,
+              std::string(r.path()) + ": \"trigger\" " + std::string(why));
       is_valid = false;
     }
   };
@@ -98,8 +99,9 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     if (!read(*every, gaps, r)) {
       object.fail();
     } else if (gaps.max() < Fault::least_gap) {
-      r.error(every->at, std::string(r.path()) + " is never more than " + to_text(gaps.max()) +
-                             "; the gap between firings must be at least a microsecond");
+      r.error(ErrorCode::wrong_value, every->at,
+              std::string(r.path()) + " is never more than " + to_text(gaps.max()) +
+                  "; the gap between firings must be at least a microsecond");
       object.fail();
     }
     out.every = gaps;
@@ -113,9 +115,10 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     object.must_have("at", out.at);
   }
   if (int{out.every.has_value()} + int{out.when.has_value()} + int{out.after.has_value()} > 1) {
-    r.error(v.at, std::string(r.path()) +
-                      " has several of \"every\", \"when\" and \"after\": one fault waits for one "
-                      "thing");
+    r.error(ErrorCode::conflict, v.at,
+            std::string(r.path()) +
+                " has several of \"every\", \"when\" and \"after\": one fault waits for one "
+                "thing");
     object.fail();
   }
   object.may_have("for", out.lasts, {1, Limits{}.max});
@@ -127,8 +130,9 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     const Value* body = object.take(name);
     if (body == nullptr) continue;
     if (named.body != nullptr) {
-      r.error(body->key_at, "one entry is one fault; this one is \"" + std::string(named.name) +
-                                "\" and \"" + std::string(name) + "\"");
+      r.error(ErrorCode::conflict, body->key_at,
+              "one entry is one fault; this one is \"" + std::string(named.name) + "\" and \"" +
+                  std::string(name) + "\"");
       object.fail();
     }
     named = {name, body, body->key_at};
@@ -138,7 +142,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     if (!is_valid || !validate_trigger_role(out, r)) object.fail();
     for (const std::string_view key : {"for", "until"}) {
       if (!is_valid || v.find(key) == nullptr || has_duration(out.action)) continue;
-      r.error(v.find(key)->key_at,
+      r.error(ErrorCode::unknown_key, v.find(key)->key_at,
               in_quotes(named.name) + " happens at once and has no " + in_quotes(key));
       object.fail();
     }
@@ -146,8 +150,9 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     // Report a misspelt key first: it is the likely reason why no fault was named.
     const bool all_keys_known = object.finish();
     if (all_keys_known)
-      r.error(v.at, std::string(r.path()) + " says when, but not what: expected " +
-                        one_of(AnyFault::names));
+      r.error(
+          ErrorCode::missing_key, v.at,
+          std::string(r.path()) + " says when, but not what: expected " + one_of(AnyFault::names));
     return false;
   }
   return object.finish();

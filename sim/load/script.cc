@@ -92,12 +92,13 @@ bool read(const Value& v, ScriptedOperation& out, Reader& r, const Limits&) {
   NamedBody named;
   if (const Value* surplus = take_action(object, named, action_types)) {
     object.fail();
-    r.error(surplus->key_at, "one entry is one operation");
+    r.error(ErrorCode::conflict, surplus->key_at, "one entry is one operation");
   }
   if (named.body == nullptr) {
     if (v.is(Value::Kind::object) && object.finish()) {
-      r.error(v.at, std::string(r.path()) + " says when, but not what: expected " +
-                        one_of(enumerators(Operation{})));
+      r.error(ErrorCode::missing_key, v.at,
+              std::string(r.path()) + " says when, but not what: expected " +
+                  one_of(enumerators(Operation{})));
     }
     return false;
   }

@@ -66,8 +66,9 @@ bool read(const Value& v, Workload& out, Reader& r, const Limits&) {
     const Value* given = object.take(model.name);
     if (given == nullptr || given->is(Value::Kind::null)) continue;
     if (out.jobs && out.jobs.info != &model) {
-      r.error(given->key_at, "a workload has one job model; remove " + in_quotes(model.name) +
-                                 " or " + in_quotes(out.jobs.name()));
+      r.error(ErrorCode::conflict, given->key_at,
+              "a workload has one job model; remove " + in_quotes(model.name) + " or " +
+                  in_quotes(out.jobs.name()));
       object.fail();
     }
     const Reader::Level level = r.enter(model.name);

@@ -53,7 +53,7 @@ void add_entry(const std::string& file, const std::string& text, const std::vect
     std::optional<Repro> repro = read_repro(*value, file, problems);
     if (repro) corpus.entries.push_back({file, std::move(*repro)});
   }
-  mistakes.text += problems.to_text();
+  mistakes.append(problems.to_error());
 }
 
 }  // namespace
@@ -69,8 +69,8 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
     if (name.ends_with(".repro.json")) files.push_back((fs::path(directory) / name).string());
   }
   if (error)
-    throw InputError{"ballast: " + visible(directory) + ": " + error.message() + "\n",
-                     ExitCode::no_input};
+    throw input_error(ErrorCode::cannot_read,
+                      formatted("{}: {}", visible(directory), error.message()), ExitCode::no_input);
   InputError mistakes;
   std::stable_sort(files.begin(), files.end());
   for (const std::string& file : files) {
@@ -80,7 +80,7 @@ Corpus load_corpus(const std::string& directory, const std::vector<Scenario>& sw
     if (text.status == FileStatus::complete) {
       add_entry(file, text.text, swept, corpus, mistakes);
     } else {
-      mistakes = {mistakes.text + "ballast: " + text.why + "\n", ExitCode::no_input};
+      mistakes.append(input_error(text.error_code(), text.why, ExitCode::no_input));
     }
   }
   if (!mistakes.text.empty()) throw mistakes;

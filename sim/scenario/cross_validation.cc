@@ -40,8 +40,8 @@ class CrossValidator {
   }
 
  private:
-  void wrong(Position at, std::string sentence, std::string_view suggestion = {}) {
-    good_ = r_.error(at, std::move(sentence), suggestion);
+  void wrong(ErrorCode code, Position at, std::string sentence, std::string_view suggestion = {}) {
+    good_ = r_.error(code, at, std::move(sentence), suggestion);
   }
 
   std::uint32_t nodes() const { return scenario_.server_count() + scenario_.client_count(); }
@@ -69,9 +69,9 @@ class CrossValidator {
 
   void check_groups() {
     if (const auto most = max_nodes_in(scenario_.network.topology); nodes() > most) {
-      wrong(scenario_.groups.front().at, "the scenario has " + std::to_string(nodes()) +
-                                             " nodes; at most " + std::to_string(most) +
-                                             " are supported in such a network");
+      wrong(ErrorCode::too_large, scenario_.groups.front().at,
+            "the scenario has " + std::to_string(nodes()) + " nodes; at most " +
+                std::to_string(most) + " are supported in such a network");
     }
     std::uint32_t first = 1;
     for (NodeGroup& group : scenario_.groups) {
@@ -82,14 +82,15 @@ class CrossValidator {
       const bool taken = group.name != name_of(Role::balancer) &&
                          std::find(roles.begin(), roles.end(), group.name) != roles.end();
       if (group.name.empty() || group.name == "client" || is_node_word(group.name) || taken) {
-        wrong(group.at, "a group of nodes cannot be called " + in_quotes(group.name) +
-                            ": the name is reserved for selecting nodes");
+        wrong(ErrorCode::wrong_value, group.at,
+              "a group of nodes cannot be called " + in_quotes(group.name) +
+                  ": the name is reserved for selecting nodes");
       }
       if (group.members.empty()) group.members.push_back(group.name);
       for (const std::string& member : group.members) {
         if (member == group.name || is_group(member)) continue;
         const auto names = group_names();
-        wrong(group.at,
+        wrong(ErrorCode::unknown_name, group.at,
               "nodes." + group.name + ".members names " + in_quotes(member) +
                   ", which is not a group of nodes",
               closest(member, names));
@@ -103,7 +104,8 @@ class CrossValidator {
       if (!group.forwards() && group.members == std::vector{group.name}) continue;
       const std::string setting = "nodes." + group.name + ".members";
       if (scenario_.serving_groups(group).empty()) {
-        wrong(group.at, setting + " must name a group that answers the requests");
+        wrong(ErrorCode::invalid_config, group.at,
+              setting + " must name a group that answers the requests");
       }
       if (group.forwards()) check_paths(group, setting);
       if (group.algorithm->message_type == nullptr || group.forwards()) continue;
@@ -111,11 +113,11 @@ class CrossValidator {
       for (const NodeGroup& other : scenario_.groups) {
         if (!group.has_member(other) || group.algorithm->has_messages_of(*other.algorithm))
           continue;
-        wrong(group.at, setting + " names " + in_quotes(other.name) + ", but " +
-                            std::string(other.algorithm->name) +
-                            " does not understand the messages of " +
-                            std::string(group.algorithm->name) +
-                            "; only a balancer can have members of any algorithm");
+        wrong(ErrorCode::conflict, group.at,
+              setting + " names " + in_quotes(other.name) + ", but " +
+                  std::string(other.algorithm->name) + " does not understand the messages of " +
+                  std::string(group.algorithm->name) +
+                  "; only a balancer can have members of any algorithm");
       }
     }
   }
@@ -129,9 +131,10 @@ class CrossValidator {
     for (const NodeGroup& other : scenario_.groups) {
       if (&other == &group || other.algorithm != group.algorithm || !group.has_member(other))
         continue;
-      wrong(group.at, setting + " names " + in_quotes(other.name) + ", but one cluster of " +
-                          std::string(group.algorithm->name) +
-                          " must be one group; \"variants\" gives some of its nodes other options");
+      wrong(ErrorCode::conflict, group.at,
+            setting + " names " + in_quotes(other.name) + ", but one cluster of " +
+                std::string(group.algorithm->name) +
+                " must be one group; \"variants\" gives some of its nodes other options");
     }
   }
 
@@ -142,8 +145,9 @@ class CrossValidator {
       const bool is_alone = each == &group && group.count == 1;
       if (each->forwards() && each->has_member(group) && !is_alone) {
         if (scenario_.serving_groups(group).empty()) return;  // reported already
-        return wrong(group.at, setting + " leads back to " + in_quotes(group.name) +
-                                   ", so requests could go round in circles");
+        return wrong(ErrorCode::conflict, group.at,
+                     setting + " leads back to " + in_quotes(group.name) +
+                         ", so requests could go round in circles");
       }
       if (each->traits().forwarding != Forwarding::proxy) continue;
       const std::vector<const NodeGroup*> behind = scenario_.reached_from(*each);
@@ -152,7 +156,7 @@ class CrossValidator {
     if (group.traits().forwarding != Forwarding::direct) return;
     for (const NodeGroup* each : proxied) {
       if (!group.has_member(*each)) continue;
-      return wrong(group.at,
+      return wrong(ErrorCode::conflict, group.at,
                    setting + " names " + in_quotes(each->name) +
                        " and also a proxy before it; name one of them, or use the mode proxy");
     }
@@ -166,7 +170,8 @@ class CrossValidator {
         const std::string problem = problem_of(group.algorithm->options(config), peers);
         // A problem begins with the name of an option, or with that of the algorithm.
         path += problem.starts_with(std::string(group.algorithm->name) + " ") ? ": " : ".config.";
-        if (!problem.empty()) wrong(group.at, "nodes." + group.name + path + problem);
+        if (!problem.empty())
+          wrong(ErrorCode::invalid_config, group.at, "nodes." + group.name + path + problem);
         return problem.empty();
       };
       if (!suits(group.config, "")) continue;
@@ -182,7 +187,8 @@ class CrossValidator {
     const NodeGroup& first = scenario_.groups.front();
     const std::string problem = detector->options(config).validate(scenario_.peers_of(first));
     if (!problem.empty())
-      wrong(first.at, "failure_detector." + std::string(detector->name) + "." + problem);
+      wrong(ErrorCode::invalid_config, first.at,
+            "failure_detector." + std::string(detector->name) + "." + problem);
   }
 
   // Variants name nodes of their own group, the first of which has the number `first`.
@@ -191,9 +197,9 @@ class CrossValidator {
       for (const Selector::Part& part : variant.nodes.parts) {
         const std::uint32_t node = part.node.value;
         if (node >= first && node < first + group.count) continue;
-        wrong(part.at, "nodes." + group.name + ".variants names nodes by number, from " +
-                           std::to_string(first) + " to " +
-                           std::to_string(first + group.count - 1));
+        wrong(ErrorCode::wrong_value, part.at,
+              "nodes." + group.name + ".variants names nodes by number, from " +
+                  std::to_string(first) + " to " + std::to_string(first + group.count - 1));
       }
     }
   }
@@ -201,7 +207,7 @@ class CrossValidator {
   void check_workload() {
     if (!scenario_.workload) {
       if (scenario_.check.heals(Heal::scheduled) || scenario_.check.linearizable) {
-        wrong(places_.check,
+        wrong(ErrorCode::conflict, places_.check,
               "liveness and linearizable check client operations, but there is no workload");
       }
       return;
@@ -212,13 +218,13 @@ class CrossValidator {
                                      [&](const NodeGroup& g) { return g.name == workload.target; });
     if (target == scenario_.groups.end()) {
       const auto names = group_names();
-      wrong(places_.workload,
+      wrong(ErrorCode::unknown_name, places_.workload,
             "workload.target is " + in_quotes(workload.target) + ", which is not a group of nodes",
             closest(workload.target, names));
       return;
     }
     for (Problem& each : workload_problems(scenario_, *target, places_)) {
-      wrong(each.at, std::move(each.sentence));
+      wrong(each.code, each.at, std::move(each.sentence));
     }
   }
 
@@ -226,37 +232,37 @@ class CrossValidator {
     NetworkSpec& network = scenario_.network;
     if (const auto* list = std::get_if<EdgeList>(&network.topology)) {
       if (list->edges.size() > max_edges) {
-        wrong(places_.network, "network.topology has " + std::to_string(list->edges.size()) +
-                                   " links; at most " + std::to_string(max_edges) +
-                                   " are supported");
+        wrong(ErrorCode::too_large, places_.network,
+              "network.topology has " + std::to_string(list->edges.size()) + " links; at most " +
+                  std::to_string(max_edges) + " are supported");
       }
       for (const Edge& edge : list->edges) {
         for (const NodeId end : {edge.a, edge.b}) {
           if (end.value > scenario_.server_count()) {
-            wrong(places_.network, "network.topology has a link to node " +
-                                       std::to_string(end.value) + ", but there are only " +
-                                       std::to_string(scenario_.server_count()) +
-                                       " nodes besides clients");
+            wrong(ErrorCode::unknown_name, places_.network,
+                  "network.topology has a link to node " + std::to_string(end.value) +
+                      ", but there are only " + std::to_string(scenario_.server_count()) +
+                      " nodes besides clients");
           }
         }
         if (edge.a == edge.b) {
-          wrong(places_.network,
+          wrong(ErrorCode::wrong_value, places_.network,
                 "network.topology links node " + std::to_string(edge.a.value) + " to itself");
         }
       }
     }
     if (const auto* star = std::get_if<StarGraph>(&network.topology);
         star != nullptr && star->center.value > scenario_.server_count()) {
-      wrong(places_.network, "network.topology.star.center is " +
-                                 std::to_string(star->center.value) + ", but there are only " +
-                                 std::to_string(scenario_.server_count()) +
-                                 " nodes besides clients");
+      wrong(ErrorCode::unknown_name, places_.network,
+            "network.topology.star.center is " + std::to_string(star->center.value) +
+                ", but there are only " + std::to_string(scenario_.server_count()) +
+                " nodes besides clients");
     }
     check_zones(network);
     // A file of routers that was refused has its own errors.
     if (!r_.has_problems()) {
       for (Problem& each : router_problems(scenario_, places_.network))
-        wrong(each.at, std::move(each.sentence), each.suggestion);
+        wrong(each.code, each.at, std::move(each.sentence), each.suggestion);
     }
     for (LinkSpec& link : network.links) {
       resolve_names(link.from, false);
@@ -266,7 +272,8 @@ class CrossValidator {
       for (Selector* end : {&each.from, &each.to}) {
         if (!resolve_names(*end, false)) continue;
         if (end->parts.size() == 1 && end->parts.front().node) continue;
-        wrong(end->parts.front().at, "network.messages: a message goes from one node to one node");
+        wrong(ErrorCode::wrong_value, end->parts.front().at,
+              "network.messages: a message goes from one node to one node");
       }
     }
   }
@@ -276,28 +283,30 @@ class CrossValidator {
     std::vector<std::string> zone_of(nodes() + 1);
     for (ZoneSpec& zone : network.zones) {
       if (std::find(names.begin(), names.end(), zone.zone) != names.end()) {
-        wrong(places_.network, "network.zones names the zone " + in_quotes(zone.zone) + " twice");
+        wrong(ErrorCode::duplicate, places_.network,
+              "network.zones names the zone " + in_quotes(zone.zone) + " twice");
       }
       names.push_back(zone.zone);
       if (!resolve_names(zone.nodes, false)) continue;
       for (const NodeId node : members_of(zone.nodes)) {
         std::string& taken = zone_of[node.value];
         if (!taken.empty()) {
-          wrong(zone.nodes.parts.front().at, "node " + std::to_string(node.value) +
-                                                 " is in two zones, " + in_quotes(taken) + " and " +
-                                                 in_quotes(zone.zone));
+          wrong(ErrorCode::conflict, zone.nodes.parts.front().at,
+                "node " + std::to_string(node.value) + " is in two zones, " + in_quotes(taken) +
+                    " and " + in_quotes(zone.zone));
         }
         taken = zone.zone;
       }
     }
     for (const ZoneLatency& latency : network.zone_latency) {
       if (latency.zones.size() != 2) {
-        wrong(places_.network, "network.zone_latency: between takes two names of zones");
+        wrong(ErrorCode::wrong_value, places_.network,
+              "network.zone_latency: between takes two names of zones");
         continue;
       }
       for (const std::string& zone : latency.zones) {
         if (std::find(names.begin(), names.end(), zone) != names.end()) continue;
-        wrong(places_.network,
+        wrong(ErrorCode::unknown_name, places_.network,
               "network.zone_latency names " + in_quotes(zone) + ", which is not a zone",
               closest(zone, names));
       }
@@ -307,8 +316,9 @@ class CrossValidator {
   // Turns "c1" into a node number and validates every name. Only faults may use roles.
   bool resolve_names(Selector& selector, bool roles_allowed) {
     bool good = true;
-    const auto object = [&](Position at, std::string sentence, std::string_view suggestion = {}) {
-      wrong(at, std::string(r_.path()) + ": " + std::move(sentence), suggestion);
+    const auto object = [&](ErrorCode code, Position at, std::string sentence,
+                            std::string_view suggestion = {}) {
+      wrong(code, at, std::string(r_.path()) + ": " + std::move(sentence), suggestion);
       good = false;
     };
     for (Selector::Part& part : selector.parts) {
@@ -320,8 +330,9 @@ class CrossValidator {
         const auto number = static_cast<std::uint32_t>(
             std::min<unsigned long>(std::stoul("0" + part.group.substr(1, 8)), 99'999'999));
         if (number == 0 || number > scenario_.client_count()) {
-          object(part.at, "there is no client " + in_quotes(part.group) + "; the scenario has " +
-                              std::to_string(scenario_.client_count()) + " clients");
+          object(ErrorCode::unknown_name, part.at,
+                 "there is no client " + in_quotes(part.group) + "; the scenario has " +
+                     std::to_string(scenario_.client_count()) + " clients");
           continue;
         }
         part.node = {scenario_.server_count() + number};
@@ -329,19 +340,20 @@ class CrossValidator {
       }
       if (part.node) {
         if (part.node.value <= nodes()) continue;
-        object(part.at, "there is no node " + std::to_string(part.node.value) +
-                            "; the scenario has " + std::to_string(nodes()) +
-                            " nodes, clients included");
+        object(ErrorCode::unknown_name, part.at,
+               "there is no node " + std::to_string(part.node.value) + "; the scenario has " +
+                   std::to_string(nodes()) + " nodes, clients included");
       } else if (!part.group.empty()) {
         if (part.group == "client" || is_group(part.group) || is_zone(part.group)) continue;
         std::vector<std::string_view> words = group_names();
         for (const ZoneSpec& zone : scenario_.network.zones) words.push_back(zone.zone);
         for (const std::string_view role : enumerators(Role{})) words.push_back(role);
-        object(part.at,
+        object(ErrorCode::unknown_name, part.at,
                in_quotes(part.group) + " is neither a group of nodes, nor a zone, nor a role",
                closest(part.group, words));
       } else if (!roles_allowed) {
-        object(part.at, "a role is not possible here: name nodes or a group");
+        object(ErrorCode::wrong_value, part.at,
+               "a role is not possible here: name nodes or a group");
       }
     }
     return good;
@@ -354,8 +366,9 @@ class CrossValidator {
 
   void check_fault(Fault& fault) {
     if (fault.at > Time{} + scenario_.duration) {
-      wrong(fault.where, "a fault begins at " + to_text(fault.at - Time{}) +
-                             ", after the end of the run at " + to_text(scenario_.duration));
+      wrong(ErrorCode::conflict, fault.where,
+            "a fault begins at " + to_text(fault.at - Time{}) + ", after the end of the run at " +
+                to_text(scenario_.duration));
     }
     bool good = true;
     for_each_selector(fault.action,
@@ -368,7 +381,7 @@ class CrossValidator {
       check_partition(fault, *partition);
     } else if (const auto* flap = fault.action.get_if<Flap>()) {
       if (flap->between.size() != 2) {
-        wrong(fault.where,
+        wrong(ErrorCode::wrong_value, fault.where,
               "flap: between takes two ends, got " + std::to_string(flap->between.size()));
       }
     } else if (const auto* bridge = fault.action.get_if<Bridge>()) {
@@ -380,7 +393,8 @@ class CrossValidator {
     } else if (const auto* swizzle = fault.action.get_if<Swizzle>()) {
       check_spans(fault, *swizzle);
     } else if (const auto* rate = fault.action.get_if<RateChange>()) {
-      if (rate->factor < Ratio{1, 1000}) wrong(fault.where, "rate: the factor is below 1/1000");
+      if (rate->factor < Ratio{1, 1000})
+        wrong(ErrorCode::wrong_value, fault.where, "rate: the factor is below 1/1000");
     } else if (const auto* crash = fault.action.get_if<Crash>()) {
       check_for_each(fault, "offsets", crash->offsets.size(), crash->nodes);
     } else if (const auto* rot = fault.action.get_if<BitRot>()) {
@@ -389,7 +403,8 @@ class CrossValidator {
       check_for_each(fault, "records", write->records.size(), write->nodes);
       check_for_each(fault, "onto", write->onto.size(), write->nodes);
       if (write->records.size() != write->onto.size()) {
-        wrong(fault.where, "misdirected_write: \"records\" and \"onto\" go together");
+        wrong(ErrorCode::missing_key, fault.where,
+              "misdirected_write: \"records\" and \"onto\" go together");
       }
     } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
       check_timer(fault, *fire);
@@ -398,8 +413,9 @@ class CrossValidator {
         const bool by_role = !part.node && part.group.empty();
         const bool is_random = part.role >= Role::any && part.role <= Role::random;
         if (!by_role || is_random || part.role == Role::trigger) continue;
-        wrong(part.at, "restart: a " + std::string(name_of(part.role)) +
-                           " is up; name nodes, or \"any\" of those that are down, or \"all\"");
+        wrong(ErrorCode::wrong_value, part.at,
+              "restart: a " + std::string(name_of(part.role)) +
+                  " is up; name nodes, or \"any\" of those that are down, or \"all\"");
       }
     }
   }
@@ -410,7 +426,8 @@ class CrossValidator {
         part.node || (part.group.empty() && part.role != Role::all && part.role != Role::minority &&
                       part.role != Role::majority && part.role != Role::random);
     if (selector.parts.size() == 1 && one) return;
-    wrong(fault.where, std::string(name_of(fault.action)) + ": takes exactly one node");
+    wrong(ErrorCode::wrong_value, fault.where,
+          std::string(name_of(fault.action)) + ": takes exactly one node");
   }
 
   void check_spans(const Fault& fault, const Swizzle& swizzle) {
@@ -418,7 +435,7 @@ class CrossValidator {
     for (const ClogSpan& span : *swizzle.spans) {
       if (span.node.value > nodes() || span.to.value > nodes() || span.node == span.to ||
           span.end <= span.begin) {
-        wrong(fault.where,
+        wrong(ErrorCode::wrong_value, fault.where,
               "swizzle: a span names one node or the link between two, and ends after it begins");
       }
     }
@@ -431,12 +448,14 @@ class CrossValidator {
     const std::string what = std::string(name_of(fault.action)) + ": " + in_quotes(list);
     for (const Selector::Part& part : nodes.parts) {
       if (part.node) continue;
-      wrong(part.at, what + " has one entry per node: name the nodes by number");
+      wrong(ErrorCode::wrong_value, part.at,
+            what + " has one entry per node: name the nodes by number");
       return;
     }
     if (size == nodes.parts.size()) return;
-    wrong(fault.where, what + " has " + std::to_string(size) + " entries for " +
-                           std::to_string(nodes.parts.size()) + " nodes");
+    wrong(ErrorCode::wrong_value, fault.where,
+          what + " has " + std::to_string(size) + " entries for " +
+              std::to_string(nodes.parts.size()) + " nodes");
   }
 
   void check_timer(const Fault& fault, const FireTimer& fire) {
@@ -454,7 +473,7 @@ class CrossValidator {
     }
     if (std::find(known.begin(), known.end(), fire.timer) != known.end()) return;
     const std::vector<std::string_view> words(known.begin(), known.end());
-    wrong(fault.where,
+    wrong(ErrorCode::unknown_name, fault.where,
           "fire_timer: there is no timer " + in_quotes(fire.timer) + "; expected " + one_of(words),
           closest(fire.timer, words));
   }
@@ -462,23 +481,25 @@ class CrossValidator {
   // `key` is "when" or "until".
   void check_event(const Fault& fault, const std::string& key, const When& event) {
     if (event.node && event.what >= TriggerEvent::uncommitted) {
-      wrong(fault.where, key + ": " + in_quotes(name_of(event.what)) +
-                             " is a state of the whole group, so it has no \"node\"");
+      wrong(ErrorCode::unknown_key, fault.where,
+            key + ": " + in_quotes(name_of(event.what)) +
+                " is a state of the whole group, so it has no \"node\"");
     }
     if (event.of.empty()) return;
     constexpr std::array named{TriggerEvent::received,  TriggerEvent::sent,
                                TriggerEvent::dropped,   TriggerEvent::fired,
                                TriggerEvent::persisted, TriggerEvent::stated};
     if (std::find(named.begin(), named.end(), event.what) == named.end()) {
-      return wrong(fault.where, key + ": " + in_quotes(name_of(event.what)) +
-                                    " has no \"of\"; messages, timers, records and facts have one");
+      return wrong(ErrorCode::unknown_key, fault.where,
+                   key + ": " + in_quotes(name_of(event.what)) +
+                       " has no \"of\"; messages, timers, records and facts have one");
     }
     if (event.what != TriggerEvent::stated) return;
     std::vector<std::string_view> names;
     for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
     if (std::find(names.begin(), names.end(), event.of) != names.end()) return;
     wrong(
-        fault.where,
+        ErrorCode::unknown_name, fault.where,
         key + ": there is no fact " + in_quotes(event.of) + "; `ballast list facts` shows them all",
         closest(event.of, names));
   }
@@ -491,7 +512,7 @@ class CrossValidator {
                            [&](const Fault& other) { return other.id == id; });
     };
     if (!fault.id.empty() && named(fault.id) > 1) {
-      wrong(fault.where, "two faults have the id " + in_quotes(fault.id));
+      wrong(ErrorCode::duplicate, fault.where, "two faults have the id " + in_quotes(fault.id));
     }
     if (!fault.after || named(fault.after->fault) > 0) return;
     std::vector<std::string_view> ids;
@@ -499,15 +520,16 @@ class CrossValidator {
       if (!other.id.empty()) ids.push_back(other.id);
     }
     wrong(
-        fault.where,
+        ErrorCode::unknown_name, fault.where,
         "after: no fault has the id " + in_quotes(fault.after->fault) + "; ids are set with \"id\"",
         closest(fault.after->fault, ids));
   }
 
   void check_partition(const Fault& fault, const Partition& partition) {
     if (partition.groups.size() < 2) {
-      wrong(fault.where, "a partition needs at least two groups, got " +
-                             std::to_string(partition.groups.size()));
+      wrong(
+          ErrorCode::wrong_value, fault.where,
+          "a partition needs at least two groups, got " + std::to_string(partition.groups.size()));
     }
     std::vector<NodeId> seen;
     for (const Selector& group : partition.groups) {
@@ -516,7 +538,8 @@ class CrossValidator {
         one.parts.push_back(part);
         for (const NodeId node : members_of(one)) {
           if (std::find(seen.begin(), seen.end(), node) != seen.end()) {
-            wrong(part.at, "the partition names node " + std::to_string(node.value) + " twice");
+            wrong(ErrorCode::duplicate, part.at,
+                  "the partition names node " + std::to_string(node.value) + " twice");
           }
           seen.push_back(node);
         }

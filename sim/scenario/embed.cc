@@ -164,9 +164,9 @@ class Embedder {
           add_to_list(*network, "zone_latency",
                       ZoneLatency{{*a, *b}, Distribution::constant(*delay), {}});
         } else {
-          problems_.add(named.at, in_quotes(named.text) + " has no round trip between " +
-                                      in_quotes(*a) + " and " + in_quotes(*b) +
-                                      "; give one in network.zone_latency");
+          problems_.add(ErrorCode::missing_key, named.at,
+                        in_quotes(named.text) + " has no round trip between " + in_quotes(*a) +
+                            " and " + in_quotes(*b) + "; give one in network.zone_latency");
         }
       }
     }
@@ -194,7 +194,8 @@ class Embedder {
       if (!file.is(Value::Kind::string) || is_comment_key(file.key)) continue;
       const std::string text = text_of(file).value_or("");
       Value lines{Value::Kind::array};
-      if (utf8(text) != text) problems_.add(file.at, in_quotes(file.text) + " is no text in UTF-8");
+      if (utf8(text) != text)
+        problems_.add(ErrorCode::syntax, file.at, in_quotes(file.text) + " is no text in UTF-8");
       for (std::string_view rest = text; !rest.empty();)
         lines.children.push_back({Value::Kind::string, false, std::string(take_line(rest))});
       put_in_place(file, std::move(lines));
@@ -212,7 +213,7 @@ class Embedder {
     if (place == FilePlace::below || (!also_.empty() && place_in(also_, path) == FilePlace::below))
       return true;
     problems_.add(
-        name.at,
+        ErrorCode::not_allowed, name.at,
         "the " + noun + " " + in_quotes(name.text) +
             (place == FilePlace::hidden ? " is hidden" : " lies outside of the scenario's folder") +
             "; --recordings DIR allows those below DIR whose names begin with no dot");
@@ -224,7 +225,7 @@ class Embedder {
     if (!may_read(path, name, "file")) return std::nullopt;
     FileText content = read_file(path);
     if (content.status == FileStatus::complete) return std::move(content.text);
-    problems_.add(name.at, content.why);
+    problems_.add(content.error_code(), name.at, content.why);
     return std::nullopt;
   }
 
@@ -232,9 +233,9 @@ class Embedder {
   std::vector<std::string> zones_in(const RoundTrips& matrix, const Value& file, Value* zones) {
     std::vector<std::string> names;
     if (zones == nullptr || zones->children.empty()) {
-      problems_.add(file.at, "network.round_trips needs network.zones, as in [{\"name\": " +
-                                 in_quotes(matrix.places.front()) +
-                                 ", \"nodes\": [\"n1\", \"c1\"]}]");
+      problems_.add(ErrorCode::missing_key, file.at,
+                    "network.round_trips needs network.zones, as in [{\"name\": " +
+                        in_quotes(matrix.places.front()) + ", \"nodes\": [\"n1\", \"c1\"]}]");
       return names;
     }
     const std::vector<std::string_view> known(matrix.places.begin(), matrix.places.end());
@@ -244,7 +245,7 @@ class Embedder {
       if (std::ranges::count(known, name->text) > 0) {
         names.push_back(name->text);
       } else {
-        problems_.add(name->at,
+        problems_.add(ErrorCode::unknown_name, name->at,
                       in_quotes(file.text) + " has no zone " + in_quotes(name->text) + "; it has " +
                           first_few(matrix.places, 30),
                       std::string(closest(name->text, known)));
@@ -260,7 +261,8 @@ class Embedder {
     if (pattern.find_first_of("*?") == std::string::npos) return {name.text};
     if (!may_read(path_of(name.text), name, "file")) return {};
     std::vector<std::string> names = names_matching(path_of(folder + "."), pattern);
-    if (names.empty()) problems_.add(name.at, "no file matches " + in_quotes(name.text));
+    if (names.empty())
+      problems_.add(ErrorCode::cannot_read, name.at, "no file matches " + in_quotes(name.text));
     for (std::string& each : names) each.insert(0, folder);
     return names;
   }
@@ -292,9 +294,10 @@ class Embedder {
     if (file.next()) {
       use(file);
     } else if (file.why().empty()) {
-      problems_.add({file.at().source, 0, 0}, "the file is empty");
+      problems_.add(ErrorCode::no_data, {file.at().source, 0, 0}, "the file is empty");
     }
-    if (!file.why().empty()) problems_.add(v.at, "cannot read the recording: " + file.why());
+    if (!file.why().empty())
+      problems_.add(ErrorCode::cannot_read, v.at, "cannot read the recording: " + file.why());
   }
 
   std::string folder_;

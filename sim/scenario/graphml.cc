@@ -6,7 +6,7 @@ namespace ballast {
 
 std::optional<std::vector<RouterLink>> read_graphml(std::string_view, const std::string& file,
                                                     Problems& problems, std::vector<std::string>&) {
-  problems.add({problems.add_source(file), 0, 0},
+  problems.add(ErrorCode::not_in_build, {problems.add_source(file), 0, 0},
                "this build lacks the library boost_graph, and cannot read GraphML; list the links "
                "in network.topology.routers.links");
   return std::nullopt;
@@ -81,7 +81,8 @@ struct Outline {
       if (end == "<" && part.starts_with('<')) {
         const std::string_view problem = take_tag(part, at, depth);
         if (!problem.empty()) {
-          problems.add(at, std::string(problem));
+          problems.add(depth > max_xml_depth ? ErrorCode::too_large : ErrorCode::syntax, at,
+                       std::string(problem));
           return;
         }
       }
@@ -213,8 +214,9 @@ std::optional<Location> location_of(const GraphElement& node, Problems& problems
     const auto result = std::from_chars(text->data(), end, degrees);
     if (result.ec == std::errc{} && result.ptr == end && degrees >= -most && degrees <= most)
       return degrees * pi / 180;
-    problems.add(node.at, "the " + name + " is " + in_quotes(*text) + "; expected degrees from " +
-                              std::to_string(-most) + " to " + std::to_string(most));
+    problems.add(ErrorCode::wrong_value, node.at,
+                 "the " + name + " is " + in_quotes(*text) + "; expected degrees from " +
+                     std::to_string(-most) + " to " + std::to_string(most));
     return std::nullopt;
   };
   const std::optional<double> latitude = angle("latitude", 90);
@@ -242,8 +244,9 @@ std::optional<Duration> time_of(const GraphElement& edge, std::initializer_list<
   if (text == nullptr) return {};
   const std::optional<Duration> time = parse_delay(*text);
   if (!time)
-    problems.add(edge.at, "the " + *std::rbegin(names) + " is " + in_quotes(*text) +
-                              "; expected milliseconds, as in 2.5, or a time with a unit");
+    problems.add(ErrorCode::wrong_value, edge.at,
+                 "the " + *std::rbegin(names) + " is " + in_quotes(*text) +
+                     "; expected milliseconds, as in 2.5, or a time with a unit");
   return time;
 }
 
@@ -255,7 +258,8 @@ Ratio loss_of(const GraphElement& edge, Problems& problems) {
   if (const auto millionths = parse_delay(*text); millionths && !text->ends_with('s'))
     loss = parse_ratio(fixed_point(millionths->ns, 6)).value;
   if (loss && !(Ratio{1, 1} < *loss)) return *loss;
-  problems.add(edge.at, "the loss is " + in_quotes(*text) + "; expected a share, as in 0.01 or 1%");
+  problems.add(ErrorCode::wrong_value, edge.at,
+               "the loss is " + in_quotes(*text) + "; expected a share, as in 0.01 or 1%");
   return {};
 }
 
@@ -280,7 +284,8 @@ std::vector<RouterLink> links_in(const GraphContent& graph, std::size_t& guessed
   std::map<std::pair<std::size_t, std::size_t>, std::pair<Duration, RouterLink>> fastest;
   for (const GraphElement& edge : graph.edges) {
     if (std::max(edge.source, edge.target) >= graph.nodes.size()) {
-      problems.add(edge.at, "the source or the target of this edge is the id of no node");
+      problems.add(ErrorCode::unknown_name, edge.at,
+                   "the source or the target of this edge is the id of no node");
       continue;
     }
     std::optional<Duration> delay = time_of(edge, {"latency", "delay"}, problems);
@@ -311,10 +316,11 @@ void check_ids(const Outline& outline, Problems& problems) {
   for (const GraphElement& node : outline.nodes) {
     const auto [first, is_new] = lines.emplace(node.id, node.at.line);
     if (node.id.empty()) {
-      problems.add(node.at, "this node has no id");
+      problems.add(ErrorCode::missing_key, node.at, "this node has no id");
     } else if (!is_new) {
-      problems.add(node.at, "the node in line " + std::to_string(first->second) + " has the id " +
-                                in_quotes(node.id) + " too");
+      problems.add(ErrorCode::duplicate, node.at,
+                   "the node in line " + std::to_string(first->second) + " has the id " +
+                       in_quotes(node.id) + " too");
     }
   }
 }
@@ -334,7 +340,8 @@ std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const
   try {
     const GraphContent graph = parse_graph(text, outline);
     if (graph.edge_count != graph.edges.size() || graph.node_count < graph.nodes.size()) {
-      problems.add({source, 0, 0}, "expected one <graph> in the file, without nested graphs");
+      problems.add(ErrorCode::unsupported, {source, 0, 0},
+                   "expected one <graph> in the file, without nested graphs");
     } else {
       links = links_in(graph, guessed, problems);
       const std::string unused = joined(
@@ -345,18 +352,19 @@ std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const
       if (!unused.empty()) notes.push_back(file + ": these attributes have no effect: " + unused);
     }
   } catch (const boost::property_tree::xml_parser::xml_parser_error& error) {
-    problems.add({source, static_cast<std::uint32_t>(error.line()), 1},
+    problems.add(ErrorCode::syntax, {source, static_cast<std::uint32_t>(error.line()), 1},
                  "the file is not XML: " + error.message());
   } catch (const boost::undirected_graph_error&) {
-    problems.add({source, 0, 0}, "some edges are directed and others are not; expected one kind");
+    problems.add(ErrorCode::conflict, {source, 0, 0},
+                 "some edges are directed and others are not; expected one kind");
   } catch (const std::exception& error) {
-    problems.add({source, 0, 0},
+    problems.add(ErrorCode::syntax, {source, 0, 0},
                  "expected <graphml> with a <graph edgedefault=\"undirected\">, "
                  "and a source and a target for each edge (" +
                      std::string(error.what()) + ")");
   }
   if (links.empty() && problems.count() == problems_before)
-    problems.add({source, 0, 0}, "the graph has no edge between two nodes");
+    problems.add(ErrorCode::no_data, {source, 0, 0}, "the graph has no edge between two nodes");
   if (problems.count() > problems_before) return std::nullopt;
   if (guessed > 0) {
     notes.push_back(file + ": 1 ms is assumed for " + counted(guessed, "link") +

@@ -157,8 +157,8 @@ class Builder final : public JsonHandler {
   bool parse_error(const JsonError& error) override;
 
  private:
-  bool fail(std::string sentence) {
-    problems_.add(cursor_.at(), std::move(sentence));
+  bool fail(ErrorCode code, std::string sentence) {
+    problems_.add(code, cursor_.at(), std::move(sentence));
     return false;
   }
 
@@ -167,7 +167,8 @@ class Builder final : public JsonHandler {
     cursor_.skip_to_value();
     SIM_ASSERT(can_start(kind, cursor_.character()), "the cursor sees the token that was parsed");
     if (++values_ > json_max_values && limited_) {
-      fail("more than " + with_commas(json_max_values) + " values in one document");
+      fail(ErrorCode::too_large,
+           "more than " + with_commas(json_max_values) + " values in one document");
       return nullptr;
     }
     Value* v = &root_;
@@ -193,7 +194,8 @@ class Builder final : public JsonHandler {
     Value* v = append(kind);
     if (v == nullptr) return false;
     if (open_.size() == json_max_depth) {
-      return fail("lists and objects nest more than " + std::to_string(json_max_depth) + " deep");
+      return fail(ErrorCode::too_large,
+                  "lists and objects nest more than " + std::to_string(json_max_depth) + " deep");
     }
     open_.push_back(v);
     cursor_.take_token();
@@ -247,9 +249,10 @@ void Builder::report_duplicates(Value& object) {
     const auto [before, is_new] = first.emplace(child.key, child.key_at);
     again[i] = !is_new;
     if (is_new) continue;
-    problems_.add(child.key_at, "key " + in_quotes(child.key) + " appears twice (first at " +
-                                    std::to_string(before->second.line) + ":" +
-                                    std::to_string(before->second.column) + ")");
+    problems_.add(ErrorCode::duplicate, child.key_at,
+                  "key " + in_quotes(child.key) + " appears twice (first at " +
+                      std::to_string(before->second.line) + ":" +
+                      std::to_string(before->second.column) + ")");
   }
   if (first.size() == object.children.size()) return;
   std::vector<Value> kept;
@@ -292,11 +295,11 @@ bool Builder::parse_error(const JsonError& error) {
   std::string why = reason(error.message);
   if (why.starts_with("the text ends")) {
     cursor_.advance_to(std::min(text_.size(), text_.find_last_not_of(" \t\r\n") + 1));
-    return fail("not JSON: " + why);
+    return fail(ErrorCode::syntax, "not JSON: " + why);
   }
   if (why.find("missing closing '*/'") != std::string::npos) {
     cursor_.skip_to_value();
-    return fail("not JSON: a comment without an end");
+    return fail(ErrorCode::syntax, "not JSON: a comment without an end");
   }
   if (why.find("unexpected") == std::string::npos && !error.overflow) {
     // Within a token: the last character that was read is the wrong one, or in text that is not
@@ -309,7 +312,7 @@ bool Builder::parse_error(const JsonError& error) {
       if (lead > 0 && byte_at(lead - 1) >= 0xC0) wrong = lead - 1;
     }
     cursor_.advance_to(wrong);
-    return fail("not JSON: " + why);
+    return fail(ErrorCode::syntax, "not JSON: " + why);
   }
   // The token that ends where the parser stopped.
   std::string_view before;
@@ -325,18 +328,8 @@ bool Builder::parse_error(const JsonError& error) {
   if (before == "," && (token == "}" || token == "]")) {
     why = "there is a comma before the closing '" + std::string(token) + "'";
   }
-  problems_.add(start, "not JSON: " + why);
+  problems_.add(ErrorCode::syntax, start, "not JSON: " + why);
   return false;
-}
-
-// Diagnoses input for which the parser has no good message. Empty if there is no such problem.
-std::string not_json(std::string_view text, bool limited) {
-  if (limited && text.size() > json_max_bytes) {
-    return "the text is longer than " + std::to_string(json_max_bytes >> 20) + " MiB";
-  }
-  const std::string_view start = text.substr(0, 2);
-  if (start == "\xFF\xFE" || start == "\xFE\xFF") return "the text is UTF-16; expected UTF-8";
-  return {};
 }
 
 std::optional<Value> parse(std::string_view text, std::uint32_t source, bool limited,
@@ -346,18 +339,24 @@ std::optional<Value> parse(std::string_view text, std::uint32_t source, bool lim
     cursor.advance_to(offset);
     return cursor.at();
   };
-  if (const std::string why = not_json(text, limited); !why.empty()) {
-    problems.add({source, 1, 1}, why);
+  if (limited && text.size() > json_max_bytes) {
+    problems.add(ErrorCode::too_large, {source, 1, 1},
+                 "the text is longer than " + std::to_string(json_max_bytes >> 20) + " MiB");
+    return std::nullopt;
+  }
+  // The parser has no good message for the next three cases.
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
+    problems.add(ErrorCode::syntax, {source, 1, 1}, "the text is UTF-16; expected UTF-8");
     return std::nullopt;
   }
   if (const std::size_t zero = text.find('\0'); zero != std::string_view::npos) {
-    problems.add(place(zero), "this is not text: it contains a zero byte");
+    problems.add(ErrorCode::syntax, place(zero), "this is not text: it contains a zero byte");
     return std::nullopt;
   }
   Cursor cursor(text, source);
   cursor.skip_blanks();
   if (cursor.offset() == text.size()) {
-    problems.add({source, 1, 1}, "the text is empty; expected a JSON object");
+    problems.add(ErrorCode::syntax, {source, 1, 1}, "the text is empty; expected a JSON object");
     return std::nullopt;
   }
   Builder builder(text, source, limited, problems);
@@ -370,7 +369,7 @@ Value option_value(std::string_view text, Position at, Problems& problems) {
   Problems found;
   std::optional<Value> parsed = parse(text, found.add_source("option"), true, found);
   if (parsed) {
-    for (const Problem& problem : found.sorted()) problems.add(at, problem.sentence);
+    for (const Problem& problem : found.sorted()) problems.add(problem.code, at, problem.sentence);
   } else {
     parsed.emplace();
     parsed->kind = Value::Kind::string;
@@ -384,7 +383,7 @@ Value option_value(std::string_view text, Position at, Problems& problems) {
 // sets `why` and returns null.
 Value* child_of(Value& parent, std::string_view name, Position at, Problems& problems) {
   if (name.empty()) {
-    problems.add(at, "no empty name in a path");
+    problems.add(ErrorCode::syntax, at, "no empty name in a path");
     return nullptr;
   }
   if (parent.is(Value::Kind::array)) {
@@ -394,12 +393,14 @@ Value* child_of(Value& parent, std::string_view name, Position at, Problems& pro
         index < parent.children.size()) {
       return &parent.children[index];
     }
-    problems.add(at, "no element " + in_quotes(name) + " in a list of " +
-                         std::to_string(parent.children.size()) + ", numbered from 0");
+    problems.add(ErrorCode::unknown_key, at,
+                 "no element " + in_quotes(name) + " in a list of " +
+                     std::to_string(parent.children.size()) + ", numbered from 0");
     return nullptr;
   }
   if (!parent.is(Value::Kind::object)) {
-    problems.add(at, "no member " + in_quotes(name) + " in " + to_text(parent));
+    problems.add(ErrorCode::unknown_key, at,
+                 "no member " + in_quotes(name) + " in " + to_text(parent));
     return nullptr;
   }
   for (Value& child : parent.children) {
@@ -442,7 +443,7 @@ bool set_value(Value& root, std::string_view assignment, Problems& problems,
   const std::string name = std::string(option) + " " + std::string(path);
   const Position at{problems.add_source(name), 0, 0};
   if (equals == std::string_view::npos || path.empty()) {
-    problems.add(at, "expected path=value, such as network.loss=2%");
+    problems.add(ErrorCode::syntax, at, "expected path=value, such as network.loss=2%");
     return false;
   }
   Value* place = &root;

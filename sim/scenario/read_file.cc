@@ -62,6 +62,17 @@ FileText open_file(const std::string& path, OwnedFile& file) {
 
 }  // namespace
 
+ErrorCode FileText::error_code() const {
+  return status == FileStatus::too_large ? ErrorCode::too_large : ErrorCode::cannot_read;
+}
+
+InputError FileText::to_error(const std::string& path) const {
+  InputError error = input_error(error_code(), why);
+  error.reports.front().source = visible(path);
+  if (status != FileStatus::too_large) error.exit_code = ExitCode::no_input;
+  return error;
+}
+
 LineReader::LineReader(const std::string& path) : path_(path), file_(nullptr, &std::fclose) {
   why_ = open_file(path, file_).why;
 }

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/errors.h"
+
 namespace ballast {
 
 // The maximum size of a scenario or a profile.
@@ -24,6 +26,10 @@ struct FileText {
   FileStatus status = FileStatus::complete;
   std::string text = {};
   std::string why = {};
+
+  // Both REQUIRE that the file is not complete.
+  ErrorCode error_code() const;
+  InputError to_error(const std::string& path) const;
 };
 FileText read_file(const std::string& path, std::size_t max_bytes = usual_file_bytes);
 

@@ -93,9 +93,10 @@ class RequestReader {
     const std::size_t errors = file_.problems().count();
     if (!read_csv(needed)) read_log(needed);
     if (keys_.size() > Workload::max_keys) {
-      file_.problems().add(whole_, "more than " + with_commas(Workload::max_keys) +
-                                       " different keys, which is the limit; leave the column out, "
-                                       "or for a log set the replay's key to \"none\"");
+      file_.problems().add(ErrorCode::too_large, whole_,
+                           "more than " + with_commas(Workload::max_keys) +
+                               " different keys, which is the limit; leave the column out, "
+                               "or for a log set the replay's key to \"none\"");
     }
     if (file_.problems().count() != errors) return {};
     spread_within_seconds();
@@ -144,12 +145,12 @@ class RequestReader {
     };
     if (!has("") || parser_->read(file_.line())) return false;
     if (const std::string name(needed); !has(name)) {
-      file_.problems().add(file_.at(),
+      file_.problems().add(ErrorCode::missing_key, file_.at(),
                            "no column is called \"" + name + "\" or \"" + name + "_ns\"");
       return true;
     }
     if (options_.workers && !has("at"))
-      file_.problems().add(file_.at(), "workers needs the column \"at\"");
+      file_.problems().add(ErrorCode::missing_key, file_.at(), "workers needs the column \"at\"");
     for (std::size_t i = 0; i < columns.size(); ++i) {
       if (columns[i].empty()) file_.skip_column(row.cells[i]);
     }
@@ -213,8 +214,9 @@ class RequestReader {
     for (std::string& name : names) name = as_utf8(name);
     const std::string named = one_of(std::vector<std::string_view>(names.begin(), names.end()));
     if (rows_.empty()) {
-      file_.problems().add(whole_, "no line names " + in_quotes(options_.servers.front()) +
-                                       " or another of the replay's servers, but " + named);
+      file_.problems().add(ErrorCode::no_data, whole_,
+                           "no line names " + in_quotes(options_.servers.front()) +
+                               " or another of the replay's servers, but " + named);
     } else if (rows_.size() < lines) {
       file_.note("left out " + with_commas(lines - rows_.size()) + " of the " + with_commas(lines) +
                      " requests in ",
@@ -236,7 +238,8 @@ class RequestReader {
     bool has_units = true;
     Position first_bad;
     if (file_.line().starts_with("\x1F\x8B"))
-      return file_.problems().add(whole_, "the file is compressed; unpack it with gunzip");
+      return file_.problems().add(ErrorCode::syntax, whole_,
+                                  "the file is compressed; unpack it with gunzip");
     do {
       if (const std::optional<LoggedRequest> each = parser_->read(file_.line())) {
         ++good;
@@ -251,18 +254,21 @@ class RequestReader {
     const std::string formats =
         "JSON, a standard format of HAProxy, nginx or Envoy, or one of the replay's formats";
     if (good == 0) {
-      return file_.problems().add(first_bad, "the first line names no known column; expected " +
-                                                 one_of(headings) + ", or a log in " + formats +
-                                                 needs_absent_part("proxies"));
+      return file_.problems().add(ErrorCode::syntax, first_bad,
+                                  "the first line names no known column; expected " +
+                                      one_of(headings) + ", or a log in " + formats +
+                                      needs_absent_part("proxies"));
     }
     const std::string share = with_commas(bad) + " of the " + with_commas(good + bad) + " lines";
     if (bad > good)
-      return file_.problems().add(first_bad, share + ", and this one first, are not in " + formats);
+      return file_.problems().add(ErrorCode::syntax, first_bad,
+                                  share + ", and this one first, are not in " + formats);
     if (bad > 0)
       file_.note("skipped " + share + " of ",
                  " as no requests; the first is line " + std::to_string(first_bad.line));
     if (own == good)
-      return file_.problems().add(whole_, "the proxy has answered every request itself");
+      return file_.problems().add(ErrorCode::no_data, whole_,
+                                  "the proxy has answered every request itself");
     if (!account_for_servers(good - own)) return;
     // Where the log has the servers' times, a request without one was answered by the proxy.
     if (any_row([](const Row& row) { return row.service >= 0 && !row.is_whole_request; })) {
@@ -283,10 +289,15 @@ class RequestReader {
     if (!has_units)
       file_.note("the times of ",
                  " have no unit, so whole numbers count as milliseconds and decimals as seconds");
+    account_for_service_times(needed);
+  }
+
+  void account_for_service_times(std::string_view needed) {
     if (!any_row([](const Row& row) { return row.service >= 0; })) {
       const std::string advice(log_format_advice);
       if (needed == "service")
-        return file_.problems().add(whole_, "the log has no response times" + advice);
+        return file_.problems().add(ErrorCode::missing_response_times, whole_,
+                                    "the log has no response times" + advice);
       file_.note("", " has no response times, so requests arrive when they ended" + advice);
     } else if (!options_.workers) {
       file_.note("the service times of ",
@@ -324,7 +335,8 @@ class RequestReader {
   void take_waiting_out(std::uint32_t workers) {
     if (is_coarse_) {
       return file_.problems().add(
-          whole_, "workers needs times finer than seconds" + std::string(log_format_advice));
+          ErrorCode::wrong_value, whole_,
+          "workers needs times finer than seconds" + std::string(log_format_advice));
     }
     if (servers_.size() == 0)
       file_.note("",
@@ -388,7 +400,8 @@ class RequestReader {
     if (!all.empty() && all.back().at > latest_relative_time) {
       const Duration first = all.front().at;
       if (first <= latest_relative_time) {
-        file_.problems().add(whole_, "some times count from 1970 and others do not");
+        file_.problems().add(ErrorCode::conflict, whole_,
+                             "some times count from 1970 and others do not");
         return {};
       }
       for (ReplayedRequest& each : all) each.at = each.at - first;
@@ -436,7 +449,8 @@ RecordingLines::RecordingLines(const std::string& path, Problems& problems,
 bool RecordingLines::next() {
   while (reader_.next(line_)) {
     if (++at_.line > max_lines) {
-      problems_.add(at_, "more than " + with_commas(max_lines) + " lines, which is the limit");
+      problems_.add(ErrorCode::too_large, at_,
+                    "more than " + with_commas(max_lines) + " lines, which is the limit");
       return false;
     }
     if (at_.line == 1 && line_.starts_with("\xEF\xBB\xBF")) line_.remove_prefix(3);
@@ -450,7 +464,7 @@ std::optional<Value> RecordingLines::json() {
   Problems found;
   std::optional<Value> v = parse_limited_json(line_, "", found);
   for (const Problem& each : found.sorted())
-    problems_.add({at_.source, at_.line, each.at.column}, each.sentence);
+    problems_.add(each.code, {at_.source, at_.line, each.at.column}, each.sentence);
   if (v) place_on_line(*v, at_);
   return v;
 }

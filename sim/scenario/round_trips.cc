@@ -18,9 +18,9 @@ void add_name(const CsvRow& row, std::size_t place, std::vector<std::string>& kn
               Problems& problems) {
   const Value cell = row.cell(place, {});
   if (cell.text.empty()) {
-    problems.add(cell.at, "expected the name of a zone");
+    problems.add(ErrorCode::wrong_value, cell.at, "expected the name of a zone");
   } else if (std::ranges::count(known, cell.text) > 0) {
-    problems.add(cell.at, in_quotes(cell.text) + " is named twice");
+    problems.add(ErrorCode::duplicate, cell.at, in_quotes(cell.text) + " is named twice");
   }
   known.push_back(cell.text);
 }
@@ -50,7 +50,7 @@ std::optional<Duration> round_trip_in(const CsvRow& row, std::size_t place, Prob
   if (cell.empty() || cell == "-" || cell == "-1" || cell == "null" || cell == "nan") return {};
   const std::optional<Duration> time = parse_delay(cell);
   if (!time)
-    problems.add(row.cell(place, {}).at,
+    problems.add(ErrorCode::wrong_value, row.cell(place, {}).at,
                  "the round trip is " + in_quotes(row.cells[place]) +
                      "; expected milliseconds, as in 62.5, or a time with a unit, as in 300us");
   return time;
@@ -113,7 +113,7 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
   const std::uint32_t source = problems.add_source(file, text);
   const std::vector<CsvRow> rows = csv_rows(text, source);
   if (rows.size() < 2 || rows.front().cells.size() < 2) {
-    problems.add({source, rows.empty() ? 0 : rows.front().line, 1},
+    problems.add(ErrorCode::syntax, {source, rows.empty() ? 0 : rows.front().line, 1},
                  "expected a header such as \"from,east,west\", and a line for each zone");
     return std::nullopt;
   }

@@ -20,16 +20,20 @@ class RouterCheck {
 
   void links() {
     if (routers_.size() > max_routers || graph_.links.size() > max_router_links) {
-      wrong("network.topology.routers supports at most " + with_commas(max_routers) +
-            " routers and " + with_commas(max_router_links) + " links");
+      wrong(ErrorCode::too_large, "network.topology.routers supports at most " +
+                                      with_commas(max_routers) + " routers and " +
+                                      with_commas(max_router_links) + " links");
     }
-    if (graph_.links.empty()) wrong("network.topology.routers needs a graphml file, or links");
+    if (graph_.links.empty())
+      wrong(ErrorCode::missing_key, "network.topology.routers needs a graphml file, or links");
     for (const RouterLink& link : graph_.links) {
       if (link.between.size() != 2 || link.between.front() == link.between.back()) {
-        wrong("network.topology.routers: between takes the names of two different routers");
+        wrong(ErrorCode::wrong_value,
+              "network.topology.routers: between takes the names of two different routers");
       } else if (!links_.insert(std::minmax(link.between.front(), link.between.back())).second) {
-        wrong("network.topology.routers links " + in_quotes(link.between.front()) + " and " +
-              in_quotes(link.between.back()) + " twice");
+        wrong(ErrorCode::duplicate, "network.topology.routers links " +
+                                        in_quotes(link.between.front()) + " and " +
+                                        in_quotes(link.between.back()) + " twice");
       }
     }
   }
@@ -40,21 +44,23 @@ class RouterCheck {
     for (const Group& group : scenario.node_groups()) {
       const auto placed = std::ranges::count_if(group.zones, [](auto zone) { return zone != 0; });
       if (placed == std::ssize(group.nodes)) continue;
-      wrong(
-          "network.zones must attach every node of " + in_quotes(group.name) +
-          " to a router, as in {\"name\": " + in_quotes(routers_.empty() ? "" : routers_.front()) +
-          ", \"nodes\": " + in_quotes(group.name) + "}");
+      wrong(ErrorCode::invalid_config, "network.zones must attach every node of " +
+                                           in_quotes(group.name) +
+                                           " to a router, as in {\"name\": " +
+                                           in_quotes(routers_.empty() ? "" : routers_.front()) +
+                                           ", \"nodes\": " + in_quotes(group.name) + "}");
     }
     if (!network.zone_latency.empty() || !network.links.empty()) {
-      wrong(
-          "with routers, their links give the delays; remove network.zone_latency, "
-          "network.round_trips and network.links");
+      wrong(ErrorCode::conflict,
+            "with routers, their links give the delays; remove network.zone_latency, "
+            "network.round_trips and network.links");
     }
   }
 
   void fault(const LinkDown& down, Position at) {
     if (down.between.size() != 2)
-      return problems_.push_back({at, "link_down takes the names of two routers"});
+      return problems_.push_back(
+          {ErrorCode::wrong_value, at, "link_down takes the names of two routers"});
     const std::string& a = down.between.front();
     const std::string& b = down.between.back();
     const bool has_a = is_router(a, "link_down", at);
@@ -63,19 +69,22 @@ class RouterCheck {
     for (const auto& [one, other] : links_) {
       if (one == a || other == a) neighbours.push_back(in_quotes(one == a ? other : one));
     }
-    problems_.push_back({at, "link_down: no link joins " + in_quotes(a) + " and " + in_quotes(b) +
-                                 "; the first is linked to " + first_few(neighbours)});
+    problems_.push_back({ErrorCode::unknown_name, at,
+                         "link_down: no link joins " + in_quotes(a) + " and " + in_quotes(b) +
+                             "; the first is linked to " + first_few(neighbours)});
   }
 
  private:
-  void wrong(std::string sentence) { problems_.push_back({at_, std::move(sentence)}); }
+  void wrong(ErrorCode code, std::string sentence) {
+    problems_.push_back({code, at_, std::move(sentence)});
+  }
 
   bool is_router(const std::string& name, const std::string& key, Position at) {
     if (std::ranges::count(routers_, name) > 0) return true;
     const std::vector<std::string_view> names(routers_.begin(), routers_.end());
     std::vector<std::string> quoted;
     for (const std::string& each : routers_) quoted.push_back(in_quotes(each));
-    problems_.push_back({at,
+    problems_.push_back({ErrorCode::unknown_name, at,
                          key + " names " + in_quotes(name) + ", which is no router with a link; " +
                              "there are " + first_few(quoted),
                          std::string(closest(name, names))});
@@ -95,7 +104,7 @@ std::vector<Problem> router_problems(const Scenario& scenario, Position at) {
   std::vector<Problem> problems;
   const auto* graph = std::get_if<RouterGraph>(&scenario.network.topology);
   if (!scenario.network.round_trips.empty() || (graph != nullptr && !graph->graphml.empty()))
-    return {{at, "the file that the network names has not been read"}};
+    return {{ErrorCode::cannot_read, at, "the file that the network names has not been read"}};
   std::optional<RouterCheck> check;
   if (graph != nullptr) {
     check.emplace(*graph, at, problems).links();
@@ -108,7 +117,7 @@ std::vector<Problem> router_problems(const Scenario& scenario, Position at) {
     if (check) {
       check->fault(*down, fault.where);
     } else {
-      problems.push_back({fault.where,
+      problems.push_back({ErrorCode::conflict, fault.where,
                           "link_down needs routers in network.topology; between two "
                           "nodes, use \"partition\""});
     }

@@ -44,7 +44,7 @@ bool keeps_group_wide_options(const Value& v, const NodeVariant& variant, const 
     if (!field->is_group_wide) continue;
     const Value* member = v.find(field->name);
     const Reader::Level level = r.enter(field->name);
-    good = r.error(member != nullptr ? member->key_at : v.at,
+    good = r.error(ErrorCode::conflict, member != nullptr ? member->key_at : v.at,
                    std::string(r.path()) +
                        " must be the same on all nodes of the group, so a variant cannot change "
                        "it; set it in nodes." +
@@ -159,7 +159,7 @@ bool read_detector(const Value& v, Scenario& s, Reader& r) {
   bool good = true;
   for (const NodeGroup& group : s.groups) {
     if (group.algorithm == nullptr || !group.algorithm->detects) continue;
-    good = r.error(named->name_at,
+    good = r.error(ErrorCode::conflict, named->name_at,
                    "nodes." + group.name +
                        " already runs a failure detector; remove failure_detector or that group");
   }
@@ -180,7 +180,8 @@ bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
 
 bool read_except(const NamedBody& named, CheckSpec& check, Reader& r) {
   if (named.body == nullptr) {
-    return r.error(named.name_at, R"(except needs names, as in {"except": ["log_matching"]})");
+    return r.error(ErrorCode::missing_key, named.name_at,
+                   R"(except needs names, as in {"except": ["log_matching"]})");
   }
   if (!named.body->is(Value::Kind::array)) return read_excepted(*named.body, check, r);
   bool good = true;
@@ -201,7 +202,8 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   }
   if (named->name == Liveness::name) {
     if (check.liveness)
-      return r.error(named->name_at, "liveness is named twice; a run heals in one way");
+      return r.error(ErrorCode::duplicate, named->name_at,
+                     "liveness is named twice; a run heals in one way");
     return read_body(*named, check.liveness.emplace(), r);
   }
   if (present_property_name(named->name) == QuorumLiveness::name)
@@ -210,7 +212,7 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   // The new name alone would select another way to heal.
   if (named->name == "progress" || named->name == "recovery") {
     const std::string heal = named->name == "progress" ? "scheduled" : "all";
-    return r.error(named->name_at,
+    return r.error(ErrorCode::unknown_name, named->name_at,
                    "the check " + in_quotes(named->name) +
                        " is now liveness with \"heal\": " + in_quotes(heal),
                    Liveness::name);
@@ -219,7 +221,8 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
     return r.unknown(named->name_at, named->name, names);
   }
   if (named->body != nullptr) {
-    return r.error(named->name_at, "the check \"" + std::string(named->name) + "\" has no options");
+    return r.error(ErrorCode::unknown_key, named->name_at,
+                   "the check \"" + std::string(named->name) + "\" has no options");
   }
   check.safety->push_back(std::string(named->name));
   return true;
@@ -236,7 +239,8 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
   for (const Value& each : v.children) {
     const std::string& name = each.children.empty() ? each.text : each.children[0].key;
     if (!check.excepts(name)) continue;
-    good = r.error(each.at, "the check " + in_quotes(name) + " is both named and excepted");
+    good = r.error(ErrorCode::conflict, each.at,
+                   "the check " + in_quotes(name) + " is both named and excepted");
   }
   // A list that names only whole-run checks keeps all safety checks.
   if (check.safety->empty()) check.safety.reset();
@@ -336,7 +340,7 @@ bool await_servers(const Value& file, Scenario& s, Reader& r) {
     return ready.has_value();
   s.workload->start = *ready;
   return *ready < s.duration ||
-         r.error(file.at,
+         r.error(ErrorCode::conflict, file.at,
                  formatted("the servers are ready only after {}; raise the duration", *ready));
 }
 
@@ -403,7 +407,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   object.may_have("budget", s.budget);
   if (s.statistics && !s.workload && value.find("workload") == nullptr) {
     object.fail();
-    r.error(value.find("statistics")->key_at,
+    r.error(ErrorCode::conflict, value.find("statistics")->key_at,
             "statistics metric client operations, but there is no workload");
   }
   const bool readable = object.finish();
@@ -412,7 +416,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   const Places places = places_in(value);
   if (!cross_validate(s, places, r) || !readable) return std::nullopt;
   if (const std::string problem = apply_load(s); !problem.empty()) {
-    r.error(places.workload, problem);
+    r.error(ErrorCode::conflict, places.workload, problem);
     return std::nullopt;
   }
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);

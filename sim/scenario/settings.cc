@@ -164,14 +164,14 @@ std::optional<std::string> ScenarioEditor::full_path(const std::string& name, Po
     for (std::size_t i = 0; i < std::min(found.size(), max_listed_paths); ++i) {
       text += (i == 0 ? "" : ", ") + found[i];
     }
-    problems.add(at, found.size() > max_listed_paths ? text + ", ..." : text);
+    problems.add(ErrorCode::ambiguous, at, found.size() > max_listed_paths ? text + ", ..." : text);
   } else if (resolved) {
-    problems.add(at,
+    problems.add(ErrorCode::unknown_key, at,
                  "the scenario has no such setting; a new one needs its full path, such as "
                  "network.loss",
                  std::string(likely_meant(name, all)));
   } else {
-    problems.add(at,
+    problems.add(ErrorCode::ambiguous, at,
                  "this name cannot be looked up while the file has errors; correct them, or give "
                  "the full path");
   }

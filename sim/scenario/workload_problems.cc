@@ -38,37 +38,43 @@ class WorkloadValidator {
     check_script(target);
     check_job_model();
     if (scenario_.has_pinned_clients() && (workload_.write_once || workload_.final_reads))
-      wrong("the clients of this protocol have no write_once and no final_reads; remove them");
+      wrong(ErrorCode::unsupported,
+            "the clients of this protocol have no write_once and no final_reads; remove them");
     if (const std::optional<FinalReads>& reads = workload_.final_reads) {
       for (const NodeGroup* group : serving)
         check_served("workload.final_reads", Operation::read, *group);
       // Shrinking cuts the duration after the read that fails.
       const Time last = scenario_.has_random_faults ? reads->at : reads->turn(target.count);
       if (last > Time{} + scenario_.duration)
-        wrong("workload.final_reads last until " + to_text(last) +
-              ", after the end of the run; raise the duration");
+        wrong(ErrorCode::conflict, "workload.final_reads last until " + to_text(last) +
+                                       ", after the end of the run; raise the duration");
     }
     const auto rate_is_zero = [](const auto& arrivals) {
       if constexpr (requires { arrivals.rate; }) return arrivals.rate.is_zero();
       return false;
     };
     if (std::visit(rate_is_zero, workload_.arrivals)) {
-      wrong("workload.arrivals has a rate of 0; leave the workload out instead");
+      wrong(ErrorCode::wrong_value,
+            "workload.arrivals has a rate of 0; leave the workload out instead");
     }
     return std::move(problems_);
   }
 
  private:
-  void wrong(Position at, std::string sentence) { problems_.push_back({at, std::move(sentence)}); }
-  void wrong(std::string sentence) { wrong(places_.workload, std::move(sentence)); }
+  void wrong(ErrorCode code, Position at, std::string sentence) {
+    problems_.push_back({code, at, std::move(sentence)});
+  }
+  void wrong(ErrorCode code, std::string sentence) {
+    wrong(code, places_.workload, std::move(sentence));
+  }
 
   void choose_operations(const NodeGroup& group) {
     const OperationMix usual = usual_operations(group);
     if (workload_.operations.total() == 0) {
       workload_.operations = workload_.write_once ? OperationMix{.read = 1, .write = 1} : usual;
       if (usual.total() > 0) return;
-      wrong("the workload asks " + in_quotes(workload_.target) + ", but " +
-            std::string(group.algorithm->name) + " serves no requests");
+      wrong(ErrorCode::unsupported, "the workload asks " + in_quotes(workload_.target) + ", but " +
+                                        std::string(group.algorithm->name) + " serves no requests");
     } else if (workload_.script && workload_.operations.weights() != usual.weights()) {
       scenario_.notes.push_back(
           "workload.operations has no effect: the script lists every request");
@@ -98,19 +104,20 @@ class WorkloadValidator {
         if (group.support(each).served) served.push_back(name_of(each));
       }
       const std::string advice = group.support(operation).advice;
-      return wrong(std::string(who) + " asks for " + in_quotes(name_of(operation)) + ", which " +
-                   std::string(algorithm.name) + " does not serve; it serves " +
-                   (served.empty() ? "nothing" : one_of(served)) +
-                   (advice.empty() ? "" : "; " + advice));
+      return wrong(ErrorCode::unsupported,
+                   std::string(who) + " asks for " + in_quotes(name_of(operation)) + ", which " +
+                       std::string(algorithm.name) + " does not serve; it serves " +
+                       (served.empty() ? "nothing" : one_of(served)) +
+                       (advice.empty() ? "" : "; " + advice));
     }
     if (!scenario_.check.linearizable) return;
     const ModelOption judged = scenario_.check.linearizable->model;
     const auto model = model_that_knows(std::array{operation});
     if (knows(model_of(judged), operation) || !model) return;
-    wrong(places_.check, "linearizable uses the model " + in_quotes(name_of(judged)) +
-                             ", which does not know " + in_quotes(name_of(operation)) + " of " +
-                             std::string(who) + "; the model " + in_quotes(name_of(*model)) +
-                             " does");
+    wrong(ErrorCode::conflict, places_.check,
+          "linearizable uses the model " + in_quotes(name_of(judged)) + ", which does not know " +
+              in_quotes(name_of(operation)) + " of " + std::string(who) + "; the model " +
+              in_quotes(name_of(*model)) + " does");
   }
 
   void check_script(const NodeGroup& target) {
@@ -121,21 +128,25 @@ class WorkloadValidator {
     for (const ScriptedOperation& each : *workload_.script) {
       const auto* append = std::get_if<scripted::Append>(&each.action);
       if (append != nullptr && appends[append->key]++ == greatest_element)
-        wrong("workload.script appends more than nine elements to key " +
-              std::to_string(append->key) + "; use further keys");
+        wrong(ErrorCode::too_large, "workload.script appends more than nine elements to key " +
+                                        std::to_string(append->key) + "; use further keys");
       if (each.server && scenario_.has_pinned_clients()) {
-        wrong("workload.script names a server, but a client of this protocol keeps to one node");
+        wrong(ErrorCode::unsupported,
+              "workload.script names a server, but a client of this protocol keeps to one node");
       } else if (each.server && std::count(servers.begin(), servers.end(), each.server) == 0) {
-        wrong("workload.script names the server " + to_text(each.server) +
-              ", which is not in the target group " + in_quotes(target.name));
+        wrong(ErrorCode::conflict, "workload.script names the server " + to_text(each.server) +
+                                       ", which is not in the target group " +
+                                       in_quotes(target.name));
       }
       if (each.client > workload_.clients) {
-        wrong("workload.script names client " + std::to_string(each.client) +
-              "; the workload has " + std::to_string(workload_.clients));
+        wrong(ErrorCode::unknown_name, "workload.script names client " +
+                                           std::to_string(each.client) + "; the workload has " +
+                                           std::to_string(workload_.clients));
       }
       if (each.at > Time{} + scenario_.duration) {
-        wrong("an operation of workload.script begins at " + to_text(each.at - Time{}) +
-              ", after the end of the run at " + to_text(scenario_.duration));
+        wrong(ErrorCode::conflict,
+              "an operation of workload.script begins at " + to_text(each.at - Time{}) +
+                  ", after the end of the run at " + to_text(scenario_.duration));
       }
     }
   }
@@ -150,7 +161,8 @@ class WorkloadValidator {
 
   void check_job_model() {
     const ChosenJobModel& jobs = workload_.jobs;
-    if (jobs && workload_.fan_out > 1) wrong(jobs.path() + " needs a fan_out of 1");
+    if (jobs && workload_.fan_out > 1)
+      wrong(ErrorCode::conflict, jobs.path() + " needs a fan_out of 1");
     for (const NodeGroup& group : scenario_.groups) {
       const Traits traits = group.traits();
       if (traits.takes(jobs.name())) continue;
@@ -158,12 +170,14 @@ class WorkloadValidator {
           "nodes." + group.name + " runs " + std::string(group.algorithm->name);
       for (const JobModelInfo& needed : job_models()) {
         if (needed.name != traits.job_model) continue;
-        wrong(group.at, runs + ", which needs a job model; give the workload " +
-                            in_quotes(needed.name) + ": " + std::string(needed.example));
+        wrong(ErrorCode::missing_key, group.at,
+              runs + ", which needs a job model; give the workload " + in_quotes(needed.name) +
+                  ": " + std::string(needed.example));
       }
       if (traits.job_model.empty() && is_sent_jobs(group)) {
-        wrong(group.at, runs + ", which cannot serve the jobs of " + jobs.path() +
-                            "; see \"ballast list algorithms\"");
+        wrong(ErrorCode::conflict, group.at,
+              runs + ", which cannot serve the jobs of " + jobs.path() +
+                  "; see \"ballast list algorithms\"");
       }
     }
   }

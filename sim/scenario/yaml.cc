@@ -78,8 +78,8 @@ class YamlTree final : public YAML::EventHandler {
   void count(const Value& v, std::size_t depth, const YAML::Mark& mark) {
     bytes_ += sizeof v + v.text.size() + v.key.size();
     if (bytes_ > max_yaml_bytes || depth > max_depth)
-      throw YAML::ParserException(
-          mark, "with the files before it, the document is too large or too deeply nested");
+      throw Problem{ErrorCode::too_large, position(mark),
+                    "with the files before it, the document is too large or too deeply nested"};
     for (const Value& child : v.children) count(child, depth + 1, mark);
   }
 
@@ -110,9 +110,10 @@ class YamlTree final : public YAML::EventHandler {
     for (std::size_t i = 0; i + 1 < keys_and_values.size(); i += 2) {
       const Value& key = keys_and_values[i];
       Value& value = keys_and_values[i + 1];
-      if (!key.is(Value::Kind::string)) refuse(key, "expected a text as the key");
+      if (!key.is(Value::Kind::string))
+        refuse(ErrorCode::syntax, key, "expected a text as the key");
       if (std::exchange(seen[key.text], true))
-        refuse(key, "the key " + in_quotes(key.text) + " is given twice");
+        refuse(ErrorCode::duplicate, key, "the key " + in_quotes(key.text) + " is given twice");
       value.key = key.text;
       value.key_at = key.at;
       if (key.text == "<<") {
@@ -122,7 +123,8 @@ class YamlTree final : public YAML::EventHandler {
       }
     }
     for (const Value& object : merged) {
-      if (!object.is(Value::Kind::object)) refuse(object, "expected a mapping to merge");
+      if (!object.is(Value::Kind::object))
+        refuse(ErrorCode::syntax, object, "expected a mapping to merge");
       for (const Value& member : object.children) {
         if (!std::exchange(seen[member.key], true)) members.push_back(member);
       }
@@ -130,8 +132,8 @@ class YamlTree final : public YAML::EventHandler {
     return members;
   }
 
-  [[noreturn]] static void refuse(const Value& v, std::string sentence) {
-    throw Problem{v.at, std::move(sentence)};
+  [[noreturn]] static void refuse(ErrorCode code, const Value& v, std::string sentence) {
+    throw Problem{code, v.at, std::move(sentence)};
   }
 
   std::uint32_t source_;
@@ -153,9 +155,10 @@ std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Pr
     }
     return tree.documents();
   } catch (const YAML::Exception& error) {
-    problems.add(tree.position(error.mark), "invalid YAML: " + visible(utf8(error.msg)));
+    problems.add(ErrorCode::syntax, tree.position(error.mark),
+                 "invalid YAML: " + visible(utf8(error.msg)));
   } catch (const Problem& problem) {
-    problems.add(problem.at, "invalid YAML: " + problem.sentence);
+    problems.add(problem.code, problem.at, "invalid YAML: " + problem.sentence);
   }
   return std::nullopt;
 }
@@ -178,7 +181,7 @@ std::optional<Value> parse_yaml(std::string_view text, std::string_view name, Pr
                                 std::size_t& /*bytes*/) {
   const std::size_t first = text.find_first_not_of(" \t\r\n");
   if (first == std::string_view::npos || text[first] != '{') {
-    problems.add({problems.add_source(std::string(name)), 0, 0},
+    problems.add(ErrorCode::not_in_build, {problems.add_source(std::string(name)), 0, 0},
                  "this build reads no YAML; convert the file to JSON, or install yaml-cpp "
                  "(scripts/setup) and configure the build again");
     return std::nullopt;

@@ -60,7 +60,8 @@ const Value* BugCatalogue::scenario_of(const MutantInfo& mutant, Problems& probl
                                [&](const Value& scenario) { return scenario.key == name; });
   if (at != scenarios_.end()) return &*at;
   Reader r(problems, "bugs");
-  r.error({}, "\"" + mutant.id + "\" is planted in \"" + name + "\", which is not a scenario");
+  r.error(ErrorCode::unknown_name, {},
+          "\"" + mutant.id + "\" is planted in \"" + name + "\", which is not a scenario");
   return nullptr;
 }
 

@@ -44,7 +44,7 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
   SweepPart part;
   if (!read(*value, part, reader) || problems.count() != earlier_problems) return std::nullopt;
   const auto refuse = [&](std::string why) {
-    problems.add(value->at, "not a part of a sweep: " + std::move(why));
+    problems.add(ErrorCode::syntax, value->at, "not a part of a sweep: " + std::move(why));
     return std::nullopt;
   };
   if (part.format != SweepPart::current_format) return refuse("its format is unknown");

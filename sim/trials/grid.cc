@@ -128,9 +128,9 @@ std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
   return Steps{.from = ns[0], .to = ns[1], .by = ns[2], .is_duration = true, .unit = {}};
 }
 
-[[noreturn]] void reject_grid(std::string_view option, std::string_view text,
+[[noreturn]] void reject_grid(ErrorCode code, std::string_view option, std::string_view text,
                               const std::string& why) {
-  throw UsageError{std::string(option) + ": " + in_quotes(text) + " " + why};
+  throw UsageError{code, std::string(option) + ": " + in_quotes(text) + " " + why};
 }
 
 std::string too_many_values() {
@@ -143,14 +143,17 @@ std::vector<std::string> values_of_range(std::string_view text,
   const std::optional<Steps> steps = parse_steps(parts);
   if (!steps) {
     reject_grid(
-        option, text,
+        ErrorCode::wrong_value, option, text,
         "is not a range; expected FROM:TO:STEP, three numbers of one unit or three durations");
   }
-  if (steps->by <= 0) reject_grid(option, text, "has an invalid step; expected a step above 0");
-  if (steps->from > steps->to) reject_grid(option, text, "counts down; expected the smaller first");
+  if (steps->by <= 0)
+    reject_grid(ErrorCode::wrong_value, option, text,
+                "has an invalid step; expected a step above 0");
+  if (steps->from > steps->to)
+    reject_grid(ErrorCode::wrong_value, option, text, "counts down; expected the smaller first");
   constexpr auto max_values = static_cast<WideSigned>(GridAxis::max_values);
   if ((steps->to - steps->from) / steps->by >= max_values)
-    reject_grid(option, text, too_many_values());
+    reject_grid(ErrorCode::too_large, option, text, too_many_values());
   std::vector<std::string> values;
   for (WideSigned at = steps->from; at <= steps->to; at += steps->by)
     values.push_back(steps->text(at));
@@ -162,7 +165,8 @@ std::vector<std::string> values_of_range(std::string_view text,
 GridAxis parse_grid(std::string_view text, std::string_view option) {
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos || equals == 0) {
-    reject_grid(option, text, "is not a grid; expected PATH=FROM:TO:STEP or PATH=A,B,C");
+    reject_grid(ErrorCode::wrong_value, option, text,
+                "is not a grid; expected PATH=FROM:TO:STEP or PATH=A,B,C");
   }
   GridAxis axis{std::string(text.substr(0, equals)), {}};
   const std::string_view values = text.substr(equals + 1);
@@ -170,11 +174,13 @@ GridAxis parse_grid(std::string_view text, std::string_view option) {
   const std::vector<std::string_view> range = split(values, ':');
   if (list.size() == 1 && range.size() == 3)
     return {axis.path, values_of_range(values, range, option)};
-  if (list.size() > GridAxis::max_values) reject_grid(option, text, too_many_values());
+  if (list.size() > GridAxis::max_values)
+    reject_grid(ErrorCode::too_large, option, text, too_many_values());
   for (const std::string_view value : list) {
-    if (value.empty()) reject_grid(option, text, "has an empty value");
+    if (value.empty()) reject_grid(ErrorCode::wrong_value, option, text, "has an empty value");
     if (std::ranges::count(axis.values, value) > 0)
-      reject_grid(option, text, "has the value " + in_quotes(value) + " twice");
+      reject_grid(ErrorCode::duplicate, option, text,
+                  "has the value " + in_quotes(value) + " twice");
     axis.values.emplace_back(value);
   }
   return axis;

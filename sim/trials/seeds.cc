@@ -28,7 +28,9 @@ bool looks_like_count(std::string_view text) {
   return text.size() > 1 && text.back() == '0' && text.find_first_not_of("0123456789") == text.npos;
 }
 
-[[noreturn]] void reject_seeds(const std::string& why) { throw UsageError{"--seeds: " + why}; }
+[[noreturn]] void reject_seeds(ErrorCode code, const std::string& why) {
+  throw UsageError{code, "--seeds: " + why};
+}
 
 }  // namespace
 
@@ -37,8 +39,9 @@ SeedList SeedList::parse(std::string_view text) {
   seeds.text_ = text;
   if (looks_like_count(text) && parse_seed(text)) {
     const std::string number(text);
-    reject_seeds(number + " is one seed, not " + number + " of them; write 1.." + number + " for " +
-                 number + " seeds, or " + number + ".." + number + " for this one");
+    reject_seeds(ErrorCode::wrong_value,
+                 number + " is one seed, not " + number + " of them; write 1.." + number + " for " +
+                     number + " seeds, or " + number + ".." + number + " for this one");
   }
   for (bool more = true; more;) {
     const std::size_t comma = text.find(',');
@@ -50,19 +53,21 @@ SeedList SeedList::parse(std::string_view text) {
     const auto last = dots == std::string_view::npos ? first : parse_seed(item.substr(dots + 2));
     const std::string quoted = "\"" + std::string(item) + "\"";
     if (!first || !last) {
-      reject_seeds(
-          quoted +
-          " is not a seed or a range of seeds; expected a number from 0 to 2^64 - 1, in decimal "
-          "or after 0x, or A..B");
+      reject_seeds(ErrorCode::wrong_value, quoted +
+                                               " is not a seed or a range of seeds; expected a "
+                                               "number from 0 to 2^64 - 1, in decimal "
+                                               "or after 0x, or A..B");
     }
-    if (*first > *last) reject_seeds(quoted + " counts down; expected the smaller seed first");
+    if (*first > *last)
+      reject_seeds(ErrorCode::wrong_value,
+                   quoted + " counts down; expected the smaller seed first");
     for (const Range& range : seeds.ranges_) {
       if (*first <= range.last && range.first <= *last) {
-        reject_seeds(quoted + " repeats a seed that was named before");
+        reject_seeds(ErrorCode::duplicate, quoted + " repeats a seed that was named before");
       }
     }
     if (*last - *first >= max_size || seeds.size_ + (*last - *first) + 1 > max_size) {
-      reject_seeds("these are more than 1,000,000,000 seeds");
+      reject_seeds(ErrorCode::too_large, "these are more than 1,000,000,000 seeds");
     }
     seeds.ranges_.push_back({*first, *last});
     seeds.size_ += *last - *first + 1;

@@ -10,7 +10,7 @@ namespace {
 TEST_CASE("a problem shows file, line, column, the line itself and what was probably meant") {
   Problems problems;
   const std::uint32_t file = problems.add_source("raft-5.json", "{\n\n\n\n  \"sede\": 7,\n}\n");
-  problems.add({file, 5, 3}, "unknown key \"sede\" in scenario", "seed");
+  problems.add(ErrorCode::unknown_key, {file, 5, 3}, "unknown key \"sede\" in scenario", "seed");
   CHECK(problems.to_text() ==
         "raft-5.json:5:3: error: unknown key \"sede\" in scenario\n"
         "    5 |   \"sede\": 7,\n"
@@ -21,10 +21,10 @@ TEST_CASE("a problem shows file, line, column, the line itself and what was prob
 TEST_CASE("problems are sorted by position and deduplicated") {
   Problems problems;
   const std::uint32_t file = problems.add_source("s.json", "[1,\n2]");
-  problems.add({file, 2, 1}, "b");
-  problems.add({file, 1, 2}, "z");
-  problems.add({file, 1, 2}, "a");
-  problems.add({file, 2, 1}, "b");
+  problems.add(ErrorCode::wrong_value, {file, 2, 1}, "b");
+  problems.add(ErrorCode::wrong_value, {file, 1, 2}, "z");
+  problems.add(ErrorCode::wrong_value, {file, 1, 2}, "a");
+  problems.add(ErrorCode::wrong_value, {file, 2, 1}, "b");
   CHECK(problems.to_text() ==
         "s.json:1:2: error: a\n"
         "    1 | [1,\n"
@@ -48,7 +48,7 @@ TEST_CASE("an option of the command line has a name but no line") {
   Problems problems;
   problems.add_source("s.json", "{}");
   const std::uint32_t option = problems.add_source("--set network.los");
-  problems.add({option, 0, 0}, "unknown key \"los\" in network", "loss");
+  problems.add(ErrorCode::unknown_key, {option, 0, 0}, "unknown key \"los\" in network", "loss");
   CHECK(problems.to_text() ==
         "--set network.los: error: unknown key \"los\" in network; did you mean \"loss\"?\n"
         "1 error; nothing was run.\n");
@@ -59,7 +59,7 @@ TEST_CASE("the marks line up with the text, whatever characters the line contain
   // A byte order mark, a tab, a letter of two bytes and a control character.
   const std::uint32_t file =
       problems.add_source("s.json", "\xEF\xBB\xBF\t\"\xC3\xA9\": \x01\"x\"\r\n");
-  problems.add({file, 1, 8}, "bad");
+  problems.add(ErrorCode::wrong_value, {file, 1, 8}, "bad");
   CHECK(problems.to_text() ==
         "s.json:1:8: error: bad\n"
         "    1 | \t\"\xC3\xA9\": ?\"x\"\n"
@@ -71,7 +71,7 @@ TEST_CASE("a long line is cut to the part around the error") {
   Problems problems;
   const std::string line = std::string(1000, 'a') + "\"here\"" + std::string(1000, 'b');
   const std::uint32_t file = problems.add_source("s.json", line);
-  problems.add({file, 1, 1001}, "bad");
+  problems.add(ErrorCode::wrong_value, {file, 1, 1001}, "bad");
   CHECK(problems.to_text() ==
         "s.json:1:1001: error: bad\n"
         "    1 | ..." +
@@ -85,7 +85,8 @@ TEST_CASE("a million errors are counted and the first hundred are shown" *
           doctest::test_suite("long")) {
   Problems problems;
   const std::uint32_t file = problems.add_source("s.json", "x");
-  for (int i = 0; i < 1'000'000; ++i) problems.add({file, 1, 1}, std::to_string(i));
+  for (int i = 0; i < 1'000'000; ++i)
+    problems.add(ErrorCode::wrong_value, {file, 1, 1}, std::to_string(i));
   CHECK(problems.count() == 1'000'000);
   CHECK(problems.sorted().size() == Problems::max_kept);
   const std::string text = problems.to_text();
@@ -97,7 +98,7 @@ TEST_CASE("a repeated error is reported once") {
   Problems problems;
   for (int i = 0; i < 1'000; ++i) {
     const std::uint32_t option = problems.add_source("--vary x");
-    problems.add({option, 0, 0}, i % 2 == 0 ? "even" : "odd");
+    problems.add(ErrorCode::wrong_value, {option, 0, 0}, i % 2 == 0 ? "even" : "odd");
   }
   CHECK(problems.to_text() ==
         "--vary x: error: even\n--vary x: error: odd\n2 errors; nothing was run.\n");
@@ -106,8 +107,8 @@ TEST_CASE("a repeated error is reported once") {
 TEST_CASE("positions outside the text are harmless") {
   Problems problems;
   const std::uint32_t file = problems.add_source("s.json", "x");
-  problems.add({file, 7, 9}, "beyond");
-  problems.add({99, 1, 1}, "no such source");
+  problems.add(ErrorCode::wrong_value, {file, 7, 9}, "beyond");
+  problems.add(ErrorCode::wrong_value, {99, 1, 1}, "no such source");
   CHECK(problems.to_text() ==
         "s.json:7:9: error: beyond\n"
         "    7 | \n"

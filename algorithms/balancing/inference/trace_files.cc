@@ -85,12 +85,13 @@ std::optional<std::vector<TracedPrompt>> import_csv(RecordingFile& file) {
     const std::optional<Duration> since = parse_duration(seconds + "s").value;
     const std::optional<std::int64_t> ns = since >= Duration{} ? since->ns : parse_instant(cell);
     if (!ns)
-      file.problems().add(file.at(), "expected a time such as 2023-11-16 18:15:46.680, or seconds");
+      file.problems().add(ErrorCode::wrong_value, file.at(),
+                          "expected a time such as 2023-11-16 18:15:46.680, or seconds");
     each.timestamp = static_cast<std::uint64_t>(ns.value_or(0) / 1'000'000);
     read(row.cell(*input, {}), each.input_length, reader, token_limits);
     read(row.cell(*output, {}), each.output_length, reader, token_limits);
   }
-  if (all.empty()) file.problems().add(file.at(), "the trace has no requests");
+  if (all.empty()) file.problems().add(ErrorCode::no_data, file.at(), "the trace has no requests");
   return all;
 }
 
@@ -105,7 +106,7 @@ Value InferenceWorkload::import(RecordingFile& file) {
     all = import_mooncake(file);
   } else {
     file.problems().add(
-        file.at(),
+        ErrorCode::syntax, file.at(),
         "the file is not a trace; expected JSON Lines with timestamp, input_length and "
         "output_length, or CSV with the columns " +
             std::string(azure_header));

@@ -118,7 +118,8 @@ std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
   const std::unique_ptr<ScenarioLoader> loader = loader_for(arguments, files);
   const bool has_sides = files.size() > 1 || loader->has_real();
   if (has_sides == arguments.has("--vary"))
-    throw UsageError{"give either several files, or one file and --vary PATH=A,B,C"};
+    throw UsageError{ErrorCode::missing_argument,
+                     "give either several files, or one file and --vary PATH=A,B,C"};
   std::vector<Scenario> variants;
   if (has_sides) {
     axis.path = "file";
@@ -132,7 +133,8 @@ std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
     return variants;
   }
   axis = parse_grid(arguments.text("--vary"));
-  if (axis.values.size() < 2) throw UsageError{"--vary: got one value; expected two or more"};
+  if (axis.values.size() < 2)
+    throw UsageError{ErrorCode::wrong_value, "--vary: got one value; expected two or more"};
   const ScenarioOptions options = scenario_options(arguments, files.front());
   loader->load(options, nullptr);  // an error of the file is none of a value
   std::vector<std::string> paths;
@@ -147,7 +149,8 @@ ExitCode execute_compare(const Arguments& arguments) {
   SeedList seeds = seeds_of(arguments, "1..10");
   Trials trials(jobs_of(arguments), 0, interrupted());
   if (seeds.size() < 2) {
-    throw UsageError{"--seeds: one seed shows no variation; expected two or more, such as 1..10"};
+    throw UsageError{ErrorCode::wrong_value,
+                     "--seeds: one seed shows no variation; expected two or more, such as 1..10"};
   }
   GridAxis axis;
   const std::vector<Scenario> variants = load_values(arguments, axis);

@@ -30,7 +30,8 @@ constexpr std::uint64_t few_requests = 1'000;  // for a p99
 std::vector<OfferedLoad> given_loads(const Arguments& arguments) {
   const bool is_closed = arguments.has("--clients");
   if (is_closed && arguments.has("--load")) {
-    throw UsageError{"--load makes an open loop and --clients a closed one; give one of them"};
+    throw UsageError{ErrorCode::conflict,
+                     "--load makes an open loop and --clients a closed one; give one of them"};
   }
   const std::string_view option = is_closed ? "--clients" : "--load";
   if (!arguments.has(option)) return {};
@@ -61,7 +62,7 @@ void require_curve(const Scenario& scenario, const std::string& file, bool finds
         one_of(hardware_names()) +
         ", as with --set hardware=" + std::string(hardware_names().front());
   }
-  if (!why.empty()) throw InputError{wrap("ballast: ", visible(file) + " has no curve: " + why, 2)};
+  if (!why.empty()) throw unsuitable_scenario(visible(file) + " has no curve: " + why);
 }
 
 // Reads --vary.
@@ -70,12 +71,14 @@ std::vector<GridAxis> axes_of(const Arguments& arguments, std::size_t files) {
   std::size_t count = files;
   for (const std::string& text : arguments.all("--vary")) {
     axes.push_back(parse_grid(text));
-    if (axes.back().path == "seed") throw UsageError{"--vary: choose the seeds with --seeds"};
+    if (axes.back().path == "seed")
+      throw UsageError{ErrorCode::wrong_value, "--vary: choose the seeds with --seeds"};
     count *= axes.back().values.size();
     if (count > max_curve_lines) break;
   }
   if (count <= max_curve_lines) return axes;
-  throw UsageError{formatted("{} more than {} lines, which one picture cannot show",
+  throw UsageError{ErrorCode::too_large,
+                   formatted("{} more than {} lines, which one picture cannot show",
                              files == 1 ? "--vary makes" : "the files make", max_curve_lines)};
 }
 
@@ -99,6 +102,7 @@ Scenario load_variant(const Arguments& arguments, ScenarioLoader& loader, const 
         !(path.starts_with("workload.arrivals.") && !path.ends_with("think")))
       continue;
     throw UsageError{
+        ErrorCode::wrong_value,
         "--vary: a curve varies the load itself; choose its points with --load or --clients"};
   }
   loader.drop_arrivals(scenario);
@@ -234,7 +238,8 @@ ExitCode execute_curve(const Arguments& arguments) {
   load_variants(arguments, curves);
   choose_metrics(arguments, curves);
   if (plan.requests > 0 && !variants.front().faults.empty())
-    throw UsageError{"--requests: a scenario with faults keeps its duration; change that instead"};
+    throw UsageError{ErrorCode::conflict,
+                     "--requests: a scenario with faults keeps its duration; change that instead"};
   const std::string name =
       curves.varied.empty() ? "curve" : "curve-" + replaced(curves.varied, ", ", "-");
   const std::string out = arguments.text("--out");

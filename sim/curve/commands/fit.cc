@@ -41,10 +41,12 @@ FreeSetting free_setting(const std::string& name, const ScenarioOptions& options
   const bool is_bandwidth = !as_duration.scenario;
   if (is_bandwidth && !load(with_varied(options, name, "1Gbit/s"), &paths).scenario) {
     const Problem why = as_duration.problems.sorted().front();
-    throw UsageError{"--free " + name +
-                     ": expected a setting that is a duration or a bandwidth, such as cpu.send; " +
-                     why.sentence +
-                     (why.suggestion.empty() ? "" : "; did you mean " + why.suggestion + "?")};
+    throw UsageError{
+        ErrorCode::wrong_value,
+        "--free " + name +
+            ": expected a setting that is a duration or a bandwidth, such as cpu.send; " +
+            why.sentence + (why.suggestion.empty() ? "" : "; did you mean " + why.suggestion + "?"),
+        why.suggestion};
   }
   const Value* now = &resolved;
   for (const std::string& step : parts_between('.', paths.front()))
@@ -66,6 +68,7 @@ FreeSetting free_setting(const std::string& name, const ScenarioOptions& options
     setting.start = time->ns > 0 ? static_cast<double>(time->ns) : usual;
   } else {
     throw UsageError{
+        ErrorCode::missing_argument,
         formatted("--free {}: the fit needs one value to start from, as with --set {}{}", name,
                   setting.path, is_bandwidth ? "=1Gbit/s" : "=100us")};
   }
@@ -103,8 +106,8 @@ class Fit {
     if (seeds_.size() > 1'000) reject_value("--seeds", seeds_.text(), "at most 1,000 seeds");
     const Scenario scenario = require_scenario(options_);
     if (const std::string why = why_load_is_fixed(scenario); !why.empty()) {
-      throw InputError{
-          formatted("ballast: {} cannot be fitted: {}\n", visible(options_.file), why)};
+      throw input_error(ErrorCode::unsupported,
+                        formatted("{} cannot be fitted: {}", visible(options_.file), why));
     }
     points_ = read_measurements(arguments.text("MEASURED"), options_);
     if (!arguments.has("--free")) return;
@@ -114,7 +117,7 @@ class Fit {
       const FreeSetting setting = free_setting(name, options_, resolved);
       const auto is_same = [&](const FreeSetting& other) { return other.path == setting.path; };
       if (std::any_of(free_.begin(), free_.end(), is_same))
-        throw UsageError{"--free names " + setting.path + " twice"};
+        throw UsageError{ErrorCode::duplicate, "--free names " + setting.path + " twice"};
       require_no_column(setting.path);
       free_.push_back(setting);
     }
@@ -133,7 +136,8 @@ class Fit {
         }
       }
       if (measured.empty())
-        throw UsageError{"--free has nothing to fit: every row is to be predicted"};
+        throw UsageError{ErrorCode::no_effect,
+                         "--free has nothing to fit: every row is to be predicted"};
       for (const FreeSetting& setting : free_) values.push_back(setting.start);
       fitted_ =
           fit_parameters([&](const auto& sets) { return simulate(sets, false); }, values, measured);
@@ -220,7 +224,8 @@ class Fit {
       std::vector<std::string> paths;
       load(changed, &paths);
       if (std::count(paths.begin(), paths.end(), free_path) == 0) continue;
-      throw UsageError{"--free " + free_path + ": a column of the measured file sets it already"};
+      throw UsageError{ErrorCode::conflict,
+                       "--free " + free_path + ": a column of the measured file sets it already"};
     }
   }
 
@@ -357,7 +362,8 @@ ExitCode execute_fit(const Arguments& arguments) {
   const std::vector<std::string> inputs{arguments.text("FILE"), arguments.text("MEASURED")};
   const bool is_named = arguments.has("--out");
   if (is_named && !fit.has_free_settings())
-    throw UsageError{"--out needs --free; without it the scenario stays as it is"};
+    throw UsageError{ErrorCode::missing_argument,
+                     "--out needs --free; without it the scenario stays as it is"};
   OutputFile file{
       is_named ? arguments.text("--out") : in_results(stem_of(inputs.front()) + "/fitted.json"), "",
       "// " + std::string(fitted_remark), is_named};

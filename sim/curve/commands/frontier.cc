@@ -198,7 +198,7 @@ ExitCode execute_frontier(const Arguments& arguments) {
   range->path = paths.front();
   if (!highest.all_have(Ability::simulated_capacity) &&
       (range->path.starts_with("workload.arrivals") || range->path == "workload.load"))
-    throw InputError{wrap("ballast: ", why_load_is_fixed(highest), 2)};
+    throw unsuitable_scenario(why_load_is_fixed(highest));
   const VariedFile axis(options, *range);
   const std::vector<Requirement> required =
       parse_requirements("--require", arguments.all("--require"), metrics_for(highest));

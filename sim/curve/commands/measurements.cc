@@ -23,17 +23,18 @@ class MeasurementReader {
     const auto& names = header_.cells;
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (std::count(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(i), names[i]) > 0) {
-        problems_.add(header_.cell(i, "").at,
+        problems_.add(ErrorCode::duplicate, header_.cell(i, "").at,
                       "the column " + in_quotes(names[i]) + " appears twice");
       }
     }
     const auto is_load = [](std::string_view name) { return name == "clients" || name == "load"; };
     if (std::none_of(names.begin(), names.end(), is_load)) {
-      problems_.add(header_.cell(0, "").at, "no column is called \"clients\" or \"load\"");
+      problems_.add(ErrorCode::missing_key, header_.cell(0, "").at,
+                    "no column is called \"clients\" or \"load\"");
     }
     if (std::none_of(names.begin(), names.end(),
                      [&](auto name) { return find_metric(name, metrics_); })) {
-      problems_.add(header_.cell(0, "").at,
+      problems_.add(ErrorCode::missing_key, header_.cell(0, "").at,
                     "no column holds a metric; expected " + one_of(metric_names()));
     }
     return problems_.empty();
@@ -50,9 +51,11 @@ class MeasurementReader {
       loads += cell.key == "clients" || cell.key == "load";
       read_cell(cell, point);
     }
-    if (loads != 1) problems_.add(row.cell(0, "").at, "a row needs either clients or load");
+    if (loads != 1)
+      problems_.add(ErrorCode::wrong_value, row.cell(0, "").at,
+                    "a row needs either clients or load");
     if (problems_.count() == before && point.measurements.empty()) {
-      problems_.add(row.cell(0, "").at, "the row has no measured value");
+      problems_.add(ErrorCode::missing_key, row.cell(0, "").at, "the row has no measured value");
     }
     point.label += to_text(point.load);
     return point;
@@ -65,7 +68,7 @@ class MeasurementReader {
     return names;
   }
   void wrong(const Value& cell, std::string_view expected) {
-    problems_.add(cell.at,
+    problems_.add(ErrorCode::wrong_value, cell.at,
                   formatted("{} is {}; expected {}", cell.key, in_quotes(cell.text), expected));
   }
 
@@ -96,7 +99,7 @@ class MeasurementReader {
                                             : loaded.problems.sorted().front().sentence;
     if (!why.empty()) {
       point.settings.pop_back();
-      problems_.add(cell.at,
+      problems_.add(ErrorCode::unknown_key, cell.at,
                     formatted("the column {} is no metric ({}), and as a setting it fails: {}",
                               in_quotes(cell.key), one_of(metric_names()), why),
                     std::string(closest(cell.key, metric_names())));
@@ -117,7 +120,7 @@ std::vector<MeasuredPoint> read_measurements(const std::string& file,
                                              const ScenarioOptions& options) {
   FileText content = read_file(file);
   if (content.status != FileStatus::complete)
-    throw InputError{"ballast: " + content.why + "\n", ExitCode::no_input};
+    throw input_error(content.error_code(), content.why, ExitCode::no_input);
   if (content.text.starts_with("\xEF\xBB\xBF")) content.text.erase(0, 3);  // as spreadsheets write
   Problems problems;
   const std::uint32_t source = problems.add_source(file, content.text);
@@ -125,12 +128,12 @@ std::vector<MeasuredPoint> read_measurements(const std::string& file,
   std::vector<MeasuredPoint> points;
   if (rows.size() < 2 || rows.size() > max_measured_rows + 1) {
     problems.add(
-        {source},
+        ErrorCode::wrong_value, {source},
         "expected a header and 1 to 1,000 rows, such as \"clients,throughput\" and \"100,19500\"");
   } else if (MeasurementReader reader(options, rows.front(), problems); reader.check_header()) {
     for (std::size_t i = 1; i < rows.size(); ++i) points.push_back(reader.read_row(rows[i]));
   }
-  if (!problems.empty()) throw InputError{problems.to_text()};
+  if (!problems.empty()) throw problems.to_error();
   return points;
 }
 

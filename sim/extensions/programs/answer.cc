@@ -223,7 +223,8 @@ class EffectReader {
       if (!read(each, node, r_, nodes_from(1))) continue;
       // Each receiver gets a copy, so a long list would multiply the body.
       if (++receivers > node_.node_count) {
-        r_.error({}, "to lists more nodes than the scenario has; name each receiver once");
+        r_.error(ErrorCode::wrong_value, {},
+                 "to lists more nodes than the scenario has; name each receiver once");
         return;
       }
       if (ahead) {
@@ -310,7 +311,7 @@ class EffectReader {
     const Fact fact = kind->read(fields);
     object.finish();
     if (fact.is<Invoked>() || fact.is<Returned>())
-      r_.error({}, "only clients state " + in_quotes(body.key));
+      r_.error(ErrorCode::unsupported, {}, "only clients state " + in_quotes(body.key));
     if (ahead) return step_.observe_ahead(fact);
     step_.observe(fact);
   }
@@ -321,7 +322,8 @@ class EffectReader {
     }
     std::vector<std::string_view> names;
     for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
-    r_.error({}, "`ballast list facts` has no fact " + in_quotes(name), closest(name, names));
+    r_.error(ErrorCode::unknown_name, {}, "`ballast list facts` has no fact " + in_quotes(name),
+             closest(name, names));
     return nullptr;
   }
 
@@ -363,7 +365,8 @@ void read_ranges(const Value& vary, Hello& hello, Reader& r) {
   for_each_member(vary, r, [&](std::string_view option, const Value& v) {
     OptionRange& range = hello.vary.emplace_back(OptionRange{std::string(option), {}});
     if (hello.options.is(Kind::object) && hello.options.find(option) == nullptr) {
-      r.error({}, "vary has " + in_quotes(option) + ", which is not among the options");
+      r.error(ErrorCode::unknown_name, {},
+              "vary has " + in_quotes(option) + ", which is not among the options");
     } else if (v.is(Kind::array) && !v.children.empty()) {
       range.values = v.children;
     } else if (v.is(Kind::object)) {
@@ -411,13 +414,13 @@ Hello read_hello(std::string_view line) {
   for (const Value& timer : list_in(object, "timers", r)) {
     const Reader::Level level = r.enter("timers");
     if (hello.timers.size() == max_timers) {
-      r.error({}, "timers has more than " + std::to_string(max_timers) + " names");
+      r.error(ErrorCode::too_large, {}, formatted("timers has more than {} names", max_timers));
       break;
     }
     std::string name;
     if (!read_name(timer, &name, r, {})) continue;
     if (std::count(hello.timers.begin(), hello.timers.end(), name) > 0) {
-      r.error({}, "timers has " + in_quotes(name) + " twice");
+      r.error(ErrorCode::duplicate, {}, "timers has " + in_quotes(name) + " twice");
     }
     hello.timers.push_back(std::move(name));
   }
@@ -443,7 +446,7 @@ Hello read_hello(std::string_view line) {
   if (!hello.consistency.empty()) {
     hello.linearizable = hello.consistency == "linearizable";
     if (!history::parse_consistency(hello.consistency)) {
-      r.error({},
+      r.error(ErrorCode::wrong_value, {},
               "consistency is no model such as \"sequential\" or \"bounded-staleness=500ms\"; "
               "ballast list consistency has all");
     }
@@ -469,7 +472,7 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
     if (state->is(Kind::object)) {
       node.state = state->text;
     } else {
-      r.error({}, "state is no object");
+      r.error(ErrorCode::wrong_value, {}, "state is no object");
     }
   }
   for (const char* key :

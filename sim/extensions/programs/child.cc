@@ -148,6 +148,10 @@ Duration cpu_time_with_group(int program, int group) {
 
 }  // namespace
 
+ErrorCode ProgramError::error_code() const {
+  return rule == not_allowed ? ErrorCode::not_allowed : ErrorCode::program_failed;
+}
+
 std::string excerpt(std::string_view text) {
   constexpr std::size_t longest = 300;
   return visible(utf8(text.substr(0, longest))) + (text.size() > longest ? "..." : "");

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/error_code.h"
 #include "sim/base/text.h"
 #include "sim/base/time.h"
 #include "sim/protocol/host/broken_rule.h"
@@ -22,6 +23,8 @@ struct ProgramError {
   bool timed_out = false;
 
   std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
+  // Outside a run there is no violation, and the command ends with an error of this code.
+  ErrorCode error_code() const;
 };
 
 constexpr StepRule program_ended{"program_ended", "the program ended"};

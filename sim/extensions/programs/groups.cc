@@ -96,8 +96,9 @@ void locate_program(Value& group, const std::string& file, Problems& problems) {
   const Position at = given == nullptr ? group.at : given->at;
   const std::string directory = directory_of(group, file);
   if (directory.empty()) {
-    problems.add(at, "there is no directory " + in_quotes(given == nullptr ? "." : given->text) +
-                         "; correct \"directory\", or name the program with --program");
+    problems.add(ErrorCode::cannot_read, at,
+                 "there is no directory " + in_quotes(given == nullptr ? "." : given->text) +
+                     "; correct \"directory\", or name the program with --program");
   }
   set_member(group, "directory", directory.empty() ? "." : directory, at);
 }
@@ -314,7 +315,7 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
   object.may_have("check_determinism", check_determinism);
   if (!read_manner(value, object, launch, r)) return object.fail();
   if (const Value* algorithm = value.find("algorithm")) {
-    r.error(algorithm->key_at,
+    r.error(ErrorCode::conflict, algorithm->key_at,
             std::string(r.path()) + " has an algorithm and a " + command.key + "; keep one");
     return object.fail();
   }
@@ -333,7 +334,7 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
   } catch (const external::ProgramError& error) {
     const bool refused = error.rule == external::not_allowed;
     if (!refused || !external::is_consent_optional()) {
-      r.error(command.at, std::string(r.path()) + ": " + error.text());
+      r.error(error.error_code(), command.at, std::string(r.path()) + ": " + error.text());
       return object.fail();
     }
     program = &external::Program::unstarted(launch);
@@ -373,14 +374,17 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
     const std::string name(dialect->name());
     const std::string protocol = "nodes." + group.name + " protocol " + name + ", and so ";
     if (scenario.groups.size() > 1 || !group.variants.empty()) {
-      good = r.error(group.at, protocol + "must be the only group, without variants");
+      good = r.error(ErrorCode::conflict, group.at,
+                     protocol + "must be the only group, without variants");
     }
     if (!scenario.workload) {
-      return r.error(group.at, protocol + "needs clients, as in \"workload\": {\"clients\": " +
-                                   std::to_string(group.count) + "}");
+      return r.error(ErrorCode::missing_key, group.at,
+                     protocol + "needs clients, as in \"workload\": {\"clients\": " +
+                         std::to_string(group.count) + "}");
     }
     const std::string unjudged = dialect->fit(group.config, *scenario.workload);
-    if (scenario.check.linearizable && !unjudged.empty()) good = r.error(checks, unjudged);
+    if (scenario.check.linearizable && !unjudged.empty())
+      good = r.error(ErrorCode::unsupported, checks, unjudged);
   }
   return good;
 }

@@ -84,7 +84,8 @@ bool begins_with(const std::string& path, std::string_view begins) {
 }
 
 void refuse_link(const std::string& path) {
-  if (std::string link = link_error(path); !link.empty()) throw OutputError{true, link};
+  if (std::string link = link_error(path); !link.empty())
+    throw OutputError{ErrorCode::cannot_create, link};
 }
 
 bool is_stream(const std::string& path) {
@@ -96,10 +97,12 @@ bool is_stream(const std::string& path) {
 void write_stream(const OutputFile& file) {
   // Opening a named pipe without a reader would block.
   const File out(open(file.path.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
-  if (out.get() < 0) throw OutputError{true, file.path + ": cannot write: " + reason(errno)};
+  if (out.get() < 0)
+    throw OutputError{ErrorCode::cannot_create, file.path + ": cannot write: " + reason(errno)};
   fcntl(out.get(), F_SETFL, fcntl(out.get(), F_GETFL) & ~O_NONBLOCK);
   const int wrong = out.write(file.text);
-  if (wrong != 0) throw OutputError{false, file.path + ": cannot write: " + reason(wrong)};
+  if (wrong != 0)
+    throw OutputError{ErrorCode::cannot_write, file.path + ": cannot write: " + reason(wrong)};
 }
 
 // A temporary file beside its destination. The destructor removes it unless it was renamed.
@@ -109,7 +112,8 @@ class PreparedFile {
     std::error_code error;
     const fs::path folder = fs::path(place_).parent_path();
     if (!folder.empty()) fs::create_directories(folder, error);
-    if (error) throw OutputError{true, path_ + ": cannot create: " + error.message()};
+    if (error)
+      throw OutputError{ErrorCode::cannot_create, path_ + ": cannot create: " + error.message()};
     for (const Leftover& each : leftovers_of(place_)) {
       if (each.maker == Leftover::Maker::ended) fs::remove(each.path, error);
     }
@@ -120,14 +124,14 @@ class PreparedFile {
       scratch_ = scratch_name(place_, number);
       descriptor = open(scratch_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
       if (descriptor >= 0 || errno == EEXIST) continue;
-      throw OutputError{true, path_ + ": cannot create: " + reason(errno)};
+      throw OutputError{ErrorCode::cannot_create, path_ + ": cannot create: " + reason(errno)};
     }
     const File out(descriptor);
     if (exists) fchmod(out.get(), before.st_mode & 07777);
     const int wrong = out.write(file.text);
     if (wrong == 0) return;
     unlink(scratch_.c_str());
-    throw OutputError{false, path_ + ": cannot write: " + reason(wrong)};
+    throw OutputError{ErrorCode::cannot_write, path_ + ": cannot write: " + reason(wrong)};
   }
   PreparedFile(PreparedFile&& other) noexcept
       : path_(std::move(other.path_)),
@@ -139,7 +143,7 @@ class PreparedFile {
   }
   void move_there() {
     if (rename(scratch_.c_str(), place_.c_str()) != 0) {
-      throw OutputError{false, path_ + ": cannot write: " + reason(errno)};
+      throw OutputError{ErrorCode::cannot_write, path_ + ": cannot write: " + reason(errno)};
     }
     scratch_.clear();
   }
@@ -166,7 +170,8 @@ void close_or_throw(std::ofstream& out, const std::string& where) {
     if (out) return;
     wrong = errno;
   }
-  throw OutputError{false, where + ": cannot write: " + reason(wrong == 0 ? EIO : wrong)};
+  throw OutputError{ErrorCode::cannot_write,
+                    where + ": cannot write: " + reason(wrong == 0 ? EIO : wrong)};
 }
 
 std::string host_name() {
@@ -182,13 +187,14 @@ std::string followed(const std::string& path) {
   fs::path place = path;
   std::error_code error;
   for (int links = 0; fs::is_symlink(place, error); ++links) {
-    if (links == max_links) throw OutputError{true, path + ": " + reason(ELOOP)};
+    if (links == max_links)
+      throw OutputError{ErrorCode::cannot_create, path + ": " + reason(ELOOP)};
     const fs::path target = fs::read_symlink(place, error);
-    if (error) throw OutputError{true, path + ": " + error.message()};
+    if (error) throw OutputError{ErrorCode::cannot_create, path + ": " + error.message()};
     place = target.is_absolute() ? target : place.parent_path() / target;
   }
   const fs::path whole = fs::weakly_canonical(fs::absolute(place), error);
-  if (error) throw OutputError{true, path + ": " + error.message()};
+  if (error) throw OutputError{ErrorCode::cannot_create, path + ": " + error.message()};
   const std::string text = whole.string();
   return text.size() > 1 && text.back() == '/' ? text.substr(0, text.size() - 1) : text;
 }
@@ -280,21 +286,24 @@ std::vector<Leftover> leftovers_of(const std::string& place) {
 }
 
 void check_output(const OutputFile& file, const std::vector<std::string>& inputs) {
-  const auto refuse = [&](const std::string& why) {
-    throw OutputError{true, file.path + ": cannot write: " + why};
+  const auto refuse = [&](ErrorCode code, const std::string& why) {
+    throw OutputError{code, file.path + ": cannot write: " + why};
   };
   if (!file.named_by_user) refuse_link(file.path);
-  if (is_one_of(file.path, inputs)) refuse("the command reads this file; choose another name");
+  if (is_one_of(file.path, inputs))
+    refuse(ErrorCode::would_overwrite, "the command reads this file; choose another name");
   if (is_stream(file.path)) return;
   const std::string place = followed(file.path);
   std::error_code error;
   const fs::file_status status = fs::status(place, error);
   if (status.type() == fs::file_type::not_found) return;
-  if (status.type() == fs::file_type::directory) refuse("it is a directory; name a file in it");
+  if (status.type() == fs::file_type::directory)
+    refuse(ErrorCode::cannot_create, "it is a directory; name a file in it");
   if (status.type() != fs::file_type::regular)
-    refuse(error ? error.message() : "it is not a regular file");
+    refuse(ErrorCode::cannot_create, error ? error.message() : "it is not a regular file");
   if (!begins_with(place, file.begins)) {
-    refuse("the file exists and ballast did not write it; choose another name");
+    refuse(ErrorCode::would_overwrite,
+           "the file exists and ballast did not write it; choose another name");
   }
 }
 

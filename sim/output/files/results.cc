@@ -34,7 +34,11 @@ constexpr std::array<std::string_view, 28> known_files{
     "summary.json",  "summary.md",  "trace.jsonl",   "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
-  return {true, path + ": cannot create the results: " + std::string(why)};
+  return {ErrorCode::cannot_create, path + ": cannot create the results: " + std::string(why)};
+}
+
+OutputError would_overwrite(const std::string& path, std::string_view why) {
+  return {ErrorCode::would_overwrite, cannot_create(path, why).sentence};
 }
 
 // Whether the manifest in a folder says that Ballast made it.
@@ -142,19 +146,19 @@ void ResultDirectory::check_place() const {
   }
   for (const std::string& input : inputs_) {
     if (!is_within(target_, fs::weakly_canonical(input, error).string())) continue;
-    throw cannot_create(
+    throw would_overwrite(
         path_, formatted("it holds {}, which the command reads; choose another --out", input));
   }
   const std::vector<std::string> names = content();
   if (names.empty()) return;
   if (const std::string foreign = foreign_among(names, target_); !foreign.empty()) {
-    throw cannot_create(
+    throw would_overwrite(
         path_, "the directory holds \"" + foreign + "\", which no run wrote; choose another --out");
   }
   if (!is_marked(target_)) {
-    throw cannot_create(path_,
-                        "no manifest.json says that ballast wrote what the directory holds; "
-                        "choose another --out");
+    throw would_overwrite(path_,
+                          "no manifest.json says that ballast wrote what the directory holds; "
+                          "choose another --out");
   }
 }
 
@@ -210,7 +214,7 @@ std::ofstream ResultDirectory::open(std::string_view name) const {
   std::ofstream out(where, std::ios::binary);
   if (out) return out;
   const int reason = errno == 0 ? EIO : errno;
-  throw OutputError{false,
+  throw OutputError{ErrorCode::cannot_write,
                     shown(name) + ": cannot write: " + std::generic_category().message(reason)};
 }
 
@@ -230,7 +234,8 @@ void ResultDirectory::replace(std::string_view name, std::string_view text) cons
     throw;
   }
   fs::rename(place(next), place(name), error);
-  if (error) throw OutputError{false, shown(name) + ": cannot write: " + error.message()};
+  if (error)
+    throw OutputError{ErrorCode::cannot_write, shown(name) + ": cannot write: " + error.message()};
 }
 
 void ResultDirectory::copy(const std::string& from, std::string_view name) const {
@@ -238,7 +243,7 @@ void ResultDirectory::copy(const std::string& from, std::string_view name) const
   std::error_code error;
   fs::copy(from, where, fs::copy_options::recursive, error);
   if (error) {
-    throw OutputError{false,
+    throw OutputError{ErrorCode::cannot_write,
                       formatted("{}: cannot copy {}: {}", shown(name), from, error.message())};
   }
 }

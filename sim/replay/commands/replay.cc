@@ -131,17 +131,19 @@ void take_servers(Scenario& recorded, const Scenario& given) {
     if (same == nullptr && recorded.groups.size() == 1 && servers.size() == 1)
       same = servers.front();
     if (same == nullptr || same->find("server") == nullptr)
-      throw UsageError{"--servers has no server in a group " + in_quotes(group->key)};
+      throw UsageError{ErrorCode::unknown_name,
+                       "--servers has no server in a group " + in_quotes(group->key)};
     take_server(*group, *same);
   }
   std::optional<Scenario> changed = read_recorded(old, "", problems, {});
-  if (!changed) throw InputError{problems.to_text()};
+  if (!changed) throw problems.to_error();
   recorded = std::move(*changed);
 }
 
 // `replay --fixed`. The directory of a failure may also hold its shrunk form, which comes first.
 ExitCode confirm_fix(const Repro& given, const std::string& path, const Arguments& arguments) {
-  if (given.property.empty()) throw UsageError{"--fixed needs a run that was violated"};
+  if (given.property.empty())
+    throw UsageError{ErrorCode::conflict, "--fixed needs a run that was violated"};
   std::vector<Repro> records{failing_schedule(given)};
   std::vector<std::string> files{path};
   const std::string shrunk = (std::filesystem::path(path) / "shrunk.repro.json").string();
@@ -154,7 +156,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   }
   if (arguments.has("--servers")) {
     if (!given.scenario.any_has(Ability::configuration_files))
-      throw UsageError{"--servers needs a run of real servers"};
+      throw UsageError{ErrorCode::conflict, "--servers needs a run of real servers"};
     ScenarioOptions options;
     options.file = arguments.text("--servers");
     const Scenario present = require_scenario(options);
@@ -191,21 +193,18 @@ ExitCode execute_replay(const Arguments& arguments) {
   const Format format = format_of(arguments);
   const Painter paint = painter_of(arguments);
   if (arguments.has("--keep") && !arguments.has("--fixed")) {
-    throw UsageError{"--keep goes with --fixed, as in --fixed --keep tests/corpus"};
+    throw UsageError{ErrorCode::missing_argument,
+                     "--keep goes with --fixed, as in --fixed --keep tests/corpus"};
   }
   if (arguments.has("--servers") && !arguments.has("--fixed"))
-    throw UsageError{"--servers goes with --fixed"};
+    throw UsageError{ErrorCode::missing_argument, "--servers goes with --fixed"};
   const Sources sources = find_sources(path);
   if (!sources.error.empty()) {
-    complain("ballast replay: " + sources.error + "\n");
-    return ExitCode::no_input;
+    throw input_error(ErrorCode::cannot_read, sources.error, ExitCode::no_input, "ballast replay");
   }
   Problems problems;
   const std::optional<Repro> repro = read_sources(sources, problems, arguments.text("--program"));
-  if (!repro) {
-    complain(problems.to_text());
-    return ExitCode::invalid_scenario;
-  }
+  if (!repro) throw problems.to_error();
   if (arguments.has("--fixed")) return confirm_fix(*repro, path, arguments);
   set_replay_command(arguments.command_line().c_str());
   StoryBuilder teller(repro->scenario);

@@ -23,9 +23,10 @@ Rerun::Rerun(const Arguments& arguments)
 RunOutcome Rerun::record(Recorder& recorder) {
   RunOutcome outcome = run(scenario(), {&recorder});
   if (named_.repro && !compare(*named_.repro, outcome).same_fingerprint) {
-    throw InputError{"ballast: the run no longer repeats as it was recorded; " +
-                         own_command("replay") + "shows where it diverges\n",
-                     ExitCode::diverged};
+    throw input_error(ErrorCode::diverged,
+                      "the run no longer repeats as it was recorded; " + own_command("replay") +
+                          "shows where it diverges",
+                      ExitCode::diverged);
   }
   id_ = outcome.fingerprint + static_cast<std::uint64_t>(from_.ns);
   return outcome;

@@ -114,24 +114,22 @@ ExitCode list_mutants(const std::vector<const MutantInfo*>& chosen, Format forma
 
 enum class AlgorithmVersion : std::uint8_t { mutated, correct };
 
-// Loads the scenario with or without the mutant, and prints any errors.
-std::optional<Scenario> load_from_catalogue(const BugCatalogue& catalogue, const MutantInfo& mutant,
-                                            AlgorithmVersion version) {
+// Loads the scenario with or without the mutant. Throws InputError.
+Scenario load_from_catalogue(const BugCatalogue& catalogue, const MutantInfo& mutant,
+                             AlgorithmVersion version) {
   Problems problems;
   std::optional<Scenario> scenario = version == AlgorithmVersion::mutated
                                          ? catalogue.with_mutant(mutant, problems)
                                          : catalogue.without_mutant(mutant, problems);
-  if (!scenario) complain(problems.to_text());
-  return scenario;
+  if (!scenario) throw problems.to_error();
+  return std::move(*scenario);
 }
 
 ExitCode show_mutant_scenarios(const BugCatalogue& catalogue,
                                const std::vector<const MutantInfo*>& chosen) {
   for (const MutantInfo* mutant : chosen) {
-    const std::optional<Scenario> scenario =
-        load_from_catalogue(catalogue, *mutant, AlgorithmVersion::mutated);
-    if (!scenario) return ExitCode::invalid_scenario;
-    if (!print(minimal_json(*scenario, {mutant->id + ": " + mutant->source}))) {
+    const Scenario scenario = load_from_catalogue(catalogue, *mutant, AlgorithmVersion::mutated);
+    if (!print(minimal_json(scenario, {mutant->id + ": " + mutant->source}))) {
       return ExitCode::io_error;
     }
   }
@@ -145,10 +143,8 @@ class BugsSession {
 
   ExitCode test_all(const std::vector<const MutantInfo*>& chosen) {
     for (const MutantInfo* mutant : chosen) {
-      const std::optional<Scenario> scenario =
-          load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::mutated);
-      if (!scenario) return ExitCode::invalid_scenario;
-      const MutantResult result = test_mutant(*mutant, *scenario, options_for(*mutant), trials_);
+      const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::mutated);
+      const MutantResult result = test_mutant(*mutant, scenario, options_for(*mutant), trials_);
       if (*interrupted() != 0) break;
       all_as_expected_ = all_as_expected_ && result.as_expected;
       killed_mutants_ += !mutant->equivalent && result.found_in_most_trials();
@@ -156,7 +152,7 @@ class BugsSession {
       mutant_rows_.push_back(mutant_row(result));
       if (!print_progress(mutant_line(result))) return ExitCode::io_error;
     }
-    if (command_.control_events > 0 && !run_controls(chosen)) return ExitCode::invalid_scenario;
+    if (command_.control_events > 0) run_controls(chosen);
     return finish();
   }
 
@@ -177,20 +173,17 @@ class BugsSession {
     return options;
   }
 
-  // Runs each scenario without its mutant, once however many mutants share it. Returns false if a
-  // scenario is invalid.
-  bool run_controls(const std::vector<const MutantInfo*>& chosen) {
+  // Runs each scenario without its mutant, once however many mutants share it.
+  void run_controls(const std::vector<const MutantInfo*>& chosen) {
     std::vector<std::string> done;
     for (const MutantInfo* mutant : chosen) {
       const std::string name = mutant->scenario_name();
       const bool is_done = std::find(done.begin(), done.end(), name) != done.end();
       if (mutant->option != "bug" || is_done || *interrupted() != 0) continue;
       done.push_back(name);
-      const std::optional<Scenario> scenario =
-          load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::correct);
-      if (!scenario) return false;
+      const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::correct);
       const ControlResult all =
-          run_control(*scenario, command_.control_events, options_for(*mutant), trials_);
+          run_control(scenario, command_.control_events, options_for(*mutant), trials_);
       all_as_expected_ = all_as_expected_ && all.false_alarms.empty();
       std::string text =
           (all.false_alarms.empty() ? "passed " : "FAILED ") + pad_column(name, id_column_width) +
@@ -204,7 +197,6 @@ class BugsSession {
                                {"false_alarms", std::uint64_t{all.false_alarms.size()}}});
       print_progress(text);
     }
-    return true;
   }
 
   ExitCode finish() {
@@ -260,7 +252,7 @@ std::vector<const MutantInfo*> select_mutants(const BugCatalogue& catalogue,
               (suggestion.empty() ? "; " + own_command("bugs") + "list shows them"
                                   : "; did you mean " + std::string(suggestion) + "?");
   }
-  if (!errors.empty()) throw UsageError{errors};
+  if (!errors.empty()) throw UsageError{ErrorCode::unknown_name, errors};
   return chosen;
 }
 

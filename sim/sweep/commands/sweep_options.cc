@@ -36,7 +36,8 @@ std::uint64_t shard_index(std::string_view what, const std::string& text, std::u
   const std::uint64_t last = first + count - 1;
   const std::optional<std::uint64_t> number = parse_seed(text);
   if (number && *number >= first && *number <= last) return *number - first + 1;
-  throw UsageError{formatted("--shard: {} is {}; expected a number from {} to {}", what,
+  throw UsageError{ErrorCode::wrong_value,
+                   formatted("--shard: {} is {}; expected a number from {} to {}", what,
                              in_quotes(text), first, last)};
 }
 
@@ -48,8 +49,9 @@ std::uint64_t index_from_environment(std::uint64_t count) {
       return shard_index(scheduler.variable, text, scheduler.first, count);
     names += (names.empty() ? "" : ", ") + std::string(scheduler.variable);
   }
-  throw UsageError{"--shard: auto needs a scheduler that numbers its tasks: none of " + names +
-                   " is set"};
+  throw UsageError{
+      ErrorCode::missing_argument,
+      "--shard: auto needs a scheduler that numbers its tasks: none of " + names + " is set"};
 }
 
 // Parses "3/8" or "auto/8". "auto" takes the index from Slurm, SGE, Kubernetes or Open MPI. The
@@ -60,8 +62,9 @@ Shard parse_shard(std::string_view text) {
   const std::optional<std::uint64_t> count =
       slash == std::string_view::npos ? std::nullopt : parse_seed(text.substr(slash + 1));
   if (!count || *count < 1 || *count > Shard::max_count) {
-    throw UsageError{"--shard: " + in_quotes(text) +
-                     " is not a shard; expected I/N or auto/N, such as 3/8"};
+    throw UsageError{
+        ErrorCode::wrong_value,
+        "--shard: " + in_quotes(text) + " is not a shard; expected I/N or auto/N, such as 3/8"};
   }
   return {
       index == "auto" ? index_from_environment(*count) : shard_index("I in I/N", index, 1, *count),
@@ -77,8 +80,9 @@ void read_grid(const Arguments& arguments, SweepCommand& command) {
     command.grid.push_back(std::move(axis));
   }
   if (cells > GridAxis::max_cells) {
-    throw UsageError{"the sweep has more than " + with_commas(GridAxis::max_cells) +
-                     " cells: files times the values of each --vary"};
+    throw UsageError{ErrorCode::too_large, "the sweep has more than " +
+                                               with_commas(GridAxis::max_cells) +
+                                               " cells: files times the values of each --vary"};
   }
 }
 
@@ -90,7 +94,8 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
   if (!shard.empty()) {
     command.shard = parse_shard(shard);
     if (command.emit)
-      throw UsageError{"--emit prints the script for all shards; leave out --shard"};
+      throw UsageError{ErrorCode::conflict,
+                       "--emit prints the script for all shards; leave out --shard"};
   }
   if (command.emit == JobScheduler::github && !arguments.has("--shards")) {
     command.shards = 0;
@@ -101,15 +106,18 @@ void read_shards(const Arguments& arguments, SweepCommand& command) {
         arguments.number("--shards", 1, max_shards)
             .value_or(std::min<std::uint64_t>(command.seeds.size(), default_shard_count));
   } else if (arguments.has("--shards")) {
-    throw UsageError{"--shards goes with --emit; use --shard I/N to run one shard"};
+    throw UsageError{ErrorCode::missing_argument,
+                     "--shards goes with --emit; use --shard I/N to run one shard"};
   }
   if (!command.emit && !command.shard) return;
   if (command.until_covered) {
     throw UsageError{
+        ErrorCode::conflict,
         "--until-covered does not work with shards: a shard cannot see the goals of the others"};
   }
   if (command.fail_fast) {
     throw UsageError{
+        ErrorCode::conflict,
         "--fail-fast does not work with shards: a shard cannot see the failures of the others"};
   }
 }
@@ -118,7 +126,7 @@ ExitCode execute_sweep(const Arguments& arguments) {
   SweepCommand command;
   for (const std::string& file : arguments.all("FILES")) {
     if (std::find(command.files.begin(), command.files.end(), file) != command.files.end()) {
-      throw UsageError{in_quotes(file) + " is named twice"};
+      throw UsageError{ErrorCode::duplicate, in_quotes(file) + " is named twice"};
     }
     command.files.push_back(file);
   }
@@ -149,7 +157,8 @@ ExitCode execute_sweep(const Arguments& arguments) {
   command.metrics = arguments.text("--metrics");
   command.plot = arguments.has("--plot");
   if (command.plot && (arguments.has("--shard") || arguments.has("--emit")))
-    throw UsageError{"--plot needs the whole sweep; merge the shards, and then use ballast plot"};
+    throw UsageError{ErrorCode::conflict,
+                     "--plot needs the whole sweep; merge the shards, and then use ballast plot"};
   command.quiet = arguments.has("--quiet");
   command.format = format_of(arguments);
   command.color = arguments.choice("--color", command.color);

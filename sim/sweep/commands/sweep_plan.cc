@@ -21,12 +21,8 @@ class Planner {
   LoadedPlan make() {
     loaded_.seeds = command_.seeds;
     for (const std::string& file : command_.files) add_file(file);
-    if (!problems_.empty() || error_.code != ExitCode::held) {
-      // A missing file takes priority over an invalid one.
-      if (!problems_.empty()) error_.text += problems_.to_text();
-      if (error_.code == ExitCode::held) error_.code = ExitCode::invalid_scenario;
-      throw error_;
-    }
+    error_.append(problems_.to_error());
+    if (!error_.reports.empty()) throw error_;
     SweepPlan& plan = loaded_.plan;
     for (std::size_t axis = 0; axis < plan.paths.size(); ++axis) check_axis(axis);
     plan.tool = tool_version();
@@ -50,14 +46,7 @@ class Planner {
  private:
   void add_file(const std::string& file) {
     const FileText text = read_scenario_file(file);
-    if (text.status != FileStatus::complete) {
-      error_.text += "ballast: " + text.why + "\n";
-      const bool is_too_large = text.status == FileStatus::too_large;
-      if (error_.code != ExitCode::no_input) {
-        error_.code = is_too_large ? ExitCode::invalid_scenario : ExitCode::no_input;
-      }
-      return;
-    }
+    if (text.status != FileStatus::complete) return error_.append(text.to_error(file));
     ScenarioOptions options = command_.scenario;
     options.file = file;
     options_change_scenario_ = options_change_scenario_ || changes_scenario(options, text.text);
@@ -87,7 +76,7 @@ class Planner {
   void check_axis(std::size_t axis) const {
     const std::vector<std::string>& paths = loaded_.plan.paths;
     if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
-      throw UsageError{"--vary names " + paths[axis] + " twice"};
+      throw UsageError{ErrorCode::duplicate, "--vary names " + paths[axis] + " twice"};
     }
     if (command_.grid[axis].values.size() < 2) return;
     // The axis has an effect if two cells that differ only along it have different digests. The key
@@ -99,9 +88,10 @@ class Planner {
       if (digests.emplace(std::move(other_coordinates), cell.digest).first->second != cell.digest)
         return;
     }
-    throw UsageError{"--vary " + command_.grid[axis].path +
-                     " has no effect: all its values give the same scenario; another option or "
-                     "setting, such as workload.load, may override it"};
+    throw UsageError{ErrorCode::no_effect,
+                     "--vary " + command_.grid[axis].path +
+                         " has no effect: all its values give the same scenario; another option or "
+                         "setting, such as workload.load, may override it"};
   }
 
   // A scenario without faults is swept with the default profile.
@@ -111,9 +101,13 @@ class Planner {
     try {
       return require_profile(options.profile);
     } catch (const InputError& error) {
-      if (error.code == ExitCode::usage) throw;
+      if (error.exit_code == ExitCode::usage) throw;
       // The errors of the scenarios are reported too, and those of the profile only once.
-      if (error_.text.find(error.text) == std::string::npos) error_ = {error_.text + error.text};
+      if (!has_reported_profile_) {
+        error_.append(error);
+        error_.exit_code = error.exit_code;
+        has_reported_profile_ = true;
+      }
       return std::nullopt;
     }
   }
@@ -163,8 +157,9 @@ class Planner {
 
   const SweepCommand& command_;
   Problems problems_;
-  // Collects the errors of all files. ExitCode::held means that there is none so far.
-  InputError error_{"", ExitCode::held};
+  // Collects the errors of all files.
+  InputError error_;
+  bool has_reported_profile_ = false;
   LoadedPlan loaded_;
   bool options_change_scenario_ = false;
 };

@@ -90,7 +90,8 @@ SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
     }
     std::error_code error;
     fs::resize_file(directory.place(rows), part.bytes, error);
-    if (error) throw OutputError{.sentence = directory.shown(rows) + ": " + error.message()};
+    if (error)
+      throw OutputError{ErrorCode::cannot_write, directory.shown(rows) + ": " + error.message()};
     rows_.open(directory.place(rows), std::ios::binary | std::ios::app);
   } else {
     rows_ = directory.open(rows_file);

@@ -40,7 +40,8 @@ history::WantedConsistency consistency_of(const std::string& text, history::Mode
     if (!history::judges(named, static_cast<history::Model>(i))) continue;
     models += (models.empty() ? "" : ", ") + std::string(enumerators(model)[i]);
   }
-  throw UsageError{formatted("--consistency {} does not apply to a {}; it applies to {}", text,
+  throw UsageError{ErrorCode::conflict,
+                   formatted("--consistency {} does not apply to a {}; it applies to {}", text,
                              name_of(model), models)};
 }
 
@@ -60,11 +61,13 @@ void read_model(const Arguments& arguments, const std::string& model, CheckComma
   if (index < object_models) {
     c.read.model = static_cast<history::Model>(index);
     if (!arguments.has("--isolation")) return;
-    throw UsageError{"--isolation applies only to list-append and rw-register"};
+    throw UsageError{ErrorCode::conflict,
+                     "--isolation applies only to list-append and rw-register"};
   }
   c.transactions = static_cast<history::TransactionModel>(index - object_models);
   for (const std::string option : {"--consistency", "--write-order", "--partition", "--fail"}) {
-    if (arguments.has(option)) throw UsageError{option + " does not apply to transactions"};
+    if (arguments.has(option))
+      throw UsageError{ErrorCode::conflict, option + " does not apply to transactions"};
   }
 }
 
@@ -75,9 +78,9 @@ std::string history_at(const std::filesystem::path& path) {
   for (const char* name : {"history.jsonl", "history.edn", "history.txt", "latest/history.edn"}) {
     if (exists(path / name, ignored)) return (path / name).string();
   }
-  throw InputError{formatted("ballast check: {} has no history.jsonl, history.edn or history.txt\n",
-                             visible(path.string())),
-                   ExitCode::no_input};
+  throw input_error(ErrorCode::cannot_read,
+                    visible(path.string()) + " has no history.jsonl, history.edn or history.txt",
+                    ExitCode::no_input, "ballast check");
 }
 
 // The level that the test asked for, according to the start of the jepsen.log beside its history.
@@ -95,15 +98,15 @@ std::optional<history::Isolation> logged_isolation(std::filesystem::path file) {
   const auto& levels = choices_of<history::Isolation>;
   const auto level = std::ranges::find(levels, start);
   if (level == levels.end())
-    throw UsageError{"jepsen.log asks for " + in_quotes(start) +
-                     "; choose one level with --isolation"};
+    throw UsageError{ErrorCode::ambiguous, "jepsen.log asks for " + in_quotes(start) +
+                                               "; choose one level with --isolation"};
   return static_cast<history::Isolation>(level - levels.begin());
 }
 
 std::string text_of(const std::string& file) {
   FileText found = read_file(file, std::numeric_limits<std::size_t>::max());
   if (found.status == FileStatus::complete) return std::move(found.text);
-  throw InputError{"ballast check: " + found.why + "\n", ExitCode::no_input};
+  throw input_error(found.error_code(), found.why, ExitCode::no_input, "ballast check");
 }
 
 // Chooses the model by the operations. Returns an exit code if the workload has its own judge.
@@ -111,14 +114,14 @@ std::optional<ExitCode> recognise(const Arguments& arguments, const std::string&
                                   CheckCommand& c) {
   Problems problems;
   const history::PlainHistory plain = history::read_plain(text, c.file, problems);
-  if (!problems.empty()) throw InputError{problems.to_text()};
+  if (!problems.empty()) throw problems.to_error();
   const history::WorkloadJudge judge = history::workload_judge();
   if (const auto verdict = judge != nullptr ? judge(plain) : std::nullopt) {
     for (const std::string option : {"--consistency", "--isolation", "--write-order", "--partition",
                                      "--initial", "--fail", "--html"}) {
       if (arguments.has(option))
-        throw UsageError{
-            formatted("{} does not apply to the workload {}", option, verdict->workload)};
+        throw UsageError{ErrorCode::conflict, formatted("{} does not apply to the workload {}",
+                                                        option, verdict->workload)};
     }
     mention_untested_faults(plain.untested_faults);
     return report(*verdict, plain.operations.size(), format_of(arguments));
@@ -126,9 +129,11 @@ std::optional<ExitCode> recognise(const Arguments& arguments, const std::string&
   const history::GuessedModel guess = guess_model(plain);
   if (guess.name.empty())
     throw UsageError{
+        ErrorCode::unsupported,
         "no model has all operations of this history; --model NAME shows which lines do not fit"};
   if (guess.name == "counter")
     throw UsageError{
+        ErrorCode::ambiguous,
         "this history of a counter marks no final reads, as Maelstrom's history.edn does; --model "
         "counter checks whether it is linearizable"};
   read_model(arguments, std::string(guess.name), c);

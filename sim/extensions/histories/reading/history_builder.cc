@@ -53,7 +53,7 @@ std::uint32_t HistoryBuilder::begin(const ParsedLine& line, Time invoked) {
     std::string expected;
     for (const std::string_view word : words)
       expected += (expected.empty() ? "" : ", ") + std::string(word);
-    complain(line,
+    complain(ErrorCode::unknown_name, line,
              "a " + std::string(name_of(options_.model)) + " has no operation " +
                  in_quotes(line.f) + "; expected one of " + expected + model_hint(line.f),
              closest(line.f, words));
@@ -65,8 +65,9 @@ std::uint32_t HistoryBuilder::begin(const ParsedLine& line, Time invoked) {
   operation.line = line.number;
   operation.invoked = invoked;
   if (spelling != nullptr && has_key_in_value(line, operation)) {
-    complain(line, "a " + std::string(spelling->word) +
-                       " of [key, null], as jepsen.independent has it: say --partition value");
+    complain(ErrorCode::wrong_value, line,
+             "a " + std::string(spelling->word) +
+                 " of [key, null], as jepsen.independent has it: say --partition value");
     absent_.back() = true;
   }
   scratch_ = line.value;
@@ -99,7 +100,8 @@ std::uint32_t HistoryBuilder::object_of(const ParsedLine& line, ParsedValue& val
     value.list.erase(value.list.begin());
   } else if (options_.partition == Partition::value) {
     if (!value.is_list || value.list.size() != 2) {
-      complain(line, "the value is not [key, value], as --partition value expects");
+      complain(ErrorCode::wrong_value, line,
+               "the value is not [key, value], as --partition value expects");
     } else {
       const Word rest = value.list[1];
       value.is_list = Values::is_list(rest);
@@ -151,9 +153,10 @@ bool HistoryBuilder::set_argument(const ParsedLine& line, RecordedOperation& ope
     case Action::propose:
       operation.argument = whole(scratch_);
       if (operation.argument != nil) return true;
-      complain(line, operation.action == Action::propose
-                         ? "an operation that proposes nothing; \"value\" says what"
-                         : "an operation that enqueues nothing; \"value\" says what");
+      complain(ErrorCode::missing_key, line,
+               operation.action == Action::propose
+                   ? "an operation that proposes nothing; \"value\" says what"
+                   : "an operation that enqueues nothing; \"value\" says what");
       return false;
     case Action::add:
       operation.argument = whole(scratch_);
@@ -162,11 +165,13 @@ bool HistoryBuilder::set_argument(const ParsedLine& line, RecordedOperation& ope
         operation.argument = 1;
         return true;
       }
-      complain(line, "the value of add to a counter is not a whole number of less than 2^61");
+      complain(ErrorCode::wrong_value, line,
+               "the value of add to a counter is not a whole number of less than 2^61");
       return false;
     case Action::cas:
       if (!scratch_.is_list || scratch_.list.size() != 2) {
-        complain(line, "the value of a cas is not [from, to] or [key, from, to]");
+        complain(ErrorCode::wrong_value, line,
+                 "the value of a cas is not [from, to] or [key, from, to]");
         return false;
       }
       operation.expected = scratch_.list[0];
@@ -202,7 +207,7 @@ bool HistoryBuilder::set_accesses(const ParsedLine& line, RecordedOperation& ope
     all.push_back({is_write(f), parts[1], parts.size() == 3 ? parts[2] : nil});
   }
   if (!is_right) {
-    complain(line,
+    complain(ErrorCode::wrong_value, line,
              "the value of a transaction is a list of [\"r\", key, value] and [\"w\", key, "
              "value]; if it is [key, transaction], say --partition value");
     return false;
@@ -213,7 +218,8 @@ bool HistoryBuilder::set_accesses(const ParsedLine& line, RecordedOperation& ope
         return a.is_write == b.is_write && a.key == b.key && (!a.is_write || a.value == b.value);
       });
   if (operation.argument != nil && !same) {
-    complain(line, who(line) + " completes a different transaction than it had invoked");
+    complain(ErrorCode::inconsistent_history, line,
+             who(line) + " completes a different transaction than it had invoked");
   }
   operation.argument = word_of(all, history_.values);
   return true;
@@ -245,7 +251,8 @@ bool HistoryBuilder::set_result(const ParsedLine& line, RecordedOperation& opera
   }
   if (options_.model == Model::counter && operation.result != nil &&
       !is_integer(operation.result)) {
-    complain(line, "the value read from a counter is not a whole number of less than 2^61");
+    complain(ErrorCode::wrong_value, line,
+             "the value read from a counter is not a whole number of less than 2^61");
     return false;
   }
   if (operation.action == Action::dequeue && operation.result == nil) {
@@ -260,22 +267,24 @@ void HistoryBuilder::end(const ParsedLine& line, std::uint32_t index, std::uint3
   if (absent_[index]) return;
   const Spelling* const spelling = spelling_of(line.f);
   if (!line.f.empty() && (spelling == nullptr || spelling->action != operation.action)) {
-    complain(line, who(line) + " completes " + in_quotes(line.f) + ", but it had invoked " +
-                       in_quotes(name_of(operation.action)) + " in line " + std::to_string(began));
+    complain(ErrorCode::inconsistent_history, line,
+             who(line) + " completes " + in_quotes(line.f) + ", but it had invoked " +
+                 in_quotes(name_of(operation.action)) + " in line " + std::to_string(began));
   }
   // The value of an info may be anything, such as the error.
   const Word key = line.type == "info" ? nil : key_named(line, operation.action);
   const Word invoked = objects_.word(operation.object);
   if (key != nil && key != invoked) {
-    complain(line,
+    complain(ErrorCode::inconsistent_history, line,
              who(line) + " completes an operation on key " + history_.values.say(key) +
                  ", but it had invoked one " +
                  (invoked == nil ? "without a key" : "on key " + history_.values.say(invoked)) +
                  " in line " + std::to_string(began));
   } else if (line.type == "ok" && returns_another(line, operation)) {
-    complain(line, who(line) + " completes a different " + std::string(name_of(operation.action)) +
-                       " than it had invoked in line " + std::to_string(began) +
-                       "; leave out a value that is only an answer");
+    complain(ErrorCode::inconsistent_history, line,
+             who(line) + " completes a different " + std::string(name_of(operation.action)) +
+                 " than it had invoked in line " + std::to_string(began) +
+                 "; leave out a value that is only an answer");
   }
   if (line.type == "ok") {
     operation.outcome =
@@ -300,7 +309,7 @@ void HistoryBuilder::set_initial() {
   if (words) {
     history_.initial = std::move(*words);
   } else {
-    problems_.add({source_, 1, 1},
+    problems_.add(ErrorCode::conflict, {source_, 1, 1},
                   "--initial has a value for each key, but no operation here has a key; expected " +
                       std::string(model_info(options_.model).initial));
   }

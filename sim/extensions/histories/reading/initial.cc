@@ -63,7 +63,7 @@ std::string expectation(Model model) {
 
 Datum parse_initial(std::string_view text, Model model) {
   const auto refusal = [&](const std::string& why) {
-    return UsageError{"--initial is " + std::string(text) + ": " + why};
+    return UsageError{ErrorCode::wrong_value, "--initial is " + std::string(text) + ": " + why};
   };
   std::string malformed;
   Datum given = parse_json(text, malformed);

@@ -31,9 +31,9 @@ std::string_view OperationReader::Labels::clash_with(const Labels& other) const 
   return differ(session, other.session) ? "session" : "";
 }
 
-void OperationReader::complain(const ParsedLine& line, std::string sentence,
+void OperationReader::complain(ErrorCode code, const ParsedLine& line, std::string sentence,
                                std::string_view meant) {
-  problems_.add({source_, line.number, line.column}, std::move(sentence), std::string(meant));
+  problems_.add(code, {source_, line.number, line.column}, std::move(sentence), std::string(meant));
 }
 
 Word word_of(const Datum& datum, Values& values) {
@@ -139,13 +139,14 @@ void OperationReader::note_time(const ParsedLine& line) {
 void OperationReader::add(const ParsedLine& line) {
   if (std::find(types.begin(), types.end(), line.type) == types.end()) {
     if (line.type.empty()) {
-      return complain(line, "an operation without \"type\"; expected invoke, ok, fail or info");
+      return complain(ErrorCode::missing_key, line,
+                      "an operation without \"type\"; expected invoke, ok, fail or info");
     }
-    return complain(line,
+    return complain(ErrorCode::unknown_name, line,
                     "unknown type " + quoted(line.type) + "; expected invoke, ok, fail or info",
                     closest(line.type, types));
   }
-  if (!line.wrong.empty()) return complain(line, std::string(line.wrong));
+  if (!line.wrong.empty()) return complain(ErrorCode::wrong_value, line, std::string(line.wrong));
   note_time(line);
   if (line.has_process) return take(line);
   if (line.by_nemesis || (line.type == "info" && !is_operation(line))) {
@@ -234,14 +235,15 @@ void OperationReader::fill_micros(ParsedLine& line, const Datum& value) {
 void OperationReader::invoke(const ParsedLine& line, Open& open) {
   ++invocations_;
   if (open.retired) {
-    return complain(line, who(line) + " is retired: its operation of line " +
-                              std::to_string(open.line) +
-                              " ended as info and may still be under way. Use a new process for "
-                              "the client's next operation");
+    return complain(ErrorCode::inconsistent_history, line,
+                    who(line) + " is retired: its operation of line " + std::to_string(open.line) +
+                        " ended as info and may still be under way. Use a new process for "
+                        "the client's next operation");
   }
   if (open.operation != never) {
-    return complain(line, who(line) + " has two operations open; the other began in line " +
-                              std::to_string(open.line));
+    return complain(ErrorCode::inconsistent_history, line,
+                    who(line) + " has two operations open; the other began in line " +
+                        std::to_string(open.line));
   }
   open = {
       begin(line, time_of(line)), false, line.number, time_of(line), long_ago, Labels::of(line)};
@@ -257,24 +259,26 @@ void OperationReader::complete(const ParsedLine& line, Open& open) {
   const Open was = open;
   open = {never, line.type == "info", line.number, {}, time_of(line) + Duration{1}};
   if (time_of(line) < was.invoked) {
-    complain(line, "the operation of " + who(line) + " ends before it began, in line " +
-                       std::to_string(was.line));
+    complain(ErrorCode::inconsistent_history, line,
+             "the operation of " + who(line) + " ends before it began, in line " +
+                 std::to_string(was.line));
   }
   if (const std::string_view member = was.labels.clash_with(Labels::of(line)); !member.empty()) {
-    return complain(line, who(line) + " completes an operation with another " + quoted(member) +
-                              " than it had invoked in line " + std::to_string(was.line) +
-                              "; repeat it, or leave it out");
+    return complain(ErrorCode::inconsistent_history, line,
+                    who(line) + " completes an operation with another " + quoted(member) +
+                        " than it had invoked in line " + std::to_string(was.line) +
+                        "; repeat it, or leave it out");
   }
   end(line, was.operation, was.line);
 }
 
 void OperationReader::finish_reading() {
   if (timed_ > 0 && !lines_.empty()) {
-    problems_.add({source_, lines_.front(), 1},
+    problems_.add(ErrorCode::missing_key, {source_, lines_.front(), 1},
                   "an operation without \"time\", which others of this history have");
   }
   if (nameless_ > 0 && events_ > nameless_) {
-    problems_.add({source_, first_nameless_.line, first_nameless_.column},
+    problems_.add(ErrorCode::missing_key, {source_, first_nameless_.line, first_nameless_.column},
                   "an operation without \"process\", which others of this history have: a whole "
                   "number or a word");
   }
@@ -283,7 +287,7 @@ void OperationReader::finish_reading() {
   for (std::size_t i = 0; i < wrong && i < uninvoked_.size(); ++i) {
     const Place& place = uninvoked_[i];
     problems_.add(
-        {source_, place.line, place.column},
+        ErrorCode::inconsistent_history, {source_, place.line, place.column},
         say_process(place.process, values()) + " completes an operation that it has not invoked");
   }
   // Line numbers can serve as times only if each line holds one event.

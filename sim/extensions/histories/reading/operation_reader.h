@@ -77,7 +77,8 @@ class OperationReader {
   // Fills `line` from a parsed map.
   void fill(ParsedLine& line, const Datum& map);
   Word word(const Datum& datum) { return word_of(datum, values()); }
-  void complain(const ParsedLine& line, std::string sentence, std::string_view meant = {});
+  void complain(ErrorCode code, const ParsedLine& line, std::string sentence,
+                std::string_view meant = {});
   // See FaultCoverage::finish().
   std::string untested_faults() { return coverage_.finish(); }
 

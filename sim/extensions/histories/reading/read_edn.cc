@@ -41,14 +41,14 @@ class EdnReader {
     const std::size_t bad = utf8_until(text_);
     if (bad < text_.size()) {
       while (at_ < bad) advance();
-      return complain("this is not UTF-8");
+      return complain(ErrorCode::syntax, "this is not UTF-8");
     }
     while (skip(0), at_ < text_.size()) {
       if (text_[at_] == '[' || text_[at_] == '(') {
         advance();
         read_until_close();
       } else if (text_[at_] == ']' || text_[at_] == ')') {
-        return complain("a bracket that closes nothing");
+        return complain(ErrorCode::syntax, "a bracket that closes nothing");
       } else if (!read_operation()) {
         return;
       }
@@ -57,7 +57,7 @@ class EdnReader {
 
   // Reads the columns process, type, f and value of one operation, and ignores the rest.
   void read_columns() {
-    if (utf8_until(text_) < text_.size()) return complain("this is not UTF-8");
+    if (utf8_until(text_) < text_.size()) return complain(ErrorCode::syntax, "this is not UTF-8");
     Datum operation{.kind = Datum::Kind::map};
     for (const std::string_view column : {"process", "type", "f", "value"}) {
       skip(0);
@@ -82,7 +82,7 @@ class EdnReader {
       }
       if (!read_operation()) return;
     }
-    complain("the text ends within a vector");
+    complain(ErrorCode::syntax, "the text ends within a vector");
   }
 
   bool read_operation() {
@@ -92,7 +92,8 @@ class EdnReader {
     line_.number = datum.line;
     line_.column = datum.column;
     if (datum.kind != Datum::Kind::map) {
-      reader_.complain(line_, "an operation is a map, such as {:type :invoke, :f :read}");
+      reader_.complain(ErrorCode::syntax, line_,
+                       "an operation is a map, such as {:type :invoke, :f :read}");
       return true;
     }
     reader_.fill(line_, datum);
@@ -100,11 +101,11 @@ class EdnReader {
     return true;
   }
 
-  void complain(std::string sentence) {
+  void complain(ErrorCode code, std::string sentence) {
     line_.clear();
     line_.number = number_;
     line_.column = static_cast<std::uint32_t>(at_ - line_begin_ + 1);
-    reader_.complain(line_, std::move(sentence));
+    reader_.complain(code, line_, std::move(sentence));
     at_ = text_.size();
   }
 
@@ -137,9 +138,11 @@ class EdnReader {
   }
 
   bool read_datum(Datum& out, int depth) {
-    if (depth > deepest_value) return complain("values are nested too deeply"), false;
+    if (depth > deepest_value)
+      return complain(ErrorCode::too_large, "values are nested too deeply"), false;
     skip(depth);
-    if (at_ >= text_.size()) return complain("the text ends within an operation"), false;
+    if (at_ >= text_.size())
+      return complain(ErrorCode::syntax, "the text ends within an operation"), false;
     out.line = number_;
     out.column = static_cast<std::uint32_t>(at_ - line_begin_ + 1);
     const char c = text_[at_];
@@ -171,11 +174,12 @@ class EdnReader {
       if (!read_datum(out.items.back(), depth + 1)) return false;
     }
     if (at_ >= text_.size()) {
-      return complain(std::string("the text ends before a closing ") + close), false;
+      return complain(ErrorCode::syntax, std::string("the text ends before a closing ") + close),
+             false;
     }
     ++at_;
     if (kind == Datum::Kind::map && out.items.size() % 2 != 0) {
-      return complain("a map with a key that has no value"), false;
+      return complain(ErrorCode::syntax, "a map with a key that has no value"), false;
     }
     return true;
   }
@@ -195,7 +199,8 @@ class EdnReader {
         out.text += text_[at_];
       }
     }
-    if (at_ >= text_.size()) return complain("the text ends within a string"), false;
+    if (at_ >= text_.size())
+      return complain(ErrorCode::syntax, "the text ends within a string"), false;
     ++at_;
     return true;
   }
@@ -208,7 +213,9 @@ class EdnReader {
     const bool is_half =
         std::from_chars(begin, end, code, 16).ptr != begin + 4 || (code >= 0xD800 && code < 0xE000);
     if (is_half)
-      return complain("\\u must be followed by the four hex digits of a character"), false;
+      return complain(ErrorCode::syntax,
+                      "\\u must be followed by the four hex digits of a character"),
+             false;
     const auto add = [&](unsigned bits) { out += static_cast<char>(bits); };
     if (code < 0x80) {
       add(code);
@@ -238,7 +245,9 @@ class EdnReader {
   bool read_atom(Datum& out) {
     const std::string_view word = token();
     if (word.empty()) {
-      return complain("this is not EDN: unexpected " + in_quotes(text_.substr(at_, 1))), false;
+      return complain(ErrorCode::syntax,
+                      "this is not EDN: unexpected " + in_quotes(text_.substr(at_, 1))),
+             false;
     }
     if (word == "nil") return true;
     if (word == "true" || word == "false") {
@@ -325,7 +334,7 @@ void read_columns(std::string_view text, OperationReader& reader) {
     } else if (!is_log) {
       ParsedLine wrong;
       wrong.number = number;
-      reader.complain(wrong,
+      reader.complain(ErrorCode::syntax, wrong,
                       "a line of this history has a process, a type, an f and a value, such as 0 "
                       ":invoke :write 5");
     }

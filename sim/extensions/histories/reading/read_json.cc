@@ -253,9 +253,9 @@ void read_operation(std::string_view text, std::uint32_t number, ParsedLine& lin
   line.number = number;
   std::string error;
   const Datum tree = parse_json(text, error);
-  if (!error.empty()) return reader.complain(line, error);
+  if (!error.empty()) return reader.complain(ErrorCode::syntax, line, error);
   if (tree.kind != Datum::Kind::map) {
-    return reader.complain(line, "a line of a history is a JSON object");
+    return reader.complain(ErrorCode::syntax, line, "a line of a history is a JSON object");
   }
   reader.fill(line, tree);
   reader.add(line);
@@ -308,9 +308,10 @@ void read_json_array(std::string_view text, OperationReader& reader) {
   }
   line.clear();
   line.number = number;
-  if (at >= text.size()) return reader.complain(line, "the text ends within an array");
+  if (at >= text.size())
+    return reader.complain(ErrorCode::syntax, line, "the text ends within an array");
   if (text.find_first_not_of(" \t\r\n", at + 1) != std::string_view::npos) {
-    reader.complain(line, "there is more after the array");
+    reader.complain(ErrorCode::syntax, line, "there is more after the array");
   }
 }
 

@@ -47,7 +47,7 @@ void read_lines(std::string_view text, OperationReader& reader) {
   if (const std::string_view advice = advice_for(text); !advice.empty()) {
     ParsedLine line;
     line.number = 1;
-    return reader.complain(line, std::string(advice));
+    return reader.complain(ErrorCode::syntax, line, std::string(advice));
   }
   std::string_view body = text;
   if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);

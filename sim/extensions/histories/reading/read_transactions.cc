@@ -52,9 +52,11 @@ class TransactionBuilder final : public OperationReader {
     // The name of the operation does not matter: some histories have "read" and "write" for
     // transactions that only read or write, and some have no word at all.
     if (!line.has_micros && line.f != "txn") {
-      complain(line, "expected the operation \"txn\", not " + in_quotes(line.f));
+      complain(ErrorCode::unknown_name, line,
+               "expected the operation \"txn\", not " + in_quotes(line.f));
     } else if (!line.has_micros) {
-      complain(line, "the value of a transaction is a list of [f, key, value]");
+      complain(ErrorCode::wrong_value, line,
+               "the value of a transaction is a list of [f, key, value]");
     } else {
       for (const ParsedMicro& micro : line.micro_ops) add(line, micro);
     }
@@ -68,12 +70,13 @@ class TransactionBuilder final : public OperationReader {
     const bool lists = model_ == TransactionModel::list_append;
     if (!reads && micro.f != write_word() && (lists || !is_write(micro.f))) {
       const std::array<std::string_view, 2> known{"r", write_word()};
-      complain(line,
+      complain(ErrorCode::unknown_name, line,
                "a transaction of " + std::string(name_of(model_)) + " has no operation " +
                    in_quotes(micro.f) + "; expected r or " + std::string(write_word()),
                closest(micro.f, known));
     } else if (!reads && micro.value == nil) {
-      complain(line, "a transaction writes null, which stands for no value");
+      complain(ErrorCode::wrong_value, line,
+               "a transaction writes null, which stands for no value");
     }
     const std::uint32_t key = keys_.number(micro.key);
     if (key == history_.keys.size()) {
@@ -93,7 +96,8 @@ class TransactionBuilder final : public OperationReader {
     transaction.fate = Fate::committed;
     if (!line.has_micros) {
       if (transaction.count == 0) return;  // already reported by begin()
-      return complain(line, "the value of a transaction is a list of [f, key, value]");
+      return complain(ErrorCode::wrong_value, line,
+                      "the value of a transaction is a list of [f, key, value]");
     }
     bool same = line.micro_ops.size() == transaction.count;
     for (std::uint32_t i = 0; same && i < transaction.count; ++i) {
@@ -105,14 +109,16 @@ class TransactionBuilder final : public OperationReader {
       micro.value = told.value;
       const bool lists = model_ == TransactionModel::list_append;
       if (lists && told.value != nil && !Values::is_list(told.value)) {
-        complain(line, "key " + history_.keys[micro.key] + " was read as " +
-                           history_.values.say(told.value) + ", which is not a list");
+        complain(ErrorCode::wrong_value, line,
+                 "key " + history_.keys[micro.key] + " was read as " +
+                     history_.values.say(told.value) + ", which is not a list");
       }
     }
     if (!same) {
-      complain(line, say_process(line.process, history_.values) +
-                         " completes a different transaction than it had invoked in line " +
-                         std::to_string(began));
+      complain(ErrorCode::inconsistent_history, line,
+               say_process(line.process, history_.values) +
+                   " completes a different transaction than it had invoked in line " +
+                   std::to_string(began));
     }
   }
 

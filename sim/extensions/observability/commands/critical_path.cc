@@ -130,8 +130,9 @@ ExitCode show_critical_path(const Arguments& arguments) {
   std::size_t root = requested_root(arguments, traced);
   if (root == tracing::none) root = tracing::slowest_request(traced.spans);
   if (root == tracing::none) {
-    throw InputError{"ballast: no client began a request in the selected part of the run\n",
-                     ExitCode::inconclusive};
+    throw input_error(ErrorCode::no_data,
+                      "no client began a request in the selected part of the run",
+                      ExitCode::inconclusive);
   }
   const PathReport report{traced.spans, traced.spans[root], tracing::critical_path(traced, root),
                           Names(rerun.scenario()),

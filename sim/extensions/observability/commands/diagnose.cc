@@ -351,7 +351,8 @@ std::vector<ResultLine> next_steps(const Report& report, const RunOutcome& outco
 ExitCode execute_diagnose(const Arguments& arguments) {
   if (arguments.has("--critical-path") || arguments.has("--request")) {
     for (const std::string option : {"--observed", "--latency", "--share", "--runs", "--metrics"}) {
-      if (arguments.has(option)) throw UsageError{option + " has no effect on a critical path"};
+      if (arguments.has(option))
+        throw UsageError{ErrorCode::no_effect, option + " has no effect on a critical path"};
     }
     return show_critical_path(arguments);
   }
@@ -361,7 +362,7 @@ ExitCode execute_diagnose(const Arguments& arguments) {
   const std::uint64_t pairs = arguments.number("--runs", 10, 100'000).value_or(40);
   const std::uint32_t jobs = jobs_of(arguments);
   if (arguments.has("--metrics") && format != Format::json)
-    throw UsageError{"--metrics needs --json"};
+    throw UsageError{ErrorCode::missing_argument, "--metrics needs --json"};
   Rerun rerun(arguments);
   Collector collector(rerun.scenario());
   const RunOutcome outcome = rerun.record(collector);

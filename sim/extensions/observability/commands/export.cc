@@ -56,7 +56,8 @@ Exported export_records(Rerun& rerun, const Arguments& arguments) {
 
 Exported export_history(Rerun& rerun, const Arguments& arguments) {
   if (arguments.has("--from")) {
-    throw UsageError{"--to edn takes no --from: a history cannot be checked without its beginning"};
+    throw UsageError{ErrorCode::conflict,
+                     "--to edn takes no --from: a history cannot be checked without its beginning"};
   }
   std::ostringstream history;
   Recording recording({TraceLevel::none}, &history);
@@ -68,7 +69,8 @@ Exported export_history(Rerun& rerun, const Arguments& arguments) {
 
 Exported export_packets(Rerun& rerun, const Arguments&) {
   if (rerun.scenario().all_have(Ability::visible_steps))
-    throw UsageError{"--to pcap needs a real server, because other nodes send no bytes"};
+    throw UsageError{ErrorCode::conflict,
+                     "--to pcap needs a real server, because other nodes send no bytes"};
   Pcap capture(rerun.from(), rerun.until());
   rerun.record(capture);
   return {capture.file(), capture.packets()};
@@ -108,10 +110,10 @@ ExitCode execute_export(const Arguments& arguments) {
   const ExportFormat& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
   for (const std::string option : {"--request", "--slower-than", "--correct-clocks"}) {
     if (to.unit != "span" && arguments.has(option))
-      throw UsageError{option + " needs spans: --to zipkin or --to otlp"};
+      throw UsageError{ErrorCode::conflict, option + " needs spans: --to zipkin or --to otlp"};
   }
   if (to.unit != "record" && arguments.has("--limit"))
-    throw UsageError{"--limit needs records: --to perfetto"};
+    throw UsageError{ErrorCode::conflict, "--limit needs records: --to perfetto"};
   Rerun rerun(arguments);
   const std::string path = arguments.has("--out") ? arguments.text("--out")
                                                   : in_results("export/" + std::string(to.file));
@@ -119,9 +121,10 @@ ExitCode execute_export(const Arguments& arguments) {
   check_output(files[0], arguments.all("RUN"));
   Exported exported = to.make(rerun, arguments);
   if (exported.count == 0) {
-    throw InputError{"ballast: the selected part of the run has no " + std::string(to.unit) +
-                         "s; nothing was written\n",
-                     ExitCode::inconclusive};
+    throw input_error(
+        ErrorCode::no_data,
+        formatted("the selected part of the run has no {}s; nothing was written", to.unit),
+        ExitCode::inconclusive);
   }
   files[0].text = std::move(exported.text);
   write_files(files, arguments.all("RUN"));

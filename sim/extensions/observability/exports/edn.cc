@@ -54,7 +54,8 @@ std::string to_edn(std::string_view history, Time until) {
     history.remove_prefix(line.size());
     Problems problems;
     const std::optional<Value> operation = parse_json(line, "history", problems);
-    if (!operation) throw OutputError{false, "an operation is too large or too deep for EDN"};
+    if (!operation)
+      throw OutputError{ErrorCode::too_large, "an operation is too large or too deep for EDN"};
     if (std::stoll(operation->find("time")->text) > until.ns) break;
     out += out.empty() ? edn_prefix : "{";
     out += edn_members(*operation) + "}\n";

@@ -97,7 +97,7 @@ ExitCode show_conversation(const Arguments& arguments) {
   Problems problems;
   const std::optional<SmokeTest> result =
       smoke_test(launch_from(arguments), nodes, arguments.has("--all"), problems);
-  if (!result) throw InputError{problems.to_text()};
+  if (!result) throw problems.to_error();
   const std::string text = format == Format::json
                                ? smoke_test_json(*result)
                                : conversation_text(*result) + smoke_test_text(*result, paint);

@@ -17,18 +17,19 @@ ExitCode execute_with_consent(const CommandSpec& command, const Arguments& argum
   consent.read(command, arguments);
   return command.execute(arguments);
 } catch (const external::ProgramError& error) {
-  throw InputError{"ballast: " + error.text() + "\n"};
+  throw input_error(error.error_code(), error.text());
 }
 
 ExitCode validate_or_talk(const Arguments& arguments) {
   if (!arguments.all("FILES").empty()) {
     for (const OptionSpec& option : conversation_options) {
       if (!arguments.has(option.names)) continue;
-      throw UsageError{std::string(option.names) +
-                       " goes with --program alone; leave out the files"};
+      throw UsageError{ErrorCode::conflict, std::string(option.names) +
+                                                " goes with --program alone; leave out the files"};
     }
   } else if (arguments.has("--program")) {
-    if (arguments.has("--recordings")) throw UsageError{"--recordings needs a scenario file"};
+    if (arguments.has("--recordings"))
+      throw UsageError{ErrorCode::missing_argument, "--recordings needs a scenario file"};
     return show_conversation(arguments);
   }
   return validate_spec().execute(arguments);
@@ -51,7 +52,8 @@ reference::Entry program_entry(const std::string& command) try {
   }
   return entry;
 } catch (const external::ProgramError& error) {
-  throw InputError{"ballast describe: " + error.text() + "\n", ExitCode::invalid_scenario};
+  throw input_error(error.error_code(), error.text(), ExitCode::invalid_scenario,
+                    "ballast describe");
 }
 
 void add_programs(CommandSpec& command) {

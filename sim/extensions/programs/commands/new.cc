@@ -68,9 +68,9 @@ ExitCode write_and_allow(const Starter& starter, const external::Launch& program
 
 ExitCode write_maelstrom_scenario(const Arguments& arguments) {
   if (!arguments.has("--workload") || !arguments.has("--program")) {
-    throw UsageError{
-        "give the node and its workload, as in: new scenario maelstrom --workload "
-        "broadcast --program ./node"};
+    throw UsageError{ErrorCode::missing_argument,
+                     "give the node and its workload, as in: new scenario maelstrom --workload "
+                     "broadcast --program ./node"};
   }
   const std::string workload = arguments.text("--workload");
   parse_choice("--workload", workload, external::find_dialect("maelstrom")->workloads());

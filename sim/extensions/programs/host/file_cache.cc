@@ -157,7 +157,7 @@ std::int64_t FileCache::used() const {
 }
 
 void FileCache::report_no_space() const {
-  throw OutputError{false,
+  throw OutputError{ErrorCode::cannot_write,
                     fs::path(folder_).parent_path().string() +
                         ": no space is left for the files of the nodes; free some, or set TMPDIR"};
 }

@@ -12,8 +12,9 @@ bool read_options(const Value& v, Options& options, Reader& r) {
   object.may_have("workload", options.workload);
   if (v.is(Value::Kind::object) && v.find("workload") == nullptr) {
     object.fail();
-    r.error(v.at, std::string(r.path()) +
-                      " needs Maelstrom's \"workload\": " + one_of(enumerators(WorkloadKind{})));
+    r.error(ErrorCode::missing_key, v.at,
+            std::string(r.path()) +
+                " needs Maelstrom's \"workload\": " + one_of(enumerators(WorkloadKind{})));
   }
   object.may_have("isolation", options.isolation);
   object.may_have("topology", options.topology);

@@ -116,8 +116,9 @@ class FirstStart final : public Observer {
     const std::set<std::string> warnings = report_of(group.name).warnings;
     for (const std::string& note : program_notes({warnings.begin(), warnings.end()}, {}))
       why += "; " + note;
-    good_ = r_.error(group.at, formatted("nodes.{}: {} does not start on {}: {}", group.name,
-                                         world_.process(node).algorithm(), world_.name(node), why));
+    good_ = r_.error(ErrorCode::program_failed, group.at,
+                     formatted("nodes.{}: {} does not start on {}: {}", group.name,
+                               world_.process(node).algorithm(), world_.name(node), why));
   }
 
   const Scenario& scenario_;

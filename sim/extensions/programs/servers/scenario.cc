@@ -117,7 +117,7 @@ bool fit_to_servers(Scenario& scenario, Reader& r) {
   bool good = true;
   for (const NodeGroup& group : scenario.groups) {
     for (const std::string& problem : problems_of(scenario, group))
-      good = r.error(group.at, "nodes." + group.name + problem);
+      good = r.error(ErrorCode::invalid_config, group.at, "nodes." + group.name + problem);
   }
   return good;
 }

@@ -65,7 +65,8 @@ std::string_view problem_of(const ClientSpec& client, std::string_view name,
 bool check_client(const Value& v, const ClientSpec& client, Reader& r) {
   bool good = true;
   const auto wrong = [&](Position at, std::string_view rest) {
-    good = r.error(at.line == 0 ? v.at : at, formatted("{} {}", r.path(), rest));
+    good = r.error(ErrorCode::invalid_config, at.line == 0 ? v.at : at,
+                   formatted("{} {}", r.path(), rest));
   };
   const auto is_other = [](const Value& each) {
     return each.key != "program" && !is_comment_key(each.key);
@@ -111,8 +112,9 @@ bool check_facts(const ServerSpec& spec, Reader& r) {
       for (const std::string_view field : (*kind)->field_names())
         wanted.push_back(formatted("(?P<{}>...)", field));
       if (!std::ranges::is_permutation(groups, (*kind)->field_names()))
-        good = r.error(at, formatted("{}.{} needs exactly these named groups: {}", r.path(), name,
-                                     joined(wanted)));
+        good = r.error(ErrorCode::wrong_value, at,
+                       formatted("{}.{} needs exactly these named groups: {}", r.path(), name,
+                                 joined(wanted)));
     }
   }
   return good;
@@ -174,14 +176,16 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   }
   for (const auto& [name, values, at] : spec.vary.members) {
     if (values.empty())
-      good = r.error(at, formatted("{}.vary.{} needs at least one value", r.path(), name));
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{}.vary.{} needs at least one value", r.path(), name));
   }
   for (const auto& [path, lines, at] : spec.files.members) {
     if (path.empty() || !is_text(path) || ("/" + path + "/").find("/../") != std::string::npos ||
         (path.ends_with('/') && !lines.text.empty()))
-      good = r.error(
-          at, formatted("{}.files has {}; expected a path without \"..\", and [] for a folder",
-                        r.path(), in_quotes(path)));
+      good =
+          r.error(ErrorCode::wrong_value, at,
+                  formatted("{}.files has {}; expected a path without \"..\", and [] for a folder",
+                            r.path(), in_quotes(path)));
   }
   return good ? std::optional(to_json(given)) : std::nullopt;
 }

@@ -56,15 +56,17 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   if (answers.fault_at > Duration::max() / 2)
     reject_value("--fault-at", arguments.text("--fault-at"), "a time within the run");
   if (arguments.has("--fault-at") && answers.fault == importing::ServerFault::none)
-    throw UsageError{"--fault-at needs --fault"};
+    throw UsageError{ErrorCode::missing_argument, "--fault-at needs --fault"};
   answers.posts = parse_ratio(arguments.text("--posts")).value;
   if (arguments.has("--posts") && (!answers.posts || Ratio{1, 1} < *answers.posts))
     reject_value("--posts", arguments.text("--posts"), "a share such as 20%");
   if (!arguments.has("--log")) return answers;
-  if (arguments.has("--rate")) throw UsageError{"--log gives the arrivals; leave out --rate"};
+  if (arguments.has("--rate"))
+    throw UsageError{ErrorCode::conflict, "--log gives the arrivals; leave out --rate"};
   std::error_code ignored;
   if (std::filesystem::is_other(std::filesystem::status(arguments.text("--log"), ignored)))
-    throw UsageError{"--log is read more than once, so it cannot be a pipe; save it to a file"};
+    throw UsageError{ErrorCode::unsupported,
+                     "--log is read more than once, so it cannot be a pipe; save it to a file"};
   const auto resolved = [&](const std::filesystem::path& path) {
     return std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
   };
@@ -172,10 +174,12 @@ Imported import_text(const Arguments& arguments, const std::string& file, std::s
     if (imported) answers.assumed = answer_from_log(arguments, *imported, answers);
     if (!answers.assumed.empty()) imported = importing::import_proxy(file, text, answers, problems);
     if (imported) return std::move(*imported);
-  } catch (const UsageError& question) {
-    throw UsageError{visible(file) + ": " + question.text};
+  } catch (UsageError& question) {
+    question.text = formatted("{}: {}", visible(file), question.text);
+    question.reports.front().source = visible(file);
+    throw;
   }
-  throw InputError{problems.to_text()};
+  throw problems.to_error();
 }
 
 Scenario load_imported(const ScenarioOptions& options, const Imported& imported,
@@ -183,10 +187,11 @@ Scenario load_imported(const ScenarioOptions& options, const Imported& imported,
   Problems problems;
   std::optional<Scenario> scenario = load_text(options, imported.scenario, problems, varied_paths);
   if (scenario) return std::move(*scenario);
-  const std::string errors = problems.to_text();
-  const bool lacks_times = errors.find("no response times") != errors.npos;
-  throw InputError{"ballast: the imported scenario would be invalid:\n" + errors +
-                   (lacks_times ? "With --service, only the arrivals come from the log.\n" : "")};
+  InputError error = problems.to_error();
+  error.text = "ballast: the imported scenario would be invalid:\n" + error.text;
+  if (problems.has(ErrorCode::missing_response_times))
+    error.text += "With --service, only the arrivals come from the log.\n";
+  throw error;
 }
 
 // Sums up what the scenario has taken from a log.
@@ -216,16 +221,13 @@ ExitCode execute_import(const Arguments& arguments) {
   ScenarioOptions options{path, {}, {}};
   const std::string file = arguments.text("FILE");
   const FileText content = read_file(file);
-  if (content.status != FileStatus::complete) {
-    throw InputError{"ballast: " + content.why + "\n", content.status == FileStatus::too_large
-                                                           ? ExitCode::invalid_scenario
-                                                           : ExitCode::no_input};
-  }
+  if (content.status != FileStatus::complete) throw content.to_error(file);
   const Imported imported = import_text(arguments, file, content.text, options);
   const std::vector<std::string> notes = notes_on_log(load_imported(options, imported));
   std::error_code ignored;
   if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)))
-    throw OutputError{true, "will not overwrite " + path + "; choose another name with --out"};
+    throw OutputError{ErrorCode::would_overwrite,
+                      "will not overwrite " + path + "; choose another name with --out"};
   write_files({{path, imported.scenario, ""}}, {file});
   const std::string command = own_command("run") + shell_quoted(path) + scenario_arguments(options);
   return print_text(format_of(arguments) == Format::json
@@ -259,8 +261,9 @@ ProxyLoader::ProxyLoader(const Arguments& arguments, const std::vector<std::stri
                             [](const auto& f) { return proxy_configuration(f).has_value(); }))
       return;
     throw UsageError{
+        ErrorCode::conflict,
         std::string(option.names) +
-        " is for a configuration of HAProxy, nginx or Envoy; change a scenario with --set"};
+            " is for a configuration of HAProxy, nginx or Envoy; change a scenario with --set"};
   }
 }
 
@@ -278,7 +281,8 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
 
 Scenario ProxyLoader::load_real(const ScenarioOptions& given) {
   const std::optional<std::string> text = proxy_configuration(given.file);
-  if (!text) throw UsageError{"--real is for a configuration of HAProxy or nginx"};
+  if (!text)
+    throw UsageError{ErrorCode::conflict, "--real is for a configuration of HAProxy or nginx"};
   ScenarioOptions options = given;
   const Imported imported = import_text(arguments_, given.file, *text, options, logged_, true);
   options.file += " (real)";
@@ -287,7 +291,7 @@ Scenario ProxyLoader::load_real(const ScenarioOptions& given) {
 
 void ProxyLoader::drop_arrivals(Scenario& scenario) const {
   if (arguments_.has("--rate"))
-    throw UsageError{"--rate: choose the points of a curve with --load"};
+    throw UsageError{ErrorCode::conflict, "--rate: choose the points of a curve with --load"};
   std::erase_if(scenario.notes,
                 [](const std::string& note) { return note.find("(--rate") != note.npos; });
   if (arguments_.has("--log") && scenario.workload) {

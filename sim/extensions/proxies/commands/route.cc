@@ -22,7 +22,7 @@ KeyMap map_of(const Scenario& scenario, const std::string& file, std::span<const
     if (!map.servers.empty()) return map;
     if (!map.problem.empty()) why = map.problem;
   }
-  throw InputError{wrap("ballast: ", visible(file) + " has no map of keys: " + why, 2)};
+  throw unsuitable_scenario(visible(file) + " has no map of keys: " + why);
 }
 
 // A server keeps its address when another one is added, but may change its number.
@@ -32,7 +32,8 @@ std::string server_name(const KeyMap::Server& server) {
 
 std::vector<std::string> keys_to_route(const Arguments& arguments, const Scenario& scenario) {
   if (!arguments.all("KEYS").empty()) return arguments.all("KEYS");
-  if (!scenario.workload) throw UsageError{"the scenario has no workload; name some keys"};
+  if (!scenario.workload)
+    throw UsageError{ErrorCode::missing_argument, "the scenario has no workload; name some keys"};
   const Workload& workload = *scenario.workload;
   std::vector<std::string> keys(workload.key_names.begin(), workload.key_names.end());
   for (std::uint64_t key = keys.size(); key < workload.keys; ++key)

@@ -38,7 +38,8 @@ bool is_host_name(std::string_view address) {
 
 std::optional<std::size_t> Draft::choose(const Words& names, Position file,
                                          const std::string& noun) {
-  if (names.empty() && problems.empty()) problems.add(file, "the file has no " + noun);
+  if (names.empty() && problems.empty())
+    problems.add(ErrorCode::no_data, file, "the file has no " + noun);
   if (names.empty()) return {};
   const bool is_plain = answers.backend.empty() && names.size() == 1;
   const auto found = is_plain ? names.begin() : std::ranges::find(names, answers.backend);
@@ -49,7 +50,8 @@ std::optional<std::size_t> Draft::choose(const Words& names, Position file,
   if (!problems.empty()) return {};
   Words shown = names;
   if (shown.size() > 30) shown.resize(30), shown.push_back("...");
-  throw UsageError{"choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
+  throw UsageError{ErrorCode::missing_argument,
+                   "choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
 }
 
 void Draft::note(const Directive& from, Fate fate, const std::string& reason, Matters matters) {
@@ -132,9 +134,10 @@ bool Draft::note_typo(const Directive& from, const std::string& word, std::strin
 
 void Draft::reject(const Directive& from, std::string_view word, const std::string& expected) {
   const bool is_unset = word.find("${") != word.npos;
-  problems.add(from.at, visible(utf8(from.words[0])) + ": expected " + expected + ", found " +
-                            (word.empty() ? "nothing" : in_quotes(utf8(word))) +
-                            (is_unset ? "; the variable has no value without --env NAME" : ""));
+  problems.add(ErrorCode::wrong_value, from.at,
+               visible(utf8(from.words[0])) + ": expected " + expected + ", found " +
+                   (word.empty() ? "nothing" : in_quotes(utf8(word))) +
+                   (is_unset ? "; the variable has no value without --env NAME" : ""));
 }
 
 std::uint64_t Draft::number(const Directive& from, std::string_view word, std::uint64_t most) {

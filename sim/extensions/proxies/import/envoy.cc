@@ -263,7 +263,8 @@ void complete_limits(const Value& cluster, Draft& draft) {
 void read_envoy(Value root, Draft& draft) {
   normalise(root);
   if (has(root, "cluster_manager.clusters"))
-    return draft.problems.add({root.at.source}, "expected Envoy's API v2 or v3, found v1");
+    return draft.problems.add(ErrorCode::unsupported, {root.at.source},
+                              "expected Envoy's API v2 or v3, found v1");
   Resources resources;
   resources.walk(root, nullptr);
   draft.result.logged.formats = resources.log_formats;

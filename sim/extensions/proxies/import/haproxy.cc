@@ -78,7 +78,7 @@ Words words_of(std::string_view line, Position at, Draft& draft) {
       words.back() += c;
     }
   }
-  if (quote != 0) draft.problems.add(at, "a quote is not closed");
+  if (quote != 0) draft.problems.add(ErrorCode::syntax, at, "a quote is not closed");
   return words;
 }
 
@@ -89,7 +89,8 @@ void follow_condition(const Directive& line, std::vector<bool>& open, Draft& dra
     open.push_back(!open.empty() && open.back());
     draft.note(line, Fate::approximated, "the condition counts as true");
   } else if (is_among(line.words[0], ".elif .else .endif")) {
-    if (open.empty()) return draft.problems.add(line.at, line.words[0] + " has no .if");
+    if (open.empty())
+      return draft.problems.add(ErrorCode::syntax, line.at, line.words[0] + " has no .if");
     open.back() = true;
     if (line.words[0] == ".endif") open.pop_back();
   }
@@ -109,7 +110,8 @@ std::vector<Section> sections_of(std::string_view text, std::uint32_t source, Dr
     if (first.starts_with('.')) follow_condition(line, conditions, draft);
     if (first.starts_with('.') || (!conditions.empty() && conditions.back())) continue;
     if (first.starts_with("{{") || first.starts_with("{%") || first.starts_with("<%")) {
-      draft.problems.add(at, "the file is a template; import what it renders");
+      draft.problems.add(ErrorCode::unsupported, at,
+                         "the file is a template; import what it renders");
     } else if (is_among(first, section_words)) {
       Section section{line, {}, first == "defaults" ? std::nullopt : last_defaults};
       if (const auto from = std::ranges::find(line.words, "from"); from != line.words.end()) {
@@ -127,7 +129,7 @@ std::vector<Section> sections_of(std::string_view text, std::uint32_t source, Dr
       sections.back().lines.push_back(line);
     }
   }
-  if (!conditions.empty()) draft.problems.add({source}, "an .if has no .endif");
+  if (!conditions.empty()) draft.problems.add(ErrorCode::syntax, {source}, "an .if has no .endif");
   return sections;
 }
 
@@ -171,7 +173,8 @@ class Backend {
     constexpr std::array<std::string_view, 7> known{
         "balance", "retries", "retry-on", "timeout", "server", "default-server", "hash-type"};
     if (const std::string_view meant = closest(name, known); !meant.empty())
-      draft_.problems.add(line.at, "unknown keyword " + in_quotes(utf8(name)), std::string(meant));
+      draft_.problems.add(ErrorCode::unknown_key, line.at,
+                          "unknown keyword " + in_quotes(utf8(name)), std::string(meant));
   }
 
   void finish() {

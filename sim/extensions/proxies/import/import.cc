@@ -41,10 +41,12 @@ std::uint64_t servers_behind(const Server& server, Draft& draft) {
   const std::string name = in_quotes(server.address);
   if (const std::optional<std::uint64_t> given = draft.answers.servers) {
     if (server.slots == 0 || *given <= server.slots) return *given;
-    throw UsageError{"--servers exceeds the " + counted(server.slots, "slot") + " of " + name};
+    throw UsageError{ErrorCode::wrong_value,
+                     "--servers exceeds the " + counted(server.slots, "slot") + " of " + name};
   }
   if (server.slots == 0 && draft.servers.size() == 1)
-    throw UsageError{"say with --servers how many servers are behind " + name};
+    throw UsageError{ErrorCode::missing_argument,
+                     "say with --servers how many servers are behind " + name};
   const std::uint64_t count = std::max<std::uint64_t>(server.slots, 1);
   draft.result.assumed.push_back(name + " stands for " + counted(count, "server") + " (--servers)");
   return count;
@@ -74,7 +76,7 @@ void list_servers(Draft& draft) {
     if (server.weight == 0) server.weight = serving->weight;  // keeps the common divisor
   }
   if (draft.answers.servers && std::ranges::count(draft.servers, true, &Server::is_name) == 0)
-    throw UsageError{"--servers has no effect: the file lists every server"};
+    throw UsageError{ErrorCode::no_effect, "--servers has no effect: the file lists every server"};
   std::ranges::stable_sort(draft.servers, {}, &Server::is_backup);
   Words addresses, weights, limits, disabled;
   std::uint64_t backups = 0;
@@ -82,7 +84,7 @@ void list_servers(Draft& draft) {
   for (const Server& server : draft.servers) {
     const std::uint64_t count = servers_behind(server, draft);
     if (addresses.size() + count > max_servers) {
-      return draft.problems.add(server.directive.at,
+      return draft.problems.add(ErrorCode::too_large, server.directive.at,
                                 "a backend may have up to " + counted(max_servers, "server"));
     }
     const std::string first = "n" + std::to_string(addresses.size() + 2);
@@ -150,7 +152,8 @@ Load load_of(Draft& draft) {
       "\"poisson\": " + json_of(answers.rate.empty() ? "100/s" : answers.rate);
   if (draft.is_patroni) {
     if (answers.service || answers.concurrency)
-      throw UsageError{"--service and --concurrency have no effect on Patroni's servers"};
+      throw UsageError{ErrorCode::no_effect,
+                       "--service and --concurrency have no effect on Patroni's servers"};
     assumed.push_back("Patroni runs the servers with its defaults, and the first is the primary");
     return {"", "\"arrivals\": { " + poisson +
                     R"( }, "start": "9s", "keys": 1000, "retry_after": null)"};
@@ -281,7 +284,8 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
   } else if (product == "nginx") {
     read_nginx(text, source, draft);
   } else if (product.empty()) {
-    problems.add({source}, "expected a configuration of HAProxy, nginx or Envoy");
+    problems.add(ErrorCode::syntax, {source},
+                 "expected a configuration of HAProxy, nginx or Envoy");
   } else if (std::size_t bytes = 0; auto root = is_json(text)
                                                     ? parse_limited_json(text, file, problems)
                                                     : parse_yaml(text, file, problems, bytes)) {
@@ -292,7 +296,8 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
         "this proxy retries all methods alike, so --posts has no effect");
   if (problems.empty()) list_servers(draft);
   if (problems.empty() && draft.servers.empty())
-    problems.add({source}, in_quotes(draft.result.backend) + " has no server that gets requests");
+    problems.add(ErrorCode::no_data, {source},
+                 in_quotes(draft.result.backend) + " has no server that gets requests");
   if (!problems.empty()) return {};
   draft.result.scenario =
       scenario_text(file, answers.is_real ? real_proxy(text, draft) : modelled_proxy(draft), draft);

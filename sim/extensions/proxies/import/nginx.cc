@@ -38,7 +38,8 @@ class Parser {
         read_word();
       }
     }
-    if (open_.size() > max_depth) problems_.add(at_, "the blocks nest too deeply");
+    if (open_.size() > max_depth)
+      problems_.add(ErrorCode::too_large, at_, "the blocks nest too deeply");
     begin_file("");
     return std::move(files_);
   }
@@ -66,7 +67,7 @@ class Parser {
       if (quote != 0 && c == quote) return;
       word += c == '\\' && !rest_.empty() ? unescaped(next()) : c;
     }
-    if (quote != 0) problems_.add(start, "a quote is not closed");
+    if (quote != 0) problems_.add(ErrorCode::syntax, start, "a quote is not closed");
   }
 
   void punctuate(char c) {
@@ -74,10 +75,11 @@ class Parser {
     next();
     if (c == '}') {
       drop_unfinished();
-      return open_.size() > 1 ? close() : problems_.add(at, "this } closes no block");
+      return open_.size() > 1 ? close()
+                              : problems_.add(ErrorCode::syntax, at, "this } closes no block");
     }
     if (current_.words.empty()) {
-      problems_.add(at, std::string("expected a directive before ") + c);
+      problems_.add(ErrorCode::syntax, at, std::string("expected a directive before ") + c);
       current_ = {{at, {""}}};
     }
     const bool is_lua = current_.words[0].ends_with("_by_lua_block");
@@ -89,7 +91,8 @@ class Parser {
   }
 
   void drop_unfinished() {
-    if (!current_.words.empty()) problems_.add(current_.at, "the directive does not end with ;");
+    if (!current_.words.empty())
+      problems_.add(ErrorCode::syntax, current_.at, "the directive does not end with ;");
     current_ = {};
   }
 
@@ -100,7 +103,8 @@ class Parser {
 
   void begin_file(std::string_view path) {
     drop_unfinished();
-    for (; open_.size() > 1; close()) problems_.add(open_.back().at, "the block is not closed");
+    for (; open_.size() > 1; close())
+      problems_.add(ErrorCode::syntax, open_.back().at, "the block is not closed");
     Block file = std::exchange(open_[0], {{at_, {std::string(path)}}});
     if (!file.inside.empty()) files_.push_back(std::move(file));
   }
@@ -372,7 +376,8 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
   Survey survey{files, draft};
   if (!files.empty()) survey.walk(files[0], 0, {}, false);
   if (survey.steps > max_steps)
-    return draft.problems.add({source}, "the includes go in a circle, or are too many");
+    return draft.problems.add(ErrorCode::too_large, {source},
+                              "the includes go in a circle, or are too many");
   std::map<std::string, const Upstream*> targets;
   for (const Upstream& upstream : survey.upstreams) targets.emplace(upstream.name, &upstream);
   for (const Pass& pass : survey.passes) {

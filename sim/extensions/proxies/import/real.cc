@@ -41,9 +41,10 @@ Entrance entrance_of(std::string_view text, const Imported& imported) {
       if (leads_there && !entrance.address.empty()) return entrance;
     }
   }
-  throw UsageError{"--real needs a port without TLS whose requests go to " +
-                   in_quotes(imported.backend) + " without a rule; `new scenario " +
-                   imported.product + "` shows how to write any other case"};
+  throw UsageError{ErrorCode::unsupported,
+                   "--real needs a port without TLS whose requests go to " +
+                       in_quotes(imported.backend) + " without a rule; `new scenario " +
+                       imported.product + "` shows how to write any other case"};
 }
 
 // The simulated network has no IPv6, and a proxy that cannot listen does not start.
@@ -98,9 +99,11 @@ std::string hosts_json(const Entrance& entrance, const Draft& draft) {
 
 std::string real_proxy(std::string_view text, Draft& draft) {
   const std::string& product = draft.result.product;
-  if (product == "envoy") throw UsageError{"--real runs HAProxy and nginx, but not Envoy"};
+  if (product == "envoy")
+    throw UsageError{ErrorCode::unsupported, "--real runs HAProxy and nginx, but not Envoy"};
   if (draft.result.servers != draft.servers.size())
-    throw UsageError{"--real needs a file that lists every server, because there is no DNS"};
+    throw UsageError{ErrorCode::unsupported,
+                     "--real needs a file that lists every server, because there is no DNS"};
   const Entrance entrance = entrance_of(text, draft.result);
   std::string main = product + ".conf", command;
   const std::string files = files_json(text, main);
@@ -111,7 +114,7 @@ std::string real_proxy(std::string_view text, Draft& draft) {
   const std::string path = is_among(key, "path uri") ? "" : entrance.path;
   const Ratio posts = draft.answers.posts.value_or(Ratio{});
   if (!posts.is_zero() && posts < Ratio{1, 1})
-    throw UsageError{"--real sends one method: give --posts 0% or 100%"};
+    throw UsageError{ErrorCode::wrong_value, "--real sends one method: give --posts 0% or 100%"};
   Words client{
       R"("like": "http", "port": )" + entrance.address.substr(entrance.address.rfind(':') + 1),
       R"("operations": {"work": {"send": )" +
