@@ -463,7 +463,8 @@ std::string Query::parse(std::string_view source) {
 void write_json(JsonWriter& w, const Query& query) { w.value(std::string_view(query.text)); }
 
 bool read(const Value& v, Query& out, Reader& r, const Limits&) {
-  if (!v.is(Value::Kind::string)) return r.wrong(v, "a query, such as \"up == 0\"");
+  if (!v.is(Value::Kind::string))
+    return r.wrong(v, "a query, such as \"up == 0\"", ExampleFrom::caller);
   const std::string error = out.parse(v.text);
   return error.empty() || r.error(ErrorCode::syntax, v.at, std::string(r.path()) + ": " + error);
 }

@@ -38,7 +38,8 @@ std::string to_text(ByteRate rate) {
 
 bool read(const Value& v, ByteRate& out, Reader& r, const Limits&) {
   const auto parsed = parse_byte_rate(v.is(Value::Kind::string) ? v.text : std::string());
-  if (!parsed) return r.wrong(v, R"(a bandwidth such as "1Gbit/s" or "400MB/s")");
+  if (!parsed)
+    return r.wrong(v, R"(a bandwidth such as "1Gbit/s" or "400MB/s")", ExampleFrom::caller);
   out = *parsed;
   return true;
 }

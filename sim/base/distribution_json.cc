@@ -47,7 +47,8 @@ bool read(const Value& v, Distribution& out, Reader& r, const Limits& limits) {
   } else {
     return r.wrong(v,
                    "a duration such as \"250ms\" or a distribution such as {\"uniform\": [\"1ms\", "
-                   "\"20ms\"]}");
+                   "\"20ms\"]}",
+                   ExampleFrom::caller);
   }
   out = Distribution(std::move(parameters));
   return true;
@@ -72,7 +73,7 @@ void write_json(JsonWriter& w, const distributions::Point& point) {
 
 bool read(const Value& v, distributions::Point& out, Reader& r, const Limits&) {
   if (!v.is(Value::Kind::array) || v.children.size() != 2) {
-    return r.wrong(v, "a quantile and its value, such as [\"50%\", \"1ms\"]");
+    return r.wrong(v, "a quantile and its value, such as [\"50%\", \"1ms\"]", ExampleFrom::caller);
   }
   bool good = true;
   {

@@ -40,9 +40,9 @@ std::string within(std::string_view what, Duration min, Duration max) {
 }
 
 bool read_duration(const Value& v, Duration& out, Reader& r, const Limits& limits) {
-  if (!v.is(Value::Kind::string)) return r.wrong(v, a_duration);
+  if (!v.is(Value::Kind::string)) return r.wrong(v, a_duration, ExampleFrom::caller);
   const Parsed<Duration> parsed = parse_duration(v.text);
-  if (!parsed.value) return r.wrong(v, form(a_duration, parsed.limit));
+  if (!parsed.value) return r.wrong(v, form(a_duration, parsed.limit), ExampleFrom::caller);
   const Duration min = least_duration(limits);
   if (*parsed.value < min || parsed.value->ns > limits.max) {
     return r.wrong(v, within("a duration", min, {limits.max}));
@@ -80,10 +80,10 @@ bool Reader::error(ErrorCode code, Position at, std::string sentence, std::strin
   return false;
 }
 
-bool Reader::wrong(const Value& v, std::string_view expected) {
+bool Reader::wrong(const Value& v, std::string_view expected, ExampleFrom from) {
   std::string sentence =
       std::string(path()) + " is " + to_text(v) + "; expected " + std::string(expected);
-  if (hints_ != nullptr && expected.find("such as") == std::string_view::npos) {
+  if (hints_ != nullptr && from == ExampleFrom::hints) {
     const std::string example = hints_->example(path());
     if (!example.empty()) sentence += ", as in " + example;
   }
@@ -167,7 +167,8 @@ bool ObjectReader::finish() {
   return good_;
 }
 
-std::optional<NamedBody> read_named(const Value& v, std::string_view expected, Reader& reader) {
+std::optional<NamedBody> read_named(const Value& v, std::string_view expected, Reader& reader,
+                                    ExampleFrom from) {
   if (v.is(Value::Kind::string)) return NamedBody{v.text, nullptr, v.at};
   NamedBody named;
   int members = 0;
@@ -178,7 +179,7 @@ std::optional<NamedBody> read_named(const Value& v, std::string_view expected, R
   }
   if (members == 1) return named;
   if (members == 0) {
-    reader.wrong(v, expected);
+    reader.wrong(v, expected, from);
   } else {
     reader.error(ErrorCode::wrong_value, v.at,
                  std::string(reader.path()) + " has " + std::to_string(members) +
@@ -273,8 +274,10 @@ bool read(const Value& v, DurationRange& out, Reader& r, const Limits& limits) {
     out = {both, both};
     return true;
   }
-  if (!v.is(Value::Kind::array)) return r.wrong(v, std::string(a_range) + " or one duration");
-  if (v.children.size() != 2) return r.wrong(v, std::string(a_range) + ": two durations");
+  if (!v.is(Value::Kind::array))
+    return r.wrong(v, std::string(a_range) + " or one duration", ExampleFrom::caller);
+  if (v.children.size() != 2)
+    return r.wrong(v, std::string(a_range) + ": two durations", ExampleFrom::caller);
   DurationRange range;
   bool good = true;
   for (const std::size_t i : {std::size_t{0}, std::size_t{1}}) {
@@ -297,11 +300,12 @@ bool read(const Value& v, Ratio& out, Reader& r, const Limits& limits) {
                                    ? "a probability from 0 to 1, such as \"2%\" or \"1/50\""
                                    : "a ratio from " + std::to_string(bounds.min) + " to " +
                                          std::to_string(bounds.max) + ", such as \"3/2\" or 1.5";
-  if (!v.is(Value::Kind::number) && !v.is(Value::Kind::string)) return r.wrong(v, expected);
+  if (!v.is(Value::Kind::number) && !v.is(Value::Kind::string))
+    return r.wrong(v, expected, ExampleFrom::caller);
   const Parsed<Ratio> parsed = parse_ratio(v.text);
-  if (!parsed.value) return r.wrong(v, form(expected, parsed.limit));
+  if (!parsed.value) return r.wrong(v, form(expected, parsed.limit), ExampleFrom::caller);
   if (*parsed.value < Ratio{bounds.min, 1} || Ratio{bounds.max, 1} < *parsed.value) {
-    return r.wrong(v, expected);
+    return r.wrong(v, expected, ExampleFrom::caller);
   }
   out = *parsed.value;
   return true;
@@ -309,7 +313,8 @@ bool read(const Value& v, Ratio& out, Reader& r, const Limits& limits) {
 
 bool read(const Value& v, Rate& out, Reader& r, const Limits&) {
   const Parsed<Rate> parsed = parse_rate(v.is(Value::Kind::string) ? v.text : std::string());
-  if (!parsed.value) return r.wrong(v, form("a rate such as \"50/s\"", parsed.limit));
+  if (!parsed.value)
+    return r.wrong(v, form("a rate such as \"50/s\"", parsed.limit), ExampleFrom::caller);
   out = *parsed.value;
   return true;
 }

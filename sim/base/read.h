@@ -62,6 +62,10 @@ class FormatHints {
   ~FormatHints() = default;
 };
 
+// An error shows one example of the right form. If the caller's text already has one, the reader
+// must not add that of FormatHints.
+enum class ExampleFrom : std::uint8_t { hints, caller };
+
 // Tracks the current path ("nodes.server.config.heartbeat") and reports errors that start with it.
 class Reader {
  public:
@@ -89,7 +93,7 @@ class Reader {
 
   // Each of these adds a problem and returns false, so that a read ends in `return r.wrong(...)`:
   // "<path> is <value>; expected <what>",
-  bool wrong(const Value& v, std::string_view expected);
+  bool wrong(const Value& v, std::string_view expected, ExampleFrom from = ExampleFrom::hints);
   // "<path> is <word>; expected <one of words>", with the word that was probably meant,
   bool unknown(Position at, std::string_view word, std::span<const std::string_view> words);
   // "unknown key <key> in <path>", with the key that was probably meant and its proper place,
@@ -158,7 +162,8 @@ struct NamedBody {
   Position name_at = {};
 };
 // Reports any other form, with `expected` ("the name of a check, or an object with that one key").
-std::optional<NamedBody> read_named(const Value& v, std::string_view expected, Reader& reader);
+std::optional<NamedBody> read_named(const Value& v, std::string_view expected, Reader& reader,
+                                    ExampleFrom from = ExampleFrom::hints);
 
 // Calls visit(name, value) for each member of an object whose keys are names that the author chose,
 // such as node groups. Reports a value that is not an object, and returns false.

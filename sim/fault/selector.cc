@@ -43,7 +43,7 @@ bool read_part(const Value& v, Selector::Part& part, Reader& r) {
       return true;
     }
   }
-  return r.wrong(v, selector_form);
+  return r.wrong(v, selector_form, ExampleFrom::caller);
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ Selector Selector::group(std::string name) {
 bool read(const Value& v, Selector& out, Reader& r, const Limits&) {
   out.parts.clear();
   if (!v.is(Value::Kind::array)) return read_part(v, out.parts.emplace_back(), r);
-  bool good = !v.children.empty() || r.wrong(v, selector_form);
+  bool good = !v.children.empty() || r.wrong(v, selector_form, ExampleFrom::caller);
   for (std::size_t i = 0; i < v.children.size(); ++i) {
     const Reader::Level level = r.enter(i);
     good = read_part(v.children[i], out.parts.emplace_back(), r) && good;

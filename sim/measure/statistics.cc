@@ -10,7 +10,8 @@ bool read(const Value& v, Warmup& out, Reader& r, const Limits&) {
   }
   if (v.is(Value::Kind::string)) {
     if (v.text.empty() || v.text[0] < '0' || v.text[0] > '9') {
-      return r.wrong(v, "\"auto\", a duration such as \"30s\", or a number of operations");
+      return r.wrong(v, "\"auto\", a duration such as \"30s\", or a number of operations",
+                     ExampleFrom::caller);
     }
     if (!read(v, warmup.time.emplace(), r)) return false;
   } else if (!read(v, warmup.operations.emplace(), r)) {

@@ -262,10 +262,15 @@ void Builder::report_duplicates(Value& object) {
   object.children = std::move(kept);
 }
 
+struct ParserComplaint {
+  std::string found;     // These are the words of nlohmann/json, which has no codes for them.
+  std::string expected;  // This continues the sentence in Ballast's words, or is empty.
+};
+
 // The parser's own words without what stands around them: "[json.exception.parse_error.101] parse
 // error at line 1, column 8: syntax error while parsing value - unexpected '}'; last read: '{}';
 // expected string literal". What was read may be anything, and the snippet shows it.
-std::string reason(std::string text) {
+ParserComplaint complaint_in(std::string text) {
   struct Expectation {
     std::string_view theirs;
     std::string_view ours;
@@ -287,25 +292,25 @@ std::string reason(std::string text) {
   }
   text.erase(std::min(text.find("; last read: '"), text.size()));
   if (const std::size_t dash = text.find(" - "); dash != std::string::npos) text.erase(0, dash + 3);
-  static constexpr std::string_view at_end = "unexpected end of input";
-  return (text == at_end ? "the text ends too early" : text) + expected;
+  return {text, expected};
 }
 
 bool Builder::parse_error(const JsonError& error) {
-  std::string why = reason(error.message);
-  if (why.starts_with("the text ends")) {
+  const auto [found, expected] = complaint_in(error.message);
+  if (found == "unexpected end of input") {
     cursor_.advance_to(std::min(text_.size(), text_.find_last_not_of(" \t\r\n") + 1));
-    return fail(ErrorCode::syntax, "not JSON: " + why);
+    return fail(ErrorCode::syntax, "not JSON: the text ends too early" + expected);
   }
-  if (why.find("missing closing '*/'") != std::string::npos) {
+  if (found.find("missing closing '*/'") != std::string::npos) {
     cursor_.skip_to_value();
     return fail(ErrorCode::syntax, "not JSON: a comment without an end");
   }
-  if (why.find("unexpected") == std::string::npos && !error.overflow) {
+  std::string why = found + expected;
+  if (found.find("unexpected") == std::string::npos && !error.overflow) {
     // Within a token: the last character that was read is the wrong one, or in text that is not
     // UTF-8 the start of the character that it does not continue.
     std::size_t wrong = std::min(error.offset - 1, text_.size());
-    if (why.find("UTF-8") != std::string::npos) {
+    if (found.find("UTF-8") != std::string::npos) {
       why = "this character is not UTF-8";
       std::size_t lead = wrong;
       while (lead > 0 && wrong - lead < 3 && (byte_at(lead - 1) & 0xC0) == 0x80) --lead;

@@ -50,7 +50,8 @@ bool read_count_distribution(std::string_view name, const Value& body,
     } else if (counts.size() == 2 && counts[0] <= counts[1]) {
       out = distributions::Uniform{{{counts[0]}, {counts[1]}}};
     } else {
-      return r.wrong(body, "the smallest and the largest value, such as [100, 300]");
+      return r.wrong(body, "the smallest and the largest value, such as [100, 300]",
+                     ExampleFrom::caller);
     }
   }
   return accept_unless(Distribution::problem(out), body, r);
@@ -69,9 +70,9 @@ bool read(const Value& v, CountDistribution& out, Reader& r, const Limits& limit
     out.distribution = Distribution::constant({count});
     return true;
   }
-  const std::optional<NamedBody> named = read_named(v, expected, r);
+  const std::optional<NamedBody> named = read_named(v, expected, r, ExampleFrom::caller);
   if (!named) return false;
-  if (named->body == nullptr) return r.wrong(v, expected);
+  if (named->body == nullptr) return r.wrong(v, expected, ExampleFrom::caller);
   for (const std::string_view name : distributions) {
     if (name != named->name) continue;
     const Reader::Level level = r.enter(name);

@@ -21,6 +21,7 @@
 #include <system_error>
 
 #include "sim/base/escape.h"
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
@@ -363,10 +364,12 @@ void Child::throw_if_ended() const {
                               ? " with exit code " + std::to_string(status.si_status)
                               : std::string(" by a signal (") + strsignal(status.si_status) + ")";
   const std::string words = last_words(taken_log_ + log_);
+  const std::string ending = words.empty() ? how : formatted("{}: {}", how, words);
   throw ProgramError{
       .rule = program_ended,
-      .detail = how + (words.empty() ? std::string(without_last_words) : ": " + words),
-      .quote = words.empty() && status.si_code != CLD_EXITED ? strsignal(status.si_status) : words};
+      .detail = ending + (words.empty() ? ", and wrote nothing to standard error" : ""),
+      .quote = words.empty() && status.si_code != CLD_EXITED ? strsignal(status.si_status) : words,
+      .ending = ending};
 }
 
 }  // namespace ballast::external

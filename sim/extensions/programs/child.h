@@ -21,6 +21,10 @@ struct ProgramError {
   std::string evidence = {};
   std::string quote = {};
   bool timed_out = false;
+  bool lacks_executable = false;  // The first word of a server's command was not found.
+  // For program_ended, this is the detail without the remark that standard error was empty. A
+  // server's last words may be in its other output.
+  std::string ending = {};
 
   std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
   // Outside a run there is no violation, and the command ends with an error of this code.
@@ -28,7 +32,6 @@ struct ProgramError {
 };
 
 constexpr StepRule program_ended{"program_ended", "the program ended"};
-constexpr std::string_view without_last_words = ", and wrote nothing to standard error";
 
 // Shortens a program's text, and makes it safe for a sentence.
 std::string excerpt(std::string_view text);

@@ -176,7 +176,8 @@ void read_environment(const Value& group, ObjectReader& object, external::Launch
     if (is_variable_name(launch.environment[i])) continue;
     const Reader::Level element = r.enter(i);
     r.wrong(group.find("environment")->children[i],
-            "the name of a variable without its value, such as \"PYTHONPATH\"");
+            "the name of a variable without its value, such as \"PYTHONPATH\"",
+            ExampleFrom::caller);
     object.fail();
   }
 }

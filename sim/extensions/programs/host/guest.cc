@@ -16,6 +16,7 @@
 #include <mutex>
 #include <sstream>
 
+#include "sim/base/sentence.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/host/control.h"
@@ -97,8 +98,11 @@ struct Command {
   }
 
   ProgramError not_found() const {
-    return {cannot_start, ": " + excerpt(file) + std::string(no_executable),
-            "; a file in " + excerpt(directory) + " is written ./NAME, and needs chmod +x"};
+    return {.rule = cannot_start,
+            .detail = formatted(": {} is no executable file", excerpt(file)),
+            .evidence = formatted("; a file in {} is written ./NAME, and needs chmod +x",
+                                  excerpt(directory)),
+            .lacks_executable = true};
   }
 
   // Replaces a bare name by its place in PATH. Returns false if it has none.

@@ -21,9 +21,6 @@ struct Guest {
   std::vector<std::string> variables;  // as "NAME=value"
 };
 
-// The detail of a ProgramError ends with this if the first word of a command is not found.
-constexpr std::string_view no_executable = " is no executable file";
-
 // Finds the first word of a server's command among the node's files or in PATH. Nothing runs: a
 // script is the guest itself. Throws ProgramError.
 Guest guest_of_server(const Launch& launch, const MachineSetup& setup);

@@ -63,7 +63,7 @@ class ServerChannel final : public Channel {
     seen_ = {};
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
-    if (error.detail.ends_with(no_executable) && !package.empty())
+    if (error.lacks_executable && !package.empty())
       error.evidence = formatted("; on Debian and Ubuntu: apt install {}", package);
     throw;
   }
@@ -85,8 +85,7 @@ class ServerChannel final : public Channel {
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output);
-    w.member("ended", error.detail.substr(0, error.detail.find(without_last_words)) +
-                          (words.empty() ? "" : ": " + words));
+    w.member("ended", error.ending + (words.empty() ? "" : ": " + words));
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
   }
