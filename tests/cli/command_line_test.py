@@ -11,7 +11,7 @@ import time
 import pytest
 
 from commands import SMALL, Case
-from simulator import BALLAST, ROOT, wait_for_file
+from simulator import BALLAST, ROOT, refusal, wait_for_file
 
 
 class ExitCodes(Case):
@@ -45,45 +45,56 @@ class ExitCodes(Case):
         run = self.ballast("run", "bug.json", "--set", "nodes.server.config.bug=none", code=2)
         self.assertIn("HELD, NOT AS EXPECTED", run.stdout)
 
+    def test_a_misspelt_word_gets_a_suggestion(self):
+        for line, code, meant in [("rum", "unknown_name", "run"),
+                                  ("run small.json --sed 3", "unknown_option", "--set"),
+                                  ("run small.json --trace ful", "unknown_name", "full"),
+                                  ("list fautls", "unknown_name", "faults"),
+                                  ("describe fault partiton", "unknown_name", "partition")]:
+            with self.subTest(line):
+                error = refusal(*line.split())
+                self.assertEqual((error["code"], error["suggestion"]), (code, meant))
+                self.assertIn(meant, error["message"])
+
     def test_usage(self):
-        for words, text in [
-                ([], "Usage"), (["rum"], "did you mean run?"),
-                (["run"], "FILE is required"), (["run", "a", "b"], "not expected: b"),
-                (["run", self.small, "--sed", "3"], "did you mean --set?"),
-                (["run", self.small, "--seed", "-1"], '--seed is "-1"; expected a number'),
-                (["run", self.small, "--seed", "010"], '"010"'),
-                (["run", self.small, "--seed=18446744073709551616"], "2^64 - 1"),
-                (["run", self.small, "--trace", "ful"], "did you mean full?"),
-                (["run", self.small, "--trace-cap", "0"], "from 1 to"),
-                (["run", self.small, "--until", "3"], 'such as "30s"'),
-                (["run", self.small, "--expect", "held"], 'expected "violation"'),
-                (["sweep", self.small, "--seeds", "9..1"], "counts down"),
-                (["sweep", self.small, "--seeds", "100"], "write 1..100 for 100 seeds"),
-                (["frontier", self.small, "--vary", "network.loss=0%:9%", "--seeds", "20"],
-                 "write 1..20 for 20 seeds"),
-                (["sweep", self.small, "--seeds", "1..5", "--jobs", "-2"], "--jobs is"),
-                (["list", "fautls"], "did you mean faults?"),
-                (["describe", "fault", "partiton"], "did you mean partition?"),
+        self.assertIn("Usage", self.ballast(code=64).stderr)
+        for line, code, named in [
+                ("run", "missing_argument", "FILE"),
+                ("run a surplus", "syntax", "surplus"),
+                ("run small.json --seed -1", "wrong_value", '"-1"'),
+                ("run small.json --seed 010", "wrong_value", '"010"'),
+                ("run small.json --seed=18446744073709551616", "wrong_value", "2^64 - 1"),
+                ("run small.json --trace-cap 0", "wrong_value", "--trace-cap"),
+                ("run small.json --until 3", "wrong_value", '"30s"'),
+                ("run small.json --expect held", "wrong_value", '"violation"'),
+                ("sweep small.json --seeds 9..1", "wrong_value", "9..1"),
+                ("sweep small.json --seeds 100", "wrong_value", "1..100"),
+                ("frontier small.json --vary network.loss=0%:9% --seeds 20", "wrong_value",
+                 "1..20"),
+                ("sweep small.json --seeds 1..5 --jobs -2", "wrong_value", "--jobs"),
         ]:
-            with self.subTest(words=words):
-                self.assertIn(text, self.ballast(*words, code=64).stderr)
+            with self.subTest(line):
+                error = refusal(*line.split())
+                self.assertEqual(error["code"], code)
+                self.assertIn(named, error["message"])
         self.assertFalse((self.folder / "results").exists())
 
     def test_input(self):
         missing = self.ballast("run", "nowhere.json", code=66)
         self.assertEqual(missing.stderr, "ballast: nowhere.json: No such file or directory\n")
         self.ballast("run", ".", code=66)
-        wrong = self.ballast("run", self.small, "--set", "network.los=2%", code=65)
-        self.assertIn("--set network.los: error: ", wrong.stderr)
-        self.assertIn('did you mean "loss"?', wrong.stderr)
+        wrong = refusal("run", self.small, "--set", "network.los=2%", code=65)
+        self.assertEqual((wrong["code"], wrong["source"], wrong["suggestion"]),
+                         ("unknown_key", "--set network.los", "loss"))
         self.ballast("replay", "nowhere", code=66)
         self.ballast("replay", self.small, code=65)
         self.assertFalse((self.folder / "results").exists())
 
     def test_output_that_cannot_be_written(self):
         self.write("file", "x")
-        cannot = self.ballast("run", self.small, "--out", "file/run", code=73)
-        self.assertIn("file/run: cannot create the results: ", cannot.stderr)
+        cannot = refusal("run", self.small, "--out", "file/run", code=73)
+        self.assertEqual(cannot["code"], "cannot_create")
+        self.assertIn("file/run", cannot["message"])
         self.ballast("run", self.small, "--out", "file", code=73)
         limited = self.ballast(
             "run", self.small, "--out", "full", code=74,
@@ -98,8 +109,9 @@ class ExitCodes(Case):
     def test_somebody_elses_directory_is_left_alone(self):
         (self.folder / "mine").mkdir()
         self.write("mine/thesis.txt", "years of work")
-        refused = self.ballast("run", self.small, "--out", "mine", code=73)
-        self.assertIn('holds "thesis.txt", which no run wrote', refused.stderr)
+        refused = refusal("run", self.small, "--out", "mine", code=73)
+        self.assertEqual(refused["code"], "would_overwrite")
+        self.assertIn("thesis.txt", refused["message"])
         self.assertEqual((self.folder / "mine/thesis.txt").read_text(), "years of work")
 
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from simulator import ROOT, Case, ballast, shipped
+from simulator import ROOT, Case, ballast, refusal, shipped
 
 with open(ROOT / "sim/base/renamed.tsv", encoding="utf-8") as table:
     RENAMED = list(csv.DictReader(table, delimiter="\t"))
@@ -104,7 +104,7 @@ class Json(Case):
             self.assertNotIn("--grid", options, command["name"])
         (only,) = self.json_of("help", "run")["commands"]
         self.assertEqual(only["name"], "run")
-        self.command("help rnu --json", 64, "did you mean run?")
+        self.assertEqual(refusal("help", "rnu")["suggestion"], "run")
 
     def test_validate_gives_each_error_with_its_place(self):
         wrong = self.folder / "wrong.json"

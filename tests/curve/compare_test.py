@@ -77,18 +77,17 @@ class Compare(Case):
         self.assertIn("Under c1, most failed requests were open", " ".join(shown.split()))
 
     def test_usage_errors(self):
-        says = {
-            ("policy=random",): "got one value",
-            ("policy=random,random",): "twice",
-            ("policy=random,least_loaded", "--seeds", "7"): "expected two or more",
-        }
-        for (vary, *more), sentence in says.items():
-            told = self.ballast("compare", "equal.json", "--vary", vary, *more, code=64)
-            self.assertIn(sentence, told.stderr)
-        for vary, sentence in (("polcy=random,least_loaded", 'did you mean "policy"'),
-                               ("count=1,2", "nodes.endpoint.count")):
-            told = self.ballast("compare", "equal.json", "--vary", vary, code=65)
-            self.assertIn(sentence, told.stderr)
+        compare = ("compare", "equal.json", "--vary")
+        for words, exit_code, code, named in [
+                ("policy=random", 64, "wrong_value", "--vary"),
+                ("policy=random,random", 64, "duplicate", '"random"'),
+                ("policy=random,least_loaded --seeds 7", 64, "wrong_value", "--seeds"),
+                ("count=1,2", 65, "ambiguous", "nodes.endpoint.count")]:
+            error = simulator.refusal(*compare, *words.split(), code=exit_code)
+            self.assertEqual(error["code"], code)
+            self.assertIn(named, error["message"])
+        typo = simulator.refusal(*compare, "polcy=random,least_loaded", code=65)
+        self.assertEqual((typo["code"], typo["suggestion"]), ("unknown_key", "policy"))
         told = self.ballast("compare", "equal.json", "--vary", "policy=random,magic", code=65)
         self.assertIn("magic", told.stderr)
         self.assertIn("--vary nodes", told.stderr)

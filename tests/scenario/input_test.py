@@ -26,11 +26,13 @@ class NamesOfChecksAndFacts(OutputCase):
         self.assertEqual(checks("fewer/scenario.resolved.json", "again"), fewer)
 
     def test_wrong_names_are_refused(self):
-        error = self.ballast("validate", self.scenario(
+        answer = self.ballast("validate", "--json", self.scenario(
             check=["agreement", {"except": ["log_maching", "agreement"]}],
-            faults=[{"when": {"what": "stated", "of": "electd"}, "crash": 1}]), code=65).stderr
-        for words in ('mean "log_matching"', "both named and excepted", 'mean "elected"'):
-            self.assertIn(words, error)
+            faults=[{"when": {"what": "stated", "of": "electd"}, "crash": 1}]), code=65).stdout
+        errors = json.loads(answer)["files"][0]["errors"]
+        self.assertCountEqual(
+            [(error["code"], error.get("suggestion")) for error in errors],
+            [("unknown_name", "log_matching"), ("conflict", None), ("unknown_name", "elected")])
 
 
 class Recordings(OutputCase):

@@ -51,6 +51,12 @@ def ballast(*words, **options):
     return call(BALLAST, *words, **options)
 
 
+def refusal(*words, code=64, **options):
+    """Runs a command with --json, requires exactly one error, and returns that error as data."""
+    (error,) = json.loads(ballast(*words, "--json", code=code, **options).stdout)["errors"]
+    return error
+
+
 def wait_for_file(process, pattern, other_than=()):
     """Returns a path under the working directory that matches, once the process has created it.
 

@@ -14,7 +14,7 @@ import pytest
 
 import commands
 from commands import Case
-from simulator import BALLAST, ROOT, wait_for_file
+from simulator import BALLAST, ROOT, refusal, wait_for_file
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -180,18 +180,21 @@ class Grid(SweepCase):
         self.assertIn("--vary network.loss: error: network.loss is \"110%\"", wrong)
         self.assertIn('did you mean "loss"?', wrong)
         self.assertIn("2 errors; nothing was run.", wrong)
-        for words, text in [(["--vary", "x=1:2:0"], "invalid step"),
-                            (["--vary", "ties=fifo", "--vary", "ties=shuffled"], "twice"),
-                            (["--vary", "a=1:999:1", "--vary", "b=1:999:1"], "more than 2,000"),
-                            (["--for", "3"], "--for is"), (["--min-runs", "0"], "--min-runs is"),
-                            (["--shard", "4/3"], "--shard: "), (["--shards", "3"], "--emit"),
-                            (["--emit", "slurn", "--shards", "3"], "did you mean slurm?"),
-                            (["--emit", "github", "--shards", "300"], "256"),
-                            (["--shard", "1/3", "--fail-fast"], "--fail-fast"),
-                            ([self.small], "named twice")]:
-            with self.subTest(words=words):
-                self.assertIn(text, self.ballast("sweep", self.small, "--seeds", "1..4", *words,
-                                                 code=64).stderr)
+        for options, code, named in [("--vary x=1:2:0", "wrong_value", "step"),
+                                     ("--vary ties=fifo --vary ties=shuffled", "duplicate", "ties"),
+                                     ("--vary a=1:999:1 --vary b=1:999:1", "too_large", "2,000"),
+                                     ("--for 3", "wrong_value", "--for"),
+                                     ("--min-runs 0", "wrong_value", "--min-runs"),
+                                     ("--shard 4/3", "wrong_value", "--shard"),
+                                     ("--shards 3", "missing_argument", "--emit"),
+                                     ("--emit slurn --shards 3", "unknown_name", "slurm?"),
+                                     ("--emit github --shards 300", "wrong_value", "256"),
+                                     ("--shard 1/3 --fail-fast", "conflict", "--fail-fast"),
+                                     (self.small, "duplicate", self.small)]:
+            with self.subTest(options):
+                error = refusal("sweep", self.small, "--seeds", "1..4", *options.split())
+                self.assertEqual(error["code"], code)
+                self.assertIn(named, error["message"])
         self.assertFalse((self.folder / "results").exists())
 
 
@@ -345,12 +348,13 @@ class ShortNames(SweepCase):
         self.assertEqual([row["count"] for row in self.rows("out/runs.csv")], ["1", "3", "1", "3"])
 
     def test_an_axis_that_another_setting_overrides_is_refused(self):
-        for first, second, sentence in [("loss=1%", "network.loss=2%,3%", "network.loss twice"),
-                                        ("rate=5/s,9/s", "poisson=2/s,3/s", "rate has no effect"),
-                                        ("poisson=2/s,3/s", "rate=5/s,9/s", "poisson has no")]:
-            told = self.ballast("sweep", self.small, "--seeds", "1", "--vary", first, "--vary",
-                                second, code=64)
-            self.assertIn(sentence, told.stderr)
+        for first, second, code, axis in [
+                ("loss=1%", "network.loss=2%,3%", "duplicate", "network.loss"),
+                ("rate=5/s,9/s", "poisson=2/s,3/s", "no_effect", "--vary rate"),
+                ("poisson=2/s,3/s", "rate=5/s,9/s", "no_effect", "--vary poisson")]:
+            error = refusal("sweep", self.small, "--seeds", "1", "--vary", first, "--vary", second)
+            self.assertEqual(error["code"], code)
+            self.assertIn(axis, error["message"])
 
     def test_compare_and_frontier_take_short_names(self):
         compared = self.ballast("compare", self.small, "--vary", "rate=20/s,40/s", "--seeds",

@@ -2,7 +2,7 @@
 import json
 
 from commands import Case
-from simulator import ROOT
+from simulator import ROOT, refusal
 
 
 def lines(*operations):
@@ -318,8 +318,7 @@ class Check(Case):
 
     def test_no_such_file_and_wrong_words(self):
         self.ballast("check", "none.jsonl", "--model", "register", code=66)
-        self.assertIn("did you mean register?",
-                      self.ballast("check", "x", "--model", "registre", code=64).stderr)
+        self.assertEqual(refusal("check", "x", "--model", "registre")["suggestion"], "register")
         self.ballast("check", "x", "--model", "register", "--memory", "much", code=64)
 
     def test_what_correct_machines_did_is_linearizable(self):

@@ -3,7 +3,7 @@ import json
 import random
 import re
 
-from simulator import Case, ballast
+from simulator import Case, ballast, refusal
 
 HAPROXY = """\
 global
@@ -193,7 +193,9 @@ class Import(Case):
 
     def test_nothing_is_overwritten(self):
         self.imported(ENVOY)
-        self.command("import proxy", 73, "will not overwrite scenario.json")
+        error = refusal("import", "proxy", code=73)
+        self.assertEqual(error["code"], "would_overwrite")
+        self.assertIn("scenario.json", error["message"])
 
     def test_all_errors_have_their_lines(self):
         self.refused('backend b from x\n balanse first\n timeout server 5x\n server a\n'
@@ -251,7 +253,9 @@ class Import(Case):
                          {None, "10.0.0.5:80"})
         self.command("route old.cfg --without n2", 0, "of 1,000 keys, 0 of them between")
         self.command("route old.cfg --without n9", 64, "10.0.0.1:80")
-        self.command("route old.cfg --set policy=leastconn", 65, "does not pick by a hash")
+        error = refusal("route", "old.cfg", "--set", "policy=leastconn", code=65)
+        self.assertEqual(error["code"], "unsupported")
+        self.assertIn("hash", error["message"])
 
     def test_a_log_gives_the_requests_of_the_backend_and_the_key_of_the_hash(self):
         # These lines are of HAProxy 2.6.12 and nginx 1.22.1.
