@@ -205,10 +205,12 @@ class Continuation final : public Observer {
   FinalPeriod period_of_outage(std::string_view metric, const LastOutage& last) const {
     const Outage outage = last.until(world_.now());
     const bool is_quiet = outage.is_final && open_.empty();
-    const bool outlasts_workload =
+    const bool ends_with_workload =
         is_quiet && outage.failures > 0 && run_.scenario.workload->may_be_over(world_.now());
     const bool has_ended =
-        !outage.is_final || outlasts_workload || (is_quiet && outage.failures == 0);
+        !outage.is_final || ends_with_workload || (is_quiet && outage.failures == 0);
+    // If every failed request began before the last success, that success shows a live service.
+    const bool outlasts_workload = ends_with_workload && outage.requests > 0;
     return {metric, outage.downtime(), has_ended, outlasts_workload};
   }
 

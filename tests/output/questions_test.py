@@ -323,11 +323,11 @@ class Counts(Case):
                                "--set network.latency=10us")
         self.assertAlmostEqual(told["metrics"]["messages_per_operation"], 10, delta=0.5)
 
-    def test_no_latency_exceeds_the_run(self):
+    def test_a_failure_counts_its_whole_timeout_even_in_a_shorter_run(self):
         told = self.ask(pool({"app": (2, "1ms")}, 100), "--set workload.timeout=5m",
                         faults=[{"at": "4s", "crash": 2}])
         self.assertGreater(told["metrics"]["failed"], 0)
-        self.assertLessEqual(told["metrics"]["max_ns"], told["time"])
+        self.assertEqual(told["metrics"]["max_ns"], 300_000 * MS)
 
     def test_idle_servers_are_counted(self):
         told = self.ask(pool({"app": (7, "2ms")}, 200, like="haproxy", connections={}))
