@@ -105,7 +105,6 @@ class Planner {
       // The errors of the scenarios are reported too, and those of the profile only once.
       if (!has_reported_profile_) {
         error_.append(error);
-        error_.exit_code = error.exit_code;
         has_reported_profile_ = true;
       }
       return std::nullopt;
