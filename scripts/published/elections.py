@@ -224,7 +224,7 @@ REFLOATED = {(150, 151): 2500, (150, 155): 581, (150, 200): 186, (150, 300): 194
 
 # Removes the latency after the new leader's first nine replies, so that it is not deposed.
 NO_DELAY = {"at": "9002us", "when": {"what": "received", "of": "AppendReply", "nth": 9},
-        "latency": {"factor": 0}, "optional": True}
+            "latency": {"factor": 0}, "optional": True}
 
 
 def refloated(ballast, full):

@@ -119,9 +119,12 @@ class LeaderTimeline {
 
   void take_office(NodeId node, Ballot term, Time at, EventId event);
   void hear_election(const StatedFact& heard, Term term);
+  // Closes the record of the node's time in office, and does nothing else.
   void end_tenure(NodeId node, Time at);
+  // Like leave_office(), but dates a resulting failover back to when clients went unserved.
   void step_down(NodeId node, Time at);
   void backdate_failover(GroupState& group, Time latest) const;
+  // Calls end_tenure(), and updates the group's failover and its time without a leader.
   void leave_office(NodeId node, Time at);
   void update_failover(std::size_t group, Time at);
   void set_unaware(GroupState& group, std::vector<NodeId> followers);

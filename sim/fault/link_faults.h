@@ -1,5 +1,5 @@
-// Faults that degrade links without cutting them. Each imposes a condition from
-// sim/kernel/link_conditions.h on directed links and lifts it at its end.
+// Faults that degrade links without cutting them. All but ResetConnection impose a condition from
+// sim/kernel/link_conditions.h on directed links, and lift it at their end.
 #pragma once
 
 #include <optional>

@@ -141,7 +141,7 @@ std::optional<Duration> answer_by_chance(const MissedDeadline& missed) {
   constexpr std::uint64_t shortest_search = 1;
   std::uint64_t length =
       missed.run.scenario.all_have(Ability::cheap_experiments) ? long_search : short_search;
-  if (missed.are_programs_too_slow) length = shortest_search;
+  if (missed.have_programs_spent_allowance) length = shortest_search;
   return answer_with_another_seed(missed.run.world, length, missed.awaited);
 }
 

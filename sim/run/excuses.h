@@ -33,7 +33,7 @@ struct MissedDeadline {
   bool nodes_worked_on_backlog = false;
   bool nodes_held_elections = false;
   // External programs have grown so slow to simulate that any further simulation must be short.
-  bool are_programs_too_slow = false;
+  bool have_programs_spent_allowance = false;
 };
 
 struct Excuse {

@@ -210,14 +210,15 @@ class CoreLiveness final : public RunCheck {
 
   // Returns how long clients may go without an answer once the wait has become expensive to
   // simulate. Background work then no longer counts as progress, because a livelocked cluster works
-  // forever. `allowances` is the cost so far; the check gives up at WaitCost::max_allowances.
-  Duration max_time_without_answer(std::uint64_t allowances) const {
+  // forever. `allowances_spent` is the cost so far, in units of about twenty times the events
+  // before the wait. The check gives up at WaitCost::max_allowances.
+  Duration max_time_without_answer(std::uint64_t allowances_spent) const {
     // A stuck program exchanges more bytes with each step, and might never reach the usual limit.
     const Duration for_slow_programs = limit_ / 10;
     // Until the check must give up anyway, it leaves a margin for slow but correct nodes.
     const Duration with_margin = limit_ * 2;
-    if (are_programs_too_slow_) return for_slow_programs;
-    return allowances < WaitCost::max_allowances ? with_margin : limit_;
+    if (have_programs_spent_allowance_) return for_slow_programs;
+    return allowances_spent < WaitCost::max_allowances ? with_margin : limit_;
   }
 
   // Returns how the wait ends, or nothing if it is cheap enough to go on.
@@ -226,7 +227,7 @@ class CoreLiveness final : public RunCheck {
     const std::uint64_t spent = std::max(cost.in_events(), cost.in_bytes());
     if (spent == 0) return std::nullopt;
     if (has_answered_each_class()) return Wait::answered;
-    are_programs_too_slow_ = cost.in_bytes() > 0;
+    have_programs_spent_allowance_ = cost.in_bytes() > 0;
     if (now - deadline.last_answer() >= max_time_without_answer(spent)) {
       deadline.cut_short(now);
       return Wait::timed_out;
@@ -341,7 +342,7 @@ class CoreLiveness final : public RunCheck {
         .is_client_retrying = is_retried,
         .nodes_worked_on_backlog = work_done() > work_at_healing_,
         .nodes_held_elections = contests * max_timeouts_between_elections >= spec_.timeout_multiple,
-        .are_programs_too_slow = are_programs_too_slow_};
+        .have_programs_spent_allowance = have_programs_spent_allowance_};
   }
 
   void judge_miss(const ProgressDeadline& deadline) {
@@ -351,9 +352,10 @@ class CoreLiveness final : public RunCheck {
         has_enough_answers() ? classes_.stuck(world.now(), limit_) : std::nullopt;
     const MissedDeadline missed = describe_miss(deadline, stuck ? &*stuck : nullptr);
     if (is_excused(missed, spec_.optional)) return;
-    StallEvidence evidence = are_programs_too_slow_ ? observe_stall(world, deadline.last_answer())
-                                                    : diagnose_stall(world, deadline.last_answer(),
-                                                                     limit_, missed.awaited);
+    StallEvidence evidence =
+        have_programs_spent_allowance_
+            ? observe_stall(world, deadline.last_answer())
+            : diagnose_stall(world, deadline.last_answer(), limit_, missed.awaited);
     if (missed.awaited.is_interrupted()) return cannot_judge("interrupted");
     decided_ = 1;
     std::vector<NodeId> servers = core_.nodes;
@@ -391,7 +393,7 @@ class CoreLiveness final : public RunCheck {
   UsageMark usage_at_healing_;
   std::uint64_t work_at_healing_ = 0;
   std::uint64_t requests_before_healing_ = 0;
-  bool are_programs_too_slow_ = false;
+  bool have_programs_spent_allowance_ = false;
   // These refer to the operations that began after the healing.
   std::uint64_t requests_ = 0;
   std::uint64_t requests_at_last_answer_ = 0;

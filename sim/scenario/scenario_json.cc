@@ -408,7 +408,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   if (s.statistics && !s.workload && value.find("workload") == nullptr) {
     object.fail();
     r.error(ErrorCode::conflict, value.find("statistics")->key_at,
-            "statistics metric client operations, but there is no workload");
+            "statistics measure client operations, but there is no workload");
   }
   const bool readable = object.finish();
   // Cross-validation needs the node groups.

@@ -56,7 +56,7 @@ export class Diagram {
   arrowsToLabel = []; // Each item is {ends, trace, sending, colour}.
   minorLabels = []; // Each item holds the arguments of Pen.label().
 
-  // Takes the result of layOutDiagram(), and clears the canvas.
+  // Takes the result of layOutDiagram, and clears the canvas.
   constructor(canvas, view, { strips, lanes, lanesTop, captionsWidth, height }) {
     Object.assign(this, { view, strips, lanes, lanesTop });
     this.pen = new Pen(canvas, height, view.scale, captionsWidth);

@@ -29,7 +29,7 @@ struct Weighted {
 enum class Simplification : std::uint8_t {
   operation,
   message,
-  randomness_or_servers,
+  randomness_or_servers,  // A coin decides: make a delay or a loss certain, or remove servers.
   time_span,
   fault
 };
