@@ -55,7 +55,7 @@ struct RecordedOperation {
 };
 
 // Something that happened beside the operations, such as a fault.
-struct Note {
+struct Remark {
   Time at;
   std::string action;  // such as "start-partition"
   std::string value = {};
@@ -86,7 +86,7 @@ struct History {
   // lock has [holder, token]. A multi-register has a list of [key, value], where the key null gives
   // the default. Objects without an entry start empty.
   std::vector<Word> initial;
-  std::vector<Note> remarks;
+  std::vector<Remark> remarks;
   std::uint32_t events = 0;        // calls and returns
   std::uint32_t failed_reads = 0;  // they are not among the operations
   TimeUnit unit = TimeUnit::nanosecond;

@@ -403,7 +403,7 @@ TEST_CASE("the recorded schedule reproduces the fingerprint") {
   // Nodes that talk all the time, so that every event out of place would show.
   StubNode::Config talker;
   const auto talk = [](StubNode& self, Step<StubNode>& step) {
-    step.send(step.members()[step.choose(step.members().size())], Note{++self.count});
+    step.send(step.members()[step.choose(step.members().size())], Memo{++self.count});
     step.set_timer(Bell::first, 1_ms, 9_ms);
   };
   talker.start = talk;

@@ -20,7 +20,7 @@ std::vector<StubNode::Config> talkers() {
     stub.start = [](StubNode&, Step<StubNode>& step) { step.set_timer(Bell::first, 10_ms, 10_ms); };
     stub.bell = [to](StubNode& self, Bell, Step<StubNode>& step) {
       ++self.count;
-      for (const NodeId node : to) step.send(node, Note{self.count});
+      for (const NodeId node : to) step.send(node, Memo{self.count});
       step.set_timer(Bell::first, 10_ms, 10_ms);
     };
     return stub;
@@ -44,8 +44,8 @@ struct Talk {
         got[{from, self}].push_back({step.now(), number});
       };
     };
-    stubs[1].note = listen(n2);
-    stubs[2].note = listen(n3);
+    stubs[1].memo = listen(n2);
+    stubs[2].memo = listen(n3);
     fixture.emplace(std::move(schedule), seed, std::move(stubs));
     fixture->run_until(3_s);
   }
@@ -350,11 +350,11 @@ TEST_CASE("duplicates fool a node that counts acknowledgements instead of sender
   const auto acknowledged = [](std::vector<Fault> schedule) {
     std::vector<StubNode::Config> stubs(6);
     stubs[0].start = [](StubNode&, Step<StubNode>& step) {
-      for (const NodeId node : {n2, n3, n4, n5}) step.send(node, Note{1});
+      for (const NodeId node : {n2, n3, n4, n5}) step.send(node, Memo{1});
     };
-    stubs[0].note = [](StubNode& self, NodeId, std::uint64_t, Step<StubNode>&) { ++self.count; };
-    stubs[1].note = [](StubNode&, NodeId from, std::uint64_t, Step<StubNode>& step) {
-      step.send(from, Note{2});
+    stubs[0].memo = [](StubNode& self, NodeId, std::uint64_t, Step<StubNode>&) { ++self.count; };
+    stubs[1].memo = [](StubNode&, NodeId from, std::uint64_t, Step<StubNode>& step) {
+      step.send(from, Memo{2});
     };
     FaultFixture fixture(std::move(schedule), 1, std::move(stubs));
     fixture.run_until(1_s);

@@ -160,11 +160,11 @@ TEST_CASE("a slow node handles events one at a time, in order") {
   std::vector<StubNode::Config> stubs(6);
   stubs[0].start = [](StubNode&, Step<StubNode>& step) { step.set_timer(Bell::first, 10_ms); };
   stubs[0].bell = [](StubNode&, Bell, Step<StubNode>& step) {
-    for (std::uint64_t i = 1; i <= 4; ++i) step.send(n2, Note{i});
+    for (std::uint64_t i = 1; i <= 4; ++i) step.send(n2, Memo{i});
   };
   stubs[1].start = [](StubNode&, Step<StubNode>& step) { step.set_timer(Bell::first, 12_ms); };
-  stubs[1].note = [](StubNode&, NodeId, std::uint64_t number, Step<StubNode>& step) {
-    step.send(n3, Note{number});
+  stubs[1].memo = [](StubNode&, NodeId, std::uint64_t number, Step<StubNode>& step) {
+    step.send(n3, Memo{number});
   };
   const auto seen = [&](std::vector<Fault> schedule) {
     FaultFixture fixture(std::move(schedule), 1, stubs);

@@ -14,7 +14,7 @@ struct Careful : Algorithm {
     bool retries = false;
     BALLAST_DESCRIBE_AS("careful", Config);
   };
-  using Message = std::variant<Note>;
+  using Message = std::variant<Memo>;
   using Record = std::variant<Kept>;
   using Timer = Bell;
   enum Unhandled { on_request, on_connection_error };
@@ -25,11 +25,11 @@ struct Careful : Algorithm {
   void on_start(Step<Careful>& step) { step.set_timer(Bell::first, 10_ms); }
   void on_timer(Bell, Step<Careful>& step) {
     step.persist(Kept{++count});
-    step.send(step.self(), Note{count});
+    step.send(step.self(), Memo{count});
     step.set_timer(Bell::first, 10_ms);
   }
-  void on_message(NodeId, const Message& note, Step<Careful>&) {
-    announced.push_back(std::get<Note>(note).number);
+  void on_message(NodeId, const Message& memo, Step<Careful>&) {
+    announced.push_back(std::get<Memo>(memo).number);
   }
   void on_write_error(const std::vector<Record>& records, Step<Careful>& step) {
     for (const Record& record : records) {

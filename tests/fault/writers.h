@@ -18,10 +18,10 @@ inline std::vector<StubNode::Config> writers(std::uint64_t batch = 1) {
   };
   stubs[0].bell = [batch](StubNode& self, Bell, Step<StubNode>& step) {
     for (std::uint64_t i = 0; i < batch; ++i) step.persist(Kept{++self.count});
-    step.send(n2, Note{self.count});
+    step.send(n2, Memo{self.count});
     step.set_timer(Bell::first, 10_ms);
   };
-  stubs[1].note = [](StubNode& self, NodeId, std::uint64_t number, Step<StubNode>&) {
+  stubs[1].memo = [](StubNode& self, NodeId, std::uint64_t number, Step<StubNode>&) {
     self.count = std::max(self.count, number);
   };
   return stubs;

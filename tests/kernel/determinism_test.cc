@@ -19,16 +19,16 @@ using Steps = Step<StubNode>;
 StubNode::Config gossip() {
   StubNode::Config stub;
   const auto speak = [](StubNode& self, Steps& step) {
-    step.send(step.members()[step.choose(step.members().size())], Note{++self.count});
+    step.send(step.members()[step.choose(step.members().size())], Memo{++self.count});
     step.set_timer(Bell::first, 1_ms, 9_ms);
   };
   stub.start = speak;
   stub.bell = [=](StubNode& self, Bell, Steps& step) { speak(self, step); };
-  stub.note = [](StubNode& self, NodeId from, std::uint64_t number, Steps& step) {
+  stub.memo = [](StubNode& self, NodeId from, std::uint64_t number, Steps& step) {
     self.count = mix(self.count + number);
     if (step.choose(4) == 0) step.persist(Kept{number});
     if (step.choose(2) == 0) step.observe(Proposed{{number}});
-    if (step.choose(3) == 0) step.send(from, Note{self.count});
+    if (step.choose(3) == 0) step.send(from, Memo{self.count});
   };
   return stub;
 }
@@ -146,12 +146,12 @@ TEST_CASE("unrelated nodes do not affect each other's draws") {
   // n1 and n2 play with each other; n3 and n4 gossip, or do not exist.
   StubNode::Config player;
   player.start = [](StubNode&, Steps& step) {
-    if (step.self() == n1) step.send(n2, Note{1});
+    if (step.self() == n1) step.send(n2, Memo{1});
     step.set_timer(Bell::first, 1_ms, 3_ms);
   };
-  player.note = [](StubNode&, NodeId from, std::uint64_t number, Steps& step) {
+  player.memo = [](StubNode&, NodeId from, std::uint64_t number, Steps& step) {
     if (step.choose(2) == 0) step.persist(Kept{number});
-    step.send(from, Note{number + step.choose(10)});
+    step.send(from, Memo{number + step.choose(10)});
   };
   player.bell = [](StubNode&, Bell, Steps& step) { step.set_timer(Bell::first, 1_ms, 3_ms); };
   const auto fixture = [&](std::vector<StubNode::Config> company) {
@@ -172,7 +172,7 @@ TEST_CASE("unrelated nodes do not affect each other's draws") {
   };
   StubNode::Config whisper = gossip();
   const auto speak = [](StubNode& self, Steps& step) {
-    step.send(step.self() == n3 ? n4 : n3, Note{++self.count});
+    step.send(step.self() == n3 ? n4 : n3, Memo{++self.count});
     step.set_timer(Bell::first, 1_ms, 9_ms);
   };
   whisper.start = speak;
@@ -210,7 +210,7 @@ TEST_CASE("a second link profile that equals the first changes nothing") {
 TEST_CASE("shuffled ties change the order at one instant, by the seed, and nothing else") {
   // n1 to n8 all write to n9 at once, over links of equal delay.
   StubNode::Config caller;
-  caller.start = [](StubNode&, Steps& step) { step.send({9}, Note{step.self().value}); };
+  caller.start = [](StubNode&, Steps& step) { step.send({9}, Memo{step.self().value}); };
   const auto order = [&](Ties ties, std::uint64_t seed) {
     std::vector<StubNode::Config> stubs(8, caller);
     stubs.emplace_back();
@@ -241,11 +241,11 @@ TEST_CASE("a fifo link keeps its order under shuffled ties, and so do the flushe
     step.persist(Kept{1});
   };
   sender.bell = [](StubNode& self, Bell, Steps& step) {
-    for (int i = 0; i < 5; ++i) step.send(n2, Note{++self.count});
+    for (int i = 0; i < 5; ++i) step.send(n2, Memo{++self.count});
     step.set_timer(Bell::first, 1_ms);
   };
   StubNode::Config receiver;
-  receiver.note = [](StubNode& self, NodeId, std::uint64_t number, Steps&) {
+  receiver.memo = [](StubNode& self, NodeId, std::uint64_t number, Steps&) {
     CHECK(number == self.count + 1);
     self.count = number;
   };
@@ -268,7 +268,7 @@ TEST_CASE("the fingerprint depends on the seed, the event order, the messages an
     StubNode::Config stub;
     stub.start = [=](StubNode&, Steps& step) { step.set_timer(Bell::first, at); };
     stub.bell = [=](StubNode&, Bell, Steps& step) {
-      step.send(n2, Note{said});
+      step.send(n2, Memo{said});
       step.persist(Kept{written});
       step.observe(Proposed{{stated}});
     };
@@ -290,12 +290,12 @@ TEST_CASE("the fingerprint depends on the seed, the event order, the messages an
 TEST_CASE("a warm world allocates nothing per event") {
   StubNode::Config stub;
   stub.start = [](StubNode&, Steps& step) {
-    step.broadcast(Note{1});
+    step.broadcast(Memo{1});
     step.set_timer(Bell::first, 1_ms, 2_ms);
   };
-  stub.note = [](StubNode&, NodeId from, std::uint64_t number, Steps& step) {
+  stub.memo = [](StubNode&, NodeId from, std::uint64_t number, Steps& step) {
     step.observe(Proposed{{number}});
-    step.send(from, Note{number + 1});
+    step.send(from, Memo{number + 1});
     step.set_timer(Bell::second, 10_ms, 20_ms);
   };
   stub.bell = [](StubNode&, Bell, Steps& step) { step.set_timer(Bell::first, 1_ms, 2_ms); };
@@ -316,7 +316,7 @@ TEST_CASE("a warm world that writes allocates for its journals alone") {
   stub.bell = [](StubNode& self, Bell, Steps& step) {
     if (++self.count % 4 == 0) step.persist(Kept{self.count});
     step.observe(Proposed{{self.count}});
-    step.send(n1, Note{self.count});
+    step.send(n1, Memo{self.count});
     step.set_timer(Bell::first, 10_us);
   };
   TestWorld sim({.stubs = {stub, stub}, .flush = Distribution::constant(30_us), .wanted = 0});

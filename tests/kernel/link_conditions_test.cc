@@ -269,7 +269,7 @@ StubNode::Config ticker(std::uint64_t last) {
   StubNode::Config stub;
   stub.start = [](StubNode&, Step<StubNode>& step) { step.set_timer(Bell::first, 1_ms, 1_ms); };
   stub.bell = [last](StubNode& self, Bell, Step<StubNode>& step) {
-    step.send(n2, Note{++self.count});
+    step.send(n2, Memo{++self.count});
     if (self.count < last) step.set_timer(Bell::first, 1_ms, 1_ms);
   };
   return stub;
@@ -322,8 +322,8 @@ TEST_CASE("a clogged link delivers nothing, loses nothing, and bursts in order w
 
 TEST_CASE("a clog holds back one direction, and a copied world frees its own") {
   StubNode::Config echo;
-  echo.note = [](StubNode&, NodeId from, std::uint64_t number, Step<StubNode>& step) {
-    step.send(from, Note{number + 10});
+  echo.memo = [](StubNode&, NodeId from, std::uint64_t number, Step<StubNode>& step) {
+    step.send(from, Memo{number + 10});
   };
   TestWorld sim({.stubs = {ticker(1), echo}, .wanted = mask_of(OccurrenceKind::received)});
   const LinkFaultId clog = sim.world.impose({n2, n1}, condition::Clog{});
@@ -353,7 +353,7 @@ TEST_CASE("a replay arrives after its receiver has started again") {
 TEST_CASE("undetected damage changes one field of what the receiver handles, and only there") {
   std::vector<std::uint64_t> got;
   StubNode::Config listener;
-  listener.note = [&](StubNode&, NodeId, std::uint64_t number, Step<StubNode>&) {
+  listener.memo = [&](StubNode&, NodeId, std::uint64_t number, Step<StubNode>&) {
     got.push_back(number);
   };
   TestWorld heard({.stubs = {ticker(50), listener}, .wanted = mask_of(OccurrenceKind::corrupted)});

@@ -18,16 +18,16 @@ CpuSpec costs(Duration receive, Duration send) {
   return cpu;
 }
 
-// n1 sends three notes at once, which arrive at 1 ms. n2 writes each down, and answers.
+// n1 sends three memos at once, which arrive at 1 ms. n2 writes each down, and answers.
 TestWorldSettings echoing(const CpuSpec& cpu, Duration flush = {}) {
   StubNode::Config sender;
   sender.start = [](StubNode&, Steps& step) {
-    for (std::uint64_t i = 1; i <= 3; ++i) step.send(n2, Note{i});
+    for (std::uint64_t i = 1; i <= 3; ++i) step.send(n2, Memo{i});
   };
   StubNode::Config echo;
-  echo.note = [](StubNode&, NodeId from, std::uint64_t number, Steps& step) {
+  echo.memo = [](StubNode&, NodeId from, std::uint64_t number, Steps& step) {
     step.persist(Kept{number});
-    step.send(from, Note{number});
+    step.send(from, Memo{number});
   };
   return {.stubs = {sender, echo},
           .flush = Distribution::constant(flush),
@@ -109,7 +109,7 @@ TEST_CASE("a pause holds the step in progress and the queue, and a copy goes on 
 
 TEST_CASE("the facts of a step that writes nothing bear the time at which its handler ran") {
   TestWorldSettings settings = echoing(costs(10_ms, {}));
-  settings.stubs[1].note = [](StubNode&, NodeId, std::uint64_t number, Steps& step) {
+  settings.stubs[1].memo = [](StubNode&, NodeId, std::uint64_t number, Steps& step) {
     step.observe(Decided{{number}, {number}});
   };
   TestWorld sim(settings);
@@ -122,7 +122,7 @@ TEST_CASE("the facts of a step that writes nothing bear the time at which its ha
 TEST_CASE("a power loss, but no kill, loses the messages that have not left the NIC") {
   for (const bool kills : {false, true}) {
     TestWorldSettings settings = echoing({});
-    settings.nics = {NicSpec{ByteRate{12'800}}};  // 10 ms for each note
+    settings.nics = {NicSpec{ByteRate{12'800}}};  // 10 ms for each memo
     TestWorld sim(settings);
     sim.run_until(15_ms);
     sim.world.crash(NodeId{1}, {.refuses = kills});

@@ -16,7 +16,7 @@ TestWorldSettings chatter(std::uint64_t seed, bool reconnects) {
   stub.start = [](StubNode&, Step<StubNode>& step) { step.set_timer(Bell::first, 1_ms); };
   stub.bell = [=](StubNode&, Bell, Step<StubNode>& step) {
     if (reconnects && step.choose(40) == 0) step.reconnect(step.members()[step.choose(3)]);
-    step.broadcast(Note{});
+    step.broadcast(Memo{});
     if (step.now() < Time{} + 5_s) step.set_timer(Bell::first, 1_ms, 40_ms);
   };
   return {.stubs = {stub, stub, stub},
@@ -95,10 +95,10 @@ TEST_CASE("the machine of a killed process retransmits, until it loses power") {
   for (const bool loses_power : {false, true}) {
     StubNode::Config sender;
     sender.start = [](StubNode&, Step<StubNode>& step) {
-      step.broadcast(Note{1});
+      step.broadcast(Memo{1});
       step.set_timer(Bell::first, 100_ms);
     };
-    sender.bell = [](StubNode&, Bell, Step<StubNode>& step) { step.broadcast(Note{2}); };
+    sender.bell = [](StubNode&, Bell, Step<StubNode>& step) { step.broadcast(Memo{2}); };
     TestWorld test(
         {.stubs = {sender, {}}, .wanted = mask_of(OccurrenceKind::received), .tcp = true});
     test.run_until(50_ms);

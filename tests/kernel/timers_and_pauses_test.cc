@@ -200,19 +200,19 @@ TEST_CASE("a timer of the maximum duration never fires and does not overflow") {
 
 // --- Pauses --------------------------------------------------------------------------------------
 
-// n1 sends a note each millisecond, five in all. n2 takes 10 ms for each step from 0.5 ms on.
+// n1 sends a memo each millisecond, five in all. n2 takes 10 ms for each step from 0.5 ms on.
 TestWorld slow_world() {
   StubNode::Config sender =
       starting([](StubNode&, Steps& step) { step.set_timer(Bell::first, 1_ms); });
   sender.bell = [](StubNode& self, Bell, Steps& step) {
-    step.send(n2, Note{++self.count});
+    step.send(n2, Memo{++self.count});
     if (self.count < 5) step.set_timer(Bell::first, 1_ms);
   };
   StubNode::Config slowed = starting([](StubNode&, Steps& step) {
     step.set_timer(Bell::first, 4500_us);
     step.set_timer(Bell::second, 5500_us);
   });
-  slowed.note = [](StubNode&, NodeId, std::uint64_t number, Steps& step) {
+  slowed.memo = [](StubNode&, NodeId, std::uint64_t number, Steps& step) {
     if (number == 1) step.set_timer(Bell::second, 100_ms);  // at 12 ms, while it waits
   };
   return TestWorld({.stubs = {sender, slowed}, .wanted = mask_of(OccurrenceKind::received)});
@@ -284,7 +284,7 @@ TEST_CASE("a resumed node handles its queued events first, in order") {
   StubNode::Config sender =
       starting([](StubNode&, Steps& step) { step.set_timer(Bell::first, 1_ms); });
   sender.bell = [](StubNode& self, Bell, Steps& step) {
-    step.send(n2, Note{++self.count});
+    step.send(n2, Memo{++self.count});
     step.set_timer(Bell::first, 1_ms);
   };
   StubNode::Config sleeper = starting([](StubNode&, Steps& step) {
@@ -348,10 +348,10 @@ TEST_CASE("a paused node's clock goes on") {
 
 TEST_CASE("a cut stops messages in flight, but not those that wait at a paused node") {
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
-    step.send(n2, Note{1});
+    step.send(n2, Memo{1});
     step.set_timer(Bell::first, 3_ms);
   });
-  stub.bell = [](StubNode&, Bell, Steps& step) { step.send(n2, Note{2}); };
+  stub.bell = [](StubNode&, Bell, Steps& step) { step.send(n2, Memo{2}); };
   TestWorld sim({.stubs = {stub, {}}});
   sim.world.pause(n2);
   sim.run_until(3_ms);  // 1 has arrived, 2 is under way
@@ -366,7 +366,7 @@ TEST_CASE("a cut stops messages in flight, but not those that wait at a paused n
 
 TEST_CASE("a crash ends a pause and discards the queued events") {
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
-    if (step.self() == n1) step.send(n2, Note{1});
+    if (step.self() == n1) step.send(n2, Memo{1});
     if (step.self() == n2 && step.now() == Time{}) step.set_timer(Bell::first, 2_ms);
   });
   TestWorld sim({.stubs = {stub, stub}});
@@ -411,9 +411,9 @@ TEST_CASE("a fault can be applied right after a stale queue entry") {
   // The timer was postponed, so its old entry is popped without effect.
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
     step.set_timer(Bell::first, 5_ms);
-    step.send(step.self(), Note{1});
+    step.send(step.self(), Memo{1});
   });
-  stub.note = [](StubNode&, NodeId, std::uint64_t, Steps& step) {
+  stub.memo = [](StubNode&, NodeId, std::uint64_t, Steps& step) {
     step.set_timer(Bell::first, 50_ms);
     step.set_timer(Bell::second, 1_ms);
   };
@@ -431,7 +431,7 @@ TEST_CASE("bytes_held counts each message once, whether in flight or waiting for
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
     if (step.self() != n1) return;
     step.persist(Kept{1});
-    step.broadcast(Note{7});
+    step.broadcast(Memo{7});
   });
   TestWorld sim({.stubs = {stub, stub, stub}, .flush = slow, .wanted = 0});
   // Nine links, and a journal record of 2 words (which kind, which number) that counts twice.

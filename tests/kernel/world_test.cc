@@ -33,7 +33,7 @@ Fact fact(std::uint64_t number) { return Proposed{{number}}; }
 
 TEST_CASE("the facts and messages of a step leave when its records are durable") {
   TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) {
-                             step.send(n2, Note{7});
+                             step.send(n2, Memo{7});
                              step.observe(fact(5));
                              step.persist(Kept{1});
                            }),
@@ -55,7 +55,7 @@ TEST_CASE("a step that writes nothing waits behind earlier writes that are not d
     step.persist(Kept{1});
     step.set_timer(Bell::first, 4_ms);
   });
-  stub.bell = [](StubNode&, Bell, Steps& step) { step.send(n2, Note{8}); };
+  stub.bell = [](StubNode&, Bell, Steps& step) { step.send(n2, Memo{8}); };
   TestWorld sim({.stubs = {stub, {}}, .flush = slow});
   sim.run_until(20_ms);
   CHECK(sim.seen() ==
@@ -77,7 +77,7 @@ TEST_CASE("a disk makes one step durable after the other") {
   });
   stub.bell = [](StubNode&, Bell, Steps& step) {
     step.persist(Kept{3});
-    step.send(n2, Note{9});
+    step.send(n2, Memo{9});
   };
   TestWorld sim({.stubs = {stub, {}}, .flush = slow});
   sim.run_until(30_ms);
@@ -96,7 +96,7 @@ TEST_CASE("a disk makes one step durable after the other") {
 TEST_CASE("a disk without latency makes a step durable at once") {
   TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) {
                              step.persist(Kept{1});
-                             step.send(n2, Note{7});
+                             step.send(n2, Memo{7});
                            }),
                            {}}});
   CHECK(sim.seen() ==
@@ -114,7 +114,7 @@ TEST_CASE("a crash before the flush loses the records and the messages") {
                              if (step.now() > Time{}) return;
                              step.persist(Kept{1});
                              step.observe(fact(5));
-                             step.send(n2, Note{7});
+                             step.send(n2, Memo{7});
                            }),
                            {}},
                  .flush = slow});
@@ -155,7 +155,7 @@ TEST_CASE("a restart recovers the durable records, all of them, in order") {
 TEST_CASE("a flush of an earlier incarnation makes nothing of the next one durable") {
   TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) {
                              step.persist(Kept{1});
-                             step.send(n2, Note{7});
+                             step.send(n2, Memo{7});
                            }),
                            {}},
                  .flush = slow});
@@ -174,7 +174,7 @@ TEST_CASE("a disk that becomes faster does not let a step overtake an earlier on
   });
   stub.bell = [](StubNode&, Bell, Steps& step) {
     step.persist(Kept{2});
-    step.send(n2, Note{7});
+    step.send(n2, Memo{7});
   };
   TestWorld sim({.stubs = {stub, {}}, .flush = slow});
   sim.world.impose(n1, condition::SlowFlush{Distribution::constant({})});
@@ -199,7 +199,7 @@ TEST_CASE("pending writes return to normal speed when a slow disk recovers") {
   });
   stub.bell = [](StubNode&, Bell bell, Steps& step) {
     step.persist(Kept{2});
-    step.send(n2, Note{7});
+    step.send(n2, Memo{7});
     if (bell == Bell::first) step.set_timer(Bell::second, 1_ms);
   };
   TestWorld sim({.stubs = {stub, {}}, .flush = slow});
@@ -224,10 +224,10 @@ TEST_CASE("pending writes return to normal speed when a slow disk recovers") {
 
 TEST_CASE("a message to a node that is down is dropped, one in flight when it restarts arrives") {
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
-    step.send(n2, Note{1});
+    step.send(n2, Memo{1});
     step.set_timer(Bell::first, 2_ms);
   });
-  stub.bell = [](StubNode&, Bell, Steps& step) { step.send(n2, Note{2}); };
+  stub.bell = [](StubNode&, Bell, Steps& step) { step.send(n2, Memo{2}); };
   TestWorld sim({.stubs = {stub, {}}, .link = {Distribution::constant(10_ms), {}, {}, false}});
   sim.world.crash(n2);
   sim.run_until(11_ms);
@@ -242,11 +242,11 @@ TEST_CASE("a message to a node that is down is dropped, one in flight when it re
 TEST_CASE("a message is lost if its link is cut at sending or at arrival") {
   StubNode::Config stub;
   stub.start = [](StubNode&, Steps& step) {
-    step.send(n2, Note{1});
+    step.send(n2, Memo{1});
     step.set_timer(Bell::first, 5_ms);
   };
   stub.bell = [](StubNode&, Bell bell, Steps& step) {
-    step.send(n2, Note{bell == Bell::first ? 2u : 3u});
+    step.send(n2, Memo{bell == Bell::first ? 2u : 3u});
     if (bell == Bell::first) step.set_timer(Bell::second, 10_ms);
   };
   TestWorld sim({.stubs = {stub, {}}, .link = {Distribution::constant(10_ms), {}, {}, false}});
@@ -265,7 +265,7 @@ TEST_CASE("a message is lost if its link is cut at sending or at arrival") {
 }
 
 TEST_CASE("a message that was sent before a cut and arrives after it gets through") {
-  TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) { step.send(n2, Note{1}); }), {}},
+  TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) { step.send(n2, Memo{1}); }), {}},
                  .link = {Distribution::constant(10_ms), {}, {}, false}});
   sim.run_until(3_ms);
   sim.world.cut({n1, n2});
@@ -276,7 +276,7 @@ TEST_CASE("a message that was sent before a cut and arrives after it gets throug
 }
 
 TEST_CASE("both copies of a duplicate carry the number of one message") {
-  TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) { step.send(n2, Note{7}); }), {}},
+  TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) { step.send(n2, Memo{7}); }), {}},
                  .link = {Distribution::uniform(1_ms, 9_ms), {}, {1, 1}, false}});
   sim.run_until(20_ms);
   std::vector<std::uint64_t> numbers;
@@ -289,8 +289,8 @@ TEST_CASE("both copies of a duplicate carry the number of one message") {
 }
 
 TEST_CASE("a message to oneself is an event of its own, at the same instant") {
-  StubNode::Config stub = starting([](StubNode&, Steps& step) { step.send(step.self(), Note{7}); });
-  stub.note = [](StubNode& self, NodeId, std::uint64_t, Steps&) { ++self.count; };
+  StubNode::Config stub = starting([](StubNode&, Steps& step) { step.send(step.self(), Memo{7}); });
+  stub.memo = [](StubNode& self, NodeId, std::uint64_t, Steps&) { ++self.count; };
   TestWorld sim({.stubs = {stub}});
   CHECK(sim.stub(n1).count == 0);
   sim.run_until({});
@@ -300,7 +300,7 @@ TEST_CASE("a message to oneself is an event of its own, at the same instant") {
 
 TEST_CASE("a broadcast reaches every member but the sender") {
   const auto shout = starting([](StubNode&, Steps& step) {
-    if (step.self() == n2) step.broadcast(Note{7});
+    if (step.self() == n2) step.broadcast(Memo{7});
   });
   TestWorld sim({.stubs = {shout, shout, shout}});
   sim.run_until(5_ms);
@@ -317,15 +317,15 @@ TEST_CASE("a broadcast reaches every member but the sender") {
 
 TEST_CASE("every payload is released exactly once, whatever its fate") {
   const auto shout = [](StubNode&, Steps& step) {
-    step.broadcast(Note{1});
+    step.broadcast(Memo{1});
     step.persist(Kept{1});
-    step.send(n2, Note{2});
+    step.send(n2, Memo{2});
     step.set_timer(Bell::first, 500_us, 3_ms);
   };
   StubNode::Config stub = starting(shout);
   stub.bell = [=](StubNode& self, Bell, Steps& step) { shout(self, step); };
-  stub.note = [](StubNode& self, NodeId from, std::uint64_t number, Steps& step) {
-    if (++self.count % 3 == 0) step.send(from, Note{number});
+  stub.memo = [](StubNode& self, NodeId from, std::uint64_t number, Steps& step) {
+    if (++self.count % 3 == 0) step.send(from, Memo{number});
   };
   TestWorld sim({.stubs = {stub, stub, stub},
                  .flush = Distribution::uniform(1_ms, 6_ms),
@@ -368,9 +368,9 @@ TEST_CASE("every payload is released exactly once, whatever its fate") {
 
 TEST_CASE("every event records its cause") {
   StubNode::Config stub = starting([](StubNode&, Steps& step) {
-    if (step.self() == n1) step.send(n2, Note{1});
+    if (step.self() == n1) step.send(n2, Memo{1});
   });
-  stub.note = [](StubNode&, NodeId, std::uint64_t, Steps& step) {
+  stub.memo = [](StubNode&, NodeId, std::uint64_t, Steps& step) {
     step.set_timer(Bell::first, 1_ms);
   };
   TestWorld sim({.stubs = {stub, stub}});
@@ -389,7 +389,7 @@ TEST_CASE("every event records its cause") {
 
 TEST_CASE("a step that breaks a rule sends no messages and states no facts") {
   TestWorld sim({.stubs = {starting([](StubNode&, Steps& step) {
-                             step.send(n2, Note{7});
+                             step.send(n2, Memo{7});
                              step.set_timer(Bell::first, 1_ms);
                              ensure(false, "stubs are silent");
                            }),
@@ -408,7 +408,7 @@ TEST_CASE("an exception in a handler breaks a rule, whatever is thrown") {
   };
   CHECK(
       seen([](StubNode&, Steps& step) {
-        step.send(n2, Note{7});
+        step.send(n2, Memo{7});
         throw std::out_of_range("no such key");
       }) ==
       "0s n1 booted\n0s n1 assertion_failed on_recover and on_start throw no exception, but threw "
@@ -422,7 +422,7 @@ TEST_CASE("an exception in a handler breaks a rule, whatever is thrown") {
 TEST_CASE("a message to a node that does not exist breaks a rule") {
   for (const NodeId nobody : {NodeId{}, NodeId{3}, NodeId{4'000'000'000}}) {
     TestWorld sim(
-        {.stubs = {starting([=](StubNode&, Steps& step) { step.send(nobody, Note{7}); }), {}}});
+        {.stubs = {starting([=](StubNode&, Steps& step) { step.send(nobody, Memo{7}); }), {}}});
     CHECK(sim.seen() ==
           "0s n1 booted\n0s n1 assertion_failed a message is sent to a node that exists\n0s n2 "
           "booted\n");

@@ -1,7 +1,7 @@
 // A real World whose nodes run handlers that the test supplies, and a log of its occurrences.
 //
 //   StubNode::Config stub;
-//   stub.start = [](StubNode&, Step<StubNode>& step) { step.send(n2, Note{7}); };
+//   stub.start = [](StubNode&, Step<StubNode>& step) { step.send(n2, Memo{7}); };
 //   TestWorld sim({.stubs = {stub, {}}});
 //   sim.run_until(5_ms);
 //   CHECK(sim.seen() == "0s n1 booted\n0s n1 sent 7 to n2\n0s n2 booted\n1ms n2 received 7 ...");
@@ -20,9 +20,9 @@
 
 namespace ballast {
 
-struct Note {
+struct Memo {
   std::uint64_t number = 0;
-  BALLAST_DESCRIBE(Note, number);
+  BALLAST_DESCRIBE(Memo, number);
 };
 struct Kept {
   std::uint64_t number = 0;
@@ -35,7 +35,7 @@ class StubNode : public Algorithm {
  public:
   struct Config : AlgorithmConfig {
     std::function<void(StubNode&, Step<StubNode>&)> start;
-    std::function<void(StubNode&, NodeId from, std::uint64_t number, Step<StubNode>&)> note;
+    std::function<void(StubNode&, NodeId from, std::uint64_t number, Step<StubNode>&)> memo;
     std::function<void(StubNode&, Bell, Step<StubNode>&)> bell;
     BALLAST_DESCRIBE_AS("stub", Config);
   };
@@ -44,7 +44,7 @@ class StubNode : public Algorithm {
     std::vector<std::uint64_t> recovered;
     BALLAST_DESCRIBE(State, count, recovered);
   };
-  using Message = std::variant<Note>;
+  using Message = std::variant<Memo>;
   using Record = std::variant<Kept>;
   using Timer = Bell;
   enum Unhandled { on_write_error, on_connection_error };
@@ -59,7 +59,7 @@ class StubNode : public Algorithm {
     if (config_.start) config_.start(*this, step);
   }
   void on_message(NodeId from, const Message& message, Step<StubNode>& step) {
-    if (config_.note) config_.note(*this, from, std::get<Note>(message).number, step);
+    if (config_.memo) config_.memo(*this, from, std::get<Memo>(message).number, step);
   }
   void on_timer(Bell bell, Step<StubNode>& step) {
     if (config_.bell) config_.bell(*this, bell, step);

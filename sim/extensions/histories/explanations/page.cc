@@ -128,7 +128,7 @@ std::vector<Band> bands_of(const History& history) {
   std::vector<Band> bands;
   std::map<std::string, std::size_t> standing;  // by the word that began it
   std::map<std::string, std::size_t> over;
-  for (const Note& remark : history.remarks) {
+  for (const Remark& remark : history.remarks) {
     const std::string& word = remark.action;
     const std::string began = opened_by(word);
     if (begins_fault(word)) {

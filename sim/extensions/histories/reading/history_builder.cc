@@ -332,7 +332,7 @@ History HistoryBuilder::finish() {
     operation.invoked = final_time(operation.invoked);
     operation.ended = final_time(operation.ended);
   }
-  for (Note& remark : history_.remarks) remark.at = final_time(remark.at);
+  for (Remark& remark : history_.remarks) remark.at = final_time(remark.at);
   return std::move(history_);
 }
 

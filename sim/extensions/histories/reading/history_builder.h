@@ -40,7 +40,7 @@ class HistoryBuilder final : public OperationReader {
   History history_;
   WordTable objects_;
   std::vector<bool> absent_;  // by operation: it did not happen
-  std::vector<Note> remarks_;
+  std::vector<Remark> remarks_;
   ParsedValue scratch_;
 };
 
