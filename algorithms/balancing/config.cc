@@ -47,7 +47,8 @@ void note_retries(const BalancerConfig& config, const Notes& notes) {
   if (config.per_try_timeout > config.timeout)
     notes.unused({"per_try_timeout"}, "timeout ends the request earlier");
   if (config.hedge && config.hedge->delay > config.timeout) {
-    notes.add("hedge.delay", "exceeds timeout, so only a failure sends a copy");
+    notes.add("hedge_after_timeout", "hedge.delay",
+              "exceeds timeout, so only a failure sends a copy");
   }
 }
 
@@ -77,7 +78,7 @@ void note_short_timeout(const BalancerConfig& config, const Peers& peers, const 
   if (config.mode == Mode::direct) return;
   const std::string timeout_is = "is " + to_text(config.timeout);
   if (peers.job_model == InferenceWorkload::name && config.timeout == BalancerConfig{}.timeout) {
-    return notes.add("timeout",
+    return notes.add("short_timeout", "timeout",
                      timeout_is + " for a whole answer; a language model often needs longer");
   }
   std::optional<Duration> fastest;
@@ -88,7 +89,8 @@ void note_short_timeout(const BalancerConfig& config, const Peers& peers, const 
     fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
   }
   if (fastest > config.timeout)
-    notes.add("timeout", timeout_is + ", less than the mean service time of every endpoint");
+    notes.add("short_timeout", "timeout",
+              timeout_is + ", less than the mean service time of every endpoint");
 }
 
 // Returns the first option in use that depends on the outcome of requests, or an empty string.
@@ -124,7 +126,7 @@ void note_inputs(const BalancerConfig& config, const Notes& notes) {
   if (config.mode == Mode::proxy) return;
   notes.unused({"timeout"}, "in the mode direct the balancer waits for no answer");
   if (input == PolicyInput::anything) {
-    notes.add("policy",
+    notes.add("policy_sees_no_load", "policy",
               "finds every endpoint idle: in the mode direct the balancer sees no answers");
   }
 }
@@ -381,7 +383,8 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   if (peers.has_detector && probes_in_rounds())
     notes.unused({"probe_failures"}, "the scenario's failure_detector checks the endpoints");
   if (peers.has_detector && !probes_in_rounds())
-    notes.add("probe_schedule", "is not rounds, so the balancer ignores the failure_detector");
+    notes.add("detector_ignored", "probe_schedule",
+              "is not rounds, so the balancer ignores the failure_detector");
   if (peers.job_model == InferenceWorkload::name)
     notes.unused({"independent_attempts"},
                  "this option is for plain jobs, and the workload sends prompts");

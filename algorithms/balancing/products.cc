@@ -138,7 +138,8 @@ void note_unused_product_options(const BalancerConfig& config, const Notes& note
     notes.unused({option}, why);
   });
   if (config.product == Product::envoy)
-    notes.add("like", "follows Envoy's manual and source; no real Envoy has been run beside it");
+    notes.add("product_not_validated", "like",
+              "follows Envoy's manual and source; no real Envoy has been run beside it");
 }
 
 // The fields are read twice: first to find `like`, and then to override its defaults with the

@@ -241,7 +241,7 @@ void ServiceConfig::notes(const Peers& peers, Notes notes) const {
     notes.unused({"health_check"}, "health checks need the style consul and a failure_detector");
   if (style != Style::zookeeper) notes.unused({"tick"}, "only the style zookeeper has ticks");
   if (style == Style::zookeeper && tick > lease / 2)
-    notes.add("tick",
+    notes.add("tick_shortened", "tick",
               "is cut to half of the lease: a session of ZooKeeper lasts two ticks or more");
   if (lease_checkpoint >= lifetime())
     notes.unused({"lease_checkpoint"}, "a silent session ends before that");

@@ -38,16 +38,18 @@ class RuleNotes {
                                 : is_of_file ? "has the rule " + name_of_rule(rule) + ", which "
                                              : "has " + name_of_rule(rule) + ", which ";
     if (const std::string why = sources_.obstacle(rule.expr); !why.empty())
-      return notes_.add(setting, subject + "is left out: " + why);
+      return notes_.add("rule_unsupported", setting, subject + "is left out: " + why);
     if (is_of_file && rule.is_left_out) return;
     for (const std::span<const Matcher> selector : selectors_of(rule.expr.root)) {
       if (sources_.can_select(selector)) continue;
-      notes_.add(setting, subject + "reads " + selector_text(selector) +
-                              ", which no target exports" + hint(selector));
+      notes_.add("series_not_exported", setting,
+                 subject + "reads " + selector_text(selector) + ", which no target exports" +
+                     hint(selector));
     }
     if (!rule.alert.empty() && rule.has_other_templates()) {
-      notes_.add(setting, subject + "keeps a template in a label as it is written; only " +
-                              "{{ $labels.NAME }} is replaced");
+      notes_.add("template_not_expanded", setting,
+                 subject + "keeps a template in a label as it is written; only " +
+                     "{{ $labels.NAME }} is replaced");
     }
   }
 
@@ -67,21 +69,23 @@ class RuleNotes {
         if (advice.empty()) advice = job_hint(selector);
       }
     }
-    if (count == 0) notes_.add(setting, subject + "has no rules");
+    if (count == 0) notes_.add("no_rules", setting, subject + "has no rules");
     if (idle.size() == count && advice.empty()) advice = "; see metrics_like and metric_names";
     if (!idle.empty()) {
       std::string list;
       for (const std::string& name : idle) list += (list.empty() ? "" : ", ") + name;
-      notes_.add(setting, subject + "leaves out " + std::to_string(idle.size()) + " of its " +
-                              counted(count, "rule") +
-                              ", which read no metric of this scenario: " + list + advice);
+      notes_.add("rules_without_metrics", setting,
+                 subject + "leaves out " + std::to_string(idle.size()) + " of its " +
+                     counted(count, "rule") + ", which read no metric of this scenario: " + list +
+                     advice);
     }
     for (const RuleGroup& group : file.groups) {
       const bool has_own_interval = group.interval > 0_s && group.interval != config_.interval;
       if (!has_own_interval && group.query_offset == 0_s && group.limit == "0") continue;
-      notes_.add(setting, subject + "has the group " + in_quotes(group.title) +
-                              ", whose interval, query_offset and limit have no effect: all rules "
-                              "are evaluated after each scrape");
+      notes_.add("rule_group_options_ignored", setting,
+                 subject + "has the group " + in_quotes(group.title) +
+                     ", whose interval, query_offset and limit have no effect: all rules "
+                     "are evaluated after each scrape");
     }
   }
 
@@ -90,8 +94,8 @@ class RuleNotes {
       return rule.origin == Origin::metrics_like && rule.index == index && !rule.is_left_out;
     };
     if (std::ranges::any_of(sources_.rules, is_used)) return;
-    notes_.add("metrics_like." + std::to_string(index),
-               "has no effect: etcd needs a target that runs raft, and haproxy a balancer");
+    notes_.no_effect("metrics_like." + std::to_string(index),
+                     "etcd needs a target that runs raft, and haproxy a balancer");
   }
 
  private:
@@ -136,8 +140,8 @@ void MonitorConfig::notes(const Peers& peers, Notes notes) const {
     for (const Rule& rule : sources.rules) {
       if (!rule.alert.empty() && accept(query.root.matchers, "alertname", rule.alert)) return;
     }
-    notes.add(setting, "has no effect: no rule raises an alert that " +
-                           selector_text(query.root.matchers) + " selects");
+    notes.no_effect(
+        setting, "no rule raises an alert that " + selector_text(query.root.matchers) + " selects");
   };
   for (std::size_t i = 0; i < silences.size(); ++i) {
     note_alerts("silences." + std::to_string(i), silences[i].matchers);
@@ -151,7 +155,7 @@ void MonitorConfig::notes(const Peers& peers, Notes notes) const {
   }
   if (monitors.size() == 1) notes.unused({"peer_timeout"}, "the group has only one monitor");
   if (pager && rules.empty() && rule_files.empty())
-    notes.add("rules", "is empty, so nothing is paged");
+    notes.add("no_rules", "rules", "is empty, so nothing is paged");
   if (!pager) notes.unused({"route", "retry_interval"}, "no group runs pager, so nothing is paged");
 }
 

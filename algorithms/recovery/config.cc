@@ -215,7 +215,8 @@ void ControllerConfig::notes(const Peers& peers, Notes notes) const {
   const PeerGroup* cluster = peers.only<StoreConfig>();
   if (cluster != nullptr && cluster->options<StoreConfig>()->spares > 0 && balancer.empty() &&
       directory.empty())
-    notes.add("directory", "and balancer are empty, so nobody hears that a spare is in service");
+    notes.add("spares_not_announced", "directory",
+              "and balancer are empty, so nobody hears that a spare is in service");
   if (!has_leases)
     notes.unused({"grace", "startup_grace"},
                  "the failure_detector watches the machines, in place of leases");

@@ -231,7 +231,7 @@ def read_comparison(path, summary):
         series.append(each)
     return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
                    varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
-                   warning=as_label("".join(summary["warnings"][:1])),
+                   warning=as_label("".join(note["message"] for note in summary["warnings"][:1])),
                    asked=summary["asked_metrics"])
 
 

@@ -73,18 +73,18 @@ ExitCode for_each_file(const Arguments& arguments, Examine examine) {
 }
 
 std::string validate(const std::string& file, const Scenario& scenario, JsonWriter& w) {
-  const std::string offered = overload_warning(scenario).empty() ? load_of(scenario) : "";
+  const std::string offered = overload_warning(scenario) ? "" : load_of(scenario);
   std::string text = visible(file) + ": ok" + (offered.empty() ? "" : "; " + offered) + "\n";
   if (!offered.empty()) w.member("load", offered);
-  std::vector<std::string> notes = notes_of(scenario);
+  std::vector<Note> notes = notes_of(scenario);
   if (std::string split = votes_will_split(scenario); !split.empty())
-    notes.push_back(std::move(split));
-  w.key("notes").begin_array();
-  for (const std::string& note : notes) {
-    w.value(visible(note));
-    text += "  note: " + visible(note) + "\n";
+    notes.push_back({"votes_will_split", std::move(split)});
+  for (Note& note : notes) {
+    note.message = visible(note.message);
+    text += "  note: " + note.message + "\n";
   }
-  w.end_array().key("groups").begin_array();
+  write_json(w.key("notes"), notes);
+  w.key("groups").begin_array();
   for (const std::string& line : summaries_of(scenario)) {
     w.value(line);
     text += "  " + line + "\n";

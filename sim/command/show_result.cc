@@ -96,7 +96,8 @@ std::string result_text(const Result& result, const Painter& paint) {
     if (!line.text.empty())
       text += line.is_verbatim ? formatted("    {}\n", line.text) : wrapped(line.text);
   }
-  text += remarks_text("  note: ", result.notes, 4) + remarks_text("WARNING  ", result.warnings, 9);
+  text += remarks_text("  note: ", messages_of(result.notes), 4) +
+          remarks_text("WARNING  ", messages_of(result.warnings), 9);
   for (const ResultLine& line : result.next) {
     if (!line.text.empty()) text += labelled(line.label, line.text);
   }

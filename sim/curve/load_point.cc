@@ -202,13 +202,15 @@ std::string why_load_is_fixed(const Scenario& scenario) {
   return {};
 }
 
-std::string lost_by_load(const Scenario& scenario) {
+std::optional<Note> lost_by_load(const Scenario& scenario) {
   const Arrivals& arrivals = scenario.workload->arrivals;
   if (std::holds_alternative<Poisson>(arrivals) || std::holds_alternative<Periodic>(arrivals) ||
       std::holds_alternative<Closed>(arrivals)) {
-    return {};
+    return std::nullopt;
   }
-  return "a steady load takes the place of the scenario's changing arrivals";
+  return Note("arrivals_replaced",
+              "a steady load takes the place of the scenario's changing arrivals",
+              "workload.arrivals");
 }
 
 bool has_finite_resource(const Scenario& s) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "sim/base/note.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/usage.h"
 #include "sim/scenario/scenario.h"
@@ -66,7 +67,7 @@ std::string violation_as_written(const Scenario& scenario, const volatile int* i
 // Says why the load of this scenario cannot be varied; empty if it can.
 std::string why_load_is_fixed(const Scenario& scenario);
 // Says what under_load() replaces besides the load, such as bursts; empty if nothing.
-std::string lost_by_load(const Scenario& scenario);
+std::optional<Note> lost_by_load(const Scenario& scenario);
 // Whether any resource, service time or fault limits the scenario's throughput.
 bool has_finite_resource(const Scenario& scenario);
 // A window that suits the scenario. Many queues need many requests to settle.

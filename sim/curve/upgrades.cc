@@ -124,16 +124,17 @@ std::optional<Scenario> without_reordering(const Scenario& scenario) {
   return ordered;
 }
 
-std::string reordering_note(std::string_view gain) {
-  return formatted(
-      "reordering matters here: with links that keep the order, {}; most products use TCP, so try "
-      "--set transport=tcp",
-      gain);
+Note reordering_note(std::string_view gain) {
+  return {"reordering_matters",
+          formatted("reordering matters here: with links that keep the order, {}; most products "
+                    "use TCP, so try --set transport=tcp",
+                    gain),
+          "network.transport"};
 }
 
-std::optional<std::string> transport_warning(const std::vector<Scenario>& variants,
-                                             const std::vector<std::string>& labels,
-                                             std::string_view varied) {
+std::optional<Note> transport_warning(const std::vector<Scenario>& variants,
+                                      const std::vector<std::string>& labels,
+                                      std::string_view varied) {
   std::vector<std::string> over_tcp;
   for (std::size_t v = 0; v < variants.size(); ++v) {
     if (variants[v].network.uses(Transport::tcp)) over_tcp.push_back(labels[v]);
@@ -141,9 +142,11 @@ std::optional<std::string> transport_warning(const std::vector<Scenario>& varian
   if (over_tcp.empty() || over_tcp.size() == variants.size() ||
       varied.find("transport") != varied.npos)
     return std::nullopt;
-  return formatted(
-      "only {} ran over TCP, so the transport may explain the difference; add --set transport=tcp",
-      first_few(over_tcp, 3));
+  return Note("transports_differ",
+              formatted("only {} ran over TCP, so the transport may explain the difference; add "
+                        "--set transport=tcp",
+                        first_few(over_tcp, 3)),
+              "network.transport");
 }
 
 }  // namespace ballast

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -25,10 +26,10 @@ std::vector<Upgrade> upgrades_of(const Scenario& scenario);
 std::optional<Scenario> without_reordering(const Scenario& scenario);
 // For a variant that does better in that experiment: `gain` continues "with links that keep the
 // order".
-std::string reordering_note(std::string_view gain);
+Note reordering_note(std::string_view gain);
 // A warning if some variants run over TCP and others do not, unless that is what was `varied`.
-std::optional<std::string> transport_warning(const std::vector<Scenario>& variants,
-                                             const std::vector<std::string>& labels,
-                                             std::string_view varied);
+std::optional<Note> transport_warning(const std::vector<Scenario>& variants,
+                                      const std::vector<std::string>& labels,
+                                      std::string_view varied);
 
 }  // namespace ballast

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/measure/metric.h"
 #include "sim/scenario/scenario.h"
 
@@ -98,10 +99,10 @@ struct Result {
   std::string headline = {};
   std::optional<Verdict> verdict = {};
   std::vector<ResultLine> explanation = {};  // of the headline, without labels
-  std::vector<std::string> notes = {};
-  std::vector<std::string> warnings = {};  // reasons to doubt the answer
-  std::vector<ResultLine> next = {};       // the files that were written, and commands to type
-  ResultRow data = {};                     // further members for JSON
+  std::vector<Note> notes = {};
+  std::vector<Note> warnings = {};    // reasons to doubt the answer
+  std::vector<ResultLine> next = {};  // the files that were written, and commands to type
+  ResultRow data = {};                // further members for JSON
 };
 
 // Leaves out `details`, `explanation` and `next`, which are for people.

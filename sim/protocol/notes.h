@@ -14,29 +14,28 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/note.h"
 #include "sim/base/time.h"
 
 namespace ballast {
-
-// A sentence about a setting: "detector.margin", "has no effect: ...".
-struct SettingNote {
-  std::string setting;
-  std::string predicate;
-  bool operator==(const SettingNote&) const = default;
-};
 
 // Adds notes on one struct of options to a list.
 class Notes {
  public:
   // `changed` holds the options that differ from their defaults. REQUIRES that `out` outlives this.
-  explicit Notes(std::vector<SettingNote>& out, ChangedFields changed = {});
+  explicit Notes(std::vector<Note>& out, ChangedFields changed = {});
 
   // Notes each of these options that differs from its default. `why` also names a remedy, if any.
   void unused(std::initializer_list<std::string_view> options, std::string_view why) const;
   // Notes a setting that begins at `at`, if the scenario's duration is over by then.
   void unless_before(std::string_view setting, Duration at, Duration duration) const;
-  // Notes a setting whatever its value.
-  void add(std::string_view setting, std::string predicate) const;
+  // Notes that a setting has no effect, whatever its value. These three give the code no_effect.
+  void no_effect(std::string_view setting, std::string_view why) const;
+  // Notes anything else about a setting: add("no_rules", "rules", "is empty").
+  void add(NoteCode code, std::string_view setting, std::string_view predicate) const;
+  // Puts the path of these options before a note's setting and message, and adds the note. REQUIRES
+  // that the message begins with the setting, as it does in a list that other Notes have filled.
+  void adopt(Note note) const;
 
   // The notes on a struct within these options, such as "detector" or "gray_failures.0".
   template <Described T>
@@ -46,7 +45,7 @@ class Notes {
   Notes within(std::string_view name, ChangedFields changed) const;
 
  private:
-  std::vector<SettingNote>* out_;
+  std::vector<Note>* out_;
   ChangedFields changed_;
   std::string path_;  // empty, or ends in a dot
 };

@@ -82,11 +82,13 @@ class Continuation final : public Observer {
       for (const Requirement& each : run_.scenario.expect->bounds) follow_period(each);
     }
     if (events_left_ == 0) {
-      run_.outcome.notes.push_back(formatted(
-          "what was under way at the end of the run still was at {}, and {}",
-          to_brief_text(world_.now()),
-          has_bounds(run_.scenario) ? "counts as never ending"
-                                    : "the true latencies may be higher than those shown"));
+      run_.outcome.notes.push_back(
+          {"unfinished_at_end",
+           formatted("what was under way at the end of the run still was at {}, and {}",
+                     to_brief_text(world_.now()),
+                     has_bounds(run_.scenario)
+                         ? "counts as never ending"
+                         : "the true latencies may be higher than those shown")});
     }
     return std::move(found_);
   }

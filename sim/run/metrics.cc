@@ -179,8 +179,10 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
   const bool misses_keys = final_reads_missed_keys(run);
   if (misses_keys) {
     run.outcome.notes.push_back(
-        "the final reads have missed some keys, so lost_writes may be incomplete; the clients and "
-        "the store must be up for them, and workload.final_reads.interval long enough");
+        {"final_reads_incomplete",
+         "the final reads have missed some keys, so lost_writes may be incomplete; the clients and "
+         "the store must be up for them, and workload.final_reads.interval long enough",
+         "workload.final_reads"});
   }
   if (lost > 0 || (would_notice_loss && !misses_keys && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);
@@ -214,13 +216,21 @@ bool meets(const RunOutcome& outcome, const Requirement& required) {
   return got && required.is_met_by(*got);
 }
 
+Note bounds_need_own_faults() {
+  return {"bounds_need_own_faults",
+          "the bounds of expect are for the scenario's own faults, and are not judged under random "
+          "ones (off: --profile none)",
+          "expect"};
+}
+
 void judge_bounds(const Scenario& scenario, RunOutcome& outcome) {
   if (!scenario.expect || scenario.expect->bounds.empty()) return;
-  if (scenario.has_random_faults)
-    return outcome.notes.push_back(std::string(bounds_need_own_faults));
+  if (scenario.has_random_faults) return outcome.notes.push_back(bounds_need_own_faults());
   if (outcome.verdict == Verdict::violated && !outcome.as_expected) return;
   if (outcome.cut_short && outcome.verdict == Verdict::inconclusive)
-    return outcome.notes.push_back("the bounds of expect are not judged: the run was cut short");
+    return outcome.notes.push_back({"bounds_need_whole_run",
+                                    "the bounds of expect are not judged: the run was cut short",
+                                    "expect"});
   for (const Requirement& required : scenario.expect->bounds) {
     if (!meets(outcome, required)) outcome.missed.push_back(missed_bound(outcome, required));
   }

@@ -1,6 +1,7 @@
 // The values of a run's metrics (sim/scenario/metrics.h), and the bounds that it misses.
 #pragma once
 
+#include "sim/base/note.h"
 #include "sim/run/run_check.h"
 #include "sim/scenario/metrics.h"
 
@@ -26,8 +27,6 @@ bool meets(const RunOutcome& outcome, const Requirement& required);
 void judge_bounds(const Scenario& scenario, RunOutcome& outcome);
 
 // judge_bounds() adds this note under random faults.
-inline constexpr std::string_view bounds_need_own_faults =
-    "the bounds of expect are for the scenario's own faults, and are not judged under random ones "
-    "(off: --profile none)";
+Note bounds_need_own_faults();
 
 }  // namespace ballast

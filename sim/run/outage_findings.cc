@@ -232,9 +232,11 @@ void report_outages(const Scenario& scenario, RunOutcome& outcome) {
   outcome.findings.insert(outcome.findings.begin(), findings.begin(), findings.end());
   if (!std::ranges::all_of(outcome.outages, &OutageReport::has_failures) &&
       has_bound_on("availability", scenario) && !scenario.workload->latency_limit) {
-    outcome.notes.emplace_back(
-        "requests that waited through an outage count as good in the availability; set "
-        "workload.latency_limit to count them as bad");
+    outcome.notes.push_back(
+        {"waiting_counts_as_available",
+         "requests that waited through an outage count as good in the availability; set "
+         "workload.latency_limit to count them as bad",
+         "workload.latency_limit"});
   }
 }
 
@@ -285,8 +287,9 @@ void note_idle_faults(const RunContext& run) {
   if (idle.empty()) return;
   constexpr std::size_t max_listed_faults = 3;
   run.outcome.notes.push_back(
-      formatted("{} met no request, and so tested nothing that clients see: {}",
-                counted(idle.size(), "fault"), first_few(idle, max_listed_faults)));
+      {"idle_faults",
+       formatted("{} met no request, and so tested nothing that clients see: {}",
+                 counted(idle.size(), "fault"), first_few(idle, max_listed_faults))});
 }
 
 }  // namespace ballast

@@ -56,8 +56,9 @@ void conclude(const Scenario& scenario, const World& world, bool checked, RunOut
   }
   outcome.goals = count_goals(scenario, world);
   judge_work(scenario, checked, outcome);
-  const std::vector<std::string> setting_notes = notes_of(scenario);
-  outcome.notes.insert(outcome.notes.begin(), setting_notes.begin(), setting_notes.end());
+  std::vector<Note> setting_notes = notes_of(scenario);
+  outcome.notes.insert(outcome.notes.begin(), std::make_move_iterator(setting_notes.begin()),
+                       std::make_move_iterator(setting_notes.end()));
   outcome.verdict = !outcome.violations.empty() ? Verdict::violated
                     : !outcome.reasons.empty()  ? Verdict::inconclusive
                                                 : Verdict::held;

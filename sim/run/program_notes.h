@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -12,7 +13,6 @@ namespace ballast {
 void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome);
 
 // Returns a note for each of the first few warnings, and one note for all that is unused.
-std::vector<std::string> program_notes(std::vector<std::string> warnings,
-                                       const std::vector<std::string>& unused);
+std::vector<Note> program_notes(std::vector<Note> warnings, const std::vector<std::string>& unused);
 
 }  // namespace ballast

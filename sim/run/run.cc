@@ -222,10 +222,10 @@ class Runner final : public RunExtension {
     for (const FiredFault& fault : injector_.fired()) {
       if (!fault.outside_model) continue;
       outcome_.notes.push_back(
-          "the fault \"" + std::string(name_of(fault.fault.action)) + "\" at " +
-          to_text(fault.fault.at) +
-          " left the fault model: liveness is waived, and a violation of safety shows "
-          "what the algorithm relies on");
+          {"outside_fault_model",
+           formatted("the fault \"{}\" at {} left the fault model: liveness is waived, and a "
+                     "violation of safety shows what the algorithm relies on",
+                     name_of(fault.fault.action), to_text(fault.fault.at))});
       return false;
     }
     return true;
@@ -236,9 +236,10 @@ class Runner final : public RunExtension {
   void note_missed_until() {
     for (const FiredFault& each : outcome_.faults) {
       if (!each.awaits_until || each.fault.optional || stopped_) continue;
-      return outcome_.notes.push_back("the \"until\" of the fault " +
-                                      in_quotes(name_of(each.fault.action)) + " at " +
-                                      to_text(each.fault.at) + " never came");
+      return outcome_.notes.push_back(
+          {"until_never_came",
+           formatted("the \"until\" of the fault {} at {} never came",
+                     in_quotes(name_of(each.fault.action)), to_text(each.fault.at))});
     }
   }
 
@@ -249,7 +250,8 @@ class Runner final : public RunExtension {
       has_logged |= world_.process(node).log_waits(node);
     }
     if (has_logged)
-      outcome_.notes.push_back("program.log ends with the places where the threads wait");
+      outcome_.notes.push_back(
+          {"thread_waits_logged", "program.log ends with the places where the threads wait"});
   }
 
   // Replaces a violation of liveness by one of linearizability, if the history has one. Nodes whose

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/fault/injector.h"
 #include "sim/kernel/world.h"
 #include "sim/load/history.h"
@@ -92,7 +93,7 @@ struct RunOutcome {
   // Counts the `reasons` that only say that this run tested too little, which other seeds can fix.
   std::size_t too_little_work_count = 0;
   bool cut_short = false;              // A budget, an interrupt or `until` has stopped the run.
-  std::vector<std::string> notes;      // These remarks do not affect the verdict.
+  std::vector<Note> notes;             // These remarks do not affect the verdict.
   std::vector<Violation> violations;   // A run stops at once, so all come from one event.
   std::optional<StallEvidence> stall;  // This is set if the first violation is a stall.
   std::string explanation;             // Proves why the history is not linearizable, if so.
@@ -180,7 +181,7 @@ struct RunOutcome {
   // The warnings of programs and real servers, and the files and patterns that they never used; see
   // ProgramReport. `notes` has both too. A sweep repeats the warnings of any run, but only what was
   // unused in every run.
-  std::vector<std::string> warnings;
+  std::vector<Note> warnings;
   std::vector<std::string> unused;
 
   // Whether the verdict is the one that the scenario expects; true if it expects none.

@@ -276,7 +276,8 @@ std::uint64_t RunObserver::decisions() const {
   constexpr std::size_t max_distinct_errors = 100;
   const std::string text(line.sentence);
   if (text.starts_with(host_prefix)) {
-    if (warnings_.size() < max_warnings) warnings_.insert(text.substr(host_prefix.size()));
+    if (warnings_.size() < max_warnings)
+      warnings_.insert(Note("host_warning", text.substr(host_prefix.size())));
   } else if (group_of_[line.node.value] == client_group_ &&
              (error_answers_.size() < max_distinct_errors || error_answers_.contains(text))) {
     ++error_answers_[text];
@@ -288,7 +289,7 @@ void RunObserver::report_logs(RunOutcome& outcome) const {
   if (error_answers_.empty()) return;
   const auto top_error =
       std::ranges::max_element(error_answers_, {}, [](const auto& each) { return each.second; });
-  outcome.notes.push_back("the most common error: " + top_error->first);
+  outcome.notes.push_back({"frequent_client_error", "the most common error: " + top_error->first});
 }
 
 void RunObserver::report(RunOutcome& outcome) const {

@@ -7,6 +7,7 @@
 #include <set>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/check/checks.h"
 #include "sim/check/voters.h"
 #include "sim/run/client_metrics.h"
@@ -124,7 +125,7 @@ class RunObserver final : public Observer {
 
   // From the logs of a run with real servers: the errors that clients got, and the host's warnings.
   std::map<std::string, std::uint64_t> error_answers_;
-  std::set<std::string> warnings_;
+  std::set<Note> warnings_;
 
   HistoryRecorder history_;
   std::vector<Downtime> downtimes_;

@@ -36,7 +36,9 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
                     [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
   if (too_late == 0 || !outcome.violations.empty()) return;
   const std::string text = "the run was cut short at " + to_text(end) + ", before ";
-  if (any_fired) return outcome.notes.push_back(text + with_commas(too_late) + " of its faults");
+  if (any_fired)
+    return outcome.notes.push_back(
+        {"faults_after_end", text + with_commas(too_late) + " of its faults"});
   mark_inconclusive(scenario, text + "its first fault", outcome);
 }
 
@@ -187,7 +189,8 @@ void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   const std::string no_leader = leaderless ? why_no_leader(scenario, outcome) : "";
   // Split votes also help to explain a violation.
   const std::string split = leaderless ? split_votes(scenario) : "";
-  if (!split.empty() && !outcome.violations.empty()) outcome.notes.push_back("no leader: " + split);
+  if (!split.empty() && !outcome.violations.empty())
+    outcome.notes.push_back({"no_leader", "no leader: " + split});
   if (outcome.reasons.size() > outcome.too_little_work_count) return;
   const std::string idle = scenario.workload ? why_no_success(scenario, outcome)
                                              : why_idle_without_workload(scenario, outcome);

@@ -81,7 +81,7 @@ class Embedder {
   Embedder(const std::string& file, Problems& problems, const std::string& also)
       : folder_(file.substr(0, file.rfind('/') + 1)), also_(also), problems_(problems) {}
 
-  const std::vector<std::string>& notes() const { return notes_; }
+  const std::vector<Note>& notes() const { return notes_; }
 
   void replay(Value* workload) {
     Value* body = member(member(workload, "arrivals"), "replay");
@@ -303,7 +303,7 @@ class Embedder {
   std::string folder_;
   std::string also_;
   Problems& problems_;
-  std::vector<std::string> notes_;
+  std::vector<Note> notes_;
   std::size_t yaml_bytes_ = 0;
   std::string replayed_name_;
   SharedList<Duration> service_times_;  // of the replay
@@ -329,8 +329,8 @@ void embed_yaml_files(Value& group, Embedder& embedder) {
 
 }  // namespace
 
-std::vector<std::string> embed_recordings(Value& scenario, const std::string& file,
-                                          Problems& problems, const std::string& also) {
+std::vector<Note> embed_recordings(Value& scenario, const std::string& file, Problems& problems,
+                                   const std::string& also) {
   Embedder embedder(file, problems, also);
   embedder.replay(member(&scenario, "workload"));
   for (const JobModelInfo& model : job_models()) {

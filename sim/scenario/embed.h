@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/base/problems.h"
 #include "sim/base/value.h"
 
@@ -17,7 +18,7 @@ namespace ballast {
 // `also`. An unreadable file is reported at its name in the scenario; other errors have a line and
 // column in the file. Errors quote from a file only if it is a recording, or named as YAML, GraphML
 // or round trips. Returns notes on what was skipped or is missing.
-std::vector<std::string> embed_recordings(Value& scenario, const std::string& file,
-                                          Problems& problems, const std::string& also = {});
+std::vector<Note> embed_recordings(Value& scenario, const std::string& file, Problems& problems,
+                                   const std::string& also = {});
 
 }  // namespace ballast

@@ -5,7 +5,7 @@
 namespace ballast {
 
 std::optional<std::vector<RouterLink>> read_graphml(std::string_view, const std::string& file,
-                                                    Problems& problems, std::vector<std::string>&) {
+                                                    Problems& problems, std::vector<Note>&) {
   problems.add(ErrorCode::not_in_build, {problems.add_source(file), 0, 0},
                "this build lacks the library boost_graph, and cannot read GraphML; list the links "
                "in network.topology.routers.links");
@@ -328,8 +328,7 @@ void check_ids(const Outline& outline, Problems& problems) {
 }  // namespace
 
 std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const std::string& file,
-                                                    Problems& problems,
-                                                    std::vector<std::string>& notes) {
+                                                    Problems& problems, std::vector<Note>& notes) {
   const std::size_t problems_before = problems.count();
   const std::uint32_t source = problems.add_source(file, text);
   const Outline outline(text, source, problems);
@@ -349,7 +348,9 @@ std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const
                              {"latency", "delay", "jitter", "packetloss", "packet_loss", "loss"}),
            unused_attributes(graph.nodes, "nodes", {"label", "name", "latitude", "longitude"})},
           "; ");
-      if (!unused.empty()) notes.push_back(file + ": these attributes have no effect: " + unused);
+      if (!unused.empty())
+        notes.push_back(
+            {"attributes_ignored", file + ": these attributes have no effect: " + unused});
     }
   } catch (const boost::property_tree::xml_parser::xml_parser_error& error) {
     problems.add(ErrorCode::syntax, {source, static_cast<std::uint32_t>(error.line()), 1},
@@ -367,8 +368,9 @@ std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const
     problems.add(ErrorCode::no_data, {source, 0, 0}, "the graph has no edge between two nodes");
   if (problems.count() > problems_before) return std::nullopt;
   if (guessed > 0) {
-    notes.push_back(file + ": 1 ms is assumed for " + counted(guessed, "link") +
-                    " with neither a latency nor the coordinates of both routers");
+    notes.push_back({"link_latency_guessed",
+                     file + ": 1 ms is assumed for " + counted(guessed, "link") +
+                         " with neither a latency nor the coordinates of both routers"});
   }
   return links;
 }

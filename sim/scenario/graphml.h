@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/base/problems.h"
 #include "sim/kernel/topology.h"
 
@@ -21,7 +22,6 @@ namespace ballast {
 // Reports every error with its place in `file`, and returns nothing if there is any, or if this
 // build lacks the library. Adds a note if some links have no delay; they get 1 ms.
 std::optional<std::vector<RouterLink>> read_graphml(std::string_view text, const std::string& file,
-                                                    Problems& problems,
-                                                    std::vector<std::string>& notes);
+                                                    Problems& problems, std::vector<Note>& notes);
 
 }  // namespace ballast

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/escape.h"
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
 #include "sim/scenario/mentions.h"
@@ -59,9 +60,8 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   return peers;
 }
 
-std::vector<SettingNote> notes_on(const AlgorithmInfo& algorithm, std::any config,
-                                  const Peers& peers) {
-  std::vector<SettingNote> found;
+std::vector<Note> notes_on(const AlgorithmInfo& algorithm, std::any config, const Peers& peers) {
+  std::vector<Note> found;
   config = algorithm.connected(std::move(config), peers);
   algorithm.options(config).notes(
       peers, Notes(found, algorithm.config.changed(config, algorithm.config.defaults)));
@@ -72,42 +72,42 @@ std::vector<SettingNote> notes_on(const AlgorithmInfo& algorithm, std::any confi
 // variant uses it either, and a variant gets notes only on the options that it changes.
 void note_options(const NodeGroup& group, const Peers& peers, const Notes& notes) {
   const AlgorithmInfo& algorithm = *group.algorithm;
-  std::vector<SettingNote> common = notes_on(algorithm, group.config, peers);
+  std::vector<Note> common = notes_on(algorithm, group.config, peers);
   for (std::size_t i = 0; i < group.variants.size(); ++i) {
     const std::string variant = "variants." + std::to_string(i);
     const std::any& config = group.variants[i].config;
     const ChangedFields changed = algorithm.config.changed(config, group.config);
-    const auto changes = [&](const SettingNote& note) {
+    const auto changes = [&](const Note& note) {
       const std::string option = note.setting.substr(0, note.setting.find('.'));
       return std::any_of(changed.begin(), changed.end(),
                          [&](const FieldSpec* field) { return field->name == option; });
     };
-    const std::vector<SettingNote> own = notes_on(algorithm, config, peers);
-    for (const SettingNote& note : own) {
-      if (changes(note)) notes.add(variant + ".config." + note.setting, note.predicate);
+    const std::vector<Note> own = notes_on(algorithm, config, peers);
+    for (const Note& note : own) {
+      if (changes(note)) notes.within(variant + ".config", {}).adopt(note);
     }
-    std::erase_if(common, [&](const SettingNote& note) {
+    std::erase_if(common, [&](const Note& note) {
       return std::none_of(own.begin(), own.end(),
-                          [&](const SettingNote& other) { return other.setting == note.setting; });
+                          [&](const Note& other) { return other.setting == note.setting; });
     });
     if (changed.empty() && group.abilities.has(Ability::declared_types)) {
-      notes.add(variant, "has no effect: its options are those of the group");
+      notes.no_effect(variant, "its options are those of the group");
     }
   }
-  for (const SettingNote& note : common) notes.add("config." + note.setting, note.predicate);
+  for (const Note& note : common) notes.within("config", {}).adopt(note);
 }
 
 // Says how a balancer weakens the promise of its members.
 void note_weakened_promise(const Scenario& s, const NodeGroup& target, const Notes& notes) {
   if (!s.check.linearizable || !s.check.linearizable->as_promised) return;
   if (!s.is_one_store(target)) {
-    notes.add("nodes." + target.name,
+    notes.add("stores_checked_separately", "nodes." + target.name,
               "spreads requests over groups that share no data, so each is checked on its own");
   }
   for (const Store& store : stores_of(s)) {
     if (store.repeater == nullptr || store.promise.empty()) continue;
     return notes.add(
-        "nodes." + store.repeater->name,
+        "writes_may_repeat", "nodes." + store.repeater->name,
         "retries or hedges, and " + in_quotes(store.groups.front()->name) +
             " does not declare removes_duplicates: the check lets a write take effect twice");
   }
@@ -130,7 +130,7 @@ void note_groups(const Scenario& s, const Notes& notes) {
                   std::string(algorithm.name) + " keeps nothing on disk");
     }
     if (is_never_called(s, group, is_named)) {
-      notes.add("nodes." + group.name,
+      notes.add("group_gets_no_requests", "nodes." + group.name,
                 "gets no requests: workload.target is " + in_quotes(s.workload->target) +
                     ", and no group names this one in its members or options");
     }
@@ -142,9 +142,8 @@ void note_groups(const Scenario& s, const Notes& notes) {
   note_resources(s, notes);
   if (const AlgorithmInfo* detector = s.detector.algorithm) {
     const Notes own = notes.within("failure_detector." + std::string(detector->name), {});
-    for (const SettingNote& note :
-         notes_on(*detector, s.detector.config, s.peers_of(s.groups.front()))) {
-      own.add(note.setting, note.predicate);
+    for (const Note& note : notes_on(*detector, s.detector.config, s.peers_of(s.groups.front()))) {
+      own.adopt(note);
     }
   }
 }
@@ -187,18 +186,19 @@ struct RecordedRequests {
   }
 };
 
-std::string unplayed_requests(const Scenario& s) {
+std::optional<Note> unplayed_requests(const Scenario& s) {
   const RecordedRequests recording =
       s.workload ? RecordedRequests::of(*s.workload) : RecordedRequests{};
   const std::size_t played = recording.played_by(Time{} + s.length());
-  if (played == recording.size) return {};
+  if (played == recording.size) return std::nullopt;
   const bool is_stopped = played == recording.played_by(Time::max());
-  return recording.setting + " is cut short: " + with_commas(recording.size - played) + " of its " +
-         with_commas(recording.size) + " requests are not played, because " +
-         (is_stopped ? "workload.stop is " + to_text(*s.workload->stop)
-                     : "the run ends at " + to_text(s.length())) +
-         " and the last request is due at " +
-         to_text(recording.time_of(recording.size - 1) - Time{});
+  const std::string cause = is_stopped ? "workload.stop is " + to_text(*s.workload->stop)
+                                       : "the run ends at " + to_text(s.length());
+  return setting_note("recording_cut_short", recording.setting,
+                      formatted("is cut short: {} of its {} requests are not played, because {} "
+                                "and the last request is due at {}",
+                                with_commas(recording.size - played), with_commas(recording.size),
+                                cause, to_text(recording.time_of(recording.size - 1) - Time{})));
 }
 
 void note_keys(const Workload& workload, const Notes& notes) {
@@ -230,7 +230,7 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
   else if (workload.has_fresh_keys())
     notes.unused({"keys", "popularity"}, "write_once and append choose their own keys");
   if (s.has_pinned_clients() && !workload.script && workload.clients < s.server_count()) {
-    notes.add("clients",
+    notes.add("few_clients", "clients",
               "is below the number of nodes: a client keeps to one node, so some nodes may get no "
               "requests; set workload.clients to " +
                   std::to_string(s.server_count()) + " or more");
@@ -251,7 +251,8 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
     notes.unused({"attempts"},
                  "this option is for jobs, and the clients do not ask for the operation work");
     if (workload.fan_out > 1)
-      notes.add("fan_out", "splits no request: the clients do not ask for the operation work");
+      notes.add("fan_out_without_jobs", "fan_out",
+                "splits no request: the clients do not ask for the operation work");
   } else if (!workload.retry_after) {
     notes.unused({"attempts"}, "retry_after is null, so no client retries");
   }
@@ -301,8 +302,7 @@ void note_zones(const Scenario& s, const Notes& notes) {
     const auto [a, b] =
         std::minmax(network.zone_latency[i].zones[0], network.zone_latency[i].zones[1]);
     if (lists(pairs, std::vector{a, b})) {
-      notes.add("zone_latency." + std::to_string(i),
-                "has no effect: a later entry names the same zones");
+      notes.no_effect("zone_latency." + std::to_string(i), "a later entry names the same zones");
     }
     pairs.push_back({a, b});
   }
@@ -318,14 +318,17 @@ void note_zones(const Scenario& s, const Notes& notes) {
         missing.push_back("between " + in_quotes(a) + " and " + in_quotes(b));
     }
   }
-  if (!missing.empty()) notes.add("zone_latency", "has no entry " + first_few(missing) + instead);
+  if (!missing.empty())
+    notes.add("zone_latency_missing", "zone_latency",
+              "has no entry " + first_few(missing) + instead);
   std::vector<std::string> outside;
   for (std::uint32_t node = 1; node < is_placed.size(); ++node) {
     if (is_placed[node]) continue;
     outside.push_back(node <= s.server_count() ? to_text(NodeId{node})
                                                : "c" + std::to_string(node - s.server_count()));
   }
-  if (!outside.empty()) notes.add("zones", "has no zone for " + first_few(outside) + instead);
+  if (!outside.empty())
+    notes.add("nodes_without_zone", "zones", "has no zone for " + first_few(outside) + instead);
 }
 
 void note_messages(const Scenario& s, const Notes& notes) {
@@ -343,9 +346,9 @@ void note_messages(const Scenario& s, const Notes& notes) {
     const std::string& name = s.network.messages[i].message;
     if (lists(known, name)) continue;
     const std::string_view meant = closest(name, known);
-    notes.add("messages." + std::to_string(i),
-              "has no effect: no node sends a message " + in_quotes(name) +
-                  (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?"));
+    notes.no_effect("messages." + std::to_string(i),
+                    "no node sends a message " + in_quotes(name) +
+                        (meant.empty() ? "" : "; did you mean " + in_quotes(meant) + "?"));
   }
 }
 
@@ -383,7 +386,7 @@ void note_network_options(const Scenario& s, const Notes& notes) {
         Option{"duplicate", !s.network.duplicate.is_zero(), Ability::datagrams},
         Option{"tcp_timeout", s.network.tcp_timeout != usual.tcp_timeout, Ability::tcp}}) {
     if (option.is_set && !s.any_has(option.needs))
-      notes.add(option.key, "has no effect: " + why_lacking(option.needs));
+      notes.no_effect(option.key, why_lacking(option.needs));
   }
 }
 
@@ -391,16 +394,18 @@ void note_transport(const Scenario& s, const Notes& notes) {
   if (s.network.uses(Transport::tcp)) return;
   for (const NodeGroup& group : s.groups) {
     if (!group.forwards() || !group.traits().uses_tcp) continue;
-    notes.add("transport", "is datagram, so " + in_quotes(group.name) +
-                               " has no connect timeouts, and a lost packet is a lost request");
+    notes.add("proxy_without_tcp", "transport",
+              "is datagram, so " + in_quotes(group.name) +
+                  " has no connect timeouts, and a lost packet is a lost request");
   }
 }
 
 void note_network(const Scenario& s, const Notes& notes) {
   if (const auto* graph = std::get_if<RouterGraph>(&s.network.topology)) {
     for (const std::string& zone : isolated_zones(*graph, s.network)) {
-      notes.add("topology", "has no route between " + in_quotes(s.network.zones.front().zone) +
-                                " and " + in_quotes(zone) + "; their messages are lost");
+      notes.add("no_route", "topology",
+                "has no route between " + in_quotes(s.network.zones.front().zone) + " and " +
+                    in_quotes(zone) + "; their messages are lost");
     }
   } else {
     note_zones(s, notes);
@@ -411,8 +416,8 @@ void note_network(const Scenario& s, const Notes& notes) {
   for (std::size_t i = 0; i < s.network.links.size(); ++i) {
     const LinkSpec& link = s.network.links[i];
     if (link.changes_profile() || link.transport) continue;
-    notes.add("links." + std::to_string(i),
-              "has no effect: it sets none of latency, loss, duplicate, fifo and transport");
+    notes.no_effect("links." + std::to_string(i),
+                    "it sets none of latency, loss, duplicate, fifo and transport");
   }
 }
 
@@ -557,8 +562,7 @@ void note_faults(const Scenario& s, const Notes& notes) {
               "first, and name the balancer in workload.target"
             : idle.why(s.faults[i]);
     if (!why.empty())
-      notes.add("faults." + std::to_string(i) + "." + std::string(name_of(action)),
-                "has no effect: " + why);
+      notes.no_effect("faults." + std::to_string(i) + "." + std::string(name_of(action)), why);
     if (const auto* crash = action.get_if<Crash>(); crash != nullptr && crash->refuse) {
       const std::string path = formatted("faults.{}.crash", i);
       notes.within(path, *crash)
@@ -571,8 +575,7 @@ void note_faults(const Scenario& s, const Notes& notes) {
 }  // namespace
 
 void find_notes(Scenario& scenario) {
-  std::vector<SettingNote> found;
-  const Notes notes(found);
+  const Notes notes(scenario.notes);
   note_groups(scenario, notes);
   note_network(scenario, notes.within("network", {}));
   if (scenario.workload) note_workload(scenario, notes);
@@ -581,8 +584,6 @@ void find_notes(Scenario& scenario) {
     notes.within("expect", *scenario.expect)
         .unused({"property"}, "the expected verdict is not violated");
   }
-  for (const SettingNote& note : found)
-    scenario.notes.push_back(note.setting + " " + note.predicate);
 }
 
 // Where reads may be stale, a history cannot tell whether an overwritten value was lost.
@@ -595,32 +596,39 @@ bool may_miss_lost_writes(const Scenario& s) {
   return std::ranges::any_of(s.faults, may_follow_reads);
 }
 
-std::vector<std::string> notes_of(const Scenario& scenario) {
-  std::vector<std::string> all = scenario.notes;
-  for (const std::string& each : scenario.caveats) all.push_back(visible(each));
-  for (const std::string& note : {unplayed_requests(scenario), overload_warning(scenario)}) {
-    if (!note.empty()) all.push_back(note);
-  }
+Note inexact_lost_writes_note() {
+  return {"lost_writes_inexact",
+          "lost_writes misses a write that nobody reads in time, and may count a stale read; it is "
+          "exact with workload.write_once, and workload.final_reads after the faults"};
+}
+
+std::vector<Note> notes_of(const Scenario& scenario) {
+  std::vector<Note> all = scenario.notes;
+  for (const std::string& each : scenario.caveats) all.push_back({"caveat", visible(each)});
+  if (std::optional<Note> unplayed = unplayed_requests(scenario))
+    all.push_back(std::move(*unplayed));
+  if (std::optional<Note> overload = overload_warning(scenario))
+    all.push_back(std::move(*overload));
   const auto limits_losses = [](const Requirement& bound) {
     return bound.metric.name == "lost_writes" && !bound.sign().starts_with('>');
   };
   if (scenario.expect && std::ranges::any_of(scenario.expect->bounds, limits_losses) &&
       may_miss_lost_writes(scenario))
-    all.emplace_back(lost_writes_are_inexact);
+    all.push_back(inexact_lost_writes_note());
   return all;
 }
 
-std::vector<std::string> distinct_notes(std::span<const LabelledNotes> scenarios) {
-  std::vector<std::string> distinct;
-  std::map<std::string, std::vector<std::string>> labels;  // by note
+std::vector<Note> distinct_notes(std::span<const LabelledNotes> scenarios) {
+  std::vector<Note> distinct;
+  std::map<Note, std::vector<std::string>> labels;
   for (const LabelledNotes& each : scenarios) {
-    for (const std::string& note : each.notes) {
+    for (const Note& note : each.notes) {
       if (labels[note].empty()) distinct.push_back(note);
       labels[note].push_back(each.label);
     }
   }
-  for (std::string& note : distinct) {
-    if (labels[note].size() < scenarios.size()) note = first_few(labels[note]) + ": " + note;
+  for (Note& note : distinct) {
+    if (labels[note].size() < scenarios.size()) note = note.labelled(first_few(labels[note]));
   }
   return distinct;
 }

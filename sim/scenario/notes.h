@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -15,21 +16,19 @@ void find_notes(Scenario& scenario);
 
 // Scenario::notes, followed by the notes that depend on the duration and the rate. Commands change
 // these two after a scenario is read.
-std::vector<std::string> notes_of(const Scenario& scenario);
+std::vector<Note> notes_of(const Scenario& scenario);
 
 // Whether the scenario's history cannot show every lost write, and the note that says so.
 bool may_miss_lost_writes(const Scenario& scenario);
-inline constexpr std::string_view lost_writes_are_inexact =
-    "lost_writes misses a write that nobody reads in time, and may count a stale read; it is "
-    "exact with workload.write_once, and workload.final_reads after the faults";
+Note inexact_lost_writes_note();
 
 // The notes of several scenarios, such as the cells of a grid.
 struct LabelledNotes {
   std::string label;
-  std::vector<std::string> notes;
+  std::vector<Note> notes;
 };
 // Each note once. A note that only some scenarios have begins with their labels.
-std::vector<std::string> distinct_notes(std::span<const LabelledNotes> scenarios);
+std::vector<Note> distinct_notes(std::span<const LabelledNotes> scenarios);
 
 // The time by which every request of the workload's recording has been answered or has timed out;
 // 0 without a recording.

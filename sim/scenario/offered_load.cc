@@ -97,7 +97,8 @@ std::string apply_load(Scenario& scenario) {
   // The two rates of bursts still give their proportion.
   if (!has_usual_rate && !std::holds_alternative<Bursts>(workload.arrivals)) {
     scenario.notes.push_back(
-        "the rate of workload.arrivals has no effect: workload.load replaces it");
+        {"no_effect", "the rate of workload.arrivals has no effect: workload.load replaces it",
+         "workload.arrivals"});
   }
   const auto set = [](Rate& rate, Wide billionths) {
     constexpr Duration billion_seconds{std::int64_t{1'000'000'000} * 1'000'000'000};
@@ -149,10 +150,10 @@ std::string load_of(const Scenario& scenario) {
          " jobs a second are asked for and " + per_second(jobs.capacity) + " can be done";
 }
 
-std::string overload_warning(const Scenario& scenario) {
+std::optional<Note> overload_warning(const Scenario& scenario) {
   const OfferedLoad jobs = offered_load(scenario);
-  if (!jobs.known() || jobs.offered < jobs.capacity) return {};
-  return load_of(scenario) + ", so that queues grow for as long as clients wait";
+  if (!jobs.known() || jobs.offered < jobs.capacity) return std::nullopt;
+  return Note("overload", load_of(scenario) + ", so that queues grow for as long as clients wait");
 }
 
 }  // namespace ballast

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "sim/base/note.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -19,6 +20,6 @@ std::string load_of(const Scenario& scenario);
 
 // A warning if the offered load reaches the capacity, so that queues grow without bound. Empty if
 // the load is lower or unknown. Retries are not counted, and a varying rate counts as its mean.
-std::string overload_warning(const Scenario& scenario);
+std::optional<Note> overload_warning(const Scenario& scenario);
 
 }  // namespace ballast

@@ -218,13 +218,14 @@ class RequestReader {
                            "no line names " + in_quotes(options_.servers.front()) +
                                " or another of the replay's servers, but " + named);
     } else if (rows_.size() < lines) {
-      file_.note("left out " + with_commas(lines - rows_.size()) + " of the " + with_commas(lines) +
+      file_.note("log_other_servers_left_out",
+                 "left out " + with_commas(lines - rows_.size()) + " of the " + with_commas(lines) +
                      " requests in ",
                  ", which went to other servers or to none");
     } else if (names.empty() && !options_.servers.empty()) {
-      file_.note("", " names no servers, so all its requests count");
+      file_.note("log_without_servers", "", " names no servers, so all its requests count");
     } else if (has_backends_ && names.size() > 1 && options_.servers.empty()) {
-      file_.note("",
+      file_.note("log_has_several_backends", "",
                  " has several backends, and all count; the replay's servers may choose " + named);
     }
     return !rows_.empty();
@@ -264,7 +265,7 @@ class RequestReader {
       return file_.problems().add(ErrorCode::syntax, first_bad,
                                   share + ", and this one first, are not in " + formats);
     if (bad > 0)
-      file_.note("skipped " + share + " of ",
+      file_.note("log_lines_skipped", "skipped " + share + " of ",
                  " as no requests; the first is line " + std::to_string(first_bad.line));
     if (own == good)
       return file_.problems().add(ErrorCode::no_data, whole_,
@@ -281,13 +282,13 @@ class RequestReader {
     }
     if (own > 0)
       file_.note(
-          "left out " + counted(own, "request") + " in ",
+          "log_proxy_answers_left_out", "left out " + counted(own, "request") + " in ",
           " that the proxy answered itself" +
               (shed == 0 ? ""
                          : ", " + with_commas(shed) +
                                " with a 5xx status; if it shed those, the true demand was higher"));
     if (!has_units)
-      file_.note("the times of ",
+      file_.note("log_without_units", "the times of ",
                  " have no unit, so whole numbers count as milliseconds and decimals as seconds");
     account_for_service_times(needed);
   }
@@ -298,9 +299,10 @@ class RequestReader {
       if (needed == "service")
         return file_.problems().add(ErrorCode::missing_response_times, whole_,
                                     "the log has no response times" + advice);
-      file_.note("", " has no response times, so requests arrive when they ended" + advice);
+      file_.note("log_without_response_times", "",
+                 " has no response times, so requests arrive when they ended" + advice);
     } else if (!options_.workers) {
-      file_.note("the service times of ",
+      file_.note("log_includes_waiting", "the service times of ",
                  " include the waiting at the servers; to take it out, set workers (import: "
                  "--concurrency) to the number of requests that a server serves at once");
     }
@@ -328,7 +330,8 @@ class RequestReader {
       }
       first = end;
     }
-    file_.note("", " has whole seconds only, so the requests of each second are spread evenly");
+    file_.note("log_has_whole_seconds", "",
+               " has whole seconds only, so the requests of each second are spread evenly");
   }
 
   // A server takes requests in the order of their arrival, each when the first worker is free.
@@ -339,7 +342,7 @@ class RequestReader {
           "workers needs times finer than seconds" + std::string(log_format_advice));
     }
     if (servers_.size() == 0)
-      file_.note("",
+      file_.note("log_workers_pooled", "",
                  " names no servers (a column server, or nginx's $upstream_addr), so workers "
                  "counts those of all servers together");
     const auto begin_of = [](const Row& row) { return row.stamp + row.forwarded; };
@@ -370,7 +373,8 @@ class RequestReader {
       row.service = std::max<std::int64_t>(end - start, 0);
     }
     if (early > 0)
-      file_.note(with_commas(early) + " of the " + with_commas(served.size()) + " answers in ",
+      file_.note("log_exceeds_workers",
+                 with_commas(early) + " of the " + with_commas(served.size()) + " answers in ",
                  " came before a worker was free, and count as taking no time; if these are many, "
                  "workers is too small");
   }
@@ -439,7 +443,7 @@ bool is_server_address(std::string_view text) {
 }
 
 RecordingLines::RecordingLines(const std::string& path, Problems& problems,
-                               std::vector<std::string>& notes)
+                               std::vector<Note>& notes)
     : reader_(path),
       name_(in_quotes(path.substr(path.rfind('/') + 1))),
       problems_(problems),
@@ -470,12 +474,13 @@ std::optional<Value> RecordingLines::json() {
 }
 
 void RecordingLines::skip_column(std::string_view name) {
-  if (notes_.size() < max_notes) note("the column " + in_quotes(name) + " of ", " has no effect");
+  if (notes_.size() < max_notes)
+    note("column_ignored", "the column " + in_quotes(name) + " of ", " has no effect");
 }
 
-void RecordingLines::note(const std::string& before, const std::string& after) {
-  const std::string text = before + name_ + after;
-  if (std::find(notes_.begin(), notes_.end(), text) == notes_.end()) notes_.push_back(text);
+void RecordingLines::note(NoteCode code, const std::string& before, const std::string& after) {
+  const Note added(code, before + name_ + after);
+  if (std::find(notes_.begin(), notes_.end(), added) == notes_.end()) notes_.push_back(added);
 }
 
 RecordedFile read_requests(RecordingLines& file, const Replay& options, std::string_view needed) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/load/arrivals.h"
 #include "sim/protocol/job_model.h"
 #include "sim/scenario/read_file.h"
@@ -19,7 +20,7 @@ class RecordingLines final : public RecordingFile {
   // So many fit into a result; see result_file_bytes.
   static constexpr std::uint32_t max_lines = 20'000'000;
 
-  RecordingLines(const std::string& path, Problems& problems, std::vector<std::string>& notes);
+  RecordingLines(const std::string& path, Problems& problems, std::vector<Note>& notes);
 
   std::string_view line() const override { return line_; }
   Position at() const override { return at_; }
@@ -31,13 +32,13 @@ class RecordingLines final : public RecordingFile {
   // Why the file could not be read to its end, or empty.
   const std::string& why() const { return reader_.why(); }
   // Adds the note `before`, the file's name, `after`, unless it is there.
-  void note(const std::string& before, const std::string& after);
+  void note(NoteCode code, const std::string& before, const std::string& after);
 
  private:
   LineReader reader_;
   std::string name_;
   Problems& problems_;
-  std::vector<std::string>& notes_;
+  std::vector<Note>& notes_;
   std::string_view line_;
   Position at_;
 };

@@ -109,7 +109,7 @@ std::optional<Duration> RoundTrips::one_way(const std::string& a, const std::str
 }
 
 std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& file,
-                                           Problems& problems, std::vector<std::string>& notes) {
+                                           Problems& problems, std::vector<Note>& notes) {
   const std::uint32_t source = problems.add_source(file, text);
   const std::vector<CsvRow> rows = csv_rows(text, source);
   if (rows.size() < 2 || rows.front().cells.size() < 2) {
@@ -119,9 +119,11 @@ std::optional<RoundTrips> read_round_trips(std::string_view text, const std::str
   }
   const std::size_t problems_before = problems.count();
   if (std::string column; const auto pings = read_pings(rows, problems, column)) {
-    notes.push_back(file +
-                    ": the round trip of each pair is the median of its rows in the column " +
-                    in_quotes(column));
+    notes.push_back({"round_trips_are_medians",
+                     file +
+                         ": the round trip of each pair is the median of its rows in the column " +
+                         in_quotes(column),
+                     "network.round_trips"});
     return problems.count() > problems_before ? std::nullopt : pings;
   }
   RoundTrips matrix;

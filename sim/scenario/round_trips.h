@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/base/problems.h"
 #include "sim/base/time.h"
 
@@ -30,7 +31,7 @@ struct RoundTrips {
 
 // Reports every error with its place in `file`, and returns nothing if there is any.
 std::optional<RoundTrips> read_round_trips(std::string_view text, const std::string& file,
-                                           Problems& problems, std::vector<std::string>& notes);
+                                           Problems& problems, std::vector<Note>& notes);
 
 // The text of a matrix that comes with the tool, from the folder regions/.
 std::optional<std::string_view> preset_round_trips(std::string_view name);

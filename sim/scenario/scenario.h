@@ -11,6 +11,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/distribution.h"
+#include "sim/base/note.h"
 #include "sim/base/problems.h"
 #include "sim/fault/fault.h"
 #include "sim/kernel/topology.h"
@@ -443,8 +444,8 @@ struct Scenario {
   std::optional<ExpectSpec> expect;
   std::optional<StatisticsSpec> statistics;
   BudgetSpec budget;
-  // Sentences on settings that have no effect, found when the scenario was read; see notes_of().
-  std::vector<std::string> notes;
+  // These notes were found when the scenario was read; see notes_of().
+  std::vector<Note> notes;
 
   // Defined out of line, so that they are compiled once.
   Scenario();

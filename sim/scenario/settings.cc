@@ -129,7 +129,7 @@ ScenarioEditor::ScenarioEditor(Value tree, std::string file, std::string recordi
       recordings_(std::move(recordings)) {}
 
 std::optional<Scenario> ScenarioEditor::read_tree(Value tree, Problems& problems) const {
-  const std::vector<std::string> notes = embed_recordings(tree, file_, problems, recordings_);
+  const std::vector<Note> notes = embed_recordings(tree, file_, problems, recordings_);
   programs().locate(tree, file_, problems);
   std::optional<Scenario> scenario = read_scenario(tree, problems, file_);
   if (scenario) scenario->notes.insert(scenario->notes.end(), notes.begin(), notes.end());

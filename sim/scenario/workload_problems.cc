@@ -77,7 +77,7 @@ class WorkloadValidator {
                                         std::string(group.algorithm->name) + " serves no requests");
     } else if (workload_.script && workload_.operations.weights() != usual.weights()) {
       scenario_.notes.push_back(
-          "workload.operations has no effect: the script lists every request");
+          no_effect_note("workload.operations", "the script lists every request"));
     }
   }
 

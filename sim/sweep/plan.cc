@@ -36,10 +36,12 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   cell.notes = notes_of(scenario);
   if (profile && scenario.check.heals(Heal::scheduled) && adds_liveness(*profile, scenario)) {
     cell.notes.push_back(
-        "random faults need not end, so check.liveness heals a core in place of \"scheduled\"");
+        {"liveness_heals_core",
+         "random faults need not end, so check.liveness heals a core in place of \"scheduled\"",
+         "check.liveness"});
   }
   if (profile && scenario.expect && !scenario.expect->bounds.empty())
-    cell.notes.emplace_back(bounds_need_own_faults);
+    cell.notes.push_back(bounds_need_own_faults());
   if (profile) cell.decided_line = decided_line_of(scenario);
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));

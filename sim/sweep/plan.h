@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/base/describe.h"
+#include "sim/base/note.h"
 #include "sim/fault/profile.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/trace_level.h"
@@ -32,7 +33,7 @@ struct SweepCell {
   // The profile of random faults is kept as JSON. It is empty if the sweep adds no faults.
   std::string profile;
   // The notes warn of settings that may not do what the user expects.
-  std::vector<std::string> notes = {};
+  std::vector<Note> notes = {};
   // A user's replicated store could state its decisions with this line of code. The summary
   // suggests the line if no run has stated any. It is empty if the advice does not apply.
   std::string decided_line = {};

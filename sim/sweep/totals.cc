@@ -141,9 +141,9 @@ void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more) 
   }
 }
 
-void CellTotals::add_program_notes(const std::vector<std::string>& new_warnings,
+void CellTotals::add_program_notes(const std::vector<Note>& new_warnings,
                                    const std::vector<std::string>& new_unused) {
-  for (const std::string& warning : new_warnings) {
+  for (const Note& warning : new_warnings) {
     const auto place = std::ranges::lower_bound(warnings, warning);
     if (place == warnings.end() || *place != warning) warnings.insert(place, warning);
   }

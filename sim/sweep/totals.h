@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/over_runs.h"
 #include "sim/run/run.h"
@@ -58,7 +59,8 @@ struct SweepRow {
   std::vector<GoalTally> goals;
   // These checks have decided nothing in this run, and give a reason.
   std::vector<CheckTally> undecided;
-  std::vector<std::string> warnings, unused;  // See RunOutcome.
+  std::vector<Note> warnings;  // See RunOutcome for these two.
+  std::vector<std::string> unused;
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
@@ -145,7 +147,7 @@ struct CellTotals {
   std::vector<GoalTotal> goals;
   // Programs and real servers report these. A warning is kept, in sorted order, if any run has it.
   // A file or pattern counts as unused only if it was unused in every run.
-  std::vector<std::string> warnings;
+  std::vector<Note> warnings;
   std::vector<std::string> unused;
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
@@ -203,7 +205,7 @@ struct CellTotals {
  private:
   void add_outages(const Histogram& more, const std::optional<Example>& worst);
   // REQUIRES that the new runs are not counted yet.
-  void add_program_notes(const std::vector<std::string>& new_warnings,
+  void add_program_notes(const std::vector<Note>& new_warnings,
                          const std::vector<std::string>& new_unused);
   void add_undecided(const UndecidedTotal& more);
 };

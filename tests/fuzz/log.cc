@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(const char* data, std::size_t size) {
   const std::string path = "fuzzed.log";
   SIM_ASSERT((std::ofstream(path) << text).flush().good(), "the working directory is writable");
   Problems problems;
-  std::vector<std::string> notes;
+  std::vector<Note> notes;
   RecordingLines lines(path, problems, notes);
   if (!lines.next()) return 0;
   const RecordedFile file = read_requests(lines, options, "at");

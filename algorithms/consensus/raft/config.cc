@@ -141,15 +141,15 @@ void Config::notes(const Peers& peers, Notes notes) const {
   if (!peers.may_be_asked(Operation::read))
     notes.unused({"follower_reads"}, "the clients do not read");
   if (!deduplicate && peers.gets_retried_updates)
-    notes.add("deduplicate",
+    notes.add("writes_may_repeat", "deduplicate",
               "is off, so a write that a client retries may take effect twice; with "
               "workload.retry_after: null, clients send each write once, as etcd's Go client does");
   if (is_product && peers.has_link_faults && peers.own().gets_workload)
-    notes.add("like",
+    notes.add("product_forwards_requests", "like",
               "differs from etcd when a client cannot reach the leader: etcd's followers forward "
               "requests, and these redirect them");
   if (is_product && peers.has_slow_disk && !parallel_writes)
-    notes.add("like",
+    notes.add("product_writes_in_parallel", "like",
               "differs from etcd on a slow disk: etcd's leader sends entries while it flushes "
               "them; set parallel_writes for that");
   if (bug.name.starts_with("read_") &&

@@ -40,14 +40,18 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
                       const SeedList& seeds, const PairedComparison& compared, Result& result) {
   std::vector<LabelledNotes> notes;
   for (std::size_t v = 0; v < variants.size(); ++v) {
-    std::vector<std::string> own = notes_of(variants[v]);
+    std::vector<Note> own = notes_of(variants[v]);
     if (compared.variants[v].with_idle_faults > 0)
-      own.emplace_back("a fault met no request, and so tested nothing that clients see");
+      own.push_back(
+          {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
     if (ends_in_warmup(variants[v])) {
       const ChosenJobModel& jobs = variants[v].workload->jobs;
-      own.push_back(formatted(
-          "the run ends within {}.warmup, so it has no metrics of {}; lengthen the duration",
-          jobs.path(), jobs.name()));
+      own.push_back(
+          {"ends_in_warmup",
+           formatted(
+               "the run ends within {}.warmup, so it has no metrics of {}; lengthen the duration",
+               jobs.path(), jobs.name()),
+           "duration"});
     }
     notes.push_back({axis.values[v], own});
   }
@@ -55,7 +59,8 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
   if (const auto mixed = transport_warning(variants, axis.values, axis.path))
     result.warnings.push_back(*mixed);
   if (axis.path == "file" && !have_same_faults(variants))
-    result.warnings.emplace_back("the files differ in their faults or their duration");
+    result.warnings.push_back(
+        {"files_differ", "the files differ in their faults or their duration"});
   ExitCode code = ExitCode::held;
   for (std::size_t v = 0; v < variants.size(); ++v) {
     bool warned = false;
@@ -64,7 +69,8 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
       const ExitCode of_run = exit_code(variants[v].expect, end.verdict, end.as_expected);
       code = worse(code, of_run);
       if (of_run == ExitCode::held || std::exchange(warned, true)) continue;
-      result.warnings.push_back(formatted("{}, seed {}: {}", axis.values[v], seeds[s], end.why));
+      result.warnings.push_back(
+          {"unexpected_verdict", formatted("{}, seed {}: {}", axis.values[v], seeds[s], end.why)});
     }
   }
   return code;
@@ -88,8 +94,8 @@ void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis
       const auto percent = static_cast<std::int64_t>(gain.estimate.value * 100 / before);
       if (percent < 10) continue;
       result.notes.push_back(
-          axis.values[v] + ": " +
-          reordering_note(formatted("its {} is {} % better", each.metric.name, percent)));
+          reordering_note(formatted("its {} is {} % better", each.metric.name, percent))
+              .labelled(axis.values[v]));
       break;
     }
   }
@@ -187,9 +193,8 @@ ExitCode execute_compare(const Arguments& arguments) {
   note_reordering(variants, axis, metrics, trials, result);
   if (*interrupted() != 0) return ExitCode::interrupted;
   ExitCode code = warn_of_runs(variants, axis, seeds, compared, result);
-  if (find_metric("lost_writes", asked) && std::ranges::any_of(variants, may_miss_lost_writes) &&
-      std::ranges::count(result.notes, lost_writes_are_inexact) == 0)
-    result.notes.emplace_back(lost_writes_are_inexact);
+  if (find_metric("lost_writes", asked) && std::ranges::any_of(variants, may_miss_lost_writes))
+    result.notes.push_back(inexact_lost_writes_note());
   if (directory) {
     directory->write("summary.json", result_json(result));
     directory->write("compare.csv", table_csv(result.tables.front()));

@@ -142,8 +142,8 @@ std::string method_of(const Scenario& scenario, const SeedList& seeds, bool is_c
 
 // Says how far the model of the hardware can be trusted.
 void note_hardware(const std::vector<Scenario>& variants, Result& result) {
-  const auto add_new = [](std::vector<std::string>& all, const std::string& text) {
-    if (!text.empty() && std::ranges::count(all, text) == 0) all.push_back(text);
+  const auto add_new = [](auto& all, const auto& item) {
+    if (std::ranges::count(all, item) == 0) all.push_back(item);
   };
   for (const Scenario& variant : variants) {
     std::vector<std::string> beyond;
@@ -151,15 +151,17 @@ void note_hardware(const std::vector<Scenario>& variants, Result& result) {
       if (each.hardware != variant.hardware) continue;
       for (const std::string& phrase : beyond_preset(each)) add_new(beyond, phrase);
     }
-    add_new(result.notes,
-            joined({preset_scope(variant), joined(beyond, ", ")}, "; this curve extrapolates to "));
+    const std::string scope =
+        joined({preset_scope(variant), joined(beyond, ", ")}, "; this curve extrapolates to ");
+    if (!scope.empty()) add_new(result.notes, Note("preset_scope", scope, "hardware"));
     for (const NodeGroup& group : variant.groups) {
       const Distribution& flush = variant.disk_of(group).flush;
       if (group.algorithm->writes && flush.min() == flush.max() && flush.min() > Duration{} &&
           variant.cpu_of(group).has_costs())
         add_new(result.notes,
-                "every flush takes the same time, so batches can lock onto it and a line may "
-                "zigzag; give disk.flush a distribution");
+                Note("constant_flush_time",
+                     "every flush takes the same time, so batches can lock onto it and a line may "
+                     "zigzag; give disk.flush a distribution"));
     }
   }
 }
@@ -173,17 +175,19 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
   result.warnings = distinct_notes(notes);
   if (const auto mixed = transport_warning(variants, curves.labels, curves.varied))
     result.warnings.push_back(*mixed);
-  if (const std::string lost = lost_by_load(variants.front()); !lost.empty())
-    result.warnings.push_back(lost);
+  if (const auto lost = lost_by_load(variants.front())) result.warnings.push_back(*lost);
   ExitCode code = ExitCode::held;
   for (std::size_t i = 0; i < variants.size(); ++i) {
     const CurveLine& line = curves.lines[i];
     if (line.heaviest() == nullptr) code = worse(code, ExitCode::inconclusive);
     if (const CurvePoint* first = line.lightest();
         first && !variants[i].faults.empty() && first->invoked < few_requests) {
-      result.warnings.push_back(formatted(
-          "{} has only {} at {}; a scenario with faults keeps its duration, so make that longer",
-          curves.labels[i], counted(first->invoked, "request"), to_text(first->load)));
+      result.warnings.push_back(
+          {"few_requests",
+           formatted("{} has only {} at {}; a scenario with faults keeps its duration, so make "
+                     "that longer",
+                     curves.labels[i], counted(first->invoked, "request"), to_text(first->load)),
+           "duration"});
     }
     if (!line.trouble) continue;
     const auto& [load, seed, sentence, violated, ended] = *line.trouble;
@@ -197,11 +201,13 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
               shell_quoted(directory.shown("scenario.resolved.json"));
     }
     code = worse(code, violated ? ExitCode::violated : ExitCode::inconclusive);
-    result.warnings.push_back(text);
+    result.warnings.push_back(violated ? Note("run_violated", text)
+                                       : Note("run_inconclusive", text));
   }
   for (std::size_t i = 0; i < variants.size(); ++i) {
     if (curves.lines[i].own_violation.empty()) continue;
-    result.warnings.push_back(curves.labels[i] + ": " + curves.lines[i].own_violation);
+    result.warnings.push_back(
+        Note("scenario_violated", curves.lines[i].own_violation).labelled(curves.labels[i]));
     code = ExitCode::violated;
   }
   return code;

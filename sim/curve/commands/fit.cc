@@ -157,7 +157,7 @@ class Fit {
     scenario_ = require_scenario(with_values(values));
     if (std::string violation = violation_as_written(scenario_, interrupted());
         !violation.empty()) {
-      trouble_.push_back(std::move(violation));
+      trouble_.push_back({"scenario_violated", std::move(violation)});
       code_ = ExitCode::violated;
     }
     return true;
@@ -277,8 +277,9 @@ class Fit {
         }
         values[tasks[t].set].push_back(sum / std::max(count, 1.0));
         if (count > 0 || !with_predicted || own.front().ok == 0) continue;
-        trouble_.push_back(formatted("{}: {} has no value in the simulation, and counts as 0",
-                                     visible(tasks[t].point->label), each.metric.name));
+        trouble_.push_back({"metric_without_value",
+                            formatted("{}: {} has no value in the simulation, and counts as 0",
+                                      visible(tasks[t].point->label), each.metric.name)});
         code_ = worse(code_, ExitCode::inconclusive);
       }
     }
@@ -290,12 +291,17 @@ class Fit {
     for (const LoadRun& run : runs) {
       if (run.keep_up() || run.violated != any_violated) continue;
       if (run.ok > 0) {
-        trouble_.push_back(visible(point.label) +
-                           ": the simulated system does not keep up, so its latency is not steady");
+        trouble_.push_back(
+            {"overload",
+             visible(point.label) +
+                 ": the simulated system does not keep up, so its latency is not steady"});
         return;
       }
-      trouble_.push_back(visible(point.label) + ": " +
-                         (run.trouble.empty() ? "no request succeeded" : run.trouble));
+      const std::string text =
+          formatted("{}: {}", visible(point.label),
+                    run.trouble.empty() ? "no request succeeded" : run.trouble);
+      trouble_.push_back(run.violated ? Note("run_violated", text)
+                                      : Note("run_inconclusive", text));
       code_ = worse(code_, run.violated ? ExitCode::violated : ExitCode::inconclusive);
       return;
     }
@@ -323,22 +329,31 @@ class Fit {
     return (sizes[(sizes.size() - 1) / 2] + sizes[sizes.size() / 2]) / 2;
   }
 
-  std::vector<std::string> warnings() const {
-    std::vector<std::string> all = trouble_;
-    if (const std::string lost = lost_by_load(scenario_); !lost.empty()) all.push_back(lost);
+  std::vector<Note> warnings() const {
+    std::vector<Note> all = trouble_;
+    if (const auto lost = lost_by_load(scenario_)) all.push_back(*lost);
     if (const auto sizes = error_sizes(false); !free_.empty() && median_of(sizes) > 250) {
-      all.emplace_back(
-          "the scenario fits poorly; free other settings, or start from other values with --set");
+      all.push_back(
+          {"poor_fit",
+           "the scenario fits poorly; free other settings, or start from other values with --set"});
     }
     for (std::size_t k = 0; k < fitted_.size(); ++k) {
       const FittedParameter& each = fitted_[k];
       if (each.is_determined()) continue;
-      all.push_back(
-          formatted("the data cannot determine {}: {}; set it yourself, or measure more points",
-                    free_[k].path,
-                    !each.has_effect ? "it hardly changes any measured value"
-                    : each.partner   ? free_[*each.partner].path + " can make up for it"
-                                     : "its effect is smaller than the errors of the fit"));
+      const auto warn_that = [&](NoteCode code, const std::string& why) {
+        all.emplace_back(
+            code,
+            formatted("the data cannot determine {}: {}; set it yourself, or measure more points",
+                      free_[k].path, why),
+            free_[k].path);
+      };
+      if (!each.has_effect) {
+        warn_that("fit_insensitive", "it hardly changes any measured value");
+      } else if (each.partner) {
+        warn_that("fit_confounded", free_[*each.partner].path + " can make up for it");
+      } else {
+        warn_that("fit_uncertain", "its effect is smaller than the errors of the fit");
+      }
     }
     return all;
   }
@@ -352,7 +367,7 @@ class Fit {
   std::vector<FreeSetting> free_;
   std::vector<FittedParameter> fitted_;
   std::vector<FitError> errors_;
-  std::vector<std::string> trouble_;
+  std::vector<Note> trouble_;
   Scenario scenario_;
   ExitCode code_ = ExitCode::held;
 };

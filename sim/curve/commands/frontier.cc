@@ -171,8 +171,8 @@ Result frontier_result(const Frontier& frontier, const Range& range, const Scena
   for (const auto& [value, each] : frontier.probes) {
     if ((value < breaks) == (holds < breaks) || each.violated > 0) continue;
     result.warnings.push_back(
-        formatted("not monotone: holds again at {}, so {} values may break it too",
-                  range.text(value), holds < breaks ? "smaller" : "larger"));
+        {"not_monotone", formatted("not monotone: holds again at {}, so {} values may break it too",
+                                   range.text(value), holds < breaks ? "smaller" : "larger")});
   }
   const ScenarioOptions options = with_varied(base, range.path, range.text(breaks));
   result.next = {

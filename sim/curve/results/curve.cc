@@ -336,19 +336,20 @@ Result curve_result(const Curves& curves) {
           {"", joined({label, gains_text(line, curves.variants[i].groups.size() > 1)}, ": ")});
     if (line.gain_in_order > 0) {
       const std::string gain = formatted("the capacity is {} % higher", line.gain_in_order);
-      result.notes.push_back(joined({label, reordering_note(gain)}, ": "));
+      result.notes.push_back(reordering_note(gain).labelled(label));
     }
     if (seeds_disagree(line, curves.options.metrics)) {
-      result.notes.push_back(joined({label,
-                                     "the capacity depends much on the seed, for example on where "
-                                     "the leader is; the table has that of the worse seeds"},
-                                    ": "));
+      const Note note("capacity_depends_on_seed",
+                      "the capacity depends much on the seed, for example on where "
+                      "the leader is; the table has that of the worse seeds");
+      result.notes.push_back(note.labelled(label));
     }
     if (line.cost_of_faults == 0) continue;
-    result.notes.push_back(joined({label, formatted("the faults cost {} of the requests even at a "
-                                                    "light load; the capacity ends where more fail",
-                                                    share_text(line.cost_of_faults, 1'000'000))},
-                                  ": "));
+    const Note note("faults_cost_requests",
+                    formatted("the faults cost {} of the requests even at a "
+                              "light load; the capacity ends where more fail",
+                              share_text(line.cost_of_faults, 1'000'000)));
+    result.notes.push_back(note.labelled(label));
   }
   result.tables.back().footnotes = {
       std::string(failures_count),

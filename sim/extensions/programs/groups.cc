@@ -358,9 +358,9 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
   if (scenario.dialect() != nullptr && scenario.workload) {
     const auto given = std::exchange(scenario.workload->retry_after, {});
     if (given && given != Workload{}.retry_after)
-      scenario.notes.push_back(
-          formatted("workload.retry_after has no effect: a client of {} sends each request once",
-                    scenario.dialect()->name()));
+      scenario.notes.push_back(no_effect_note(
+          "workload.retry_after",
+          formatted("a client of {} sends each request once", scenario.dialect()->name())));
   }
   if (runs_servers(scenario)) return external::fit_to_servers(scenario, r);
   bool good = true;
@@ -369,8 +369,9 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
     const auto* dialect = static_cast<const external::Dialect*>(group.program->dialect);
     if (dialect == nullptr) continue;
     if (const std::string why = external::why_host_cannot_run(); !why.empty()) {
-      scenario.notes.push_back("nodes." + group.name +
-                               " runs without the host, so it writes real files: " + why);
+      scenario.notes.push_back(
+          setting_note("runs_without_host", "nodes." + group.name,
+                       "runs without the host, so it writes real files: " + why));
     }
     const std::string name(dialect->name());
     const std::string protocol = "nodes." + group.name + " protocol " + name + ", and so ";

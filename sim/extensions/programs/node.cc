@@ -306,7 +306,10 @@ class ProgramNode final : public Process {
 
   void read_report(const Value& report) {
     for (const Value& each : get(report, "used").children) report_.is_used[each.text] = true;
-    for (const Value& each : get(report, "warnings").children) report_.warnings.insert(each.text);
+    for (const Value& each : get(report, "warnings").children) {
+      report_.warnings.emplace(NoteCode::received(get(each, "code").text),
+                               get(each, "message").text);
+    }
     for (const Value& each : get(report, "executed").children) report_.executed.insert(each.text);
     report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/history/operation.h"
 
 namespace ballast::history {
@@ -76,7 +77,7 @@ struct ConsistencyVerdict {
   std::vector<Violation> breaches;     // not more than `max_breaches`
   std::uint64_t breach_count = 0;      // all that were found
   std::vector<std::string> unchecked;  // what could not be judged; empty unless unknown or violated
-  std::vector<std::string> notes;      // additional information
+  std::vector<Note> notes;             // additional information
   std::vector<std::uint32_t> witness;  // a verified sequential order, if one exists
   std::uint64_t configurations = 0;
 };

@@ -209,12 +209,14 @@ ConsistencyVerdict judge_exclusion(const History& history) {
     all += lock.holdings();
   }
   if (open > 0) {
-    verdict.notes.push_back(std::to_string(open) + " of " + std::to_string(all) +
-                            " holdings have no release: how long they lasted is not known");
+    verdict.notes.push_back({"holdings_without_release",
+                             std::to_string(open) + " of " + std::to_string(all) +
+                                 " holdings have no release: how long they lasted is not known"});
   }
   if (bare > 0) {
-    verdict.notes.push_back(std::to_string(bare) + " of " + std::to_string(all) +
-                            " holdings have no fencing token");
+    verdict.notes.push_back(
+        {"holdings_without_token",
+         std::to_string(bare) + " of " + std::to_string(all) + " holdings have no fencing token"});
   }
   conclude(verdict);
   return verdict;

@@ -218,7 +218,8 @@ void judge_by_age(const History& history, Model model, const WantedConsistency& 
                                                   : history.operations.back().invoked.ns -
                                                         history.operations.front().invoked.ns + 1;
   if (holds <= fails || holds_by_age(history, model, Duration{holds}, limits) != Holds::yes) {
-    verdict.notes.push_back("the history fails for every bound, so staleness is not the cause");
+    verdict.notes.push_back({"fails_for_every_bound",
+                             "the history fails for every bound, so staleness is not the cause"});
     return;
   }
   while (holds - fails > holds / 100 + 1) {
@@ -227,7 +228,8 @@ void judge_by_age(const History& history, Model model, const WantedConsistency& 
     if (answer == Holds::unknown) return;
     (answer == Holds::yes ? holds : fails) = middle;
   }
-  verdict.notes.push_back("the history passes with a bound of " + to_text(Duration{holds}));
+  verdict.notes.push_back(
+      {"passes_with_bound", "the history passes with a bound of " + to_text(Duration{holds})});
 }
 
 void judge_by_versions(const History& history, const WantedConsistency& wanted,
@@ -261,8 +263,8 @@ void judge_by_versions(const History& history, const WantedConsistency& wanted,
   }
   verdict.configurations = check.nodes();
   if (verdict.breach_count > 0 && verdict.breach_count <= max_breaches && knows_enough) {
-    verdict.notes.push_back("the history passes with a bound of " + with_commas(enough) +
-                            " versions");
+    verdict.notes.push_back({"passes_with_bound", "the history passes with a bound of " +
+                                                      with_commas(enough) + " versions"});
   }
 }
 

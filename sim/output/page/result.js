@@ -16,7 +16,7 @@ export function resultPanel({ result, tables, explanation, picture }) {
   return [
     element("p", element("b", result.scenario), element("span.muted", ` · ${result.method}`)),
     element("h1", result.headline), explanation.map((text) => element("p", text)),
-    [...result.warnings, ...result.notes].map((text) => element("p.note", text)),
+    [...result.warnings, ...result.notes].map((note) => element("p.note", note.message)),
     picture && resultPicture(picture), drawings.map((draw) => draw(result)),
     tables.map(({ title, rows: [headings, ...rows], footnotes }) => headings && [
       title && element("h2", title), table("rows.grid", headings, rows),

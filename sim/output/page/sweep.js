@@ -94,7 +94,7 @@ export function sweepPanel({ sweep, grid, recoveries }) {
   const notes = [!sweep.complete && "The sweep is not complete.",
     sweep.runs < sweep.min_runs && `A verdict needs ${counted(sweep.min_runs, "run")}.`,
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
-    ...sweep.reservations.map((text) => `${text[0].toUpperCase()}${text.slice(1)}.`)];
+    ...sweep.reservations.map(({ message }) => `${message[0].toUpperCase()}${message.slice(1)}.`)];
   return [
     element("p", badge(sweep),
       element("b", names.length > 1 ? counted(names.length, "scenario") : names),

@@ -6,13 +6,15 @@
 #include <set>
 #include <string>
 
+#include "sim/base/note.h"
+
 namespace ballast {
 
 struct ProgramReport {
   // For each file and pattern of the scenario: the words that say that it is unused, as in "no node
   // opened redis.conf", and whether a node has used it after all.
   std::map<std::string, bool> is_used;
-  std::set<std::string> warnings;  // sentences without a full stop
+  std::set<Note> warnings;
   std::set<std::string> executed;  // the real paths of the programs and scripts that have run
 };
 

@@ -113,7 +113,9 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
            "this ran the recorded configuration; --servers SCENARIO runs your present one"});
   }
   if (trial.continued)
-    result.notes = {"the recorded run ended too soon to decide, so it went on without its faults"};
+    result.notes.push_back(
+        {"run_continued",
+         "the recorded run ended too soon to decide, so it went on without its faults"});
   return result;
 }
 

@@ -11,7 +11,6 @@
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
 #include "sim/scenario/json.h"
-#include "sim/scenario/notes.h"
 #include "sim/sweep/commands/github.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/phrases.h"
@@ -137,7 +136,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     say(formatted("and {} of failure, not recorded; runs.csv has their seeds",
                   counted(totals.kinds.size() - totals.recorded_kinds(), "more kind")));
   }
-  for (const std::string& each : reservations(result)) say(visible(each));
+  for (const Note& each : reservations(result)) say(visible(each.message));
   return lines;
 }
 
@@ -179,9 +178,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
   }
   if (plan.is_single_scenario() && reports_outages)
     result.tables.push_back(outage_table(sweep.sum()));
-  std::vector<LabelledNotes> notes;
-  for (const SweepCell& cell : plan.cells) notes.push_back({label(plan, cell), cell.notes});
-  result.notes = distinct_notes(notes);
+  result.notes = notes_of_cells(plan);
   return result;
 }
 

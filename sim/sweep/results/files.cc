@@ -114,6 +114,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"starved", sum.starved},
                    {"missed", sum.missed},
                    {"reservations", json_cell(to_json(reservations(result)))},
+                   {"notes", json_cell(to_json(notes_of_cells(plan)))},
                    {"min_runs", plan.min_runs},
                    {"determinism_checks", result.totals().repeated},
                    {"diverged", result.totals().diverged},
@@ -153,7 +154,7 @@ std::string sweep_md(const SweepResult& result) {
   for (const CorpusCase& each : result.part().corpus)
     text += formatted("- {}: {}\n", markdown(each.file), markdown(to_text(each)));
   if (!result.part().corpus.empty()) text += "\n";
-  for (const std::string& each : reservations(result)) text += markdown(each) + ".\n\n";
+  for (const Note& each : reservations(result)) text += markdown(each.message) + ".\n\n";
   text +=
       joined({table_markdown(cell_table(result, max_markdown_cells)),
               table_markdown(metric_table(result, max_markdown_metric_cells)), goals_md(result)},

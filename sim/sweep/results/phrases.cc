@@ -7,6 +7,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/run/program_notes.h"
+#include "sim/scenario/notes.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -42,61 +43,65 @@ bool leads_with_missed_bound(const SweepResult& result) {
 
 // A check that decided nothing in every run of a cell has not tested that cell. Each such check is
 // mentioned once, with the reason from the first of these cells.
-void mention_undecided_checks(const SweepResult& result, std::vector<std::string>& sentences) {
+void mention_undecided_checks(const SweepResult& result, std::vector<Note>& notes) {
   std::set<std::string> mentioned;
   for (const CellTotals& cell : result.totals().cells) {
     for (const UndecidedTotal& each : cell.undecided) {
       if (each.runs < cell.runs() || mentioned.contains(each.check)) continue;
       mentioned.insert(each.check);
-      sentences.push_back(formatted("no run checked {}; seed {}: {}", each.check, each.first.seed,
-                                    each.first.sentence));
+      notes.push_back(
+          {"check_never_decided", formatted("no run checked {}; seed {}: {}", each.check,
+                                            each.first.seed, each.first.sentence)});
     }
   }
 }
 
 // Advises the author of a store that has answered requests, but has never stated a decision. See
 // SweepCell::decided_line.
-void mention_unstated_decisions(const SweepResult& result, std::vector<std::string>& sentences) {
+void mention_unstated_decisions(const SweepResult& result, std::vector<Note>& notes) {
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
     const std::string& line = result.plan().cells[i].decided_line;
     const CellTotals& cell = result.totals().cells[i];
     if (line.empty() || cell.decisions > 0 || cell.ok == 0) continue;
-    sentences.push_back(
-        "no node stated a decision, so the data was judged only by the replies. If the nodes keep "
-        "a log, this line where they apply an entry finds bugs much sooner: " +
-        line);
+    notes.push_back(
+        {"no_decisions_stated",
+         "no node stated a decision, so the data was judged only by the replies. If the nodes keep "
+         "a log, this line where they apply an entry finds bugs much sooner: " +
+             line});
     return;
   }
 }
 
-void mention_program_notes(const SweepResult& result, std::vector<std::string>& sentences) {
+void mention_program_notes(const SweepResult& result, std::vector<Note>& notes) {
   const CellTotals& sum = result.sum();
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
     const CellTotals& cell = result.totals().cells[i];
     // If the notes of a cell differ from those of the whole sweep, they name the cell.
     const bool is_common = cell.warnings == sum.warnings && cell.unused == sum.unused;
-    for (std::string note : program_notes(cell.warnings, cell.unused)) {
-      if (!is_common) note.insert(0, label(result.plan(), result.plan().cells[i]) + ": ");
-      if (std::ranges::count(sentences, note) == 0) sentences.push_back(note);
+    for (Note note : program_notes(cell.warnings, cell.unused)) {
+      if (!is_common) note = note.labelled(label(result.plan(), result.plan().cells[i]));
+      if (std::ranges::count(notes, note) == 0) notes.push_back(note);
     }
   }
 }
 
 // Starved runs are counted apart, because a sweep may hold in spite of them. They are called
 // inconclusive only if some cell has nothing else, and no run is inconclusive for another reason.
-void mention_inconclusive_runs(const SweepResult& result, std::vector<std::string>& sentences) {
+void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& notes) {
   const CellTotals& sum = result.sum();
   if (sum.first_inconclusive) {
-    sentences.push_back("inconclusive: " + count_with_example(sum.inconclusive - sum.starved,
-                                                              *sum.first_inconclusive));
+    notes.push_back(
+        {"inconclusive_runs", "inconclusive: " + count_with_example(sum.inconclusive - sum.starved,
+                                                                    *sum.first_inconclusive)});
   }
   if (!sum.first_starved) return;
   const std::optional<Example> example = result.why_inconclusive();
   if (example && !sum.first_inconclusive) {
-    sentences.push_back("inconclusive: " + count_with_example(sum.starved, *example));
+    notes.push_back(
+        {"inconclusive_runs", "inconclusive: " + count_with_example(sum.starved, *example)});
   } else {
-    sentences.push_back("too little work for a verdict: " +
-                        count_with_example(sum.starved, *sum.first_starved));
+    notes.push_back({"starved_runs", "too little work for a verdict: " +
+                                         count_with_example(sum.starved, *sum.first_starved)});
   }
 }
 
@@ -158,25 +163,36 @@ std::string failure_share_text(const FailureKind& kind, const CellTotals& all) {
                    percent(interval.high, Bound::upper));
 }
 
-std::vector<std::string> reservations(const SweepResult& result) {
+std::vector<Note> notes_of_cells(const SweepPlan& plan) {
+  std::vector<LabelledNotes> notes;
+  for (const SweepCell& cell : plan.cells) {
+    // Each label takes a pass over all cells, and most cells have no note that needs one.
+    notes.push_back({cell.notes.empty() ? "" : label(plan, cell), cell.notes});
+  }
+  return distinct_notes(notes);
+}
+
+std::vector<Note> reservations(const SweepResult& result) {
   const CellTotals& sum = result.sum();
-  std::vector<std::string> sentences;
-  mention_undecided_checks(result, sentences);
-  mention_unstated_decisions(result, sentences);
-  mention_program_notes(result, sentences);
+  std::vector<Note> notes;
+  mention_undecided_checks(result, notes);
+  mention_unstated_decisions(result, notes);
+  mention_program_notes(result, notes);
   if (sum.runs_with_idle_faults > 0) {
-    sentences.push_back(
-        formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",
-                  with_commas(sum.runs_with_idle_faults), counted(sum.runs(), "run")));
+    notes.push_back(
+        {"idle_faults",
+         formatted("in {} of {}, a fault met no request, and so tested nothing that clients see",
+                   with_commas(sum.runs_with_idle_faults), counted(sum.runs(), "run"))});
   }
   // The headline states either a missed bound or the failure probability. The other one goes here.
   if (leads_with_missed_bound(result)) {
-    sentences.push_back(failure_probability_claim(result));
+    notes.push_back({"failure_probability", failure_probability_claim(result)});
   } else if (sum.first_missed) {
-    sentences.push_back("missed a bound: " + count_with_example(sum.missed, *sum.first_missed));
+    notes.push_back(
+        {"bound_missed", "missed a bound: " + count_with_example(sum.missed, *sum.first_missed)});
   }
-  mention_inconclusive_runs(result, sentences);
-  return sentences;
+  mention_inconclusive_runs(result, notes);
+  return notes;
 }
 
 std::string exercised_text(const CellTotals& totals) {

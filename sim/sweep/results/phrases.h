@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/output/result.h"
 #include "sim/sweep/result.h"
 
@@ -19,9 +20,11 @@ std::string claim(const SweepResult& result);
 // Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
 // 0.06 % to 0.21 %)".
 std::string failure_share_text(const FailureKind& kind, const CellTotals& all);
+// Returns each note on the scenarios once; see distinct_notes().
+std::vector<Note> notes_of_cells(const SweepPlan& plan);
 // Returns the caveats to the claim, such as checks that no run decided, faults that met no request,
-// and inconclusive runs. Each is a sentence without its final period.
-std::vector<std::string> reservations(const SweepResult& result);
+// and inconclusive runs.
+std::vector<Note> reservations(const SweepResult& result);
 // Lists the numbers of events, operations, elections and faults, as evidence of the work done.
 std::string exercised_text(const CellTotals& totals);
 // Gives the median and the maximum of the runs' longest outages, and counts the runs that ended in

@@ -51,7 +51,7 @@ std::string as_text(const WeakJudgement& judgement) {
     }
   };
   add("not checked:", verdict.unchecked);
-  add("notes:", verdict.notes);
+  add("notes:", messages_of(verdict.notes));
   return text;
 }
 
@@ -77,13 +77,8 @@ std::string as_json(const WeakJudgement& judgement) {
     w.end_array().end_object();
   }
   w.end_array();
-  const auto add = [&](std::string_view key, const std::vector<std::string>& sentences) {
-    w.key(key).begin_array();
-    for (const std::string& sentence : sentences) w.value(std::string_view(sentence));
-    w.end_array();
-  };
-  add("not_checked", verdict.unchecked);
-  add("notes", verdict.notes);
+  write_json(w.key("not_checked"), verdict.unchecked);
+  write_json(w.key("notes"), verdict.notes);
   if (!judgement.initial.empty()) w.key("explained_by_initial").raw(judgement.initial);
   w.end_object();
   return text + "\n";

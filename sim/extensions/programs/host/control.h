@@ -40,7 +40,7 @@ enum {
   control_executed = -17,     // a process runs the machine's file with this real path
   control_look = -18,         // may the node see the machine's file? Has its path and its real path
   control_real_change = -19,  // the node tries to change the machine's file with this path
-  control_warning = -20       // the first path is a sentence for the user
+  control_warning = -20       // the two paths are a note's message and its code
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.

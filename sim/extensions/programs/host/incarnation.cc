@@ -108,7 +108,7 @@ void HostedIncarnation::write_members(JsonWriter& answer) {
   answer.key("report").begin_object().key("used").begin_array();
   for (const auto& [words, is_used] : report_.is_used) answer.value(utf8(words));
   answer.end_array().key("warnings").begin_array();
-  for (const std::string& warning : report_.warnings) answer.value(warning);
+  for (const Note& warning : report_.warnings) write_json(answer, warning);
   answer.end_array().key("executed").begin_array();
   for (const std::string& path : report_.executed) answer.value(utf8(path));
   answer.end_array().end_object();

@@ -149,12 +149,14 @@ bool RealFiles::is_visible(const std::string& path, const std::string& real, std
   const auto leads_to = [&](const std::string& named) { return lies_in(named, file); };
   if (std::ranges::any_of(named_, leads_to) || has_software(file, directory_)) return true;
   if (std::error_code ignored; look == look_by_name) {
-    warn(formatted("the nodes do not see this machine's {}; {}", excerpt(scenario_path(path)),
-                   lines_to_add(path, fs::is_directory(file, ignored))));
+    warn({"real_file_hidden",
+          formatted("the nodes do not see this machine's {}; {}", excerpt(scenario_path(path)),
+                    lines_to_add(path, fs::is_directory(file, ignored)))});
   } else if (look == look_in_listing && may_be_sought(file)) {
-    warn(formatted(R"(a node listed this machine's folder {}, but sees only the software there; )"
-                   R"(name any other file that it needs in "real_files")",
-                   in_quotes(utf8(scenario_path(fs::path(path).parent_path())))));
+    warn({"real_folder_listed",
+          formatted(R"(a node listed this machine's folder {}, but sees only the software there; )"
+                    R"(name any other file that it needs in "real_files")",
+                    in_quotes(utf8(scenario_path(fs::path(path).parent_path()))))});
   }
   return false;
 }
@@ -171,10 +173,10 @@ void RealFiles::refuse_change(const std::string& path) const {
 }
 
 void RealFiles::note_copy(const std::string& path) {
-  warn(
-      formatted("a node changed its copy of this machine's {}; every node starts with that file, "
-                "so move it away if it holds old data",
-                excerpt(scenario_path(path))));
+  warn({"real_file_copied",
+        formatted("a node changed its copy of this machine's {}; every node starts with that file, "
+                  "so move it away if it holds old data",
+                  excerpt(scenario_path(path)))});
 }
 
 }  // namespace ballast::external

@@ -24,7 +24,7 @@ class RealFiles {
 
   // The report gets a warning if the node may miss a hidden file. `look` is a Look of control.h.
   bool is_visible(const std::string& path, const std::string& real, std::int64_t look);
-  void warn(std::string sentence) { report_.warnings.insert(std::move(sentence)); }
+  void warn(Note warning) { report_.warnings.insert(std::move(warning)); }
   void note_execution(const std::string& real);
   // A server tries to change a visible file. Throws ProgramError, with the line to add.
   [[noreturn]] void refuse_change(const std::string& path) const;

@@ -247,7 +247,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
       now_.result = real_files_.is_visible(path, second_path, question.size);
       return;
     case control_warning:
-      return real_files_.warn(visible(utf8(path)));
+      return real_files_.warn({NoteCode::received(utf8(second_path)), visible(utf8(path))});
     case control_real_change:
       real_files_.refuse_change(path);
     case control_usage:

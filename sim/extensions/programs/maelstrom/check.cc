@@ -82,7 +82,8 @@ class MaelstromCheck final : public RunCheck {
     if (options_.workload != maelstrom::WorkloadKind::lin_kv) tally(succeeded_);
     if (!calls_.empty()) measure();
     if (options_.first_id == 0 && !run_.observer.violations().empty()) {
-      run_.outcome.notes.push_back("Ballast counts the nodes from n1, so its n1 is Maelstrom's n0");
+      run_.outcome.notes.push_back(
+          {"node_numbers_differ", "Ballast counts the nodes from n1, so its n1 is Maelstrom's n0"});
     }
   }
 

@@ -113,9 +113,9 @@ class FirstStart final : public Observer {
     why += logs_[node].keep(formatted("{}-{}.log", folder_name(scenario_.name), world_.name(node)));
     if (lower(why).find("address family not supported") != std::string::npos)
       why += "; the simulated network has no IPv6, so remove such addresses";
-    const std::set<std::string> warnings = report_of(group.name).warnings;
-    for (const std::string& note : program_notes({warnings.begin(), warnings.end()}, {}))
-      why += "; " + note;
+    const std::set<Note> warnings = report_of(group.name).warnings;
+    for (const Note& note : program_notes({warnings.begin(), warnings.end()}, {}))
+      why += "; " + note.message;
     good_ = r_.error(ErrorCode::program_failed, group.at,
                      formatted("nodes.{}: {} does not start on {}: {}", group.name,
                                world_.process(node).algorithm(), world_.name(node), why));

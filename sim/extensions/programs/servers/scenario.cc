@@ -54,8 +54,10 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
   for (const std::string& name : use.placeholders) {
     if (const std::string_view meant = closest(name, known);
         !meant.empty() && std::ranges::count(known, name) == 0)
-      scenario.notes.push_back("nodes." + group.name + ": {" + name +
-                               "} stays as it is; did you mean {" + std::string(meant) + "}?");
+      scenario.notes.push_back(
+          {"unknown_placeholder",
+           formatted("nodes.{}: {{}} stays as it is; did you mean {{}}?", group.name, name, meant),
+           "nodes." + group.name});
   }
 }
 
@@ -86,8 +88,8 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
       problems.emplace_back(
           " gets only the bytes that its client sends; remove workload.value_size");
     if (spec->client && !is_asked)
-      scenario.notes.push_back("nodes." + group.name +
-                               ".client has no effect: no workload asks this group");
+      scenario.notes.push_back(
+          no_effect_note(formatted("nodes.{}.client", group.name), "no workload asks this group"));
   } else if (group.program ? group.program->dialect != nullptr
                            : group.forwards() || (!group.algorithm->operations.empty() &&
                                                   !group.traits().answers_http)) {

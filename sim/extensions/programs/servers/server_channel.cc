@@ -122,9 +122,10 @@ class ServerChannel final : public Channel {
     if (incarnation_->sockets().listens_on(spec_.ready.port)) {
       seen_.has_listened = true;
     } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended) {
-      incarnation_->report().warnings.insert(
+      incarnation_->report().warnings.insert(Note(
+          "port_closed",
           "a server closed its port while processes of its node went on; if it has died behind a "
-          "script, start it with exec so that Ballast sees its end");
+          "script, start it with exec so that Ballast sees its end"));
     }
   }
 

@@ -79,7 +79,7 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   return answers;
 }
 
-std::string imported_text(const Imported& imported, const importing::Words& notes,
+std::string imported_text(const Imported& imported, const std::vector<Note>& notes,
                           const std::string& path, const std::string& command) {
   std::string text = formatted("{}: {} behind {}\n", visible(utf8(imported.backend)),
                                counted(imported.servers, "server"), imported.product);
@@ -100,14 +100,14 @@ std::string imported_text(const Imported& imported, const importing::Words& note
     }
   }
   if (!harmless.empty()) row("harmless", "not modelled exactly: " + first_few(harmless));
-  for (const std::string& each : imported.assumed) row("assumed", each);
-  for (const std::string& each : notes) row("note", each);
+  for (const Note& each : imported.assumed) row("assumed", each.message);
+  for (const Note& each : notes) row("note", each.message);
   row("wrote", visible(path));
   row("run", command);
   return text;
 }
 
-std::string imported_json(const Imported& imported, const importing::Words& notes,
+std::string imported_json(const Imported& imported, const std::vector<Note>& notes,
                           const std::string& path, const std::string& command) {
   std::string json;
   JsonWriter w(json, JsonWriter::Style::indented);
@@ -118,23 +118,22 @@ std::string imported_json(const Imported& imported, const importing::Words& note
     w.member("fate", to_text(remark.fate)).member("reason", joined(remark.reasons, "; "));
     w.member("matters", remark.is_warning).end_object();
   }
-  w.end_array().key("assumed").begin_array();
-  for (const std::string& each : imported.assumed) w.value(utf8(each));
-  w.end_array().key("notes").begin_array();
-  for (const std::string& each : notes) w.value(utf8(each));
-  w.end_array().member("file", utf8(path)).member("command", utf8(command)).end_object();
+  w.end_array();
+  write_json(w.key("assumed"), imported.assumed);
+  write_json(w.key("notes"), notes);
+  w.member("file", utf8(path)).member("command", utf8(command)).end_object();
   return json + "\n";
 }
 
 // Answers the open questions that the log can answer, and returns what it has chosen. Errors in the
 // log are reported when the scenario is loaded.
-importing::Words answer_from_log(const Arguments& arguments, const Imported& draft,
-                                 importing::Answers& answers) {
+std::vector<Note> answer_from_log(const Arguments& arguments, const Imported& draft,
+                                  importing::Answers& answers) {
   const bool needs_time =
       answers.fault != importing::ServerFault::none && !arguments.has("--fault-at");
   if (answers.log.empty() || !(needs_time || draft.needs_posts)) return {};
   Problems later;
-  importing::Words notes, chosen;
+  std::vector<Note> notes, chosen;
   RecordingLines lines(arguments.text("--log"), later, notes);
   if (!lines.next()) return {};
   const auto [servers, formats] = answers.logged.value_or(draft.logged);
@@ -142,8 +141,9 @@ importing::Words answer_from_log(const Arguments& arguments, const Imported& dra
       read_requests(lines, {{}, LoggedKey::none, {}, servers, formats}, "at");
   if (draft.needs_posts && posts > 0) {
     answers.posts = Ratio{posts, all.size()};
-    chosen.push_back(formatted("{} of {} are POSTs, as in the log, but at random (--posts)",
-                               with_commas(posts), counted(all.size(), "request")));
+    chosen.push_back({"assumed_post_share",
+                      formatted("{} of {} are POSTs, as in the log, but at random (--posts)",
+                                with_commas(posts), counted(all.size(), "request"))});
   }
   if (!needs_time || all.empty()) return chosen;
   // The proxy gets some time to start.
@@ -156,8 +156,9 @@ importing::Words answer_from_log(const Arguments& arguments, const Imported& dra
     answers.fault_at = {all[first].at.ns / 1'000'000 * 1'000'000};
   }
   chosen.push_back(
-      formatted("the fault starts at {}, when the log is busiest, and meets {} (--fault-at)",
-                to_text(answers.fault_at), counted(most, "request")));
+      {"assumed_fault_time",
+       formatted("the fault starts at {}, when the log is busiest, and meets {} (--fault-at)",
+                 to_text(answers.fault_at), counted(most, "request"))});
   return chosen;
 }
 
@@ -195,12 +196,13 @@ Scenario load_imported(const ScenarioOptions& options, const Imported& imported,
 }
 
 // Sums up what the scenario has taken from a log.
-std::vector<std::string> notes_on_log(const Scenario& scenario) {
-  std::vector<std::string> notes = scenario.notes;
+std::vector<Note> notes_on_log(const Scenario& scenario) {
+  std::vector<Note> notes = scenario.notes;
   const Workload& workload = *scenario.workload;
   if (const std::size_t count = workload.recorded_count(); count > 0) {
-    notes.insert(notes.begin(), formatted("the log gives {} in {}", counted(count, "request"),
-                                          rounded(workload.recorded_at(count - 1))));
+    notes.insert(notes.begin(),
+                 Note("log_summary", formatted("the log gives {} in {}", counted(count, "request"),
+                                               rounded(workload.recorded_at(count - 1)))));
   }
   return notes;
 }
@@ -223,7 +225,7 @@ ExitCode execute_import(const Arguments& arguments) {
   const FileText content = read_file(file);
   if (content.status != FileStatus::complete) throw content.to_error(file);
   const Imported imported = import_text(arguments, file, content.text, options);
-  const std::vector<std::string> notes = notes_on_log(load_imported(options, imported));
+  const std::vector<Note> notes = notes_on_log(load_imported(options, imported));
   std::error_code ignored;
   if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)))
     throw OutputError{ErrorCode::would_overwrite,
@@ -275,7 +277,7 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
   if (!logged_) logged_ = imported.logged;
   options.file += " (imported)";  // the places of errors are not those of the file
   Scenario scenario = load_imported(options, imported, varied_paths);
-  for (const std::string& each : imported.assumed) scenario.notes.push_back("assumed: " + each);
+  for (const Note& each : imported.assumed) scenario.notes.push_back(each.labelled("assumed"));
   return scenario;
 }
 
@@ -292,11 +294,12 @@ Scenario ProxyLoader::load_real(const ScenarioOptions& given) {
 void ProxyLoader::drop_arrivals(Scenario& scenario) const {
   if (arguments_.has("--rate"))
     throw UsageError{ErrorCode::conflict, "--rate: choose the points of a curve with --load"};
-  std::erase_if(scenario.notes,
-                [](const std::string& note) { return note.find("(--rate") != note.npos; });
+  std::erase_if(scenario.notes, [](const Note& note) { return note.code == "assumed_rate"; });
   if (arguments_.has("--log") && scenario.workload) {
     scenario.workload->arrivals = Poisson{};
-    scenario.notes.push_back("the log gives the service times; the curve chooses the arrivals");
+    scenario.notes.push_back({"log_arrivals_dropped",
+                              "the log gives the service times; the curve chooses the arrivals",
+                              "workload.arrivals"});
   }
 }
 

@@ -140,8 +140,8 @@ ExitCode execute_route(const Arguments& arguments) {
                                     .recordings = arguments.text("--recordings")},
                                    nullptr);
     for (const std::string& caveat : loaded.caveats) notes.insert(visible(caveat));
-    for (const std::string& note : loaded.notes) {
-      if (!note.starts_with("assumed")) notes.insert(note);
+    for (const Note& note : loaded.notes) {
+      if (!note.code.starts_with("assumed_")) notes.insert(note.message);
     }
     return loaded;
   };

@@ -102,13 +102,15 @@ void Draft::take_conditions(const Directive& from, const Words& conditions) {
 void Draft::pin_connections() {
   set("connections", R"({"per_client": 1, "max_age": null})");
   result.assumed.push_back(
-      "each client keeps one TCP connection; delete \"connections\" if each request opens one");
+      {"assumed_persistent_connections",
+       "each client keeps one TCP connection; delete \"connections\" if each request opens one"});
 }
 
 void Draft::spare_posts() {
   if (answers.posts) return set("non_idempotent", json_of(to_text(*answers.posts)));
   result.needs_posts = true;
-  result.assumed.push_back("requests may be repeated, as a GET may and a POST may not (--posts)");
+  result.assumed.push_back({"assumed_idempotent",
+                            "requests may be repeated, as a GET may and a POST may not (--posts)"});
 }
 
 void Draft::hash_by(const Directive& from, const std::string& key, const char* form) {
@@ -116,7 +118,7 @@ void Draft::hash_by(const Directive& from, const std::string& key, const char* f
   if (form != nullptr) set("key_form", json_of(form), from.at.line);
   if (answers.log.empty()) {
     if (key == "client") set("hash_on", json_of(key), from.at.line);
-    result.assumed.push_back("the keys of the hash are made up (--log)");
+    result.assumed.push_back({"assumed_keys", "the keys of the hash are made up (--log)"});
   }
   if (key.empty())
     note(from, Fate::approximated, "a run hashes the workload's key, or a log's path");

@@ -250,7 +250,8 @@ void complete_limits(const Value& cluster, Draft& draft) {
     std::erase_if(draft.config.parts, [](const Setting& each) {
       return is_among(each.key, "total_connections max_pending");
     });
-    return draft.result.assumed.push_back("over HTTP/2, no request waits for a connection");
+    return draft.result.assumed.push_back(
+        {"assumed_multiplexing", "over HTTP/2, no request waits for a connection"});
   }
   limit("max_pending");
   const std::uint64_t connections = limit("total_connections");
@@ -285,7 +286,9 @@ void read_envoy(Value root, Draft& draft) {
       draft.note(line, Fate::approximated, "hashes the workload's key");
   }
   const auto [first, end] = resources.routes.equal_range(draft.result.backend);
-  if (first == end) draft.result.assumed.push_back("the route has Envoy's defaults: none is given");
+  if (first == end)
+    draft.result.assumed.push_back(
+        {"assumed_route_defaults", "the route has Envoy's defaults: none is given"});
   if (first != end) read_route(first->second, draft);
   for (auto other = first; other != end; ++other) {
     if (other != first)
@@ -293,7 +296,8 @@ void read_envoy(Value root, Draft& draft) {
   }
   if (has(cluster, "outlier_detection")) {
     draft.set("outlier.rule", json_of("within_share"));
-    draft.result.assumed.push_back("the version is 1.28 or later; see the option outlier.rule");
+    draft.result.assumed.push_back(
+        {"assumed_version", "the version is 1.28 or later; see the option outlier.rule"});
   }
   if (has(cluster, "common_lb_config.healthy_panic_threshold"))
     draft.set("panic_threshold", "\"0%\"");

@@ -51,7 +51,8 @@ std::string expanded(std::string_view line, std::size_t& i, Draft& draft) {
   const std::string name = inner.substr(0, dash);
   const auto given = draft.answers.variables.find(name);
   if (given != draft.answers.variables.end()) return given->second;
-  const std::string assumed = "the variable " + in_quotes(utf8(name)) + " is not set (--env)";
+  const Note assumed("assumed_variable_unset",
+                     formatted("the variable {} is not set (--env)", in_quotes(utf8(name))));
   if (std::ranges::count(draft.result.assumed, assumed) == 0)
     draft.result.assumed.push_back(assumed);
   return dash == inner.npos ? "${" + inner + "}" : inner.substr(dash + 1);
@@ -501,8 +502,10 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
   draft.result.logged.servers = {names[*chosen]};
   if (!draft.has("connections"))
     draft.result.assumed.push_back(
-        "each request comes on a new connection, and so opens one to its server");
-  draft.result.assumed.push_back("the version is 2.6; the other is \"like\": \"haproxy 3.4\"");
+        {"assumed_new_connections",
+         "each request comes on a new connection, and so opens one to its server"});
+  draft.result.assumed.push_back(
+      {"assumed_version", "the version is 2.6; the other is \"like\": \"haproxy 3.4\""});
 }
 
 }  // namespace ballast::importing

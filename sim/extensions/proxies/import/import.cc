@@ -48,7 +48,8 @@ std::uint64_t servers_behind(const Server& server, Draft& draft) {
     throw UsageError{ErrorCode::missing_argument,
                      "say with --servers how many servers are behind " + name};
   const std::uint64_t count = std::max<std::uint64_t>(server.slots, 1);
-  draft.result.assumed.push_back(name + " stands for " + counted(count, "server") + " (--servers)");
+  draft.result.assumed.push_back(
+      {"assumed_server_count", name + " stands for " + counted(count, "server") + " (--servers)"});
   return count;
 }
 
@@ -147,31 +148,36 @@ std::string replay_text(const Draft& draft) {
 
 Load load_of(Draft& draft) {
   const Answers& answers = draft.answers;
-  Words& assumed = draft.result.assumed;
+  std::vector<Note>& assumed = draft.result.assumed;
   const std::string poisson =
       "\"poisson\": " + json_of(answers.rate.empty() ? "100/s" : answers.rate);
   if (draft.is_patroni) {
     if (answers.service || answers.concurrency)
       throw UsageError{ErrorCode::no_effect,
                        "--service and --concurrency have no effect on Patroni's servers"};
-    assumed.push_back("Patroni runs the servers with its defaults, and the first is the primary");
+    assumed.push_back({"assumed_patroni_defaults",
+                       "Patroni runs the servers with its defaults, and the first is the primary"});
     return {"", "\"arrivals\": { " + poisson +
                     R"( }, "start": "9s", "keys": 1000, "retry_after": null)"};
   }
   const bool has_log = !answers.log.empty();
   const bool is_recorded = has_log && !answers.service;
   if (!answers.service && !has_log)
-    assumed.push_back("a request takes 50ms on average, exponentially (--service, --log)");
+    assumed.push_back({"assumed_service_time",
+                       "a request takes 50ms on average, exponentially (--service, --log)"});
   if (!answers.concurrency) {
-    assumed.push_back(is_recorded ? "servers have no queue, so logged times stay (--concurrency)"
-                                  : "a server works on 8 requests at once (--concurrency)");
+    assumed.push_back({"assumed_concurrency",
+                       is_recorded ? "servers have no queue, so logged times stay (--concurrency)"
+                                   : "a server works on 8 requests at once (--concurrency)"});
   }
   if (answers.rate.empty() && !has_log)
-    assumed.push_back("100 requests arrive each second, at random (--rate, --log)");
+    assumed.push_back(
+        {"assumed_rate", "100 requests arrive each second, at random (--rate, --log)"});
   if (has_log && answers.logged.value_or(draft.result.logged).servers.empty())
-    assumed.push_back("every request of the log went to this backend");
+    assumed.push_back({"assumed_single_backend", "every request of the log went to this backend"});
   assumed.push_back(
-      "servers are equally fast and 100us away; clients wait 5 minutes and do not retry");
+      {"assumed_environment",
+       "servers are equally fast and 100us away; clients wait 5 minutes and do not retry"});
 
   const std::string workers =
       std::to_string(answers.concurrency.value_or(is_recorded ? 10'000 : 8));
@@ -236,7 +242,7 @@ std::string scenario_text(const std::string& file, const std::string& proxy, Dra
   const Load load = load_of(draft);
   std::string text =
       "// Imported from " + in_quotes(utf8(file)) + ", whose lines the comments name.\n";
-  for (const std::string& each : result.assumed) text += "// Assumed: " + each + ".\n";
+  for (const Note& each : result.assumed) text += "// Assumed: " + each.message + ".\n";
   Words caveats;
   for (const auto& [at, remark] : result.remarks) {
     if (remark.fate == Fate::taken) continue;
@@ -293,7 +299,8 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
   }
   if (answers.posts && !draft.has("non_idempotent"))
     draft.result.assumed.push_back(
-        "this proxy retries all methods alike, so --posts has no effect");
+        {"assumed_methods_alike",
+         "this proxy retries all methods alike, so --posts has no effect"});
   if (problems.empty()) list_servers(draft);
   if (problems.empty() && draft.servers.empty())
     problems.add(ErrorCode::no_data, {source},

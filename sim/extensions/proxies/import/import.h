@@ -9,6 +9,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/errors.h"
+#include "sim/base/note.h"
 #include "sim/base/problems.h"
 #include "sim/base/text.h"
 #include "sim/base/time.h"
@@ -44,7 +45,7 @@ struct Answers {
   std::map<std::string, std::string> variables = {};  // only those that the user has named
   std::optional<Ratio> posts = {};  // the share of requests that are not idempotent
   bool is_real = false;             // the product's own binary takes the place of the model
-  Words assumed = {};               // tells which of these answers come from the log
+  std::vector<Note> assumed = {};   // tells which of these answers come from the log
 };
 
 enum class Fate : std::uint8_t { taken, approximated, ignored };
@@ -67,7 +68,8 @@ struct Imported {
   std::string backend;
   std::size_t servers = 0;
   std::map<Position, Remark> remarks;
-  Words assumed;
+  // Each code begins with "assumed_", which sets these apart among the notes of a scenario.
+  std::vector<Note> assumed;
   LogOptions logged;
   bool needs_posts = false;  // Answers::posts matters, and is missing
   std::string scenario;

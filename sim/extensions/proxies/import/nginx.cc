@@ -407,7 +407,8 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
   });
   if (survey.passes.empty()) {
     upstream->is_stream ? draft.pin_connections() : draft.spare_posts();
-    return draft.result.assumed.push_back("default timeouts: no proxy_pass names the upstream");
+    return draft.result.assumed.push_back(
+        {"assumed_route_defaults", "default timeouts: no proxy_pass names the upstream"});
   }
   const auto root = std::ranges::find(survey.passes, true, &Pass::is_root);
   const Pass& chosen = root != survey.passes.end() ? *root : survey.passes[0];

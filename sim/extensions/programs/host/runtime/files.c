@@ -23,18 +23,20 @@ void note_opening(const Path* path) {
     ask_about((struct ControlQuestion){.what = control_opened}, path->guest.chars, "");
 }
 
-static void warn(const char* sentence) {
-  ask_about((struct ControlQuestion){.what = control_warning}, sentence, "");
+static void warn(const char* code, const char* sentence) {
+  ask_about((struct ControlQuestion){.what = control_warning}, sentence, code);
 }
 
 long refuse_special_file(void) {
   warn(
+      "special_file_refused",
       "a node tried to make a symbolic link or a named pipe, which its simulated disk cannot hold");
   return -EPERM;
 }
 
 long refuse_inotify(void) {
-  warn("a node asked for inotify and got ENOSYS, so it must poll to see that a file has changed");
+  warn("inotify_refused",
+       "a node asked for inotify and got ENOSYS, so it must poll to see that a file has changed");
   return -ENOSYS;
 }
 
@@ -133,9 +135,9 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
     return open_log(&path, flags, mode);
   const int own = own_type(&path);
   if (simulator.is_server && starts_with(path.guest.chars, "/var/log/") && own == S_IFREG)
-    warn(
-        "a node read a file below /var/log, which stays empty because its lines go to the node's "
-        "log");
+    warn("log_file_stays_empty",
+         "a node read a file below /var/log, which stays empty because its lines go to the node's "
+         "log");
   // `flock FILE` asks to create a file that it only reads.
   if ((flags & (O_ACCMODE | O_EXCL | O_TRUNC)) == O_RDONLY && shared_type(&path) == S_IFREG)
     flags &= ~O_CREAT;
