@@ -4,6 +4,7 @@ import json
 import pytest
 
 import simulator
+from notes import require_note
 
 pytestmark = pytest.mark.area
 
@@ -85,7 +86,8 @@ class Shards(Case):
                  "router": group("shard_router", members=["a", "b"]),
                  "front": group("balancer", members=["router", "a"])}
         self.play({"duration": "2s", "nodes": nodes, "workload": self.LOAD | {"target": "front"}},
-                  0, "each is checked on its own")
+                  0)
+        require_note(self.summary(), "stores_checked_separately", setting="nodes.front")
 
     def test_what_is_no_shard_is_refused(self):
         self.refused({"web": group("endpoint", 2), "router": group("shard_router", 1, ["web"])},

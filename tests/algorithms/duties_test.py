@@ -5,6 +5,7 @@ import json
 import pytest
 
 import simulator
+from notes import require_note
 from simulator import shipped
 
 pytestmark = pytest.mark.area
@@ -59,12 +60,12 @@ class Bounds(simulator.Case):
         expect = {"p50": "<1ns"}
         self.sweep(REPLICAS, 2, 3, "MISSED p50 is", options="--profile none", expect=expect)
         self.assertIn("<failure", (self.folder / "out/junit.xml").read_text())
-        self.sweep(REPLICAS, 1, (0, 2), "not judged under random ones",
-                   options="--profile default", expect=expect)
+        self.sweep(REPLICAS, 1, (0, 2), options="--profile default", expect=expect)
+        require_note(self.summary(), "bounds_need_own_faults")
 
     def test_a_run_that_is_cut_short_says_so(self):
-        self.play(REPLICAS, 2, "bounds of expect are not judged", budget={"events": 1000},
-                  expect={"p50": "<1ns"})
+        self.play(REPLICAS, 2, budget={"events": 1000}, expect={"p50": "<1ns"})
+        require_note(self.summary(), "bounds_need_whole_run")
 
 
 class Checks(simulator.Case):

@@ -11,6 +11,7 @@ import time
 import pytest
 
 from commands import SMALL, Case
+from notes import require_note
 from simulator import BALLAST, ROOT, refusal, wait_for_file
 
 
@@ -342,7 +343,8 @@ class Malformed(Case):
         (self.folder / "busy.json").write_text("""{ "name": "busy", "duration": "2s",
           "nodes": { "endpoint": { "algorithm": "endpoint", "config": { "service": "10ms" } } },
           "workload": { "arrivals": { "poisson": "150/s" } } }""", encoding="utf-8")
-        said = "the load is 1.50: 150.0 jobs a second are asked for and 100.0 can be done"
+        file, = json.loads(self.ballast("validate", "busy.json", "--json").stdout)["files"]
+        said = require_note(file, "overload", "1.50", "150.0", "100.0")["message"]
         self.assertIn(f"ok\n  note: {said}", self.ballast("validate", "busy.json").stdout)
         shown = " ".join(self.ballast("run", "busy.json", "--out", "busy").stdout.split())
         self.assertIn(said, shown)
@@ -363,7 +365,8 @@ class Malformed(Case):
         self.assertEqual(resolved["workload"]["arrivals"], {"poisson": {"rate": "360/s"}})
         self.assertIsNone(resolved["workload"]["load"])
         scenario({"load": "150%", "fan_out": 3, "arrivals": {"periodic": "1/s"}})
-        self.assertIn("the load is 1.50: 600.0 jobs", self.ballast("validate", "load.json").stdout)
+        file, = json.loads(self.ballast("validate", "load.json", "--json").stdout)["files"]
+        require_note(file, "overload", "1.50", "600.0")
         raft = {"server": {"count": 3, "algorithm": "raft"}}
         for workload, nodes, words in (
                 ({"load": "90%"}, raft, 'the scenario has none; give workload.arrivals a rate'),

@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 import simulator
+from notes import require_note
 from simulator import ROOT
 
 pytestmark = pytest.mark.area
@@ -156,7 +157,6 @@ class NothingToCompare(Case):
         shown = self.ballast("compare", "raft.json", "--seeds", "1..2", "--vary",
                              'election_timeout=["300ms","300ms"],["150ms","300ms"]', code=2).stdout
         shown = " ".join(shown.split())
-        self.assertIn("no leader: all five election timeouts are 300 ms", shown)
         self.assertNotIn(" 0 ns", shown)
         self.assertIn("100 %", shown)
         said = self.ballast("validate", "raft.json").stdout
@@ -164,10 +164,12 @@ class NothingToCompare(Case):
         same = json.loads((self.folder / "raft.json").read_text())
         same["nodes"]["server"]["config"] = {"election_timeout": ["300ms", "300ms"]}
         (self.folder / "raft.json").write_text(json.dumps(same))
-        said = self.ballast("validate", "raft.json").stdout
-        self.assertEqual(said, "raft.json: ok\n  note: all five election timeouts are 300 ms\n")
+        file, = json.loads(self.ballast("validate", "raft.json", "--json").stdout)["files"]
+        split = require_note(file, "votes_will_split", "five", "300 ms")
+        self.assertEqual(file["notes"], [split])
+        self.assertIn(split["message"], shown)
         run = self.ballast("run", "raft.json", code=2).stdout
-        self.assertIn("INCONCLUSIVE: no leader: all five election timeouts are 300 ms", run)
+        self.assertIn("INCONCLUSIVE: no leader: " + split["message"], run)
         self.assertNotIn("no elections, decisions or crashes", run)
 
 

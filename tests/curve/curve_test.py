@@ -5,6 +5,7 @@ import json
 import pytest
 
 import simulator
+from notes import require_note
 
 pytestmark = pytest.mark.area
 
@@ -74,8 +75,9 @@ class Curve(simulator.Case):
         self.curve(RAFT, "", "CPU of server", nodes=nodes, workload=workload)
 
     def test_limits_of_a_resource_without_costs_get_a_note(self):
-        self.play(RAFT, 0, "cpu.overtake_after has no effect", "nic.backlog has no effect",
-                  cpu={"overtake_after": "1ms"}, nic={"backlog": "5ms"}, duration="1s")
+        self.play(RAFT, 0, cpu={"overtake_after": "1ms"}, nic={"backlog": "5ms"}, duration="1s")
+        require_note(self.summary(), "no_effect", setting="cpu.overtake_after")
+        require_note(self.summary(), "no_effect", setting="nic.backlog")
 
     def test_given_loads_bracket_the_capacity(self):
         self.curve(RAFT, "--load 1000/s,90000/s", "/s to 90,000/s", "CPU of server", cpu=COSTS)
@@ -115,12 +117,14 @@ class Curve(simulator.Case):
         self.play({"hardware": "logcabin", "nodes": nodes}, (0, 2),
                   options="--set disk.flush.lognormal.median=1ms")
         self.play(RAFT, 65, "logcabin", hardware="logcabbin")
-        self.play(RAFT, 0, "value_size has no effect", workload={"value_size": 9})
+        self.play(RAFT, 0, workload={"value_size": 9})
+        require_note(self.summary(), "no_effect", setting="workload.value_size")
 
     def test_a_preset_says_where_the_scenario_leaves_it(self):
         self.curve(RAFT, "--load 100 --vary count=3,7 --set value_size=256", hardware="etcd")
         note, = self.summary()["notes"]
-        self.assertRegex(note, "raft on 3 servers.* to 7 servers$")
+        self.assertEqual(note["code"], "preset_scope")
+        self.assertRegex(note["message"], "raft.* 3 servers.* 7 servers$")
 
     def test_a_sweep_names_its_profile_and_draws_costs(self):
         profile = {"name": "costly", "families": [], "cpu_share": 1}
@@ -159,9 +163,10 @@ class Fit(simulator.Case):
 
     def test_settings_that_the_data_cannot_determine_are_named(self):
         rows = [row for row in self.ROWS if not row.startswith("1,1,")]
-        self.fit(self.UNBATCHED, rows, "--free cpu.send,cpu.receive,latency",
-                 "cannot determine cpu.send: cpu.receive can make up for it",
-                 "cannot determine network.latency: it hardly changes any measured value")
+        told = json.loads(self.fit(self.UNBATCHED, rows,
+                                   "--free cpu.send,cpu.receive,latency --json"))
+        require_note(told, "fit_confounded", "cpu.receive", setting="cpu.send")
+        require_note(told, "fit_insensitive", setting="network.latency")
 
     def test_a_cost_that_starts_far_too_small_comes_back_and_keeps_its_shape(self):
         scenario = RAFT | {"nodes": {"server": {"count": 1, "algorithm": "raft"}},

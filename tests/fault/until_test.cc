@@ -75,7 +75,7 @@ TEST_CASE("an until that never comes is noted") {
   };
   CHECK(notes("AppendEntries").empty());
   REQUIRE(notes("AppendEntrys").size() == 1);
-  CHECK(notes("AppendEntrys").front().ends_with("never came"));
+  CHECK(notes("AppendEntrys").front().code == "until_never_came");
 }
 
 TEST_CASE("a triggered fault that finds no target can be read back") {

@@ -8,6 +8,7 @@ import math
 import pytest
 
 import simulator
+from notes import notes_in, require_note
 
 pytestmark = pytest.mark.area
 
@@ -241,10 +242,10 @@ class Outages(Case):
     def test_a_bound_on_lost_writes_gets_a_note_unless_every_write_is_read(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
         told = self.ask(scenario, "--set workload.keys=1000000")
-        self.assertIn("workload.final_reads", " ".join(told["notes"]))
+        require_note(told, "lost_writes_inexact", "workload.final_reads")
         told = self.ask(scenario, "--set write_once=true --set workload.final_reads.at=4s",
                         code=3, duration="8s")
-        self.assertNotIn("workload.final_reads", " ".join(told["notes"]))
+        self.assertEqual(notes_in(told, "lost_writes_inexact"), [])
 
     def test_a_bound_on_lost_writes_is_not_met_if_the_final_reads_fail(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
@@ -283,6 +284,7 @@ class Outages(Case):
         self.assertIn("no fault met a request", self.ask(STORE, faults=[early])["headline"])
         told = self.ask(STORE, faults=[early, *CRASH])
         self.assertEqual((told["headline"], len(told["notes"])), ("HELD", 1))
+        require_note(told, "idle_faults")
 
 
 class Counts(Case):
@@ -303,8 +305,8 @@ class Counts(Case):
 
     def test_a_kill_says_that_it_tears_nothing(self):
         kill = {"nodes": 1, "refuse": True, "torn": "detected"}
-        self.play(STORE, 0, "faults.0.crash.torn has no effect",
-                  faults=[{"at": "3s", "crash": kill}])
+        self.play(STORE, 0, faults=[{"at": "3s", "crash": kill}])
+        require_note(self.summary(), "no_effect", setting="faults.0.crash.torn")
 
     def test_a_run_that_a_violation_stops_does_not_vouch_for_its_writes(self):
         told = self.ask(simulator.shipped("faults/lying_disks"), expect={"verdict": "violated"})

@@ -105,8 +105,7 @@ TEST_CASE(
          { "at": "2s", "crash": [1, 2, 3], "for": "100ms" })");
   const auto is_waived = [](const RunOutcome& outcome) {
     CHECK(outcome.violations.empty());
-    return !outcome.notes.empty() &&
-           outcome.notes.front().find("left the fault model") != std::string::npos;
+    return !outcome.notes.empty() && outcome.notes.front().code == "outside_fault_model";
   };
   while (!is_waived(run(rotten))) REQUIRE(++rotten.seed < 20);
 

@@ -7,6 +7,7 @@ import sys
 import pytest
 
 import simulator
+from notes import require_note
 
 pytestmark = pytest.mark.area
 
@@ -78,7 +79,8 @@ class Workloads(simulator.Case):
         self.play(store(1, {"script": [{"at": "1ms", "append": 1}] * 10}, hello=LISTS), 65, "nine")
 
     def test_a_single_register_keeps_its_one_key(self):
-        self.sweep(store(one_register=True), 20, 0, "no run checked keys that are written once")
+        self.sweep(store(one_register=True), 20, 0)
+        require_note(self.summary(), "check_never_decided", "keys that are written once")
 
     def test_the_duration_ends_after_so_many_events(self):
         self.play(store(), 0, "256 events", duration="100s", budget={"duration_events": 200})

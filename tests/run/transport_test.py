@@ -3,6 +3,7 @@ import json
 
 import pytest
 
+from notes import notes_in, require_note
 from simulator import Case, shipped
 
 pytestmark = pytest.mark.area
@@ -50,11 +51,14 @@ class Transport(Case):
             self.assertEqual({each["node"] for each in lost}, losers)
 
     def test_settings_of_the_other_transport_get_a_note(self):
-        self.play(pool(), 0, "TCP removes duplicates",
-                  faults=[{"at": "1s", "duplicate": "5%"}])
-        self.play(pool(), 2, 'needs "transport": "tcp"', "tcp_timeout has no effect",
+        self.play(pool(), 0, faults=[{"at": "1s", "duplicate": "5%"}])
+        require_note(self.summary(), "no_effect", setting="faults.0.duplicate")
+        self.play(pool(), 2,
                   network={"tcp_timeout": "1s"}, faults=[{"at": "1s", "reset_connection": {}}])
-        self.play(pool(like="nginx"), 0, "no connect timeouts", network={"transport": "datagram"})
+        require_note(self.summary(), "no_effect", '"tcp"', setting="faults.0.reset_connection")
+        require_note(self.summary(), "no_effect", setting="network.tcp_timeout")
+        self.play(pool(like="nginx"), 0, network={"transport": "datagram"})
+        require_note(self.summary(), "proxy_without_tcp", setting="network.transport")
 
     def test_a_new_connection_costs_a_round_trip(self):
         self.play(pool(), 0, "p50 7.0")
@@ -100,9 +104,11 @@ class Transport(Case):
 
     def test_a_comparison_warns_if_an_option_has_changed_the_transport(self):
         for network in {}, TCP:
-            said = self.play(pool(), 0, verb="compare", options="--vary keepalive=0,8",
-                             network=network)
-            self.assertEqual("only 8 ran over TCP" in said, not network)
+            self.play(pool(), 0, verb="compare", options="--vary keepalive=0,8", network=network)
+            if network:
+                self.assertEqual(notes_in(self.summary(), "transports_differ"), [])
+            else:
+                require_note(self.summary(), "transports_differ", " 8 ")
 
     def test_a_restarted_member_does_not_wait_for_the_backoff(self):
         self.play({"nodes": {"s": RAFT}, "duration": "30s", "network": TCP, "workload": LOAD}, 0,
@@ -135,7 +141,8 @@ class Transport(Case):
         self.command("new scenario curve", 0)
         for command in ["curve --seeds 1 --no-plot",
                         "compare --seeds 1..2 --set poisson=15000/s --set duration=2s"]:
-            words = f"{command} curve.json --vary algorithm=raft,multi_paxos"
-            self.assertNotIn("reordering", self.command(words, 0))
-            said = self.command(words + " --set transport=datagram", 0, "raft: reordering matters")
-            self.assertNotIn("multi_paxos: reordering", said)
+            words = f"{command} curve.json --vary algorithm=raft,multi_paxos --json"
+            for more, labels in ("", []), (" --set transport=datagram", ["raft"]):
+                told = json.loads(self.ballast(*(words + more).split()).stdout)
+                notes = notes_in(told, "reordering_matters")
+                self.assertEqual([note["message"].split(":")[0] for note in notes], labels)

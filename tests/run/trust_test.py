@@ -9,6 +9,7 @@ import sys
 import pytest
 
 import simulator
+from notes import require_note
 
 pytestmark = pytest.mark.area
 
@@ -206,8 +207,8 @@ class Bounds(Case):
 
     def test_until_excuses_no_bound(self):
         self.play(self.DEAD, 3, expect={"p99": "<1s"}, options="--until 4.5s")
-        self.play(self.DEAD, 2, "not judged", expect={"p99": "<1s"},
-                  check=["liveness"], options="--until 4.5s")
+        self.play(self.DEAD, 2, expect={"p99": "<1s"}, check=["liveness"], options="--until 4.5s")
+        require_note(self.summary(), "bounds_need_whole_run")
 
     def test_a_curve_or_a_fit_of_a_violated_scenario_fails(self):
         (self.folder / "m.csv").write_text("load,p50\n100/s,5ms\n")

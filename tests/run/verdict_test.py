@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 import simulator
+from notes import require_note
 from simulator import shipped
 
 pytestmark = pytest.mark.area
@@ -156,8 +157,8 @@ class NoFalsePass(Case):
 
     def test_a_sweep_counts_starved_runs_and_holds_in_spite_of_them(self):
         rare = {**RAFT["workload"], "operations": {"read": 1, "write": 40}}
-        self.sweep(RAFT, 20, 0, "too little work for a verdict", "no read was asked for",
-                   options="--profile none", workload=rare)
+        self.sweep(RAFT, 20, 0, "no read was asked for", options="--profile none", workload=rare)
+        require_note(self.summary(), "starved_runs")
         self.assertEqual(self.summary()["starved"], self.summary()["inconclusive"])
         self.assertIn('errors="0"', (self.folder / "out/junit.xml").read_text())
         # The work of one cell excuses no other cell.
@@ -223,8 +224,8 @@ class NoFalseAccusation(Case):
 
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)
-        self.sweep(PAGED, 8, (0, 2), " 0 violated", "no run checked fault_alerted",
-                   options="--profile default")
+        self.sweep(PAGED, 8, (0, 2), " 0 violated", options="--profile default")
+        require_note(self.summary(), "check_never_decided", "fault_alerted")
         self.play(PAGED, 2, "no such fault happened", faults=[])
         self.play(PAGED, 1, "was not paged", options="--set rules.0.for=5m")
 
@@ -259,9 +260,10 @@ class NoFalseAccusation(Case):
         script = [{"at": f"{295 + 5 * i}ms", "client": i, "propose": i} for i in (1, 2, 3)]
         self.sweep(paxos, 300, 0, workload={"clients": 3, "script": script})
         self.sweep(paxos, 300, 0, workload={"clients": 3, "stop": "1s"})
-        self.sweep(RAFT, 50, 0, "check.liveness heals a core",
+        self.sweep(RAFT, 50, 0,
                    check=[{"liveness": {"heal": "scheduled", "within": "1s"}}],
                    workload={"script": [{"at": "1s", "write": 1}, {"at": "2s", "read": 0}]})
+        require_note(self.summary(), "liveness_heals_core", setting="check.liveness")
         self.sweep(paxos, 5, 2, "no operation was begun", check=["liveness"],
                    workload={"clients": 3, "script": script})
 

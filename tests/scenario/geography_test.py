@@ -4,6 +4,7 @@ import json
 import pytest
 
 import simulator
+from notes import notes_in, require_note
 
 pytestmark = pytest.mark.area
 
@@ -60,7 +61,8 @@ class Routes(Case):
                  ("b", "c", 8)]
         (self.folder / "p.csv").write_text('"source","when","destination","avg","max"\n' + "".join(
             f"{a},today,{b},{time},999\n" for a, b, time in pings))
-        self.go({"round_trips": "p.csv"}, 0, 'in the column "avg"')
+        self.go({"round_trips": "p.csv"}, 0)
+        require_note(self.summary(), "round_trips_are_medians", '"avg"')
         self.assertEqual([each["latency"] for each in self.resolved()["zone_latency"]],
                          ["6ms", "2ms", "4ms"])
 
@@ -97,14 +99,16 @@ class Routes(Case):
         self.go({"topology": TRIANGLE, "zones": ZONES[1:]}, 65, 'every node of "client"')
         self.go({"topology": TRIANGLE, "links": [{"from": 1, "to": 2, "loss": 0.1}]}, 65, "remove")
         self.go({}, 65, "link_down needs routers", faults=[{"at": "1s", "link_down": ["a", "b"]}])
-        self.go({"convergence": "3s"}, 0, "a full mesh has no routes")
+        self.go({"convergence": "3s"}, 0)
+        require_note(self.summary(), "no_effect", setting="network.convergence")
 
     def test_a_run_names_missing_routes_and_links_that_are_down(self):
         links = [{"between": ends, "latency": "1ms"} for ends in (["a", "b"], ["hub", "c"])]
-        text = self.go({"topology": {"routers": {"links": links}}}, 0,
-                       'no route between "a" and "c"', 'link_down between "hub" and "c" at 1',
-                       faults=[{"at": "1s", "link_down": ["hub", "c"]}])
-        self.assertNotIn('no route between "a" and "b"', text)
+        self.go({"topology": {"routers": {"links": links}}}, 0,
+                'link_down between "hub" and "c" at 1',
+                faults=[{"at": "1s", "link_down": ["hub", "c"]}])
+        note, = notes_in(self.summary(), "no_route")
+        self.assertRegex(note["message"], '"a".*"c"')
 
     def test_a_matrix_gives_half_the_mean_round_trip(self):
         (self.folder / "m.csv").write_text(
@@ -161,7 +165,8 @@ class Graphml(Case):
                  '<edge source="c" target="2"><data key="d">300us</data></edge>',
                  '<edge source="c" target="4"/><edge source="4" target="5"/>']
         for direction in ("undirected", "directed"):
-            self.read(lines, 0, "1 ms is assumed for 1 link", direction=direction)
+            self.read(lines, 0, direction=direction)
+            require_note(self.summary(), "link_latency_guessed", "1 ms", "1 link")
             links = self.resolved()["topology"]["routers"]["links"]
             self.assertEqual({"-".join(each["between"]): each["latency"] for each in links},
                              {"a-b": "19871us", "b-c": "300us", "c-x (4)": "1ms",

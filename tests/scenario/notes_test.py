@@ -6,6 +6,7 @@ import re
 import pytest
 
 from commands import Case
+from notes import require_note
 from simulator import ROOT
 
 pytestmark = pytest.mark.area
@@ -189,12 +190,18 @@ class NotesCase(Case):
     def file(self, scenario):
         return self.write("x.json", json.dumps(scenario))
 
-    def notes(self, scenario):
-        lines = self.ballast("validate", self.file(scenario)).stdout.splitlines()
-        return [line[len("  note: "):] for line in lines if line.startswith("  note: ")]
+    def validated(self, scenario):
+        file, = json.loads(self.ballast("validate", self.file(scenario), "--json").stdout)["files"]
+        return file
 
-    def noted(self, scenario):
-        return [note.split()[0] for note in self.notes(scenario)]
+    def notes(self, scenario):
+        return self.validated(scenario)["notes"]
+
+    def noted(self, scenario, code="no_effect"):
+        """The settings of all notes. Each note must have this code."""
+        notes = self.notes(scenario)
+        self.assertEqual([note for note in notes if note["code"] != code], [])
+        return [note["setting"] for note in notes]
 
     def fingerprint(self, scenario):
         return self.ballast("fingerprints", self.file(scenario)).stdout
@@ -226,13 +233,14 @@ class NotesAreTrue(NotesCase):
 
     def test_a_setting_that_spoils_the_run_or_comes_too_late_has_a_note(self):
         late = {"tasks": 1, "updates": [{"at": "5h", "tasks": 2}]}
-        for scenario, settings, setting in [
-                (BALANCER, {"nodes.b.config.service": "2s"}, ".timeout"),
-                (ROUTER, {".timeout": "1s"}, ".timeout"), (PAGED, {".rules": []}, ".rules"),
-                (ENDPOINT, {".drain": {"from": "3s"}}, ".drain"),
-                (WORKERS, {"nodes.store.config.services": [late]},
+        for scenario, settings, code, setting in [
+                (BALANCER, {"nodes.b.config.service": "2s"}, "short_timeout", ".timeout"),
+                (ROUTER, {".timeout": "1s"}, "short_timeout", ".timeout"),
+                (PAGED, {".rules": []}, "no_rules", ".rules"),
+                (ENDPOINT, {".drain": {"from": "3s"}}, "no_effect", ".drain"),
+                (WORKERS, {"nodes.store.config.services": [late]}, "no_effect",
                  "nodes.store.config.services.0.updates.0")]:
-            self.assertIn(full(setting), self.noted(changed(scenario, settings)))
+            require_note(self.validated(changed(scenario, settings)), code, setting=full(setting))
 
     def test_a_noted_fault_leaves_the_history_as_it_is(self):
         for scenario, settings, fault in IDLE_FAULTS:
@@ -278,27 +286,28 @@ class NotesAreTrue(NotesCase):
     def test_shipped_scenarios_have_no_setting_without_effect(self):
         files = [path for path in sorted(SCENARIOS.rglob("*.json"))
                  if '"nodes"' in path.read_text() and '"program"' not in path.read_text()]
-        lines = self.ballast("validate", *files).stdout.splitlines()
-        self.assertGreater(len(lines), 100)
-        self.assertEqual([line for line in lines if line.startswith("  note: ") and
-                          "the load is" not in line and "election timeouts" not in line], [])
+        results = json.loads(self.ballast("validate", *files, "--json").stdout)["files"]
+        self.assertGreater(len(results), 100)
+        self.assertEqual([note for each in results for note in each["notes"]
+                          if note["code"] not in ("overload", "votes_will_split")], [])
 
 
 class Sentences(NotesCase):
     def test_a_rule_on_a_series_that_no_target_exports(self):
-        def notes(expr):
+        def with_rule(expr):
             rules = [{"record": "recorded", "expr": "up"}, {"alert": "A", "expr": expr}]
-            return self.notes(changed(PAGED, {".rules": rules}))
+            return self.validated(changed(PAGED, {".rules": rules}))
 
         for selector in ("state_has_leader", 'state_role{value="leadr"}', 'up{job="a"}',
                          'up{zone=~"e.*"}', 'responses_total{outcome="error"}',
                          'facts_total{fact="electd"}'):
             with self.subTest(selector=selector):
-                self.assertIn(f"rules.1.expr reads {selector}, which no target exports",
-                              "".join(notes(f"sum({selector}) == 0")))
-        self.assertIn('"state_term"', notes("state_has_leader == 0")[0])
-        self.assertEqual(notes('state_term + state_role{value="leader"} + up{job="b", zone=""} + '
-                               'facts_total{fact="elected"} + recorded{any="label"}'), [])
+                require_note(with_rule(f"sum({selector}) == 0"), "series_not_exported", selector,
+                             setting=full(".rules.1.expr"))
+        require_note(with_rule("state_has_leader == 0"), "series_not_exported", '"state_term"')
+        exported = with_rule('state_term + state_role{value="leader"} + up{job="b", zone=""} + '
+                             'facts_total{fact="elected"} + recorded{any="label"}')
+        self.assertEqual(exported["notes"], [])
 
     def test_a_silence_of_an_alert_that_no_rule_raises(self):
         for name, noted in ("Down", []), ("Dawn", [full(".silences.0")]):
@@ -309,25 +318,29 @@ class Sentences(NotesCase):
         zones = [{"name": "us", "nodes": [1, "c1"]}, {"name": "eu", "nodes": 2},
                  {"name": "asia", "nodes": 3}]
         latency = [{"between": ["us", other], "latency": "9ms"} for other in ("eu", "asia", "eu")]
-        self.assertEqual(self.notes(changed(RAFT, {"network.zones": zones,
-                                                   "network.zone_latency": latency})), [
-            "network.zone_latency.0 has no effect: a later entry names the same zones",
-            'network.zone_latency has no entry between "asia" and "eu"; messages there take '
-            "network.latency",
-            "network.zones has no zone for c2; messages there take network.latency"])
+        notes = self.notes(changed(RAFT, {"network.zones": zones, "network.zone_latency": latency}))
+        self.assertEqual([(note["code"], note["setting"]) for note in notes],
+                         [("no_effect", "network.zone_latency.0"),
+                          ("zone_latency_missing", "network.zone_latency"),
+                          ("nodes_without_zone", "network.zones")])
+        self.assertEqual(re.findall(r'"(\w+)"', notes[1]["message"]), ["asia", "eu"])
+        self.assertEqual(re.findall(r"\b[nc]\d", notes[2]["message"]), ["c2"])
 
     def test_a_rate_that_the_load_replaces(self):
         given = changed(ENDPOINT, {"workload.load": "50%"})
         without = changed(given, {"workload.arrivals": "poisson"})
-        self.assertIn("workload.load replaces it", self.notes(given)[0])
+        require_note(self.validated(given), "no_effect", "workload.load",
+                     setting="workload.arrivals")
         self.assertEqual(self.notes(without), [])
         self.assertEqual(self.fingerprint(given), self.fingerprint(without))
 
     def test_a_fan_out_without_jobs(self):
-        self.assertEqual(self.noted(changed(RAFT, {"workload.fan_out": 2})), ["workload.fan_out"])
+        scenario = changed(RAFT, {"workload.fan_out": 2})
+        self.assertEqual(self.noted(scenario, "fan_out_without_jobs"), ["workload.fan_out"])
 
     def test_a_group_that_nobody_calls(self):
-        self.assertEqual(self.noted(changed(RAFT, {"nodes.b.algorithm": "endpoint"})), ["nodes.b"])
+        scenario = changed(RAFT, {"nodes.b.algorithm": "endpoint"})
+        self.assertEqual(self.noted(scenario, "group_gets_no_requests"), ["nodes.b"])
 
     def test_an_expected_property_must_exist(self):
         scenario = changed(RAFT, {"expect": {"verdict": "violated", "property": "agrement"}})
@@ -337,13 +350,18 @@ class Sentences(NotesCase):
 
 class Commands(NotesCase):
     WEIGHTED = changed(BALANCER, {".weights": [1, 9, 3, 1]})
-    NOTE = "nodes.a.config.weights has no effect: the policy round_robin ignores weights"
+
+    def setUp(self):
+        super().setUp()
+        self.note = require_note(self.validated(self.WEIGHTED), "no_effect", "round_robin",
+                                 setting="nodes.a.config.weights")
+        self.message = self.note["message"]
 
     def shown(self, *words):
         return " ".join(self.ballast(*words).stdout.split())
 
     def test_a_run_and_its_resolved_scenario_have_the_notes_of_validate(self):
-        self.assertIn(self.NOTE, self.shown("run", self.file(self.WEIGHTED), "--out", "out"))
+        self.assertIn(self.message, self.shown("run", self.file(self.WEIGHTED), "--out", "out"))
         notes = self.read("out", "summary.json")["notes"]
         self.assertEqual(self.notes(self.WEIGHTED), notes)
         self.assertEqual(self.notes(self.read("out", "scenario.resolved.json")), notes)
@@ -351,12 +369,13 @@ class Commands(NotesCase):
     def test_sweep_merge_and_compare_show_each_note_once(self):
         path, seeds = self.file(self.WEIGHTED), ("--seeds", "1..2")
         shown = self.shown("sweep", path, *seeds, "--vary", "network.loss=0,1%")
-        self.assertEqual(shown.count(self.NOTE), 1)
+        self.assertEqual(shown.count(self.message), 1)
         self.ballast("sweep", path, *seeds, "--shard", "1/1", "--out", "part")
-        self.assertIn(self.NOTE, self.shown("merge", "part", "--out", "merged"))
+        self.assertIn(self.message, self.shown("merge", "part", "--out", "merged"))
+        self.assertEqual(self.read("merged", "summary.json")["notes"], [self.note])
         shown = self.shown("compare", path, *seeds, "--vary", "policy=round_robin,weighted_random")
-        self.assertIn("round_robin: " + self.NOTE, shown)
-        self.assertEqual(shown.count("no effect"), 1)
+        self.assertIn("round_robin: " + self.message, shown)
+        self.assertEqual(shown.count(self.message), 1)
 
 
 class Recordings(NotesCase):
@@ -376,13 +395,13 @@ class Recordings(NotesCase):
                     summary = self.read("out", "summary.json")
                     self.assertEqual(summary["operations"]["ok"], played)
                     self.assertEqual(len(summary["notes"]), played < 10)
-                    for note in summary["notes"]:
-                        self.assertIn(f"{10 - played} of its 10 requests are not played", note)
+                    if played < 10:
+                        require_note(summary, "recording_cut_short", f" {10 - played} ", " 10 ")
 
     def test_an_unknown_column(self):
         self.write("replay.csv", "at,servce\n1s,5ms\n")
-        notes = self.notes(changed(ENDPOINT, {"workload.arrivals": {"replay": "replay.csv"}}))
-        self.assertIn('the column "servce" of "replay.csv" has no effect', notes[0])
+        told = self.validated(changed(ENDPOINT, {"workload.arrivals": {"replay": "replay.csv"}}))
+        require_note(told, "column_ignored", '"servce"', '"replay.csv"')
 
 
 class Variants(NotesCase):

@@ -6,6 +6,7 @@ import random
 import pytest
 
 from commands import Case
+from notes import require_note
 from simulator import ROOT
 
 pytestmark = pytest.mark.area
@@ -31,7 +32,7 @@ class RecordingCase(Case):
     def play(self, *arguments, **options):
         """The time, the service time (in milliseconds) and the key of each request."""
         self.ballast("run", self.scenario(*arguments, **options), "--out", "out")
-        self.notes = self.ballast("validate", "s.json").stdout
+        self.validated, = json.loads(self.ballast("validate", "s.json", "--json").stdout)["files"]
         self.resolved = self.read("out", "scenario.resolved.json")
         workload = self.resolved["workload"]
         names = dict(enumerate(workload.get("key_names", [])))
@@ -55,7 +56,7 @@ class Csv(RecordingCase):
                                 (2000, None, "/home")])
         self.assertEqual(self.resolved["workload"]["key_names"], ["/home", "/x,y", "7"])
         self.assertEqual(self.resolved["workload"]["keys"], 3)
-        self.assertIn('the column "agent" of "r.log" has no effect', self.notes)
+        require_note(self.validated, "column_ignored", '"agent"', '"r.log"')
 
     def test_small_numbers_stay_numbers(self):
         self.assertEqual([row[2] for row in self.play("at,key\n1s,7\n2s,3\n")], [7, 3])
@@ -120,9 +121,8 @@ class Logs(RecordingCase):
                 '10.0.0.3:7 [31/Jan/2025:12:00:01.050] in b/s1 0/0/-1/-1/0 503 2 - - SC-- '
                 '1/1/0/0/0 0/0 "GET /a HTTP/1.1"\n')
         self.assertEqual(self.play(http), [(0, 5, "/b"), (60, 69, "/a"), (1000, None, "/a")])
-        self.assertIn('skipped 1 of the 4 lines of "r.log" as no requests; the first is line 3',
-                      self.notes)
-        self.assertIn("include the waiting", self.notes)
+        require_note(self.validated, "log_lines_skipped", " 1 ", "4 lines", '"r.log"', "line 3")
+        require_note(self.validated, "log_includes_waiting")
         for key, keys in (("uri", ["/b", "/a?x=1", "/a"]), ("none", [None] * 3),
                           ("client", ["::1", "10.0.0.1", "10.0.0.3"])):
             self.assertEqual([row[2] for row in self.play(http, key=key)], keys)
@@ -146,7 +146,7 @@ class Logs(RecordingCase):
     def test_nginx_with_whole_seconds(self):
         text = "".join(NGINX.format(1, second, "/", 200, "") for second in (1, 1, 1, 1, 3, 3))
         self.assertEqual([row[0] for row in self.play(text)], [0, 250, 500, 750, 2000, 2500])
-        self.assertIn("log_format", self.notes)
+        require_note(self.validated, "log_without_response_times", "log_format")
         self.assertIn("log_format", self.error(text, {"recorded": "r.log"}))
         timed = text.replace("\n", " 0.020\n")
         self.assertEqual(self.play(timed)[1], (250, 20, "/"))
@@ -178,7 +178,7 @@ class Logs(RecordingCase):
             self.play(text, {"recorded": {"values": "r.log", "workers": workers}})
             self.assertEqual(self.resolved["nodes"]["e"]["config"]["service"], shared)
         self.play(text, workers=1)
-        self.assertIn("workers is too small", self.notes)
+        require_note(self.validated, "log_exceeds_workers")
 
 
 class Others(RecordingCase):

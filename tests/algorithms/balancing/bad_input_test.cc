@@ -106,25 +106,34 @@ TEST_CASE("impossible service times are errors, and huge ones never finish") {
 }
 
 TEST_CASE("a load at or above capacity is allowed, with a note") {
+  // Returns the numbers in the note: the load, the offered rate and the capacity.
   const auto noted = [](const std::string& service, const std::string& workload) {
     const RunOutcome outcome = balanced_run(
         {R"("policy": "random")", "\"service\": " + service, R"(["endpoint"])", "3", workload});
     CHECK(outcome.violations.empty());
-    return outcome.notes.empty() ? std::string() : outcome.notes.back();
+    if (outcome.notes.empty()) return std::string();
+    CHECK(outcome.notes.back().code == "overload");
+    std::string numbers;
+    for (const char c : outcome.notes.back().message) {
+      if ((c >= '0' && c <= '9') || c == '.') {
+        numbers += c;
+      } else if (!numbers.empty() && numbers.back() != ' ') {
+        numbers += ' ';
+      }
+    }
+    return numbers;
   };
   const std::string hundred = R"("arrivals": { "poisson": "100/s" })";
-  CHECK(noted(R"("100ms")", hundred) ==
-        "the load is 3.33: 100.0 jobs a second are asked for and 30.0 can be done, so that queues "
-        "grow for as long as clients wait");
-  CHECK(noted(R"("30ms")", hundred).starts_with("the load is 1.00: 100.0 jobs"));
+  CHECK(noted(R"("100ms")", hundred).starts_with("3.33 100.0 30.0"));
+  CHECK(noted(R"("30ms")", hundred).starts_with("1.00 100.0"));
   CHECK(noted(R"("29ms")", hundred) == "");
   // The note appears for every distribution and every way to set the rate.
-  CHECK(noted(R"({"exponential": "31ms"})", hundred).starts_with("the load is 1.03"));
+  CHECK(noted(R"({"exponential": "31ms"})", hundred).starts_with("1.03"));
   CHECK(noted(R"({"hyperexponential": {"mean": "31ms", "scv": 20}})", hundred) != "");
-  CHECK(noted(R"("10ms")", R"("fan_out": 3, )" + hundred).starts_with("the load is 1.00"));
+  CHECK(noted(R"("10ms")", R"("fan_out": 3, )" + hundred).starts_with("1.00"));
   CHECK(noted(R"("100ms")",
               R"("arrivals": { "bursts": { "rate": "400/s", "on": "1s", "off": "9s" } })")
-            .starts_with("the load is 1.33: 40.0 jobs"));
+            .starts_with("1.33 40.0"));
   CHECK(noted(R"("100ms")", R"("arrivals": { "closed": { "sessions": 9, "think": "1ms" } })") ==
         "");
 }

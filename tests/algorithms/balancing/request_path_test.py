@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from notes import require_note
 from simulator import ROOT, Case, ballast, shipped
 
 pytestmark = pytest.mark.area
@@ -108,7 +109,8 @@ class AnyGroup(Case):
         self.assertNotIn("removes_duplicates", self.play(scenario, 0))
         self.assertTrue(self.checked())
         (self.folder / "node.py").write_text(starter.replace("removes_duplicates", "reuse"))
-        self.play(scenario, 0, "the check lets a write take effect twice")
+        self.play(scenario, 0)
+        require_note(self.summary(), "writes_may_repeat", setting="nodes.front")
         self.assertTrue(self.checked())
         scenario["nodes"]["front"]["config"] = {}
         self.play(scenario, 0)
@@ -118,7 +120,8 @@ class AnyGroup(Case):
         scenario = before("raft", {})
         scenario["nodes"]["other"] = scenario["nodes"]["store"]
         scenario["nodes"]["front"]["members"].append("other")
-        self.play(scenario, 0, "groups that share no data")
+        self.play(scenario, 0)
+        require_note(self.summary(), "stores_checked_separately", setting="nodes.front")
 
     def test_a_lock_service_reaches_its_store_through_a_balancer(self):
         nodes = {"app": {"algorithm": "lock_client"},
@@ -153,11 +156,13 @@ class Wiring(Case):
     def test_either_order_of_the_groups_says_what_is_missing(self):
         crash = [{"at": "1s", "crash": "leader", "for": "1s"}]
         scenario = before("raft", {}, faults=crash)
-        self.play(scenario, 2, "list the store first")
+        self.play(scenario, 2)
+        require_note(self.summary(), "no_effect", "workload.target", setting="faults.0.crash")
         scenario["nodes"] = dict(reversed(scenario["nodes"].items()))
-        self.play(scenario, 0, "nodes.front gets no requests")
-        self.assertNotIn("note", self.play(scenario, 0, "1 crash",
-                                           workload={**READ_WRITE, "target": "front"}))
+        self.play(scenario, 0)
+        require_note(self.summary(), "group_gets_no_requests", setting="nodes.front")
+        self.play(scenario, 0, "1 crash", workload={**READ_WRITE, "target": "front"})
+        self.assertEqual(self.summary()["notes"], [])
 
     def test_a_store_is_not_scaled(self):
         self.refused("autoscale needs members that serve jobs",

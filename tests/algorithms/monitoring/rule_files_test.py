@@ -5,6 +5,7 @@ import textwrap
 import pytest
 
 import simulator
+from notes import require_note
 
 pytestmark = [pytest.mark.area, pytest.mark.needs("yaml")]
 
@@ -134,7 +135,7 @@ class Files(Case):
         self.assertIn("too large", self.simulate(large, code=65, rule_files=["rules.yml"] * 50))
 
     def test_rules_that_read_nothing_are_listed_and_never_fire(self):
-        text = self.simulate("""
+        self.simulate("""
             groups:
               - name: g
                 interval: 5m
@@ -148,11 +149,14 @@ class Files(Case):
                   - {alert: Works, expr: 'later == 1 unless node_free_bytes'}
                   - {record: later, expr: up}
             """, metrics_like=["etcd", "haproxy"])
-        for words in ("4 of its 8 rules", "disk:free, DiskFull, NoExporter, OtherJob;",
-                      "set job in target_labels", 'Night, which is left out: "hour" is not',
-                      "Costly, which is left out", "Works, which reads node_free_bytes",
-                      'group "g", whose interval', "metrics_like.1 has no effect"):
-            self.assertIn(words, text)
+        summary = self.summary()
+        require_note(summary, "rules_without_metrics", " 4 ", " 8 ", "target_labels",
+                     "disk:free, DiskFull, NoExporter, OtherJob;")
+        require_note(summary, "rule_unsupported", "Night", '"hour"')
+        require_note(summary, "rule_unsupported", "Costly")
+        require_note(summary, "series_not_exported", "Works", "node_free_bytes")
+        require_note(summary, "rule_group_options_ignored", '"g"')
+        require_note(summary, "no_effect", setting="nodes.monitor.config.metrics_like.1")
         self.assertEqual({each["labels"]["alertname"] for each in self.rounds()[-1]["alerts"]},
                          {"Works"})
 

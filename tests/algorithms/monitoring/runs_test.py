@@ -7,6 +7,7 @@ import sys
 import pytest
 
 import simulator
+from notes import require_note
 from simulator import ROOT, call
 
 pytestmark = pytest.mark.area
@@ -109,15 +110,16 @@ class Runs(Case):
                       error="choose another label")
 
     def test_rules_that_cannot_work_are_noted(self):
-        for rule, note in [({"expr": "request_total > 0"}, 'did you mean "requests_total"'),
-                           ({"expr": "errors / calls"}, "reads calls, which no target exports"),
-                           ({"expr": "up ^ 0.5"}, "is left out: an exponent"),
-                           ({"labels": {"a": "{{ $value }}"}}, "keeps a template")]:
+        for rule, code, value in [
+                ({"expr": "request_total > 0"}, "series_not_exported", '"requests_total"'),
+                ({"expr": "errors / calls"}, "series_not_exported", "calls"),
+                ({"expr": "up ^ 0.5"}, "rule_unsupported", "exponent"),
+                ({"labels": {"a": "{{ $value }}"}}, "template_not_expanded", "$labels")]:
             rules = json.dumps([{"alert": "InstanceDown", "expr": "up", **rule}])
             done = self.ballast("run", SCENARIOS / "crash.json", "--out", self.out,
                                 "--set=nodes.pager.config={}", "--set=expect={}",
-                                f"--set=nodes.monitor.config.rules={rules}")
-            self.assertIn(note, simulator.one_line(done))
+                                f"--set=nodes.monitor.config.rules={rules}", "--json")
+            require_note(json.loads(done.stdout), code, value)
 
     def test_a_rule_that_cannot_be_evaluated_accuses_nobody(self):
         expect = {"expect": [{"fault": "crash", "alert": "A", "within": "1s"}]}

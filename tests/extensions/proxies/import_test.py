@@ -3,6 +3,7 @@ import json
 import random
 import re
 
+from notes import require_note
 from simulator import Case, ballast, refusal
 
 HAPROXY = """\
@@ -172,11 +173,12 @@ class Import(Case):
     def test_an_answer_replaces_its_assumption(self):
         options = {"--service": "7ms", "--concurrency": "3", "--rate": "20"}
         self.imported(ENVOY)
-        for option in options:
-            self.assertIn(option, " ".join(self.answer["assumed"]))
+        codes = "assumed_service_time", "assumed_concurrency", "assumed_rate"
+        for option, code in zip(options, codes):
+            require_note(self.answer, code, option)
             self.assertIn(option, (self.folder / "scenario.json").read_text())
         self.imported(ENVOY, *sum(options.items(), ()))
-        self.assertNotIn("--", " ".join(self.answer["assumed"]))
+        self.assertNotIn("--", " ".join(note["message"] for note in self.answer["assumed"]))
         self.assertEqual(self.scenario["nodes"]["server"]["config"],
                          {"service": {"exponential": "7ms"}, "concurrency": 3})
         self.assertEqual(self.scenario["workload"]["arrivals"], {"poisson": "20/s"})
@@ -219,7 +221,8 @@ class Import(Case):
         for other in ("new.cfg", "new.json"):
             self.command(f"compare old.cfg {other} --fault kill --rate 20", 0,
                          "ignored: cookie SERVERID", f"{other} wins")
-        self.command("compare old.cfg new.json --rate 30", 0, "workloads differ", "their faults")
+        self.command("compare old.cfg new.json --rate 30 --out out", 0, "workloads differ")
+        require_note(self.summary(), "files_differ")
         told = json.loads(self.command("compare old.cfg new.cfg --fault kill --rate 20 --json", 0))
         failed, = (each for each in told["differences"] if each["metric"] == "failed")
         self.assertAlmostEqual(failed["difference"]["value"], 0.02, delta=0.01)
@@ -232,7 +235,8 @@ class Import(Case):
         self.write_two_files(change="server s5 10.0.0.5:80")
         (self.folder / "day.csv").write_text("at,service\n0s,10ms\n1s,30ms\n")
         self.command("curve old.cfg new.cfg --log day.csv --concurrency 1 --load 220/s --seeds 1 "
-                     "--requests 3000 --no-plot --out out", (0, 2), "chooses the arrivals")
+                     "--requests 3000 --no-plot --out out", (0, 2))
+        require_note(self.summary(), "log_arrivals_dropped")
         lines = (self.folder / "out/curve.csv").read_text().splitlines()[1:]
         self.assertEqual([line.split(",")[0] for line in lines], ["old.cfg", "new.cfg"])
 

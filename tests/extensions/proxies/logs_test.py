@@ -4,6 +4,7 @@ import json
 import pytest
 
 import simulator
+from notes import require_note
 
 pytestmark = pytest.mark.needs("yaml")
 
@@ -58,7 +59,10 @@ class Logs(simulator.Case):
         (self.folder / "p").write_text(config)
         (self.folder / "log").write_text("\n".join(lines))
         (self.folder / "s.json").unlink(missing_ok=True)
-        self.command(f"import p --log log --out s.json {options}", code, *parts)
+        return self.command(f"import p --log log --out s.json {options}", code, *parts)
+
+    def answer(self, config, lines, options=""):
+        return json.loads(self.imported(config, lines, options=f"--json {options}"))
 
     def expect(self, **bounds):
         self.command(f"run s.json --out out --trace none --set 'expect={json.dumps(bounds)}'", 0)
@@ -68,8 +72,9 @@ class Logs(simulator.Case):
             with self.subTest(line):
                 lines = [line.replace("#", str(i)).replace("@", own if i in (2, 3) else served)
                          for i in range(7)]
-                self.imported(config.format(form), lines, "gives 5 requests in 6",
-                              "left out 2 requests")
+                told = self.answer(config.format(form), lines)
+                require_note(told, "log_summary", "5 requests", " 6")
+                require_note(told, "log_proxy_answers_left_out", "2 requests")
                 self.expect(p50=">40ms", p99="<42ms")
 
     def test_a_log_of_own_answers_or_of_another_format_is_an_error(self):
@@ -82,21 +87,25 @@ class Logs(simulator.Case):
     def test_guessed_units_and_shed_requests_are_noted(self):
         lines = ['{"ts": 1740823200.5, "duration": 0.04}',
                  '{"ts": 1740823201.5, "status": 503, "upstream_addr": "-"}']
-        self.imported(NGINX.format(""), lines, "have no unit", "1 with a 5xx status")
+        told = self.answer(NGINX.format(""), lines)
+        require_note(told, "log_without_units")
+        shed = require_note(told, "log_proxy_answers_left_out")
+        self.assertRegex(shed["message"], r" 1 \D* 5xx")
 
     def test_the_fault_meets_the_busiest_time_and_the_posts_of_the_log(self):
         times = [0, 60, *(100 + i for i in range(30)), *(200 + i / 8 for i in range(160)), 300]
         lines = [json.dumps({"msec": 1740823200 + at, "status": 200, "request_time": 0.0,
                              "method": "POST" if at >= 200 else "GET"}) for at in times]
-        self.imported(NGINX.format(""), lines, "starts at 200s", "meets 160 requests",
-                      "161 of 193 requests are POSTs", options="--fault kill")
+        told = self.answer(NGINX.format(""), lines, "--fault kill")
+        require_note(told, "assumed_fault_time", "200s", "160 requests")
+        require_note(told, "assumed_post_share", "161 of 193")
         self.imported(HAPROXY.format(""), lines, options="--fault kill")
         self.expect(failed=">30%")
         self.imported(HAPROXY.format(""), lines, options="--fault kill --fault-at 140s")
         self.assertIn('"at": "140s"', (self.folder / "s.json").read_text())
         self.imported(HAPROXY.format(""), lines, "needs --fault", options="--fault-at 1s", code=64)
         self.imported(HAPROXY.format(""), lines, options="--fault none --fault-at 1s", code=64)
-        self.imported(HAPROXY.format(""), lines, "--posts has no effect", options="--posts 5%")
+        require_note(self.answer(HAPROXY.format(""), lines, "--posts 5%"), "assumed_methods_alike")
 
     def test_envoys_yaml_stands_for_a_scenario(self):
         (self.folder / "e.yaml").write_text(ENVOY.format(""))

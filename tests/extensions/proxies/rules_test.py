@@ -5,6 +5,7 @@ import re
 import pytest
 
 import simulator
+from notes import require_note
 
 SERVERS = "".join(f" server s{n} 10.0.0.{n}:80\n" for n in (1, 2, 3, 4))
 BACKEND = "backend b\n mode http\n timeout connect 1s\n timeout server 1s\n{}\n" + SERVERS
@@ -63,8 +64,8 @@ class Rules(simulator.Case):
         cluster = {"name": "c", "hosts": [{"socket_address": {"address": "10.0.0.1"}}],
                    "circuit_breakers": {"thresholds": [{"max_connections": 2,
                                                         "max_pending_requests": 3}]}}
-        scenario = self.imported(json.dumps(cluster))
-        self.assertIn("no real Envoy has been run", self.said)
+        scenario = self.imported(json.dumps(cluster), "--json")
+        require_note(json.loads(self.said), "product_not_validated")
         scenario["workload"] = {"clients": 10, "script": [
             {"at": "1s", "client": n + 1, "work": {}} for n in range(10)]}
         self.fails(scenario, 50, 50)
@@ -95,7 +96,9 @@ class Rules(simulator.Case):
 
     def test_warnings_come_first_and_the_run_repeats_them(self):
         text = BACKEND.format("timeout client 5s\nmaxconn 9000\ncookie S\noption redispatch 2")
-        said = self.play(self.imported(text), 0, "note: ignored: cookie S")
+        said = self.play(self.imported(text), 0)
+        require_note(self.summary(), "caveat", "ignored: cookie S")
         self.assertNotIn("timeout client", said)
         self.assertRegex(self.said, "haproxy ignored line 7.* harmless .*client.*9000.*redispatch")
-        self.play(self.imported(text, "--fault kill"), 0, "approximated: option redispatch 2")
+        self.play(self.imported(text, "--fault kill"), 0)
+        require_note(self.summary(), "caveat", "approximated: option redispatch 2")

@@ -6,6 +6,7 @@ import json
 import pytest
 
 import simulator
+from notes import notes_in, require_note
 
 pytestmark = [pytest.mark.long, pytest.mark.needs("programs")]
 
@@ -72,13 +73,18 @@ class LikeEtcd(simulator.Case):
         script = [{"at": "5s", "add": 1}, {"at": "8s", "read": 0}]
         scenario = {"nodes": model(1, machine="counter"), "network": {"latency": "200ms"},
                     "workload": {"script": script}}
-        self.play(scenario, 1, "may take effect twice")
+        self.play(scenario, 1)
+        require_note(self.summary(), "writes_may_repeat")
         self.play(scenario, 0, nodes=model(1, machine="counter", deduplicate=True))
-        once = self.play(scenario, 0, workload={"script": script, "retry_after": None})
-        self.assertNotIn("twice", once)
+        self.play(scenario, 0, workload={"script": script, "retry_after": None})
+        self.assertEqual(notes_in(self.summary(), "writes_may_repeat"), [])
 
     def test_a_difference_is_noted_where_it_matters(self):
         scenario = {"nodes": model(3), "workload": {"start": "3s"}}
-        self.assertNotIn("differs from etcd", self.play(scenario, 0))
-        self.play(scenario, 0, "on a slow disk", disk={"flush": "20ms"})
-        self.play(scenario, (0, 1), "forward requests", faults=[{"at": "5s", "isolate": 1}])
+        self.play(scenario, 0)
+        for code in "product_writes_in_parallel", "product_forwards_requests":
+            self.assertEqual(notes_in(self.summary(), code), [])
+        self.play(scenario, 0, disk={"flush": "20ms"})
+        require_note(self.summary(), "product_writes_in_parallel")
+        self.play(scenario, (0, 1), faults=[{"at": "5s", "isolate": 1}])
+        require_note(self.summary(), "product_forwards_requests")

@@ -15,6 +15,7 @@ from unittest import mock
 import pytest
 
 import simulator
+from notes import require_note
 from simulator import COMPILER
 
 pytestmark = [pytest.mark.area, pytest.mark.needs("host")]
@@ -189,7 +190,8 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
             for seconds in self.probe(code, seed=seed)[0]:
                 self.assertTrue(0 < seconds < 0.01, seconds)
         with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
-            self.assertEqual(self.probe(code, 0, "runs without the host"), [[0, 0, 0]])
+            self.assertEqual(self.probe(code, 0), [[0, 0, 0]])
+            require_note(self.summary(), "runs_without_host")
 
     def test_without_the_host_only_threads_are_refused(self):
         with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
@@ -390,7 +392,8 @@ class Threads(Case):
 
     def test_only_a_program_under_the_host_has_a_thread_to_stall(self):
         self.play({"nodes": {"server": {"count": 3, "algorithm": "raft"}}}, 2,
-                  'run no program with "threads"', faults=self.STALLS[:1])
+                  faults=self.STALLS[:1])
+        require_note(self.summary(), "no_effect", '"threads"')
 
     def test_a_stall_holds_beside_a_failure_detector_and_a_monitor(self):
         scenario = counter("racy")
@@ -441,8 +444,8 @@ for event in map(json.loads, sys.stdin):
                      0)
 
     def test_a_deadlock_shows_where_each_thread_waits(self):
-        self.play(counter("deadlocked"), 1, "liveness", "where the threads wait",
-                  check=["liveness"])
+        self.play(counter("deadlocked"), 1, "liveness", check=["liveness"])
+        require_note(self.summary(), "thread_waits_logged")
         self.assertRegex(self.log(), r"thread \d+ waits in futex")
         self.assertRegex(self.log(), r"line \d+ in deadlocked")
 

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from python_server import CLIENT, PYTHON, RESTART, SCRIPT, USUAL, ServerCase, server, store
+from notes import notes_in, require_note
 
 pytestmark = pytest.mark.area
 
@@ -29,7 +30,8 @@ class Templates(ServerCase):
                        count=3, files={"/etc/t": "t"}, vary={"b": ["one", "two"]},
                        config={"a": 1}, variants=[{"nodes": [2], "config": {"a": "at {name}"}}],
                        hosts={"db.example": "n3", "192.168.0.9": "n3", "10.0.0.1": "n2"})
-        self.play({"nodes": {"s": group}}, 2, "{nmae} stays as it is; did you mean {name}?")
+        self.play({"nodes": {"s": group}}, 2)
+        require_note(self.summary(), "unknown_placeholder", "{nmae}", "{name}", setting="nodes.s")
         self.assertEqual(self.log(2).splitlines(), [
             "n2 2 10.0.0.1 at n2 one ${name} { {nmae}",
             "n1=198.18.0.1+n2=10.0.0.1+n3=192.168.0.9 n1",
@@ -95,8 +97,9 @@ class Logs(ServerCase):
         self.assertRegex(self.log(1), "one\ntwo\nstarting")
 
     def test_notes_repeat_the_hosts_warning_and_the_usual_error(self):
-        self.play(store(r"'401 X\r\n\r\nwho?'", "socket().connect_ex(('8.8.8.8', 1))"), 2,
-                  "no node has the address 8.8.8.8", "most common error: n1 answered 401 who?")
+        self.play(store(r"'401 X\r\n\r\nwho?'", "socket().connect_ex(('8.8.8.8', 1))"), 2)
+        require_note(self.summary(), "host_warning", "8.8.8.8")
+        require_note(self.summary(), "frequent_client_error", "n1", "401 who?")
 
     def test_a_fix_in_the_configuration_is_confirmed(self):
         def scenario(kept):
@@ -130,11 +133,12 @@ class Logs(ServerCase):
         names = r"/etc/\w+|main\.py|(?:roles|facts)\.\w+|highlight"
         always = ["/etc/idle", "facts.elected", "highlight"]
         self.play(scenario, (0, 1))
-        note, = (note for note in self.summary()["notes"] if "/etc/idle" in note)
-        self.assertCountEqual(re.findall(names, note), [*always, "roles.bold"])
+        note, = notes_in(self.summary(), "unused_files_or_patterns")
+        self.assertCountEqual(re.findall(names, note["message"]), [*always, "roles.bold"])
         (self.folder / "p.json").write_text('{"name": "p", "vary_options": 1, "liveness": 0}')
         self.sweep(scenario, 12, (0, 1, 2), options="--profile p.json", duration="200ms")
-        self.assertCountEqual(re.findall(names, str(self.summary()["reservations"])), always)
+        note, = notes_in(self.summary(), "unused_files_or_patterns")
+        self.assertCountEqual(re.findall(names, note["message"]), always)
 
     def test_a_story_shows_the_body_of_an_answer_with_long_headers(self):
         answer = r"'200 OK\r\nx: ' + 'x' * 600 + '\r\n\r\n' + values.get(key, '0 was lost')"
@@ -180,8 +184,9 @@ class Clients(ServerCase):
         self.assertEqual(self.outcomes(), ["info", "fail"])
 
     def test_a_request_becomes_bytes_once(self):
-        self.play(store(), 0, "sends each request once", network={"loss": "20%"}, duration="20s",
+        self.play(store(), 0, network={"loss": "20%"}, duration="20s",
                   workload={"retry_after": "10ms"}, faults=[{"at": "0s", "double_submit": {}}])
+        require_note(self.summary(), "no_effect", setting="workload.retry_after")
         writes = re.findall("PUT .*", self.log(1))
         self.assertEqual(len(writes), len(set(writes)))
         self.assertGreater(len(writes), 20)

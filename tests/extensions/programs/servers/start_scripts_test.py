@@ -9,6 +9,7 @@ import pytest
 
 import simulator
 from python_server import PYTHON, RESTART, SCRIPT, USUAL, ServerCase, store
+from notes import require_note
 
 pytestmark = pytest.mark.area
 
@@ -173,14 +174,18 @@ os.wait(); print(round(time.time() - os.fstat(beat).st_ctime))"""), 0)
         self.assertEqual(self.log(1).split()[-2:], ["7", "READY"])
 
     def test_a_limit_of_the_simulation_is_a_note_and_accuses_nobody(self):
-        for command, word in [("ln -s a b", "symbolic link"), ("mkfifo p", "named pipe"),
-                              (": >f; tail -f f", "inotify"), ("ipcmk -M 1", "shmget"),
-                              ("echo >/var/log/a; cat /var/log/a", "/var/log")]:
-            self.play(script(f"echo READY; sleep 1; {command}; sleep 99"), 2, word)
+        for command, code in [("ln -s a b", "special_file_refused"),
+                              ("mkfifo p", "special_file_refused"),
+                              (": >f; tail -f f", "inotify_refused"),
+                              ("echo >/var/log/a; cat /var/log/a", "log_file_stays_empty")]:
+            self.play(script(f"echo READY; sleep 1; {command}; sleep 99"), 2)
+            require_note(self.summary(), code)
+        self.play(script("echo READY; sleep 1; ipcmk -M 1; sleep 99"), 2, "shmget")
 
     def test_a_server_that_dies_behind_its_script_is_told(self):
         self.play(store(before="import signal; signal.alarm(1)",
-                        server=f'sh -c "{PYTHON} main.py; sleep 99"'), 0, "closed its port")
+                        server=f'sh -c "{PYTHON} main.py; sleep 99"'), 0)
+        require_note(self.summary(), "port_closed")
 
     def test_a_failed_start_keeps_its_whole_log(self):
         for end in "exit 1", "sleep 9999", "kill -STOP $$":
@@ -274,9 +279,11 @@ class Visibility(ServerCase):
         self.create(self.DATA, "hunter2\n")
         (self.folder / "app/lib/link").symlink_to("../../dump.rdb")
         self.command("replay out --allow-programs", 0)
-        self.play(script(self.LOOKS), 2, '"real_files": ["app/bin/dump.rdb"]')
+        self.play(script(self.LOOKS), 2)
+        require_note(self.summary(), "real_file_hidden", '"real_files": ["app/bin/dump.rdb"]')
         self.assertEqual(self.log(1), clean)
-        self.sweep(script(self.LOOKS), 2, 2, "app/bin/dump.rdb", options="--profile none")
+        self.sweep(script(self.LOOKS), 2, 2, options="--profile none")
+        require_note(self.summary(), "real_file_hidden", "app/bin/dump.rdb")
 
     def test_the_scenario_can_ask_for_a_file_or_hide_one(self):
         self.create(["a.conf", "seed/db", "code/a.py"], "text\n")
@@ -287,15 +294,16 @@ class Visibility(ServerCase):
 
     def test_neither_a_database_that_the_command_names_nor_a_password_is_visible(self):
         self.create(["dump.rdb"], "hunter2\0")
-        self.play(script(f"cat $1 /etc/shadow 2>/dev/null; {READY}", server="/start dump.rdb"), 2,
-                  '"real_files": ["dump.rdb"]')
+        self.play(script(f"cat $1 /etc/shadow 2>/dev/null; {READY}", server="/start dump.rdb"), 2)
+        require_note(self.summary(), "real_file_hidden", '"real_files": ["dump.rdb"]')
         self.assertEqual(self.log(1), "READY")
 
     def test_a_pattern_that_misses_a_hidden_file_gets_a_note(self):
         self.create(["conf.d/a.sh", "conf.d/b.conf"], "text\n")
         self.play(script(f"echo conf.d/*.conf; {READY}"), 2)
         note, = self.summary()["notes"]
-        self.assertIn("conf.d", note)
+        self.assertEqual(note["code"], "real_folder_listed")
+        self.assertIn("conf.d", note["message"])
 
     def test_a_copy_of_the_whole_folder_leaves_out_the_results(self):
         self.play(script(f"find . >/list; sync; {READY}", real_files=["."]), 2)

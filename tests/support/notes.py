@@ -1,0 +1,20 @@
+"""Finds notes and warnings in the JSON of a command, whatever their wording."""
+
+LISTS = ("notes", "warnings", "reservations", "assumed")
+
+
+def notes_in(document, code=None):
+    """Returns the notes of all lists in the document, or only those with this code."""
+    return [note for key in LISTS for note in document.get(key, [])
+            if code in (None, note["code"])]
+
+
+def require_note(document, code, *values, setting=None):
+    """Returns the first note with this code and setting that has all `values` in its message.
+
+    The values are names and numbers. A test should not pass a phrase.
+    """
+    for note in notes_in(document, code):
+        if setting in (None, note.get("setting")) and all(v in note["message"] for v in values):
+            return note
+    raise AssertionError(f"no note {code} on {setting} with {values} in {notes_in(document)}")
