@@ -199,8 +199,9 @@ class Leaders:
                 continue
             node, fact, now = record["node"], record.get("name"), record["time"]
             if fact == "elected":
-                self.elections += (node != last_leader or node not in self.terms
-                                   or (node, record["fields"]["term"]) in self.candidacies)
+                was_leader = self.terms.get(node) == self.latest_term
+                stood_again = (node, record["fields"]["term"]) in self.candidacies
+                self.elections += stood_again or not was_leader
             self.follow(record)
             working = next(filter(self.works, self.terms), None)
             if working == leader:
