@@ -29,6 +29,22 @@ struct Outage : Period {
   Duration downtime() const { return length() - pause; }
 };
 
+// Remembers how the request ended that began last, among those that have ended.
+class LatestRequest {
+ public:
+  void add(Time began, bool succeeded) {
+    if (began < began_) return;
+    has_failed_ = !succeeded || (began == began_ && has_failed_);
+    began_ = began;
+  }
+  // Of requests that began at the same instant, one failure is enough.
+  bool has_failed() const { return has_failed_; }
+
+ private:
+  Time began_;
+  bool has_failed_ = false;
+};
+
 // Follows one set of requests in constant memory.
 class OutageTracker {
  public:

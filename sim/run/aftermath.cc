@@ -34,18 +34,23 @@ Aftermath without_open_requests(const RunContext& run) {
 // Follows the outage that is under way, and ignores later ones.
 class LastOutage {
  public:
-  LastOutage(const OutageTracker& tracker, Time now) : tracker_(tracker) {
+  LastOutage(const OutageTracker& tracker, const LatestRequest& latest, Time now)
+      : tracker_(tracker), latest_(latest) {
     if (!tracker.ongoing(now)) ended_.emplace();
   }
 
-  void record(RequestEvent event, Time at) {
+  // `began` is the start of the request that the event belongs to.
+  void record(RequestEvent event, Time began, Time at) {
     if (ended_) return;
+    if (event != RequestEvent::began) latest_.add(began, event == RequestEvent::succeeded);
     if (const Outage* ended = tracker_.record(event, at)) ended_ = *ended;
   }
   Outage until(Time now) const { return ended_ ? *ended_ : *tracker_.ongoing(now); }
+  bool has_latest_request_failed() const { return latest_.has_failed(); }
 
  private:
   OutageTracker tracker_;
+  LatestRequest latest_;
   std::optional<Outage> ended_;
 };
 
@@ -59,14 +64,15 @@ class Continuation final : public Observer {
         world_(run.world),
         injector_(run.injector),
         leader_feed_(run.observer.feed_for(injector_.leaders())),
-        outage_(run.observer.metrics().outages(), end_),
-        write_outage_(run.observer.metrics().write_outages(), end_),
+        outage_(run.observer.metrics().outages(), run.observer.metrics().latest_request(), end_),
+        write_outage_(run.observer.metrics().write_outages(), run.observer.metrics().latest_write(),
+                      end_),
         events_left_(world_.counters().events + spare_events(run.scenario)),
         found_(without_open_requests(run)) {
     const HistoryRecorder& history = run.observer.history();
     history.for_each_open([&](const ClientOperation& op) {
       awaited_[op.request] = op.invoked;
-      open_[op.request] = op.operation;
+      open_[op.request] = {op.operation, op.invoked};
     });
     world_.observe(this);
     history.for_each_open([&](const ClientOperation& op) {
@@ -108,6 +114,11 @@ class Continuation final : public Observer {
   }
 
  private:
+  struct OpenRequest {
+    Operation operation;
+    Time began;
+  };
+
   // Returns false if nothing is left to happen, or the events are used up.
   bool step() {
     if (events_left_ == 0) return false;
@@ -145,17 +156,18 @@ class Continuation final : public Observer {
           {seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
       if (seen.fact->is<Elected>()) leader_feed_.elected(seen.node, world_);
     } else if (const auto* invoked = seen.fact->get_if<Invoked>()) {
-      open_[invoked->request] = invoked->operation;
-      record(invoked->operation, RequestEvent::began);
+      const OpenRequest request{invoked->operation, world_.now()};
+      open_[invoked->request] = request;
+      record(request, RequestEvent::began);
     } else if (const auto* returned = seen.fact->get_if<Returned>()) {
       end_request(returned->request, returned->outcome == Completion::ok ? RequestEvent::succeeded
                                                                          : RequestEvent::failed);
     }
   }
 
-  void record(Operation operation, RequestEvent event) {
-    outage_.record(event, world_.now());
-    if (is_write(operation)) write_outage_.record(event, world_.now());
+  void record(const OpenRequest& request, RequestEvent event) {
+    outage_.record(event, request.began, world_.now());
+    if (is_write(request.operation)) write_outage_.record(event, request.began, world_.now());
   }
 
   void end_request(RequestId request, RequestEvent how) {
@@ -211,8 +223,9 @@ class Continuation final : public Observer {
         is_quiet && outage.failures > 0 && run_.scenario.workload->may_be_over(world_.now());
     const bool has_ended =
         !outage.is_final || ends_with_workload || (is_quiet && outage.failures == 0);
-    // If every failed request began before the last success, that success shows a live service.
-    const bool outlasts_workload = ends_with_workload && outage.requests > 0;
+    // If the request that began last has succeeded, the service was alive after all the failed ones
+    // were sent. An answer that merely arrived last may have been in flight when the service died.
+    const bool outlasts_workload = ends_with_workload && last.has_latest_request_failed();
     return {metric, outage.downtime(), has_ended, outlasts_workload};
   }
 
@@ -225,7 +238,7 @@ class Continuation final : public Observer {
   LastOutage outage_;
   LastOutage write_outage_;
   std::uint64_t events_left_;
-  std::map<RequestId, Operation> open_;
+  std::map<RequestId, OpenRequest> open_;
   // Maps each unfinished request that began by `end_` to the time at which it began.
   std::map<RequestId, Time> awaited_;
   Aftermath found_;

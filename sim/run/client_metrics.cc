@@ -33,6 +33,8 @@ void ClientMetrics::record(const HistoryLine& line) {
   tally.ok += op.succeeded();
   if (!op.succeeded()) failing_clients_.insert(op.client);
   last_return_ = op.returned;
+  latest_request_.add(op.invoked, op.succeeded());
+  if (is_write(op.operation)) latest_write_.add(op.invoked, op.succeeded());
   const Duration waited = op.returned - op.invoked;
   if (!line.is_abandoned) availability_.add(op.succeeded(), waited, waited);
   occupancy_.leave(op.returned, waited);

@@ -34,6 +34,8 @@ class ClientMetrics {
   const AvailabilityTally& availability() const { return availability_; }
   const OutageTracker& outages() const { return outages_; }
   const OutageTracker& write_outages() const { return write_outages_; }
+  const LatestRequest& latest_request() const { return latest_request_; }
+  const LatestRequest& latest_write() const { return latest_write_; }
   // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
   // REQUIRES that the constructor got `sampled`.
   std::optional<OutageReport> worst_partial_outage(Time now) {
@@ -60,6 +62,8 @@ class ClientMetrics {
   AvailabilityTally availability_;
   OutageTracker outages_;
   OutageTracker write_outages_;
+  LatestRequest latest_request_;
+  LatestRequest latest_write_;
   std::optional<PartialOutages> partial_outages_;
   std::size_t faults_seen_ = 0;
   // The periods without an open request, in the order of time. Only those in which a fault began

@@ -261,6 +261,12 @@ class Outages(Case):
             self.ask(scenario, code=2, faults=[{"at": "2s", "crash": "lb"}])
             self.ask(scenario, faults=[{"at": "1s", "crash": "lb", "for": "500ms"}])
 
+    def test_an_answer_in_flight_does_not_show_that_the_service_is_alive(self):
+        scenario = pool({"app": (1, "1ms")}, 500) | {"expect": {"longest_outage": "<4s"}}
+        scenario["workload"] |= {"stop": "2s", "timeout": "1s"}
+        self.ask(scenario, code=2, network={"latency": "20ms"},
+                 faults=[{"at": "2s", "crash": "lb"}])
+
     def test_a_queue_that_is_too_long_to_follow_is_not_taken_for_failures(self):
         nodes = {"app": {"algorithm": "endpoint", "config": {"service": "10ms"}}}
         told = self.ask({"duration": "10s", "nodes": nodes},
