@@ -48,6 +48,7 @@ struct ComparedRun {
   std::uint64_t abandoned = 0;
   bool has_failover = false;
   bool has_idle_faults = false;
+  bool has_incomplete_final_reads = false;
   std::vector<std::uint64_t> jobs;
 };
 
@@ -66,6 +67,7 @@ ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupt
           outcome.abandoned,
           outcome.metrics.find("failover_time") != nullptr,
           outcome.idle_faults > 0,
+          outcome.has_incomplete_final_reads,
           jobs.digests()};
 }
 
@@ -228,6 +230,7 @@ PairedComparison compare_variants(const std::vector<Scenario>& variants,
     totals.abandoned += each.abandoned;
     totals.with_failover += each.has_failover;
     totals.with_idle_faults += each.has_idle_faults;
+    totals.has_incomplete_final_reads |= each.has_incomplete_final_reads;
     totals.verdicts.push_back(each.end);
     const std::uint64_t failed = each.metrics.requests.value("failed").value_or(0);
     if (failed > 0) result.test_confidence = for_all(confidence, 2);

@@ -23,11 +23,12 @@ struct RunVerdict {
 
 struct VariantTotals : MetricTotals {
   std::uint64_t invoked = 0;
-  std::uint64_t open = 0;              // when the runs ended
-  std::uint64_t abandoned = 0;         // see RunOutcome
-  std::uint64_t with_failover = 0;     // runs
-  std::uint64_t with_idle_faults = 0;  // runs; see RunOutcome::idle_faults
-  std::vector<RunVerdict> verdicts;    // by seed
+  std::uint64_t open = 0;                   // when the runs ended
+  std::uint64_t abandoned = 0;              // see RunOutcome
+  std::uint64_t with_failover = 0;          // runs
+  std::uint64_t with_idle_faults = 0;       // runs; see RunOutcome::idle_faults
+  bool has_incomplete_final_reads = false;  // This is true if any run has.
+  std::vector<RunVerdict> verdicts;         // by seed
 
   bool is_violated() const;
 };

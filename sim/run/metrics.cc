@@ -125,6 +125,15 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
   return formatted("{} {}, but the scenario expects {}", metric.name, value, bound_text(required));
 }
 
+// Whether `expect` has a limit on lost_writes that this count meets, and a higher one might miss.
+bool is_within_limit_on_losses(const Scenario& scenario, std::uint64_t lost) {
+  const auto is_met_limit = [&](const Requirement& bound) {
+    return bound.metric.name == "lost_writes" && !bound.sign().starts_with('>') &&
+           bound.is_met_by(lost * scale_of(bound.metric.unit));
+  };
+  return scenario.expect && std::ranges::any_of(scenario.expect->bounds, is_met_limit);
+}
+
 bool final_reads_missed_keys(const RunContext& run) {
   const Scenario& scenario = run.scenario;
   return scenario.workload && scenario.workload->final_reads && !scenario.has_random_faults &&
@@ -176,15 +185,14 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
       (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
       (has(Operation::read) && !has(Operation::add));
   const std::uint64_t lost = has(Operation::read) ? count_lost_writes(history.kept()) : 0;
-  const bool misses_keys = final_reads_missed_keys(run);
-  if (misses_keys) {
-    run.outcome.notes.push_back(
-        {"final_reads_incomplete",
-         "the final reads have missed some keys, so lost_writes may be incomplete; the clients and "
-         "the store must be up for them, and workload.final_reads.interval long enough",
-         "workload.final_reads"});
+  if (final_reads_missed_keys(run)) {
+    run.outcome.has_incomplete_final_reads = true;
+    run.outcome.notes.push_back(incomplete_final_reads_note());
+    if (is_within_limit_on_losses(run.scenario, lost))
+      run.outcome.mark_too_little_work(
+          "lost_writes cannot be judged: the final reads are incomplete");
   }
-  if (lost > 0 || (would_notice_loss && !misses_keys && run.observer.violations().empty()))
+  if (lost > 0 || (would_notice_loss && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);
 }
 
@@ -214,6 +222,14 @@ bool meets(const RunOutcome& outcome, const Requirement& required) {
   if (name == "failover_time" && !got && required.sign().starts_with('<'))
     return has_kept_working_leader(outcome, required);
   return got && required.is_met_by(*got);
+}
+
+Note incomplete_final_reads_note() {
+  return {
+      "final_reads_incomplete",
+      "some written keys were not read after workload.final_reads.at, so lost_writes may be too "
+      "low; the clients and the store must be up for these reads, and their interval long enough",
+      "workload.final_reads"};
 }
 
 Note bounds_need_own_faults() {

@@ -28,5 +28,7 @@ void judge_bounds(const Scenario& scenario, RunOutcome& outcome);
 
 // judge_bounds() adds this note under random faults.
 Note bounds_need_own_faults();
+// report_metrics() adds this note if it sets RunOutcome::has_incomplete_final_reads.
+Note incomplete_final_reads_note();
 
 }  // namespace ballast

@@ -134,6 +134,8 @@ struct RunOutcome {
   // Holds the outages and failovers that were followed past the end of the run to test `expect`.
   std::vector<FinalPeriod> final_periods;
   AvailabilityTally open_requests;  // What the requests that were open add to the availability.
+  // The final reads have missed a written key, so lost_writes is only a lower bound.
+  bool has_incomplete_final_reads = false;
   // This is the size of a group whose leader the faults have missed by chance, or else 0.
   std::uint32_t spared_leader_among = 0;
   Time measured_until;  // The service_metrics end here, before a check heals the faults.

@@ -252,7 +252,11 @@ class Outages(Case):
         scenario["workload"] |= {"write_once": True, "final_reads": {"at": "4s"}}
         self.ask(scenario, duration="8s", faults=[])
         for victim in ("c1", "replica"):
-            self.ask(scenario, code=3, duration="8s", faults=[{"at": "3s", "crash": victim}])
+            scenario |= {"duration": "8s", "faults": [{"at": "3s", "crash": victim}]}
+            require_note(self.ask(scenario, code=2), "final_reads_incomplete")
+        told = self.ask(scenario, "--vary scheme=asynchronous,chain --seeds 1..2", "compare",
+                        (0, 2))
+        require_note(told, "final_reads_incomplete")
 
     def test_an_outage_that_outlasts_the_workload_cannot_be_judged(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}

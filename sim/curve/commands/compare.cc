@@ -17,6 +17,7 @@
 #include "sim/output/files/results.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/page/page.h"
+#include "sim/run/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
 
@@ -44,6 +45,8 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
     if (compared.variants[v].with_idle_faults > 0)
       own.push_back(
           {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
+    if (compared.variants[v].has_incomplete_final_reads)
+      own.push_back(incomplete_final_reads_note());
     if (ends_in_warmup(variants[v])) {
       const ChosenJobModel& jobs = variants[v].workload->jobs;
       own.push_back(
