@@ -231,8 +231,14 @@ def read_comparison(path, summary):
         series.append(each)
     return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
                    varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
-                   warning=as_label("".join(note["message"] for note in summary["warnings"][:1])),
+                   warning=as_label(first_warning(summary)),
                    asked=summary["asked_metrics"])
+
+
+def first_warning(summary):
+    """Returns its message, or "". In results of version 0.2.0, a warning is only a string."""
+    warning = next(iter(summary["warnings"]), "")
+    return warning if isinstance(warning, str) else warning["message"]
 
 
 def read_sweep(path):
