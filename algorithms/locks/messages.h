@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "sim/base/sentence.h"
+#include "sim/protocol/fact_ids.h"
+#include "sim/protocol/request.h"
 
 namespace ballast::locks {
 

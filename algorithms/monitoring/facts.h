@@ -6,6 +6,7 @@
 #include "algorithms/monitoring/series.h"
 #include "sim/base/blob.h"
 #include "sim/base/sentence.h"
+#include "sim/protocol/fact_ids.h"
 
 namespace ballast::monitoring {
 

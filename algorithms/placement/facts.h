@@ -4,6 +4,8 @@
 #include <cstdint>
 
 #include "algorithms/placement/shard_map.h"
+#include "sim/protocol/fact_ids.h"
+#include "sim/protocol/request.h"
 
 namespace ballast::placement {
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "algorithms/placement/shard_map.h"
+#include "sim/protocol/fact_ids.h"
 #include "sim/protocol/request.h"
 
 namespace ballast::placement {

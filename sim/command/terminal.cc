@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "sim/base/sentence.h"
 #include "sim/trials/trials.h"
 
 namespace ballast {

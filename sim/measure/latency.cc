@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 
 namespace ballast {

@@ -9,6 +9,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/protocol/checking/meter.h"
+#include "sim/protocol/checking/per_node.h"
 
 namespace ballast::replication {
 namespace {

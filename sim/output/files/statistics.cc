@@ -3,6 +3,7 @@
 #include <array>
 #include <bit>
 
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/base/wide.h"
 

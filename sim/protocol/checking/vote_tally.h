@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/base/sentence.h"
+#include "sim/protocol/fact_ids.h"
 
 namespace ballast {
 

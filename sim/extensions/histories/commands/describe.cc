@@ -1,4 +1,5 @@
 // The words of `ballast check`, for `ballast list` and `ballast describe`.
+#include "sim/base/sentence.h"
 #include "sim/cli/catalogue_entries.h"
 #include "sim/command/terminal.h"
 #include "sim/extensions/histories/histories.h"

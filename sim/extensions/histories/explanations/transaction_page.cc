@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sim/base/describe.h"
+#include "sim/base/sentence.h"
 #include "sim/base/text.h"
 #include "sim/extensions/histories/explanations/report.h"
 

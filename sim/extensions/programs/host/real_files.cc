@@ -6,6 +6,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/base/value.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/control.h"

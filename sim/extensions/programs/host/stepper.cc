@@ -12,6 +12,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/images.h"

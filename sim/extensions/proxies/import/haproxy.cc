@@ -5,6 +5,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/parse.h"
+#include "sim/base/sentence.h"
 #include "sim/extensions/proxies/import/draft.h"
 
 namespace ballast::importing {
