@@ -21,7 +21,7 @@ Duration mean_of(const Distribution& distribution) {
     sum += values / samples << (halvings - piece);
     begin += width;
   }
-  sum += static_cast<std::uint64_t>(distribution.max().ns);  // the rest of the tail
+  sum += static_cast<std::uint64_t>(distribution.max().ns);  // This covers the rest of the tail.
   return {static_cast<std::int64_t>(static_cast<std::uint64_t>(sum >> halvings))};
 }
 

@@ -28,7 +28,7 @@ struct VariantTotals : MetricTotals {
   std::uint64_t with_failover = 0;          // runs
   std::uint64_t with_idle_faults = 0;       // runs; see RunOutcome::idle_faults
   bool has_incomplete_final_reads = false;  // This is true if any run has.
-  std::vector<RunVerdict> verdicts;         // by seed
+  std::vector<RunVerdict> verdicts;         // There is one for each seed.
 
   bool is_violated() const;
 };

@@ -101,7 +101,7 @@ struct Result {
   std::vector<ResultLine> explanation = {};  // of the headline, without labels
   std::vector<Note> notes = {};
   std::vector<Note> warnings = {};    // reasons to doubt the answer
-  std::vector<ResultLine> next = {};  // the files that were written, and commands to type
+  std::vector<ResultLine> next = {};  // These name the written files, and commands to type.
   ResultRow data = {};                // further members for JSON
 };
 

@@ -260,7 +260,7 @@ class AnomalySearch {
   std::int64_t baseline_end_;         // The intervals before this one make the baselines.
   std::vector<std::int64_t> absent_;  // by cell()
   std::vector<std::int64_t> clock_steps_;
-  std::map<std::string, MetricBaseline> peers_;  // by signal and program
+  std::map<std::string, MetricBaseline> peers_;  // A key names a signal and a program.
 };
 
 }  // namespace
