@@ -5,6 +5,7 @@
 
 #include "sim/measure/latency.h"
 #include "sim/run/faults.h"
+#include "sim/run/metrics.h"
 
 namespace ballast {
 namespace {
@@ -29,6 +30,32 @@ Aftermath without_open_requests(const RunContext& run) {
   aftermath.failures = run.observer.history().failures();
   aftermath.open_requests = {tally.latency_limit, tally.think_time};
   return aftermath;
+}
+
+// Whether the run meets the limit if its workload never stops. Both runs are the same up to
+// workload.stop, so this tells a last request that was lost by chance from a service that is down.
+// A script or a recording cannot go on, and so gives false.
+bool is_met_under_endless_load(const RunContext& original, const Requirement& limit) {
+  Scenario endless = original.scenario;
+  endless.workload->stop.reset();
+  if (endless.workload->is_finite()) return false;
+  endless.expect->bounds = {limit};
+  const RunOutcome outcome = run(endless, {.check = false,
+                                           .interrupted = original.options.interrupted,
+                                           .reseed = original.options.reseed});
+  return outcome.measured_until >= original.world.now() && !outcome.are_open_failures_presumed &&
+         meets(outcome, limit);
+}
+
+std::string why_outage_is_unjudged(const Scenario& scenario, std::string_view metric) {
+  if (scenario.length() < scenario.duration) {
+    return formatted("{} cannot be judged: the run was cut short at {}, during an outage", metric,
+                     scenario.length());
+  }
+  return formatted(
+      "{} cannot be judged: the last requests failed, and no later one shows whether the service "
+      "came back; let the workload go on for longer",
+      metric);
 }
 
 // Follows the outage that is under way, and ignores later ones.
@@ -193,12 +220,10 @@ class Continuation final : public Observer {
     while (!period->has_ended && period->length <= bound && step())
       period = period_of(required.metric.name);
     found_.periods.push_back(*period);
-    if (period->outlasts_workload && period->length <= bound && !required.sign().starts_with('>')) {
-      run_.outcome.mark_too_little_work(formatted(
-          "{} cannot be judged: the last requests failed, and no later one shows whether the "
-          "service came back; let the workload go on for longer",
-          period->metric));
-    }
+    if (!period->outlasts_workload || period->length > bound || !required.is_limit()) return;
+    // Other seeds cannot make up for this run, because its service may never have come back.
+    if (!is_met_under_endless_load(run_, required))
+      run_.outcome.reasons.push_back(why_outage_is_unjudged(run_.scenario, period->metric));
   }
 
   std::optional<FinalPeriod> period_of(std::string_view metric) const {

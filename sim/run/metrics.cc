@@ -128,8 +128,7 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
 // Whether `expect` has a limit on lost_writes that this count meets, and a higher one might miss.
 bool is_within_limit_on_losses(const Scenario& scenario, std::uint64_t lost) {
   const auto is_met_limit = [&](const Requirement& bound) {
-    return bound.metric.name == "lost_writes" && !bound.sign().starts_with('>') &&
-           bound.is_met_by(lost * scale_of(bound.metric.unit));
+    return bound.limits("lost_writes") && bound.is_met_by(lost * scale_of(bound.metric.unit));
   };
   return scenario.expect && std::ranges::any_of(scenario.expect->bounds, is_met_limit);
 }
@@ -189,7 +188,7 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
     run.outcome.has_incomplete_final_reads = true;
     run.outcome.notes.push_back(incomplete_final_reads_note());
     if (is_within_limit_on_losses(run.scenario, lost))
-      run.outcome.mark_too_little_work(
+      run.outcome.reasons.emplace_back(
           "lost_writes cannot be judged: the final reads are incomplete");
   }
   if (lost > 0 || (would_notice_loss && run.observer.violations().empty()))
@@ -218,7 +217,7 @@ RunMetrics final_metrics_of(const RunOutcome& outcome) {
 bool meets(const RunOutcome& outcome, const Requirement& required) {
   const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(required.metric);
   const std::string& name = required.metric.name;
-  if (!required.sign().starts_with('>') && is_unfinished(outcome, name)) return false;
+  if (required.is_limit() && is_unfinished(outcome, name)) return false;
   if (name == "failover_time" && !got && required.sign().starts_with('<'))
     return has_kept_working_leader(outcome, required);
   return got && required.is_met_by(*got);

@@ -78,6 +78,9 @@ struct Requirement {
 
   std::string_view sign() const;  // such as "<="
   bool is_met_by(std::uint64_t value) const;
+  // Whether too high a value misses the bound, so that a lower estimate cannot show that it is met.
+  bool is_limit() const { return !sign().starts_with('>'); }
+  bool limits(std::string_view name) const { return metric.name == name && is_limit(); }
 };
 
 // Whether the scenario's `expect` has a bound on the metric.

@@ -609,9 +609,7 @@ std::vector<Note> notes_of(const Scenario& scenario) {
     all.push_back(std::move(*unplayed));
   if (std::optional<Note> overload = overload_warning(scenario))
     all.push_back(std::move(*overload));
-  const auto limits_losses = [](const Requirement& bound) {
-    return bound.metric.name == "lost_writes" && !bound.sign().starts_with('>');
-  };
+  const auto limits_losses = [](const Requirement& bound) { return bound.limits("lost_writes"); };
   if (scenario.expect && std::ranges::any_of(scenario.expect->bounds, limits_losses) &&
       may_miss_lost_writes(scenario))
     all.push_back(inexact_lost_writes_note());

@@ -265,6 +265,33 @@ class Outages(Case):
             self.ask(scenario, code=2, faults=[{"at": "2s", "crash": "lb"}])
             self.ask(scenario, faults=[{"at": "1s", "crash": "lb", "for": "500ms"}])
 
+    def test_other_seeds_do_not_make_up_for_a_service_that_never_came_back(self):
+        scenario = pool({"app": (2, "2ms")}, 100) | {"expect": {"longest_outage": "<3s"}}
+        scenario["workload"] |= {"stop": "8s", "timeout": "1s"}
+        sometimes = {"at": "7s", "every": {"exponential": "5s"}, "crash": "lb", "optional": True}
+        self.ask(scenario, "--seeds 1..60 --profile none", "sweep", code=2, faults=[sometimes])
+
+    def test_other_seeds_do_not_make_up_for_incomplete_final_reads(self):
+        scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
+        scenario["workload"] |= {"write_once": True, "final_reads": {"at": "4s"}}
+        sometimes = {"at": "3s", "every": {"exponential": "5s"}, "crash": "c1", "optional": True}
+        self.ask(scenario, "--seeds 1..40 --profile none", "sweep", code=2, duration="8s",
+                 faults=[sometimes])
+
+    def test_an_outage_that_ends_soon_after_the_workload_meets_its_limit(self):
+        scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}
+        scenario["workload"] |= {"stop": "3s", "timeout": "100ms"}
+        self.ask(scenario, faults=[{"at": "2s", "crash": "lb", "for": "3s"}])
+        self.ask(scenario, code=2, faults=[{"at": "2s", "crash": "lb", "for": "5s"}])
+
+    def test_the_shipped_durable_stores_lose_no_write(self):
+        for name in "craq", "quorum_store", "last_replica_standing":
+            scenario = simulator.shipped(f"replication/{name}")
+            scenario["workload"] |= {"operations": {"read": 1, "write": 1}, "write_once": True,
+                                     "final_reads": {"at": "4s"}}
+            told = self.ask(scenario, duration="10s", expect={"lost_writes": 0})
+            self.assertEqual(notes_in(told, "lost_writes_inexact"), [])
+
     def test_an_answer_in_flight_does_not_show_that_the_service_is_alive(self):
         scenario = pool({"app": (1, "1ms")}, 500) | {"expect": {"longest_outage": "<4s"}}
         scenario["workload"] |= {"stop": "2s", "timeout": "1s"}

@@ -196,8 +196,11 @@ ExitCode execute_compare(const Arguments& arguments) {
   note_reordering(variants, axis, metrics, trials, result);
   if (*interrupted() != 0) return ExitCode::interrupted;
   ExitCode code = warn_of_runs(variants, axis, seeds, compared, result);
-  if (find_metric("lost_writes", asked) && std::ranges::any_of(variants, may_miss_lost_writes))
-    result.notes.push_back(inexact_lost_writes_note());
+  if (find_metric("lost_writes", asked) && std::ranges::any_of(variants, may_miss_lost_writes)) {
+    // A scenario with a bound on the metric has already brought this note as a warning.
+    const Note note = inexact_lost_writes_note();
+    if (std::ranges::count(result.warnings, note) == 0) result.notes.push_back(note);
+  }
   if (directory) {
     directory->write("summary.json", result_json(result));
     directory->write("compare.csv", table_csv(result.tables.front()));
