@@ -75,7 +75,7 @@ std::string messages(const Counters& counters) {
 
 std::string faults(const RunOutcome& outcome, std::uint32_t servers) {
   std::vector<std::string> shown;
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     if (shown.size() == 4) break;
     shown.push_back(each.fired ? fault_words(each.fault, servers)
                                : formatted("{} never fired", name_of(each.fault.action)));

@@ -12,8 +12,8 @@
 
 namespace ballast {
 
-// The record of a fault, with its actual time and explicit nodes.
-struct FiredFault {
+// Says what became of a fault. If it fired, `fault` has the actual time and explicit nodes.
+struct FaultRecord {
   Fault fault;
   // This is false if the trigger never came, if no node matched in time, or if the fault
   // was suppressed.
@@ -77,9 +77,10 @@ class FaultInjector {
   const RoleTracker& roles() const { return roles_; }
   LeaderTimeline& leaders() { return roles_.leaders(); }
 
-  // The faults so far, in firing order, with explicit nodes, times and event counts. Used as a
-  // schedule, the list reproduces the run.
-  const std::vector<FiredFault>& fired() const { return history_; }
+  // Returns the records so far, oldest first, including those of faults that did not fire. The
+  // faults that fired have explicit nodes, times and event counts. Used as a schedule, they
+  // reproduce the run.
+  const std::vector<FaultRecord>& history() const { return history_; }
   // Whether a fault outside the fault model has fired.
   bool has_left_model() const { return has_left_model_; }
   // When the last fault ended; nothing while a fault is active or still to come.
@@ -180,7 +181,7 @@ class FaultInjector {
   std::size_t future_count_ = 0;     // Counts the entries of schedule_ that may still fire.
   std::size_t unended_count_ = 0;    // Counts the active faults and the future ones.
   Time last_end_;
-  std::vector<FiredFault> history_;
+  std::vector<FaultRecord> history_;
   bool has_left_model_ = false;
 };
 

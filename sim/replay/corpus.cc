@@ -94,7 +94,7 @@ std::string CorpusCase::command() const {
 }
 
 std::string why_stale(const RunOutcome& outcome) {
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     if (each.fired) continue;
     return "the fault " + in_quotes(name_of(each.fault.action)) + " at " +
            to_brief_text(each.fault.at) + " no longer fires";

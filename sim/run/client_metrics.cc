@@ -20,7 +20,7 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_ && measuring_) update_steady_state(line);
-  if (injector_.fired().size() != faults_seen_) note_idle_period(line);
+  if (injector_.history().size() != faults_seen_) note_idle_period(line);
   const Outage* ended = outages_.record(line.what(), line.at());
   if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
   if (partial_outages_) partial_outages_->record(line, ended);
@@ -42,7 +42,7 @@ void ClientMetrics::record(const HistoryLine& line) {
 }
 
 void ClientMetrics::note_idle_period(const HistoryLine& line) {
-  faults_seen_ = injector_.fired().size();
+  faults_seen_ = injector_.history().size();
   if (occupancy_.there() == 0) idle_periods_.push_back({last_return_, line.operation->invoked});
 }
 

@@ -51,7 +51,7 @@ StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
   for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
     bool omitted = false;
     replay.faults.clear();
-    for (const FiredFault& each : context.injector.fired()) {
+    for (const FaultRecord& each : context.injector.history()) {
       if (!each.fired) continue;
       if (each.fault.action.index() == kind) {
         omitted = true;

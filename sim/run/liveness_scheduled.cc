@@ -54,7 +54,7 @@ bool misses_deadline(const Scenario& scenario, Time healed) {
 StallCause diagnose_after_faults(const RunContext& context, Time healed) {
   Scenario needed = context.scenario;
   needed.faults.clear();
-  for (const FiredFault& each : context.injector.fired()) {
+  for (const FaultRecord& each : context.injector.history()) {
     // Omitting a fault renumbers the events, so the other faults must fire by time alone.
     if (each.fired) needed.faults.emplace_back(each.fault).after_event.reset();
   }

@@ -71,7 +71,7 @@ class CauseSearch {
     scenario_.expect.reset();
     scenario_.statistics.reset();
     scenario_.budget.events = std::min(scenario.budget.events, max_rerun_events);
-    for (const FiredFault& each : outcome.faults) {
+    for (const FaultRecord& each : outcome.faults) {
       if (each.fired && each.fault.at < report.outage.to)
         firings_[each.schedule_index].push_back(&each);
     }
@@ -88,7 +88,7 @@ class CauseSearch {
   }
 
  private:
-  void test_fault(std::size_t index, const std::vector<const FiredFault*>& firings) {
+  void test_fault(std::size_t index, const std::vector<const FaultRecord*>& firings) {
     const Fault &written = scenario_.faults[index], &first = firings.front()->fault;
     FaultExperiment experiment{scenario_, scenario_, *first.after_event};
     // With another seed, a fault on a random node must hit the same one.
@@ -143,7 +143,7 @@ class CauseSearch {
   OutageReport& report_;
   const volatile int* interrupted_;
   // Maps the index of a fault in the schedule to its firings.
-  std::map<std::size_t, std::vector<const FiredFault*>> firings_;
+  std::map<std::size_t, std::vector<const FaultRecord*>> firings_;
 };
 
 }  // namespace

@@ -274,7 +274,7 @@ void note_idle_faults(const RunContext& run) {
       run.scenario.has_random_faults || !run.observer.violations().empty())
     return;
   std::vector<std::string> idle;
-  for (const FiredFault& each : run.injector.fired()) {
+  for (const FaultRecord& each : run.injector.history()) {
     const Fault& fault = each.fault;
     const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
     const FaultProperties kind = properties_of(fault.action);

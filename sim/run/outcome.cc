@@ -79,10 +79,10 @@ void conclude(const Scenario& scenario, const World& world, bool checked, RunOut
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
   Scenario happened = scenario;
   happened.faults.clear();
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     if (each.fired) happened.faults.push_back(each.fault);
   }
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     // Keep an unfired fault only if it affects the verdict. Any other might fire in the replay.
     if (!each.fired && !each.fault.optional && each.why_suppressed.empty()) {
       happened.faults.push_back(each.fault);

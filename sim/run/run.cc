@@ -210,7 +210,7 @@ class Runner final : public RunExtension {
       constexpr std::uint64_t recount_events_per_node = 32;
       cached_bytes_ = world_.bytes_of_nodes() + observer_.bytes_held() +
                       observer_.history().kept().size() * bytes_to_check_operation +
-                      injector_.fired().size() * bytes_per_fault;
+                      injector_.history().size() * bytes_per_fault;
       next_recount_event_ =
           events + min_recount_events + recount_events_per_node * world_.node_count();
     }
@@ -219,7 +219,7 @@ class Runner final : public RunExtension {
 
   // Liveness is only required within the fault model. Adds a note if a fault has left it.
   bool within_fault_model() {
-    for (const FiredFault& fault : injector_.fired()) {
+    for (const FaultRecord& fault : injector_.history()) {
       if (!fault.outside_model) continue;
       outcome_.notes.push_back(
           {"outside_fault_model",
@@ -234,7 +234,7 @@ class Runner final : public RunExtension {
   // Notes an `until` whose event never came. Otherwise a misspelt message or timer would silently
   // turn a short fault into a permanent one.
   void note_missed_until() {
-    for (const FiredFault& each : outcome_.faults) {
+    for (const FaultRecord& each : outcome_.faults) {
       if (!each.awaits_until || each.fault.optional || stopped_) continue;
       return outcome_.notes.push_back(
           {"until_never_came",
@@ -292,7 +292,7 @@ class Runner final : public RunExtension {
       report_failing_clients(context());
       report_tcp_backoff(context());
     }
-    outcome_.faults = injector_.fired();
+    outcome_.faults = injector_.history();
     note_missed_until();
     if (outcome_.stall) log_waits();
     outcome_.prefixes = prefixes_.take();

@@ -151,14 +151,14 @@ struct RunOutcome {
   std::string impact;
   std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
   std::uint64_t elections = 0;
-  std::uint64_t candidacies = 0;   // Counts how often any node stood for election.
-  std::uint32_t servers_up = 0;    // Counts the servers that were running at the end.
-  std::uint64_t decisions = 0;     // Sums the decided slots of all groups.
-  std::uint64_t routed = 0;        // Counts how often a balancer has routed a request.
-  std::vector<FiredFault> faults;  // This also holds those that never fired.
-  std::vector<CheckTally> checks;  // The safety checks come first, then the RunChecks.
-  std::vector<GoalTally> goals;    // The algorithms appear in the order of the scenario.
-  MetricValues metrics;            // metrics_of() adds the latencies and the throughput.
+  std::uint64_t candidacies = 0;    // Counts how often any node stood for election.
+  std::uint32_t servers_up = 0;     // Counts the servers that were running at the end.
+  std::uint64_t decisions = 0;      // Sums the decided slots of all groups.
+  std::uint64_t routed = 0;         // Counts how often a balancer has routed a request.
+  std::vector<FaultRecord> faults;  // This also holds those that never fired.
+  std::vector<CheckTally> checks;   // The safety checks come first, then the RunChecks.
+  std::vector<GoalTally> goals;     // The algorithms appear in the order of the scenario.
+  MetricValues metrics;             // metrics_of() adds the latencies and the throughput.
 
   // Tells the user what happened, such as elections and outages, in sentences without full stops.
   // It is empty unless the run is recorded.

@@ -18,8 +18,8 @@ void mark_inconclusive(const Scenario& scenario, std::string reason, RunOutcome&
 
 void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
-                                     [](const FiredFault& fault) { return fault.fired; });
-  for (const FiredFault& fault : outcome.faults) {
+                                     [](const FaultRecord& fault) { return fault.fired; });
+  for (const FaultRecord& fault : outcome.faults) {
     // A fault may be skipped to limit disk damage to a minority. That is fine if another one fired.
     if (fault.fired || fault.fault.optional || (any_fired && !fault.why_suppressed.empty()))
       continue;

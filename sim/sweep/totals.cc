@@ -22,7 +22,7 @@ void keep_earliest(std::optional<Example>& kept, const std::optional<Example>& o
 std::string fired_faults(const RunOutcome& outcome, bool random_faults) {
   if (random_faults) return "random faults";
   std::string fault_kinds;
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     if (each.fired)
       fault_kinds += (fault_kinds.empty() ? "" : ", ") + std::string(name_of(each.fault.action));
   }
@@ -108,7 +108,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.decisions = outcome.decisions;
   row.crashes = outcome.counters.crashes;
   row.dropped = outcome.counters.all_dropped();
-  for (const FiredFault& fault : outcome.faults) row.faults += fault.fired;
+  for (const FaultRecord& fault : outcome.faults) row.faults += fault.fired;
   row.as_expected = outcome.as_expected;
   if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front();
   row.has_idle_faults = outcome.idle_faults > 0;

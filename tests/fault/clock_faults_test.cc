@@ -115,7 +115,7 @@ TEST_CASE("disturb fires a timer early") {
   by_name.run_until(3_s);
   CHECK(by_name.seen() == commanded + "10ms n1 fired first\n2s n1 fired second\n");
   CHECK(by_name.world().counters().node_faults.timers_forced == 1);
-  CHECK(by_name.injector.fired().front().fault.action.get<FireTimer>().nodes == only({n1}));
+  CHECK(by_name.injector.history().front().fault.action.get<FireTimer>().nodes == only({n1}));
 
   FaultFixture last({fault(10_ms, FireTimer{only({n1})})}, 1, stubs);
   last.run_until(3_s);
@@ -123,6 +123,6 @@ TEST_CASE("disturb fires a timer early") {
 
   FaultFixture nobody({fault(10_ms, FireTimer{only({n2})})}, 1, stubs);
   nobody.run_until(6_s);
-  REQUIRE(nobody.injector.fired().size() == 1);
-  CHECK(!nobody.injector.fired().front().fired);
+  REQUIRE(nobody.injector.history().size() == 1);
+  CHECK(!nobody.injector.history().front().fired);
 }

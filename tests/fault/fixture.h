@@ -101,9 +101,9 @@ class FaultFixture {
   }
 };
 
-inline Nodes crashed_by(const FiredFault& fired) {
+inline Nodes crashed_by(const FaultRecord& record) {
   Nodes nodes;
-  for (const auto& part : fired.fault.action.get<Crash>().nodes.parts) {
+  for (const auto& part : record.fault.action.get<Crash>().nodes.parts) {
     nodes.push_back(part.node);
   }
   return nodes;

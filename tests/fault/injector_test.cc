@@ -224,15 +224,15 @@ TEST_CASE("a fault waits for a node in its role, and records when it fired") {
   FaultFixture fixture({fault(1_s, Crash{by_role({Role::leader})}, 1_s)});
   fixture.run_until(3_s);
   CHECK(fixture.injector.is_waiting());
-  CHECK(fixture.injector.fired().empty());
+  CHECK(fixture.injector.history().empty());
   CHECK(fixture.injector.healed_at() == std::nullopt);
   fixture.elect(n4, 1);
   fixture.run_until(3_s);
-  REQUIRE(fixture.injector.fired().size() == 1);
-  const FiredFault& fired = fixture.injector.fired().front();
-  CHECK(fired.fired);
-  CHECK(fired.fault.at == Time{} + 3_s);
-  CHECK(crashed_by(fired) == Nodes{n4});
+  REQUIRE(fixture.injector.history().size() == 1);
+  const FaultRecord& record = fixture.injector.history().front();
+  CHECK(record.fired);
+  CHECK(record.fault.at == Time{} + 3_s);
+  CHECK(crashed_by(record) == Nodes{n4});
   CHECK(!fixture.world().is_up(n4));
   fixture.run_until(4_s);
   CHECK(fixture.world().is_up(n4));
@@ -250,10 +250,10 @@ TEST_CASE("a waiting fault is tried again when what it waits for appears") {
   const auto fires_after = [&](FaultAction action, auto change) {
     FaultFixture fixture({fault(1_s, std::move(action))}, 1, stubs, Distribution::constant(1_s));
     fixture.run_until(1500_ms);
-    REQUIRE(fixture.injector.fired().empty());
+    REQUIRE(fixture.injector.history().empty());
     change(fixture);
     fixture.run_until(2500_ms);
-    return !fixture.injector.fired().empty();
+    return !fixture.injector.history().empty();
   };
   const auto nothing = [](FaultFixture&) {};
   const Crash candidate{by_role({Role::candidate})};
@@ -268,13 +268,13 @@ TEST_CASE("a fault that waits too long, or for the rest of the run, counts as no
   FaultFixture fixture({fault(1_s, Crash{by_role({Role::leader})}, 1_s),
                         fault(4_s, Pause{by_role({Role::follower})}, 1_s)});
   fixture.run_until(6_s);
-  REQUIRE(fixture.injector.fired().size() == 1);
-  CHECK(!fixture.injector.fired().front().fired);
+  REQUIRE(fixture.injector.history().size() == 1);
+  CHECK(!fixture.injector.history().front().fired);
   fixture.elect(n1, 1);
   fixture.injector.act(fixture.world());
   CHECK(fixture.world().is_up(n1));
-  REQUIRE(fixture.injector.fired().size() == 2);
-  CHECK(fixture.injector.fired().back().fired);
+  REQUIRE(fixture.injector.history().size() == 2);
+  CHECK(fixture.injector.history().back().fired);
 
   // The result does not depend on whether act() was called during the wait.
   FaultFixture unwatched({fault(1_s, Crash{by_role({Role::leader})}, 1_s)});
@@ -287,8 +287,8 @@ TEST_CASE("a fault that waits too long, or for the rest of the run, counts as no
   FaultFixture cut_short({fault(1_s, Crash{by_role({Role::leader})}, 1_s)});
   cut_short.run_until(2_s);
   cut_short.injector.finish();
-  REQUIRE(cut_short.injector.fired().size() == 1);
-  CHECK(!cut_short.injector.fired().front().fired);
+  REQUIRE(cut_short.injector.history().size() == 1);
+  CHECK(!cut_short.injector.history().front().fired);
 }
 
 TEST_CASE("the role any selects a node that is up, or for a restart one that is down") {
@@ -298,7 +298,7 @@ TEST_CASE("the role any selects a node that is up, or for a restart one that is 
          fault(3_s, Restart{by_role({Role::any})})},
         seed);
     fixture.run_until(2_s);
-    const NodeId victim = crashed_by(fixture.injector.fired()[1]).front();
+    const NodeId victim = crashed_by(fixture.injector.history()[1]).front();
     CHECK((victim == n2 || victim == n4 || victim == n5));
     CHECK(!fixture.world().is_up(victim));
     fixture.run_until(3_s);
@@ -317,7 +317,7 @@ TEST_CASE("a follower is not the leader, and there is none without a leader") {
     FaultFixture fixture({fault(1_s, Crash{by_role({Role::follower})})}, seed);
     fixture.elect(n2, 1);
     fixture.run_until(1_s);
-    hit[crashed_by(fixture.injector.fired().front()).front().value] = true;
+    hit[crashed_by(fixture.injector.history().front()).front().value] = true;
   }
   CHECK(hit == std::vector<bool>{false, true, false, true, true, true});
 }
@@ -326,7 +326,7 @@ TEST_CASE("two random parts of a selector choose different nodes") {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     FaultFixture fixture({fault(1_s, Crash{by_role({Role::any, Role::any, Role::any})})}, seed);
     fixture.run_until(1_s);
-    CHECK(crashed_by(fixture.injector.fired().front()).size() == 3);
+    CHECK(crashed_by(fixture.injector.history().front()).size() == 3);
   }
 }
 
@@ -348,9 +348,9 @@ TEST_CASE("a fault hits the same nodes whether or not there are faults at other 
     FaultFixture fixture(schedule, seed);
     fixture.run_until(2_s);
     Nodes nodes;
-    for (const FiredFault& fired : fixture.injector.fired()) {
-      if (fired.fault.action.is<Crash>()) {
-        nodes.push_back(crashed_by(fired).front());
+    for (const FaultRecord& record : fixture.injector.history()) {
+      if (record.fault.action.is<Crash>()) {
+        nodes.push_back(crashed_by(record).front());
       }
     }
     return nodes;
@@ -437,18 +437,18 @@ TEST_CASE("the recorded schedule reproduces the fingerprint") {
       fixture.injector.act(world);
     }
     fixture.sim.run_until(400_ms);
-    return std::pair(world.fingerprint(), fixture.injector.fired());
+    return std::pair(world.fingerprint(), fixture.injector.history());
   };
   const auto first = run(schedule);
   REQUIRE(first.second.size() == 5);
   std::vector<Fault> explicit_schedule;
-  for (const FiredFault& fired : first.second) {
-    CHECK(fired.fired);
-    FaultAction action = fired.fault.action;
+  for (const FaultRecord& record : first.second) {
+    CHECK(record.fired);
+    FaultAction action = record.fault.action;
     for_each_selector(action, [](const Selector& selector) {
       for (const Selector::Part& part : selector.parts) CHECK(part.node != NodeId{});
     });
-    explicit_schedule.push_back(fired.fault);
+    explicit_schedule.push_back(record.fault);
   }
   const auto again = run(explicit_schedule);
   CHECK(again.first == first.first);
@@ -461,7 +461,7 @@ TEST_CASE("a copy of the injector is independent of the original") {
   FaultInjector copy = fixture.injector;
   World fork = fixture.world();
   fixture.run_until(4_s);
-  CHECK(copy.fired().size() == 1);
+  CHECK(copy.history().size() == 1);
   fork.advance(Time{} + 2_s);
   copy.act(fork);
   CHECK(fork.is_up(n1));

@@ -254,8 +254,8 @@ TEST_CASE("a swizzle clogs nodes one after the other and frees them in another o
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     Talk talk({fault(500_ms, swizzle(3, {1, 2}))}, seed);
     CHECK(talk.numbers(n1, n2).size() == 299);  // nothing is lost, and all is free at the end
-    const FiredFault& fired = talk.fixture->injector.fired().front();
-    const auto& spans = *fired.fault.action.get<Swizzle>().spans;
+    const FaultRecord& record = talk.fixture->injector.history().front();
+    const auto& spans = *record.fault.action.get<Swizzle>().spans;
     std::size_t nodes = 0;
     std::vector<std::pair<Duration, Duration>> times;
     for (const ClogSpan& span : spans) {
@@ -273,10 +273,10 @@ TEST_CASE("a swizzle clogs nodes one after the other and frees them in another o
     another_order |= !std::is_sorted(times.begin(), times.end(), [](const auto& a, const auto& b) {
       return a.second < b.second;
     });
-    CHECK(fired.fault.lasts == 2_s);
+    CHECK(record.fault.lasts == 2_s);
     CHECK(talk.fixture->injector.healed_at() == Time{} + 2500_ms);
     // The written schedule is the same run.
-    Talk again({fired.fault}, seed);
+    Talk again({record.fault}, seed);
     CHECK(again.fixture->world().fingerprint() == talk.fixture->world().fingerprint());
   }
   CHECK(another_order);
@@ -313,7 +313,7 @@ TEST_CASE("a link fault of zero intensity leaves the run unchanged") {
   for (const FaultAction& action : idle) {
     Talk talk({fault(1_s, action, 1_s)});
     CHECK(talk.fixture->world().fingerprint() == quiet.fixture->world().fingerprint());
-    CHECK(talk.fixture->injector.fired().size() == 1);
+    CHECK(talk.fixture->injector.history().size() == 1);
   }
 }
 
@@ -337,7 +337,7 @@ TEST_CASE("a resolved role is recorded, and the replay makes the same draws") {
   fixture.elect(n1, 1);
   fixture.run_until(1505_ms);
   fixture.run_until(4_s);
-  const Fault written = fixture.injector.fired().front().fault;
+  const Fault written = fixture.injector.history().front().fault;
   CHECK(nodes_of(*written.action.get<LinkLoss>().from) == Nodes{n1});
   FaultFixture again({written}, 5, talkers());
   again.run_until(1505_ms);

@@ -46,7 +46,7 @@ Tally sweep(const std::string& text, std::uint64_t first, std::uint64_t seeds) {
   for (scenario.seed = first; scenario.seed < first + seeds; ++scenario.seed) {
     const RunOutcome outcome = run(scenario);
     tally.violated += outcome.verdict == Verdict::violated;
-    for (const FiredFault& fault : outcome.faults) tally.fired += fault.fired;
+    for (const FaultRecord& fault : outcome.faults) tally.fired += fault.fired;
     for (std::size_t i = 0; i < link_condition_kinds; ++i) {
       tally.acted[i] += outcome.counters.conditions_acted[i];
     }
@@ -212,11 +212,11 @@ TEST_CASE("a recorded schedule reproduces the run without roles or random choice
     Scenario scenario = scenario_of(scenario_text("raft", "none", 5, "4s", twice(c.fault)));
     const RunOutcome first = run(scenario);
     scenario.faults.clear();
-    for (const FiredFault& fault : first.faults) scenario.faults.push_back(fault.fault);
+    for (const FaultRecord& fault : first.faults) scenario.faults.push_back(fault.fault);
     const RunOutcome again = run(scenario);
     CHECK(again.fingerprint == first.fingerprint);
     // The recorded faults also read back from JSON.
-    for (const FiredFault& fault : first.faults) {
+    for (const FaultRecord& fault : first.faults) {
       Problems problems;
       const std::optional<Value> value = parse_json(to_json(fault.fault), "fault", problems);
       REQUIRE(value.has_value());

@@ -116,7 +116,7 @@ TEST_CASE("in a ring of five each node reaches two neighbours, in a random order
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     const Partitioned partitioned(MajoritiesRing{}, 5, seed);
     CHECK(partitioned.degrees() == Degrees{2, 2, 2, 2, 2});
-    orders.insert(to_json(partitioned.injector.fired().front().fault));
+    orders.insert(to_json(partitioned.injector.history().front().fault));
   }
   CHECK(orders.size() > 5);  // of twelve
 }
@@ -198,7 +198,7 @@ namespace {
 // The sizes of the parts, in order, and the first part.
 std::vector<std::size_t> sizes_of(const Partitioned& partitioned) {
   std::vector<std::size_t> sizes;
-  const auto& partition = partitioned.injector.fired().front().fault.action.get<Partition>();
+  const auto& partition = partitioned.injector.history().front().fault.action.get<Partition>();
   for (const Selector& group : partition.groups) sizes.push_back(group.parts.size());
   return sizes;
 }
@@ -243,7 +243,7 @@ TEST_CASE("a split puts the nodes of `with` into its first part, if they fit") {
   }
   const Partitioned crowded(split(Sizes::one, 2, only({n1, n2})), 5);
   CHECK(crowded.injector.is_waiting());
-  CHECK(crowded.injector.fired().empty());
+  CHECK(crowded.injector.history().empty());
 }
 
 TEST_CASE("a split includes clients only on request") {
@@ -273,7 +273,7 @@ TEST_CASE("a resolved shape is recorded, and its replay needs neither draws nor 
     fixture.run_until(1_s);
     const std::string cuts = fixture.cuts();
     CHECK(!cuts.empty());
-    const Fault written = fixture.injector.fired().front().fault;
+    const Fault written = fixture.injector.history().front().fault;
     const std::string_view kind = name_of(written.action);
     CHECK((kind == "links_only" || kind == "partition"));
     FaultFixture again({written}, 99);

@@ -64,13 +64,13 @@ TEST_CASE("a torn record ends the journal, unless it is undetected") {
   Writing detected = crashed_with(Unflushed::lost, Torn::detected, 1);
   CHECK(detected.recovered().empty());
   CHECK(detected.acted().records_torn == 1);
-  CHECK(!detected.fired().outside_model);
+  CHECK(!detected.fault_record().outside_model);
 
   Writing undetected = crashed_with(Unflushed::lost, Torn::undetected, 1);
   REQUIRE(undetected.recovered().size() == 1);
   CHECK(undetected.recovered()[0] != 1);
   CHECK(undetected.acted().records_mutated == 1);
-  CHECK(undetected.fired().outside_model);
+  CHECK(undetected.fault_record().outside_model);
 
   // Nothing is lost, so nothing is torn.
   CHECK(crashed_with(Unflushed::all, Torn::undetected, 1).recovered() == up_to(9));
@@ -113,7 +113,7 @@ TEST_CASE("a staggered crash hits the nodes one by one, and records the offsets"
   CHECK(fixture.world().incarnation(n3) == Incarnation{2});
 
   // The replay draws nothing.
-  Fault again = fixture.injector.fired().front().fault;
+  Fault again = fixture.injector.history().front().fault;
   CHECK(again.action.get<Crash>().offsets.size() == 5);
   again.after_event.reset();
   FaultFixture replay({again}, 3);
@@ -203,14 +203,14 @@ TEST_CASE("a wiped disk is empty, and a rolled back one is older") {
   CHECK(wiped.heard() == 9);
   CHECK(wiped.recovered().empty());
   CHECK(wiped.acted().records_rolled_back == 9);
-  CHECK(wiped.fired().outside_model);
+  CHECK(wiped.fault_record().outside_model);
 
   Rollback rollback{only({n1})};
   rollback.share = {1, 3};
   Writing third({fault(95_ms, rollback, 2_ms)});
   third.run_until(98_ms);
   CHECK(third.recovered() == up_to(6));
-  CHECK(third.fired().outside_model);
+  CHECK(third.fault_record().outside_model);
 
   rollback.records = 1;
   Writing one({fault(95_ms, rollback, 2_ms)});
@@ -224,7 +224,7 @@ TEST_CASE("a wiped disk is empty, and a rolled back one is older") {
   none.run_until(200_ms);
   crash.run_until(200_ms);
   CHECK(none.world().fingerprint() == crash.world().fingerprint());
-  CHECK(!none.fired().outside_model);
+  CHECK(!none.fault_record().outside_model);
 }
 
 TEST_CASE("a node that a wipe and a crash hold down starts when the later one ends") {

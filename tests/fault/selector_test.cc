@@ -10,9 +10,9 @@ using namespace ballast;
 namespace {
 
 Nodes hit_by(const FaultFixture& fixture) {
-  REQUIRE(fixture.injector.fired().size() == 1);
-  REQUIRE(fixture.injector.fired()[0].fired);
-  return crashed_by(fixture.injector.fired()[0]);
+  REQUIRE(fixture.injector.history().size() == 1);
+  REQUIRE(fixture.injector.history()[0].fired);
+  return crashed_by(fixture.injector.history()[0]);
 }
 
 // The targets of a crash with this role, over many seeds.
@@ -50,7 +50,7 @@ TEST_CASE("a candidate stands for election, until it is elected or gives up") {
   elected.say(n2, Campaigned{{1}});
   elected.say(n2, Elected{{1}});
   elected.run_until(7_s);
-  CHECK_FALSE(elected.injector.fired()[0].fired);
+  CHECK_FALSE(elected.injector.history()[0].fired);
 }
 
 TEST_CASE("shortest_log compares the logs, as its appends and truncations say") {
@@ -69,7 +69,7 @@ TEST_CASE("balancer selects a node that set a policy, and lock_holder one that h
   released.say(n1, LockGranted{1, c1, 1});
   released.say(n1, LockReleased{1, c1});
   released.run_until(7_s);
-  CHECK_FALSE(released.injector.fired()[0].fired);
+  CHECK_FALSE(released.injector.history()[0].fired);
 }
 
 TEST_CASE("the newest node is the one that booted last") {
@@ -82,5 +82,5 @@ TEST_CASE("the newest node is the one that booted last") {
 TEST_CASE("pending means a node whose disk has not caught up") {
   FaultFixture fixture({fault(1_s, Crash{by_role({Role::unflushed})})});
   fixture.run_until(7_s);
-  CHECK_FALSE(fixture.injector.fired()[0].fired);  // idle nodes write nothing
+  CHECK_FALSE(fixture.injector.history()[0].fired);  // idle nodes write nothing
 }

@@ -56,13 +56,13 @@ TEST_CASE("a lying disk says that a write is durable, and a crash shows that it 
   CHECK(lie.recovered().empty());  // n2 relies on records that do not exist
   CHECK(lie.acted().records_lost_after_flush == 9);
   CHECK(lie.acted().flushes_faked == 9);
-  CHECK(lie.fired().outside_model);
+  CHECK(lie.fault_record().outside_model);
 
   Writing truth({crash_at(95_ms)}, 1, 1, slow);
   truth.run_until(96_ms);
   CHECK(truth.heard() <= truth.recovered().size());
   CHECK(truth.acted().records_lost_after_flush == 0);
-  CHECK(!truth.fired().outside_model);
+  CHECK(!truth.fault_record().outside_model);
 
   // The acknowledged records become durable when the fault ends.
   Writing kept({fault(5_ms, LyingDisk{only({n1})}, 80_ms), crash_at(88_ms)});
@@ -138,9 +138,9 @@ TEST_CASE("a node that finds a corrupt record never starts again") {
   CHECK(!w.world().is_up(n1));
   CHECK(w.world().refuses_to_start(n1));
   CHECK(w.acted().starts_refused == 2);
-  CHECK(!w.fired().outside_model);
+  CHECK(!w.fault_record().outside_model);
   // The chosen record is recorded in the schedule.
-  const auto& rot = w.fired().fault.action.get<BitRot>();
+  const auto& rot = w.fault_record().fault.action.get<BitRot>();
   REQUIRE(rot.records.size() == 1);
   CHECK(rot.records[0] < 5);
 }
@@ -153,7 +153,7 @@ TEST_CASE("a corrupt record ends the journal, or comes back changed") {
   truncated.run_until(96_ms);
   CHECK(truncated.recovered() == up_to(2));
   CHECK(truncated.acted().records_rolled_back == 7);
-  CHECK(truncated.fired().outside_model);
+  CHECK(truncated.fault_record().outside_model);
 
   Writing changed = rotted(Finding::undetected);
   changed.run_until(96_ms);
@@ -162,7 +162,7 @@ TEST_CASE("a corrupt record ends the journal, or comes back changed") {
   CHECK(changed.recovered()[1] == 2);
   CHECK(changed.recovered()[3] == 4);
   CHECK(changed.acted().records_mutated == 1);
-  CHECK(changed.fired().outside_model);
+  CHECK(changed.fault_record().outside_model);
 }
 
 TEST_CASE("a corrupt record is harmless if it is lost before recovery") {
@@ -179,7 +179,7 @@ TEST_CASE("bit rot waits for a durable record") {
   CHECK(w.fixture.injector.is_waiting());
   w.run_until(10_ms);
   REQUIRE(!w.fixture.injector.is_waiting());
-  const auto& rot = w.fired().fault.action.get<BitRot>();
+  const auto& rot = w.fault_record().fault.action.get<BitRot>();
   CHECK(rot.nodes == only({n1}));
   CHECK(rot.records == std::vector<std::uint64_t>{0});
 }
@@ -201,13 +201,13 @@ TEST_CASE("a misdirected write damages two records") {
   Writing swapped = misdirected(Finding::undetected);
   swapped.run_until(96_ms);
   CHECK(swapped.recovered() == std::vector<std::uint64_t>{1, 5, 3, 4});
-  CHECK(swapped.fired().outside_model);
+  CHECK(swapped.fault_record().outside_model);
 
   Writing drawn({fault(15_ms, MisdirectedWrite{only({n1})})});
   drawn.run_until(19_ms);
   CHECK(drawn.fixture.injector.is_waiting());  // the fault needs two durable records
   drawn.run_until(20_ms);
-  const auto& write = drawn.fired().fault.action.get<MisdirectedWrite>();
+  const auto& write = drawn.fault_record().fault.action.get<MisdirectedWrite>();
   CHECK(write.onto == std::vector<std::uint64_t>{0});
   CHECK(write.records == std::vector<std::uint64_t>{1});
 }
@@ -222,16 +222,16 @@ TEST_CASE("bounded damage hits a minority and never more in one run") {
   schedule.push_back(fault(700_ms, Wipe{only({n1}), false}, 10_ms));
   FaultFixture fixture(schedule);
   fixture.run_until(1_s);
-  REQUIRE(fixture.injector.fired().size() == 6);
-  const auto& fired = fixture.injector.fired();
-  CHECK(fired[0].fired);
-  CHECK(fired[1].fired);
-  CHECK(!fired[2].fired);
-  CHECK(!fired[2].why_suppressed.empty());
+  REQUIRE(fixture.injector.history().size() == 6);
+  const auto& records = fixture.injector.history();
+  CHECK(records[0].fired);
+  CHECK(records[1].fired);
+  CHECK(!records[2].fired);
+  CHECK(!records[2].why_suppressed.empty());
   CHECK(fixture.world().incarnation(n5) == Incarnation{1});
-  CHECK(fired[3].fired);  // it is damaged already
-  CHECK(fired[4].fault.action.get<LyingDisk>().nodes == only({n4}));
-  CHECK(fired[5].fired);
+  CHECK(records[3].fired);  // it is damaged already
+  CHECK(records[4].fault.action.get<LyingDisk>().nodes == only({n4}));
+  CHECK(records[5].fired);
   CHECK(fixture.world().incarnation(n1) == Incarnation{2});
   CHECK(fixture.injector.healed_at() == Time{} + 710_ms);
 }

@@ -28,7 +28,7 @@ When moment(TriggerEvent what, std::string of = {}, std::uint64_t nth = 1, bool 
 
 std::size_t fire_count(const FaultFixture& fixture) {
   std::size_t count = 0;
-  for (const FiredFault& each : fixture.injector.fired()) count += each.fired;
+  for (const FaultRecord& each : fixture.injector.history()) count += each.fired;
   return count;
 }
 
@@ -144,9 +144,9 @@ TEST_CASE("a fault can target the node of its triggering event") {
   fixture.happen(n4, Elected{{2}});
   fixture.happen(n2, Elected{{3}});  // leads when the fault fires
   fixture.run_until(1_s);
-  REQUIRE(fixture.injector.fired().size() == 2);
-  CHECK(crashed_by(fixture.injector.fired()[0]) == Nodes{n4});
-  CHECK(nodes_of(fixture.injector.fired()[1].fault.action.get<Pause>().nodes) == Nodes{n4});
+  REQUIRE(fixture.injector.history().size() == 2);
+  CHECK(crashed_by(fixture.injector.history()[0]) == Nodes{n4});
+  CHECK(nodes_of(fixture.injector.history()[1].fault.action.get<Pause>().nodes) == Nodes{n4});
 }
 
 TEST_CASE("the role trigger is valid only in a triggered fault") {
@@ -179,12 +179,12 @@ TEST_CASE("a fault follows another one's end, or its start, after a delay") {
   third.action = Pause{only({n3})};
   FaultFixture fixture({first, second, third});
   fixture.run_until(3_s);
-  const auto& fired = fixture.injector.fired();
-  REQUIRE(fired.size() == 3);
-  CHECK(fired[1].fault.action.get<Pause>().nodes == only({n3}));
-  CHECK(fired[1].fault.at == Time{} + 1050_ms);
-  CHECK(fired[2].fault.action.get<Pause>().nodes == only({n2}));
-  CHECK(fired[2].fault.at == Time{} + 1150_ms);
+  const auto& records = fixture.injector.history();
+  REQUIRE(records.size() == 3);
+  CHECK(records[1].fault.action.get<Pause>().nodes == only({n3}));
+  CHECK(records[1].fault.at == Time{} + 1050_ms);
+  CHECK(records[2].fault.action.get<Pause>().nodes == only({n2}));
+  CHECK(records[2].fault.at == Time{} + 1150_ms);
 }
 
 TEST_CASE("a recurring fault fires after each gap from its start time on, indefinitely") {
@@ -192,9 +192,9 @@ TEST_CASE("a recurring fault fires after each gap from its start time on, indefi
   recurring.every = Distribution::constant(500_ms);
   FaultFixture fixture({recurring});
   fixture.run_until(3_s);
-  REQUIRE(fixture.injector.fired().size() == 4);
-  CHECK(fixture.injector.fired()[0].fault.at == Time{} + 1500_ms);
-  CHECK(fixture.injector.fired()[3].fault.at == Time{} + 3_s);
+  REQUIRE(fixture.injector.history().size() == 4);
+  CHECK(fixture.injector.history()[0].fault.at == Time{} + 1500_ms);
+  CHECK(fixture.injector.history()[3].fault.at == Time{} + 3_s);
   CHECK_FALSE(fixture.injector.healed_at().has_value());
 }
 
@@ -204,7 +204,7 @@ TEST_CASE("the recorded schedule has fixed times instead of triggers") {
   recurring.every = Distribution::constant(700_ms);
   FaultFixture fixture({recurring});
   fixture.run_until(3_s);
-  for (const FiredFault& each : fixture.injector.fired()) {
+  for (const FaultRecord& each : fixture.injector.history()) {
     CHECK_FALSE(each.fault.has_trigger());
     CHECK(each.fault.after_event.has_value());
     CHECK(each.fault.action.get<Pause>().nodes.parts.front().node);
@@ -215,7 +215,7 @@ TEST_CASE("a fault whose trigger never occurs counts as not fired") {
   FaultFixture fixture({when(moment(TriggerEvent::crashed), Pause{only({n1})}, 1_ms)});
   fixture.run_until(1_s);
   fixture.injector.finish();
-  REQUIRE(fixture.injector.fired().size() == 1);
-  CHECK_FALSE(fixture.injector.fired()[0].fired);
+  REQUIRE(fixture.injector.history().size() == 1);
+  CHECK_FALSE(fixture.injector.history()[0].fired);
   CHECK_FALSE(fixture.injector.healed_at().has_value());
 }

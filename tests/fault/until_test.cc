@@ -20,20 +20,20 @@ std::string text_with(const std::string& faults, const std::string& algorithm = 
          faults + "] }";
 }
 
-// The fired faults, which must replay the run without their triggers.
-std::vector<FiredFault> fired(const Scenario& scenario) {
+// Also checks that the recorded faults replay the run without their triggers.
+std::vector<FaultRecord> fault_records(const Scenario& scenario) {
   const RunOutcome outcome = run(scenario);
   const Scenario explicit_form = as_it_happened(scenario, outcome);
   for (const Fault& fault : explicit_form.faults) CHECK(!fault.until);
   CHECK(run(scenario_of(resolved_json(explicit_form))).fingerprint == outcome.fingerprint);
   return outcome.faults;
 }
-std::vector<FiredFault> fired(const std::string& faults) {
-  return fired(scenario_of(text_with(faults)));
+std::vector<FaultRecord> fault_records(const std::string& faults) {
+  return fault_records(scenario_of(text_with(faults)));
 }
 
 TEST_CASE("a fault ends a nanosecond after its event") {
-  const auto all = fired(R"(
+  const auto all = fault_records(R"(
     { "at": "1s", "isolate": "leader", "until": { "what": "stated", "of": "elected" } },
     { "at": "1s", "when": { "what": "stated", "of": "elected" },
       "clock_jump": { "nodes": 1, "by": "1s" } })");
@@ -44,7 +44,7 @@ TEST_CASE("a fault ends a nanosecond after its event") {
 
 TEST_CASE("the earlier of for and until ends a fault") {
   const auto lasts = [](const std::string& ends) {
-    return fired(R"({ "at": "1s", "isolate": "leader", )" + ends + "}").front().fault.lasts;
+    return fault_records(R"({ "at": "1s", "isolate": "leader", )" + ends + "}").front().fault.lasts;
   };
   const std::string elected = R"("until": { "what": "stated", "of": "elected" })";
   CHECK(lasts(elected + R"(, "for": "10ms")") == 10_ms);
@@ -54,13 +54,13 @@ TEST_CASE("the earlier of for and until ends a fault") {
 }
 
 TEST_CASE("each firing waits for its own end, at the node that triggered it") {
-  const auto all = fired(R"(
+  const auto all = fault_records(R"(
     { "when": { "what": "persisted", "node": "all", "nth": 40, "repeated": true },
       "clock_freeze": "trigger", "until": { "what": "fired", "node": "trigger" } },
     { "at": "1s", "when": { "what": "fired", "node": "leader" }, "pause": "trigger",
       "until": { "what": "received", "node": "trigger" }, "for": "70ms" })");
   std::size_t ended = 0;
-  for (const FiredFault& each : all) {
+  for (const FaultRecord& each : all) {
     ended += each.fault.lasts.has_value();
     if (each.fault.action.is<Pause>()) CHECK(each.fault.lasts == 70_ms);  // it receives nothing
   }
@@ -117,7 +117,7 @@ TEST_CASE("event-driven and combined faults replay as an ordinary scenario" * ne
     for (std::uint64_t seed = 1; seed <= 12; ++seed) {
       CAPTURE(seed);
       const Scenario s = with_random_faults(scenario_of(text_with("", algorithm)), profile, seed);
-      for (const FiredFault& each : fired(s)) {
+      for (const FaultRecord& each : fault_records(s)) {
         const auto is_its_limit = [&](const Fault& f) { return f.lasts == each.fault.lasts; };
         ended_by_event += each.fired && std::ranges::none_of(s.faults, is_its_limit);
       }

@@ -36,9 +36,9 @@ std::string with_body(std::string text, const std::string& body) {
   return text;
 }
 
-std::string nodes_named(const FiredFault& fired) {
+std::string nodes_named(const FaultRecord& record) {
   std::string text;
-  FaultAction action = fired.fault.action;
+  FaultAction action = record.fault.action;
   for_each_selector(action, [&](const Selector& selector) {
     for (const Selector::Part& part : selector.parts) text += std::to_string(part.node.value) + " ";
   });
@@ -100,7 +100,7 @@ TEST_CASE("correct algorithms are safe under all faults within their model" * ne
       const RunOutcome outcome = run_seed(scenario, seed);
       CAPTURE(seed);
       CHECK(outcome.violations.empty());
-      for (const FiredFault& fired : outcome.faults) CHECK(!fired.outside_model);
+      for (const FaultRecord& record : outcome.faults) CHECK(!record.outside_model);
       ok += outcome.ok;
       for_each_field(sum, [&](const auto& field, auto& total) {
         total += outcome.counters.node_faults.*(field.member);
@@ -137,7 +137,7 @@ TEST_CASE("faults outside the model break correct algorithms") {
       if (outcome.violations.empty()) continue;
       ++violated;
       bool outside = false;
-      for (const FiredFault& fired : outcome.faults) outside |= fired.outside_model;
+      for (const FaultRecord& record : outcome.faults) outside |= record.outside_model;
       CHECK(outside);
     }
     return violated;
@@ -274,8 +274,8 @@ TEST_CASE("a recorded schedule reproduces the run, including its random choices"
     scenario.seed = seed;
     const RunOutcome first = run(scenario);
     scenario.faults.clear();
-    for (const FiredFault& fired : first.faults) {
-      if (fired.fired) scenario.faults.push_back(fired.fault);
+    for (const FaultRecord& record : first.faults) {
+      if (record.fired) scenario.faults.push_back(record.fault);
     }
     CHECK(run(scenario).fingerprint == first.fingerprint);
   }

@@ -47,7 +47,9 @@ class Writing {
   const std::vector<std::uint64_t>& recovered() const { return fixture.sim.stub(n1).recovered; }
   World& world() { return fixture.world(); }
   const NodeFaultCounts& acted() { return world().counters().node_faults; }
-  const FiredFault& fired(std::size_t i = 0) const { return fixture.injector.fired().at(i); }
+  const FaultRecord& fault_record(std::size_t i = 0) const {
+    return fixture.injector.history().at(i);
+  }
 
   FaultFixture fixture;
 };

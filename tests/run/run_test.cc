@@ -449,7 +449,7 @@ TEST_CASE("the faults of a run, written back, make the same run again") {
     CHECK(first.verdict == Verdict::held);
     CHECK(first.elections >= 3);
     s.faults.clear();
-    for (const FiredFault& fired : first.faults) s.faults.push_back(fired.fault);
+    for (const FaultRecord& record : first.faults) s.faults.push_back(record.fault);
     REQUIRE(s.faults.size() == 4);
     const RunOutcome again = run(s);
     CHECK(again.fingerprint == first.fingerprint);

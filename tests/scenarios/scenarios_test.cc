@@ -193,7 +193,7 @@ TEST_CASE("correct algorithms have no violations, whatever the seed" *
                              property == StableLeader::name;
       const bool outside_model =
           std::any_of(outcome.faults.begin(), outcome.faults.end(),
-                      [](const FiredFault& fault) { return fault.outside_model; });
+                      [](const FaultRecord& fault) { return fault.outside_model; });
       CHECK((outcome.verdict != Verdict::violated || only_late || outside_model));
     }
   }

@@ -115,7 +115,7 @@ void write_leader_change(JsonWriter& w, const RunOutcome& outcome) {
 
 void write_faults(JsonWriter& w, const RunOutcome& outcome) {
   w.key("faults").begin_array();
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     w.begin_object().member("fired", each.fired);
     if (each.outside_model) w.member("outside_model", true);
     if (!each.why_suppressed.empty()) w.member("why", std::string_view(each.why_suppressed));

@@ -124,7 +124,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   w.end_array().member("metrics", recording.metrics_csv());
   w.member("meant_to_fail", is_meant_to_fail(scenario));
   w.key("faults").begin_array();
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     if (!each.fired) continue;
     w.begin_object().member("time", each.fault.at.ns).member("kind", name_of(each.fault.action));
     w.member("options", options_text(each.fault.action, scenario));

@@ -521,7 +521,7 @@ class StorySelector {
   // last of all. Crashes and pauses have rows at their nodes instead.
   void select_injected_faults(Time story_start) {
     std::vector<const Fault*>& faults = selection_.faults;
-    for (const FiredFault& each : outcome_.faults) {
+    for (const FaultRecord& each : outcome_.faults) {
       const Fault& fault = each.fault;
       if (!each.fired || fault.action.is<Crash>() || fault.action.is<Pause>()) {
         continue;

@@ -191,7 +191,7 @@ Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const 
   happened.end_at(telemetry.start_of(telemetry.interval_of(question.incident.evident) + 11) -
                   Time{});
   result.until = Time{} + happened.duration;
-  for (const FiredFault& each : outcome.faults) {
+  for (const FaultRecord& each : outcome.faults) {
     if (!each.fired) continue;
     if (each.fault.at > question.incident.evident) {
       ++result.later;
