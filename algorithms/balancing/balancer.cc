@@ -41,7 +41,7 @@ Balancer::Balancer(const std::shared_ptr<const Config>& config)
   if (config_.rate_limit) rate_limit_.emplace(*config_.rate_limit);
   if (config_.breaker) breaker_.emplace(*config_.breaker);
   if (config_.throttle) throttle_.emplace(*config_.throttle);
-  if (config_.limiter) limiter_.emplace(*config_.limiter);
+  if (config_.concurrency_limiter) concurrency_limiter_.emplace(*config_.concurrency_limiter);
 }
 
 void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& step) {
@@ -73,7 +73,7 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
   Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, error.peer);
   if (attempt != nullptr && attempt->connection != error.connection) attempt = nullptr;
   const bool is_reset = error.failure == ConnectionFailure::reset;
-  if (is_reset || error.connection) forget_connection(endpoint, error.connection, step);
+  if (is_reset || error.connection) forget_failed_connection(endpoint, error.connection, step);
   if (is_reset && !error.connection) {
     lose_requests(endpoint, step);
   } else if (is_reset) {
@@ -134,13 +134,13 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       health_.sweep(step);
       break;
     case Timer::scale:
-      scale(step);
+      autoscale(step);
       break;
     case Timer::started:
       refresh_members(step);
       break;
     case Timer::poll:
-      poll(step);
+      poll_inference_servers(step);
       break;
     case Timer::check:
       health_.check(endpoint, step);
@@ -185,7 +185,7 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
 
 bool Balancer::admit(Step<Balancer>& step) {
   if (config_.max_in_flight > 0 && in_flight_ > config_.max_in_flight) return false;
-  if (limiter_ && in_flight_ > limiter_->limit()) return false;
+  if (concurrency_limiter_ && in_flight_ > concurrency_limiter_->limit()) return false;
   if (rate_limit_ && !rate_limit_->take(now_)) return false;
   if (throttle_) {
     constexpr std::uint64_t range = std::uint64_t{1} << 32;
@@ -322,7 +322,7 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
   if (autoscaler_) autoscaler_->measure(in_flight_, now_);
   const bool good = ending == Ending::completed;
   if (!pending.is_rejected_on_arrival) {
-    if (limiter_) limiter_->ended({good, now_ - pending.begun, in_flight_});
+    if (concurrency_limiter_) concurrency_limiter_->ended({good, now_ - pending.begun, in_flight_});
     if (breaker_)
       breaker_->ended(good || ending == Ending::cancelled || ending == Ending::redirected, now_);
     if (throttle_ && good) throttle_->accepted(now_);
@@ -430,7 +430,7 @@ void Balancer::send(PendingRequest& pending, const Request& request, std::uint32
                          .previous_slot = std::exchange(pending.last_attempt_slot, slot),
                          .endpoint = endpoint,
                          .is_picked_by_policy = !config_.connections};
-  connect(pending, attempt, server, step);
+  acquire_tcp_connection(pending, attempt, server, step);
   attempt.call = step.proxy(server, request, pending.ticket, attempt.connection);
   if (config_.per_try_timeout > Duration{}) {
     step.set_timer({Timer::per_try, slot + 1}, config_.per_try_timeout);
@@ -468,7 +468,8 @@ void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
                          ? pending.picks < members_.size() &&
                                retries_.allows(pending.request, pending, failure, now_)
                          : config_.retries_on(failure));
-  if (config_.connections && !is_status) close_connection(pending, attempt.endpoint, step);
+  if (config_.connections && !is_status)
+    close_long_lived_connection_of(pending, attempt.endpoint, step);
   ++members_[attempt.endpoint].counts.failed_attempts[failure_counter_index(failure)];
   if (config_.observe) health_.observe(attempt.endpoint, failure, step);
   finish_attempt(attempt, AttemptEnd::failed, step);
@@ -549,7 +550,7 @@ void Balancer::hang_up(Attempt& attempt, Step<Balancer>& step) {
   SIM_ASSERT(attempt.is_outstanding(), "an attempt ends once");
   --outstanding_attempts_;
   step.hang_up(std::exchange(attempt.call, {}));
-  if (attempt.connection) disconnect(attempt, step);
+  if (attempt.connection) release_tcp_connection(attempt, step);
   if (config_.per_try_timeout > Duration{}) step.cancel_timer({Timer::per_try, attempt.slot + 1});
 }
 
@@ -591,7 +592,7 @@ Balancer::State Balancer::state() const {
     state.endpoints.push_back({member.node, member.up, active});
   }
   state.policy_digest = policy_->digest();
-  state.limit = limiter_ ? limiter_->limit() : 0;
+  state.limit = concurrency_limiter_ ? concurrency_limiter_->limit() : 0;
   state.broken = breaker_ && breaker_->state() != balancing::Breaker::State::closed;
   return state;
 }

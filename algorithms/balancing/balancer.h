@@ -332,24 +332,24 @@ class Balancer : public WithMutants<Balancer> {
   std::uint32_t shortest_queue() const;
   void enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step);
   void stop_waiting(PendingRequest& pending);
-  bool is_bound(const PendingRequest& pending) const;
+  bool is_bound_to_endpoint(const PendingRequest& pending) const;
   void serve_queue(Step<Balancer>& step);
-  bool use_connection(PendingRequest& pending, Step<Balancer>& step);
-  void open_connection(const PendingRequest& pending, std::uint32_t endpoint);
-  void close_connection(const PendingRequest& pending, std::uint32_t endpoint,
-                        Step<Balancer>& step);
-  void close(Connections::iterator connection, Step<Balancer>& step);
-  void connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
-               Step<Balancer>& step);
-  void forget_connection(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
-  void disconnect(const Attempt& attempt, Step<Balancer>& step);
+  bool use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step);
+  void open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint);
+  void close_long_lived_connection_of(const PendingRequest& pending, std::uint32_t endpoint,
+                                      Step<Balancer>& step);
+  void close_long_lived_connection(Connections::iterator connection, Step<Balancer>& step);
+  void acquire_tcp_connection(const PendingRequest& pending, Attempt& attempt, NodeId server,
+                              Step<Balancer>& step);
+  void forget_failed_connection(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
+  void release_tcp_connection(const Attempt& attempt, Step<Balancer>& step);
 
   // --- The set of usable endpoints (balancer_members.cc) ---
   // Returns null if the node is not an endpoint of this balancer.
   const Member* find_member(NodeId node) const;
   std::uint32_t index_of(NodeId node) const;
   void probe(Step<Balancer>& step);
-  void poll(Step<Balancer>& step);
+  void poll_inference_servers(Step<Balancer>& step);
   void apply_health_changes(Step<Balancer>& step) {
     if (health_.take_change()) refresh_members(step);
   }
@@ -362,9 +362,11 @@ class Balancer : public WithMutants<Balancer> {
   void refresh_members(Step<Balancer>& step);
   void renew_candidates(Step<Balancer>& step);
   std::uint64_t weight_of(Member& member);
-  void scale(Step<Balancer>& step);
+  void autoscale(Step<Balancer>& step);
   bool execute_command(const Request& request, Step<Balancer>& step);
-  bool is_switched_off(std::size_t i) const;
+  // Whether member i is not disabled by the configuration or an operator, and the autoscaler, if
+  // there is one, has it running. Its health plays no part; see is_available().
+  bool is_enabled_and_started(std::size_t i) const;
 
   explicit Balancer(const std::shared_ptr<const Config>& config);
 
@@ -385,7 +387,7 @@ class Balancer : public WithMutants<Balancer> {
   std::optional<balancing::TokenBucket> rate_limit_;
   std::optional<balancing::Breaker> breaker_;
   std::optional<balancing::Throttle> throttle_;
-  std::optional<balancing::Limiter> limiter_;
+  std::optional<balancing::Limiter> concurrency_limiter_;
 
   // A request that ends while it waits stays in queue_ until serve_queue() reaches it.
   // queued_requests_ counts only those that still wait.

@@ -47,7 +47,7 @@ void Balancer::on_start(Step<Balancer>& step) {
   const std::size_t in_use = members_in_use();
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    member.up = !is_switched_off(i) && i < in_use;
+    member.up = is_enabled_and_started(i) && i < in_use;
     if (!config_.weights.empty()) member.weight = config_.weights[i];
     step.observe(WeightSet{member.node, member.weight});
     step.observe(HealthSet{member.node, member.up});
@@ -72,7 +72,7 @@ void Balancer::on_start(Step<Balancer>& step) {
     health_.begin_checks(step);
   if (!config_.prompts) return;
   inference_.engines.resize(members_.size());
-  if (poll_interval_.ns > 0) poll(step);
+  if (poll_interval_.ns > 0) poll_inference_servers(step);
 }
 
 const Balancer::Member* Balancer::find_member(NodeId node) const {
@@ -107,7 +107,7 @@ void Balancer::probe(Step<Balancer>& step) {
   step.set_timer(Timer::probe, config_.probe_interval);
 }
 
-void Balancer::poll(Step<Balancer>& step) {
+void Balancer::poll_inference_servers(Step<Balancer>& step) {
   step.broadcast(balancing::AskEngine{});
   step.set_timer(Timer::poll, poll_interval_);
 }
@@ -161,7 +161,7 @@ void Balancer::on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) {
 
 // Returns whether member i is fit for new requests, even if it is a backup that is not in use.
 bool Balancer::is_available(std::size_t i) const {
-  return !is_switched_off(i) && health_.is_healthy(i);
+  return is_enabled_and_started(i) && health_.is_healthy(i);
 }
 
 // Returns how many members, counted from the first, may get requests. The backups come last, and
@@ -186,7 +186,7 @@ void Balancer::refresh_members(Step<Balancer>& step) {
   bool changed = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
     Member& member = members_[i];
-    const bool up = (panic && !is_switched_off(i)) || (i < in_use && is_available(i));
+    const bool up = (panic && is_enabled_and_started(i)) || (i < in_use && is_available(i));
     if (up == member.up) continue;
     changed = true;
     // The endpoint keeps its load. candidate_index still refers to the old candidates.
@@ -253,7 +253,7 @@ std::uint64_t Balancer::weight_of(Member& member) {
 
 // --- Autoscaling ---------------------------------------------------------------------------------
 
-void Balancer::scale(Step<Balancer>& step) {
+void Balancer::autoscale(Step<Balancer>& step) {
   const std::uint64_t before = autoscaler_->in_use();
   std::uint64_t down = 0;
   for (std::size_t i = 0; i < before; ++i) down += health_.is_down(i);
@@ -266,8 +266,8 @@ void Balancer::scale(Step<Balancer>& step) {
   step.set_timer(Timer::scale, config_.autoscale->interval);
 }
 
-bool Balancer::is_switched_off(std::size_t i) const {
-  return members_[i].disabled || (autoscaler_ && !autoscaler_->is_running(i, now_));
+bool Balancer::is_enabled_and_started(std::size_t i) const {
+  return !members_[i].disabled && (!autoscaler_ || autoscaler_->is_running(i, now_));
 }
 
 // --- Commands ------------------------------------------------------------------------------------

@@ -19,7 +19,7 @@ constexpr std::size_t max_repicks = 20;
 // Sends a first attempt, a retry or a hedged copy, or lets the request wait. As in HAProxy, a
 // hashed request waits for its own endpoint.
 void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
-  if (config_.connections && use_connection(pending, step)) return;
+  if (config_.connections && use_long_lived_connection(pending, step)) return;
   const bool has_limits = config_.limits_connections();
   excluded_.clear();
   if (has_limits || config_.falls_back_to_backups() ||
@@ -42,7 +42,7 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   }
   step.observe(Routed{pending.ticket, request.id, members_[picked].node});
   send(pending, request, picked, members_[picked].node, step);
-  if (config_.connections) open_connection(pending, picked);
+  if (config_.connections) open_long_lived_connection(pending, picked);
   if (config_.max_fails > 0) health_.note_trial(picked, step);
   apply_health_changes(step);
   send_load_probes(step);
@@ -194,7 +194,7 @@ void Balancer::stop_waiting(PendingRequest& pending) {
 }
 
 // Without redispatch, HAProxy leaves a request in the queue of a server that has gone down.
-bool Balancer::is_bound(const PendingRequest& pending) const {
+bool Balancer::is_bound_to_endpoint(const PendingRequest& pending) const {
   return pending.bound_to != no_endpoint &&
          (members_[pending.bound_to].up || config_.retry_to == RetryTo::same);
 }
@@ -213,14 +213,16 @@ void Balancer::serve_queue(Step<Balancer>& step) {
     }
     if (with_room == candidates_.end() && !has_queue_at_down_endpoint) return;
     PendingRequest& pending = pending_[index];
-    if (is_bound(pending) ? is_full(pending.bound_to) : with_room == candidates_.end()) {
+    if (is_bound_to_endpoint(pending) ? is_full(pending.bound_to)
+                                      : with_room == candidates_.end()) {
       ++at;
       continue;
     }
     at = queue_.erase(at);
     stop_waiting(pending);
     step.cancel_timer({Timer::retry, pending.ticket.value});
-    send_without_pick(pending, is_bound(pending) ? pending.bound_to : with_room->endpoint, step);
+    send_without_pick(pending,
+                      is_bound_to_endpoint(pending) ? pending.bound_to : with_room->endpoint, step);
     with_room = std::ranges::find_if(candidates_, has_room);
   }
 }
@@ -229,8 +231,8 @@ void Balancer::serve_queue(Step<Balancer>& step) {
 
 // Gives an attempt its client's long-lived connection, an idle one, or a new one. The errors of a
 // server behind the endpoint are ignored, so only per_try_timeout limits its handshake.
-void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId server,
-                       Step<Balancer>& step) {
+void Balancer::acquire_tcp_connection(const PendingRequest& pending, Attempt& attempt,
+                                      NodeId server, Step<Balancer>& step) {
   Member& member = members_[attempt.endpoint];
   const auto long_lived = connections_.find({pending.request.id.client, pending.client_connection});
   while (config_.keepalive_timeout && !member.idle_connections.empty() &&
@@ -254,7 +256,7 @@ void Balancer::connect(const PendingRequest& pending, Attempt& attempt, NodeId s
 }
 
 // The last user of a connection closes it, or keeps it for later.
-void Balancer::disconnect(const Attempt& attempt, Step<Balancer>& step) {
+void Balancer::release_tcp_connection(const Attempt& attempt, Step<Balancer>& step) {
   ConnectionUsers& users = connection_users_[attempt.connection];
   users.attempts.erase(std::ranges::find(users.attempts, attempt.ticket));
   if (users.client || !users.attempts.empty()) return;
@@ -266,22 +268,23 @@ void Balancer::disconnect(const Attempt& attempt, Step<Balancer>& step) {
 }
 
 // No later attempt uses a connection that has failed.
-void Balancer::forget_connection(std::uint32_t endpoint, ConnectionId failed,
-                                 Step<Balancer>& step) {
+void Balancer::forget_failed_connection(std::uint32_t endpoint, ConnectionId failed,
+                                        Step<Balancer>& step) {
   std::erase_if(members_[endpoint].idle_connections,
                 [&](const auto& each) { return each.id == failed; });
   if (const ConnectionUsers* users = connection_users_.find(failed);
       users != nullptr && users->client)
-    close(connections_.find(*users->client), step);
+    close_long_lived_connection(connections_.find(*users->client), step);
   for (auto at = connections_.begin(); !failed && at != connections_.end();) {
-    if (const auto each = at++; each->second.endpoint == endpoint) close(each, step);
+    if (const auto each = at++; each->second.endpoint == endpoint)
+      close_long_lived_connection(each, step);
   }
 }
 
 // --- Long-lived connections ----------------------------------------------------------------------
 
 // Sends a request over the client's next connection. Returns false if that has to be opened first.
-bool Balancer::use_connection(PendingRequest& pending, Step<Balancer>& step) {
+bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step) {
   const NodeId client = pending.request.id.client;
   if (pending.picks == 0) {
     pending.client_connection = requests_by_client_[client]++ % config_.connections->per_client;
@@ -294,25 +297,26 @@ bool Balancer::use_connection(PendingRequest& pending, Step<Balancer>& step) {
     send_without_pick(pending, endpoint, step);
     return true;
   }
-  close(found, step);
+  close_long_lived_connection(found, step);
   return false;
 }
 
 // The policy sees connections as load, and not the requests on them.
-void Balancer::open_connection(const PendingRequest& pending, std::uint32_t endpoint) {
+void Balancer::open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint) {
   const ConnectionId id = attempts_[pending.last_attempt_slot].connection;
   connections_[{pending.request.id.client, pending.client_connection}] = {endpoint, now_, id};
   if (id) connection_users_[id].client = {pending.request.id.client, pending.client_connection};
   ++load_of(endpoint);
 }
 
-void Balancer::close_connection(const PendingRequest& pending, std::uint32_t endpoint,
-                                Step<Balancer>& step) {
+void Balancer::close_long_lived_connection_of(const PendingRequest& pending, std::uint32_t endpoint,
+                                              Step<Balancer>& step) {
   const auto found = connections_.find({pending.request.id.client, pending.client_connection});
-  if (found != connections_.end() && found->second.endpoint == endpoint) close(found, step);
+  if (found != connections_.end() && found->second.endpoint == endpoint)
+    close_long_lived_connection(found, step);
 }
 
-void Balancer::close(Connections::iterator connection, Step<Balancer>& step) {
+void Balancer::close_long_lived_connection(Connections::iterator connection, Step<Balancer>& step) {
   const auto [endpoint, opened, id] = connection->second;
   connection_users_[id].client.reset();
   if (connection_users_[id].attempts.empty()) {

@@ -109,7 +109,7 @@ std::string_view first_proxy_only_option(const BalancerConfig& config) {
       {"max_in_flight", config.max_in_flight > 0},
       {"breaker", config.breaker.has_value()},
       {"throttle", config.throttle.has_value()},
-      {"limiter", config.limiter.has_value()},
+      {"limiter", config.concurrency_limiter.has_value()},
       {"outlier", config.outlier.has_value()},
       {"autoscale", config.autoscale.has_value()}};
   for (const auto& [option, is_set] : options) {
@@ -203,8 +203,9 @@ Traits BalancerConfig::traits() const {
   // and the wait for progress scale with the inactivity timeout, so it needs a cap.
   if (retry_to != RetryTo::any && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, max_product_inactivity_timeout);
-    traits.holds_places = traits.longest_round_trip > traits.inactivity_timeout &&
-                          (limits_connections() || max_in_flight > 0 || limiter || breaker);
+    traits.holds_places =
+        traits.longest_round_trip > traits.inactivity_timeout &&
+        (limits_connections() || max_in_flight > 0 || concurrency_limiter || breaker);
   }
   const Wide probe_deadline_ns = probes_in_rounds()
                                      ? static_cast<Wide>(probe_interval.ns) * probe_failures

@@ -38,6 +38,7 @@ constexpr auto enumerators(Product) {
   return std::array<std::string_view, 5>{"haproxy", "haproxy 2.6", "haproxy 3.4", "nginx", "envoy"};
 }
 
+// The table `fields` below documents each option.
 struct BalancerConfig : AlgorithmConfig {
   PolicyChoice policy{"round_robin"};
   std::vector<std::uint64_t> weights;
@@ -57,7 +58,7 @@ struct BalancerConfig : AlgorithmConfig {
   std::optional<RateLimitOptions> rate_limit;
   std::optional<BreakerOptions> breaker;
   std::optional<ThrottleOptions> throttle;
-  std::optional<LimiterOptions> limiter;
+  std::optional<LimiterOptions> concurrency_limiter;
   std::optional<OutlierOptions> outlier;
   std::optional<SlowStartOptions> slow_start;
   Ratio panic_threshold;
@@ -208,7 +209,7 @@ struct BalancerConfig : AlgorithmConfig {
       field("throttle", &BalancerConfig::throttle,
             "Adaptive throttling as in Google's SRE book: rejects a share when too many fail.")
           .under("Overload"),
-      field("limiter", &BalancerConfig::limiter,
+      field("limiter", &BalancerConfig::concurrency_limiter,
             "An adaptive limit on concurrent requests; more are rejected.")
           .under("Overload"),
       field("outlier", &BalancerConfig::outlier,
