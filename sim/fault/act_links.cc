@@ -38,7 +38,8 @@ Wake swizzle_at(const Swizzle& swizzle, Duration elapsed, FaultContext& context)
 }  // namespace
 
 Wake impose(const LinkCondition& condition, const OnLinks& on, FaultContext& context) {
-  // A condition without effect must not create an event.
+  // A fault of zero intensity, such as a loss of 0 %, must leave the run's fingerprint unchanged.
+  // World::impose() would count as an event, and so change it.
   if (!acts(condition)) return std::nullopt;
   context.applied().link_faults.push_back(
       context.world.impose(links_of(on, context.world), condition));

@@ -43,7 +43,7 @@ std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context
 
 // Says where, when and how fast the faults of a dense run strike. Such a run forces elections and
 // cuts links in quick rounds of a few message delays each.
-struct DenseStage {
+struct DenseRunParams {
   std::vector<NodeId> nodes;
   Time start;
   Duration trip;  // One exchange of messages between the nodes usually takes this long.
@@ -52,9 +52,9 @@ struct DenseSchedule {
   std::vector<Fault> faults;
   Time end;  // The last election is forced at this time, after the rounds.
 };
-// Returns the faults sorted by time. REQUIRES that the stage has at least one node, and that
+// Returns the faults sorted by time. REQUIRES that `params` has at least one node, and that
 // `context` describes the group of these nodes as its first group.
 DenseSchedule dense_faults(const Profile& profile, const NemesisContext& context,
-                           const DenseStage& stage, std::uint64_t seed);
+                           const DenseRunParams& params, std::uint64_t seed);
 
 }  // namespace ballast

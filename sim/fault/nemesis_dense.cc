@@ -124,9 +124,11 @@ struct WriteCrashOdds {
 // faults, so this class can reuse the random stream of the family `leadership`.
 class DenseGenerator : FaultDraws {
  public:
-  DenseGenerator(const Profile& profile, const NemesisContext& context, const DenseStage& stage,
-                 std::uint64_t seed)
-      : FaultDraws(profile, context, seed, Family::leadership), stage_(stage), now_(stage.start) {}
+  DenseGenerator(const Profile& profile, const NemesisContext& context,
+                 const DenseRunParams& params, std::uint64_t seed)
+      : FaultDraws(profile, context, seed, Family::leadership),
+        params_(params),
+        now_(params.start) {}
 
   DenseSchedule schedule() {
     force_election(now_ + Fault::least_gap, any_node());
@@ -155,7 +157,7 @@ class DenseGenerator : FaultDraws {
   };
 
   bool chooses_rounds() {
-    if (stage_.nodes.size() == 1) return chance(RoundOdds::single_node_has_rounds);
+    if (params_.nodes.size() == 1) return chance(RoundOdds::single_node_has_rounds);
     return !chance(context_.has_threads ? RoundOdds::write_crashes_with_threads
                                         : RoundOdds::write_crashes);
   }
@@ -165,13 +167,13 @@ class DenseGenerator : FaultDraws {
   void plan_rounds() {
     constexpr std::int64_t spread = UnstructuredRoundOdds::length_spread;
     const LogRange count =
-        stage_.nodes.size() == 1 ? RoundOdds::single_node_count : RoundOdds::count;
+        params_.nodes.size() == 1 ? RoundOdds::single_node_count : RoundOdds::count;
     for (std::uint64_t left = draw(count); left > 0; --left) {
       NodeId candidate = any_node();
       // A second draw makes the same candidate twice in a row rare, but not impossible.
       if (!rounds_.empty() && candidate == rounds_.back().candidate) candidate = any_node();
       const Duration length =
-          has_terms_ ? time_between(trips(TermOdds::min_trips), stage_.trip * max_term_trips_)
+          has_terms_ ? time_between(trips(TermOdds::min_trips), params_.trip * max_term_trips_)
                      : time_between(typical_round_ / spread, typical_round_ * spread);
       rounds_.push_back({std::exchange(now_, now_ + length), length, candidate});
     }
@@ -192,7 +194,7 @@ class DenseGenerator : FaultDraws {
     if (percent_chance(election_percent_)) force_election(start + Duration{1}, candidate);
     if (percent_chance(rival_percent_)) {
       const NodeId rival = any_node();
-      force_election(start + up_to(stage_.trip), rival);
+      force_election(start + up_to(params_.trip), rival);
     }
     if (percent_chance(straggler_percent_)) add_stragglers(round);
   }
@@ -206,13 +208,13 @@ class DenseGenerator : FaultDraws {
     const Duration lasts = start + length - cut_at + draw_trips(TermOdds::cut_beyond_term);
     const NodeId peer = any_node();
     Nodes peers = random_peers(candidate, TermOdds::cuts_each_peer);
-    const bool is_small = stage_.nodes.size() <= TermOdds::max_small_group;
+    const bool is_small = params_.nodes.size() <= TermOdds::max_small_group;
     if (chance(is_small ? TermOdds::spares_peer_in_small_group : TermOdds::spares_peer))
       std::erase(peers, peer);
     if (percent_chance(split_percent_ / TermOdds::split_percent_divisor))
       split(candidate, start, cut_at - start);
     if (percent_chance(late_leader_percent_)) {
-      add_late_messages(Selector::of({candidate}), Selector::of(stage_.nodes), start, length,
+      add_late_messages(Selector::of({candidate}), Selector::of(params_.nodes), start, length,
                         Distribution::uniform({}, length));
     }
     cut_or_clog({candidate}, peers, cut_at, lasts);
@@ -225,8 +227,8 @@ class DenseGenerator : FaultDraws {
     const Duration until_next_term = next_term->start - cut_at;
     add_late_messages(
         Selector::of({peer}), Selector::of({candidate}), cut_at,
-        start + length + stage_.trip - cut_at,
-        Distribution::uniform(until_next_term, until_next_term + next_term->length + stage_.trip));
+        start + length + params_.trip - cut_at,
+        Distribution::uniform(until_next_term, until_next_term + next_term->length + params_.trip));
   }
 
   void add_node_faults(const Round& round) {
@@ -246,15 +248,15 @@ class DenseGenerator : FaultDraws {
       const Time at = start + up_to(length);
       add(at, operator_command());
       if (chance(RoundFaultOdds::restart_after_command))
-        restart(any_node(), at + stage_.trip * RoundFaultOdds::trips_from_command_to_restart);
+        restart(any_node(), at + params_.trip * RoundFaultOdds::trips_from_command_to_restart);
     }
   }
 
   // Partitions the nodes in two. The candidate's side is the smallest majority, or sometimes less.
   void split(NodeId candidate, Time at, Duration lasts) {
-    Nodes in{candidate}, out = stage_.nodes;
+    Nodes in{candidate}, out = params_.nodes;
     std::erase(out, candidate);
-    const std::size_t half = stage_.nodes.size() / 2;
+    const std::size_t half = params_.nodes.size() / 2;
     const std::uint64_t peers =
         chance(RoundFaultOdds::bare_majority) ? half : random_.below(half + 1);
     for (std::uint64_t i = 0; i < peers; ++i) {
@@ -281,7 +283,7 @@ class DenseGenerator : FaultDraws {
     const Duration longest =
         time_between(typical_round_ * UnstructuredRoundOdds::min_straggler_rounds,
                      typical_round_ * UnstructuredRoundOdds::max_straggler_rounds);
-    add_late_messages(sender, Selector::of(stage_.nodes), round.start, round.length,
+    add_late_messages(sender, Selector::of(params_.nodes), round.start, round.length,
                       Distribution::uniform({}, longest));
   }
 
@@ -301,15 +303,15 @@ class DenseGenerator : FaultDraws {
   // files, each sync counts as a write.
   void crash_at_each_write() {
     CrashAtWrite crash = on<CrashAtWrite>(
-        Selector::of(chance(WriteCrashOdds::all_nodes) ? stage_.nodes : Nodes{any_node()}));
+        Selector::of(chance(WriteCrashOdds::all_nodes) ? params_.nodes : Nodes{any_node()}));
     crash.down = trips(WriteCrashOdds::downtime_in_trips);
     crash.nth = draw(WriteCrashOdds::first_write);
     for (std::uint64_t left = draw(WriteCrashOdds::crashes); left > 0; --left, ++crash.nth) {
       const Duration lasts =
-          stage_.trip * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
+          params_.trip * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
       crash.keep = pick(WriteCrashOdds::kept_records);
       add(now_, crash, lasts);
-      now_ += lasts + stage_.trip;
+      now_ += lasts + params_.trip;
       force_election(now_, any_node());
     }
   }
@@ -335,11 +337,11 @@ class DenseGenerator : FaultDraws {
   }
 
   bool percent_chance(int share) { return static_cast<int>(random_.below(100)) < share; }
-  NodeId any_node() { return stage_.nodes[random_.below(stage_.nodes.size())]; }
+  NodeId any_node() { return params_.nodes[random_.below(params_.nodes.size())]; }
   // Includes each other node with the given probability.
   Nodes random_peers(NodeId node, Ratio probability) {
     Nodes some;
-    for (const NodeId each : stage_.nodes) {
+    for (const NodeId each : params_.nodes) {
       if (each != node && chance(probability)) some.push_back(each);
     }
     return some;
@@ -348,10 +350,10 @@ class DenseGenerator : FaultDraws {
   Duration time_between(Duration least, Duration most) {
     return log_uniform_time(random_, least + Duration{1}, most + Duration{1});
   }
-  Duration trips(Ratio count) const { return scale_time(stage_.trip, count); }
+  Duration trips(Ratio count) const { return scale_time(params_.trip, count); }
   Duration draw_trips(TripRange range) { return time_between(trips(range.min), trips(range.max)); }
 
-  const DenseStage& stage_;
+  const DenseRunParams& params_;
   Time now_;
   std::vector<Round> rounds_;
   std::vector<Fault> faults_;
@@ -379,9 +381,9 @@ class DenseGenerator : FaultDraws {
 }  // namespace
 
 DenseSchedule dense_faults(const Profile& profile, const NemesisContext& context,
-                           const DenseStage& stage, std::uint64_t seed) {
-  SIM_ASSERT(!stage.nodes.empty(), "a dense run has a node to elect");
-  return DenseGenerator(profile, context, stage, seed).schedule();
+                           const DenseRunParams& params, std::uint64_t seed) {
+  SIM_ASSERT(!params.nodes.empty(), "a dense run has a node to elect");
+  return DenseGenerator(profile, context, params, seed).schedule();
 }
 
 }  // namespace ballast

@@ -82,7 +82,8 @@ bool keeps_keys_apart(Scenario s, const Baseline& baseline) {
 
 Baseline measure_baseline(Scenario s, const Profile& profile) {
   Baseline baseline;
-  if (!may_end_early(s) || !s.faults.empty() || s.until || s.workload->final_reads) return baseline;
+  if (!may_be_shortened(s) || !s.faults.empty() || s.until || s.workload->final_reads)
+    return baseline;
   const bool is_dense = !profile.dense_share.is_zero() && s.all_have(Ability::instant_start),
              writes_once = !profile.write_once_share.is_zero();
   if (!is_dense && !writes_once && profile.event_cap_share.is_zero()) return baseline;
@@ -128,7 +129,7 @@ const Baseline& BaselineRuns::of(const Scenario& scenario, const Profile& profil
   return *shared_->baseline;
 }
 
-bool may_end_early(const Scenario& s) {
+bool may_be_shortened(const Scenario& s) {
   if (!s.workload || s.workload->script || s.workload->stop || s.statistics) return false;
   if (s.check.while_faults_stand()) return false;
   const Arrivals& arrivals = s.workload->arrivals;

@@ -45,7 +45,9 @@ class BaselineRuns {
   std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
 };
 
-// Whether the scenario keeps its meaning when it is shortened.
-bool may_end_early(const Scenario& scenario);
+// Whether a sweep may cut the scenario's duration. That takes a workload without a timetable (a
+// script, a stop time, a rate curve, or diurnal or replayed arrivals), whose later part would be
+// lost. The scenario must also not ask for statistics, quorum_liveness or stable_leader.
+bool may_be_shortened(const Scenario& scenario);
 
 }  // namespace ballast

@@ -170,7 +170,7 @@ bool vary_retries(Scenario& s, Stream& random) {
 
 // Ordinary clients leave a server that stops answering writes, and so miss its stale reads.
 void vary_clients(Scenario& s, Stream& random) {
-  if (!may_end_early(s) || s.has_pinned_clients()) return;
+  if (!may_be_shortened(s) || s.has_pinned_clients()) return;
   Workload& workload = *s.workload;
   if (s.all_have(Ability::client_retries) && !vary_retries(s, random)) return;
   if (workload.operations.read == 0) return;
@@ -288,18 +288,18 @@ void write_keys_once(Scenario& s, const Profile& profile, const Baseline& baseli
 // Requests must reach leaders that last for only one round, so the clients retry quickly in a
 // closed loop. If the scenario fixes their retries, one lost request would block a session for the
 // whole run. Such clients get an open loop.
-void speed_up_clients(Scenario& s, const DenseStage& stage, Duration latency, Stream& random) {
+void speed_up_clients(Scenario& s, const DenseRunParams& params, Duration latency, Stream& random) {
   Workload& workload = *s.workload;
-  workload.start = stage.start - Time{};
+  workload.start = params.start - Time{};
   if (!asks_until_answered(workload) || workload.retry_after != Workload{}.retry_after) {
-    workload.arrivals = Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), stage.trip}};
+    workload.arrivals = Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), params.trip}};
     return;
   }
-  const Duration usual = std::max(stage.trip, latency);
+  const Duration usual = std::max(params.trip, latency);
   const Duration soon =
       log_uniform_time(random, usual, usual * DenseRunOdds::max_latencies_before_retry);
   workload.retry_after = std::min(*workload.retry_after, soon);
-  const Duration think = scale_time(stage.trip, DenseRunOdds::think_time_in_trips);
+  const Duration think = scale_time(params.trip, DenseRunOdds::think_time_in_trips);
   const auto sessions = static_cast<std::uint32_t>(DenseRunOdds::sessions.draw(random));
   workload.arrivals = Closed{.think = Distribution::constant(think), .total = sessions};
 }
@@ -321,22 +321,22 @@ void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baselin
   NodeGroup& store = s.groups[*baseline.store];
   if (!DenseRunOdds::keeps_node_count.happens(random.next())) store.count = baseline.fewest_nodes;
   if (!profile.vary_options.is_zero()) vary_options(s, random);
-  DenseStage stage{s.node_groups()[*baseline.store].nodes, Time{} + s.workload->start, {}};
+  DenseRunParams params{s.node_groups()[*baseline.store].nodes, Time{} + s.workload->start, {}};
   if (DenseRunOdds::waits_for_first_answer.happens(random.next()))
-    stage.start = baseline.first_answer;
+    params.start = baseline.first_answer;
   // round_trip() estimates a slow exchange, and a request takes about two exchanges, so both are
   // halved. The measured latency matters for code that replicates only with its heartbeats.
-  stage.trip = std::max({round_trip(s) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
-  speed_up_clients(s, stage, baseline.median_latency, random);
-  DenseSchedule drawn = dense_faults(profile, context_of(s, store), stage, s.seed);
+  params.trip = std::max({round_trip(s) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
+  speed_up_clients(s, params, baseline.median_latency, random);
+  DenseSchedule drawn = dense_faults(profile, context_of(s, store), params, s.seed);
   s.duration = drawn.end - Time{};
   add_faults(s, std::move(drawn.faults), random);
   end_faults(s, 0);
-  s.duration += stage.trip * DenseRunOdds::trips_after_last_election;
+  s.duration += params.trip * DenseRunOdds::trips_after_last_election;
   if (baseline.takes_fresh_keys && profile.write_once_share.happens(random.next())) {
     const Duration turn =
         scale_time(s.duration, DenseRunOdds::turn_share_of_run) / s.client_count() +
-        stage.trip * DenseRunOdds::extra_trips_per_turn;
+        params.trip * DenseRunOdds::extra_trips_per_turn;
     write_keys_once(s, profile, baseline, turn, random);
   }
 }
@@ -380,7 +380,7 @@ void draw_wide_run(Scenario& s, const Profile& profile, const Baseline& baseline
   Stream costs = swarm_stream(seed, SwarmStream::cpu);
   if (profile.cpu_share.happens(costs.next())) vary_cpu(s, costs);
   Stream length = swarm_stream(seed, SwarmStream::run_length);
-  if (profile.short_run_share.happens(length.next()) && may_end_early(s)) shorten(s, length);
+  if (profile.short_run_share.happens(length.next()) && may_be_shortened(s)) shorten(s, length);
   Stream clients = swarm_stream(seed, SwarmStream::clients);
   if (profile.no_timeout_share.happens(clients.next())) disable_client_timeout(s);
   if (profile.vary_clients.happens(clients.next())) vary_clients(s, clients);

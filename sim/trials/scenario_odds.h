@@ -104,7 +104,7 @@ struct WriteOnceOdds {
   static constexpr Ratio restarts_all{1, 4};
 };
 
-// A trip is the usual time of one exchange between the nodes; see DenseStage.
+// A trip is the usual time of one exchange between the nodes; see DenseRunParams.
 struct DenseRunOdds {
   // Most runs shrink the store to Baseline::fewest_nodes, where fewer faults must coincide.
   static constexpr Ratio keeps_node_count{1, 3};
