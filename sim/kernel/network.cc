@@ -70,16 +70,16 @@ LinkSet Network::severed_pairs() const {
   return routed_over(LinkSet(std::move(hops)));
 }
 
-std::optional<Network> Network::with_first_routes() const {
+std::optional<Network> Network::with_original_routes() const {
   const auto is_avoided = [&](const WeightedEdge& edge) {
     return link(edge.a, edge.b).known_cut || link(edge.b, edge.a).known_cut;
   };
   if (std::none_of(edges_.begin(), edges_.end(), is_avoided)) return std::nullopt;
-  Network first = *this;
+  Network original = *this;
   for (const WeightedEdge& edge : edges_)
-    first.link(edge.a, edge.b).known_cut = first.link(edge.b, edge.a).known_cut = false;
-  first.find_routes();
-  return first;
+    original.link(edge.a, edge.b).known_cut = original.link(edge.b, edge.a).known_cut = false;
+  original.find_routes();
+  return original;
 }
 
 std::optional<Time> Network::announce(const LinkSet& links, Time now) {

@@ -91,8 +91,9 @@ class Network {
   // Lets the routes learn of the changes that are due by `limit`. Returns the first link among
   // them, or nothing if there is none.
   std::optional<std::pair<NodeId, NodeId>> converge(Time limit);
-  // A copy whose routes know of no cut; nothing if these routes know of none.
-  std::optional<Network> with_first_routes() const;
+  // Returns a copy that routes as if no link had been cut, so without detours. Returns nothing if
+  // routing knows of no cut, because the current routes are then the original ones.
+  std::optional<Network> with_original_routes() const;
   // The pairs of nodes whose route has a cut hop.
   LinkSet severed_pairs() const;
 

@@ -27,7 +27,7 @@ Aftermath without_open_requests(const RunContext& run) {
   const AvailabilityTally& tally = run.observer.metrics().availability();
   Aftermath aftermath;
   aftermath.latencies = run.observer.history().latencies();
-  aftermath.failures = run.observer.history().failures();
+  aftermath.failure_latencies = run.observer.history().failures();
   aftermath.open_requests = {tally.latency_limit, tally.think_time};
   return aftermath;
 }
@@ -206,7 +206,7 @@ class Continuation final : public Observer {
     if (how == RequestEvent::succeeded) {
       found_.latencies.record(waited);
     } else {
-      found_.failures.record(run_.observer.history().counted(Completion::info, waited));
+      found_.failure_latencies.record(run_.observer.history().counted(Completion::info, waited));
       found_.clients_of_open_failures.insert(request.client);
     }
     if (how != RequestEvent::abandoned)
@@ -219,7 +219,7 @@ class Continuation final : public Observer {
     const Duration bound{static_cast<std::int64_t>(required.bound)};
     while (!period->has_ended && period->length <= bound && step())
       period = period_of(required.metric.name);
-    found_.periods.push_back(*period);
+    found_.final_periods.push_back(*period);
     if (!period->outlasts_workload || period->length > bound || !required.is_limit()) return;
     // Other seeds cannot make up for this run, because its service may never have come back.
     if (!is_met_under_endless_load(run_, required))
@@ -284,7 +284,7 @@ Aftermath presume_aftermath(const RunContext& run, bool was_stopped) {
       presumed.open_requests.add(false, waited, waited);
     // A request that a violation or a budget cut short does not count as failed.
     if (waited > slowest_success && !was_stopped) {
-      presumed.failures.record(history.counted(Completion::info, waited));
+      presumed.failure_latencies.record(history.counted(Completion::info, waited));
       presumed.clients_of_open_failures.insert(op.client);
     }
   });

@@ -12,16 +12,20 @@
 
 namespace ballast {
 
+// Holds a run's request statistics, completed with what became of the requests, outages and
+// failovers that were still under way at the end of the scenario's duration.
 struct Aftermath {
   // These hold the latencies of the successful and of the failed requests. A request that was still
   // open at the end of the duration counts with its eventual result.
   Histogram latencies;
-  Histogram failures;
+  Histogram failure_latencies;
+  // Each of these clients had a request that was still open and then counted as failed.
   std::set<NodeId> clients_of_open_failures;
   AvailabilityTally open_requests;  // This counts only the requests that were still open.
   // Whether a request fails in the outage that was under way, before any succeeds.
   bool outage_has_failures = false;
-  std::vector<FinalPeriod> periods;
+  std::vector<FinalPeriod> final_periods;
+  // Whether the results of open requests were estimated instead of simulated to their end.
   bool is_presumed = false;
 };
 

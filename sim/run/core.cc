@@ -24,16 +24,17 @@ bool can_go_on(std::vector<NodeId> nodes, const World& world, const Voters& vote
 }
 
 // Explains why no healing lets the group make progress; empty if some healing does.
-std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& able, const World& world,
-                        const Voters& voters) {
+std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& startable,
+                        const World& world, const Voters& voters) {
   const std::string of_all = " of the " + std::to_string(group.count) + " nodes of \"" + group.name;
-  if (!voters.can_go_on(able)) {
-    return "only " + std::to_string(able.size()) + of_all +
+  if (!voters.can_go_on(startable)) {
+    return "only " + std::to_string(startable.size()) + of_all +
            "\" can start; the others have damaged disks, so there is no quorum";
   }
-  if (can_go_on(able, world, voters)) return {};
-  const auto remembering = std::count_if(
-      able.begin(), able.end(), [&](NodeId node) { return world.process(node).remembers(); });
+  if (can_go_on(startable, world, voters)) return {};
+  const auto remembering = std::count_if(startable.begin(), startable.end(), [&](NodeId node) {
+    return world.process(node).remembers();
+  });
   return "only " + std::to_string(remembering) + of_all +
          "\" have kept their state: too few to recover the others";
 }
@@ -49,12 +50,13 @@ bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
   });
 }
 
-// Adds to the nodes to heal each spare node that lies on a route between two of them. The routes to
-// and from the added nodes count too.
-void add_routers(Core& core, const Network& present) {
-  if (!present.has_routes()) return;
-  const std::optional<Network> first = present.with_first_routes();
-  const Network& network = first ? *first : present;
+// Moves into the core each reserve node that lies on a route between two core nodes. The routes to
+// and from the added nodes count too. Detours around cut links do not, because heal_routes()
+// restores the original routes.
+void add_routers(Core& core, const Network& current) {
+  if (!current.has_routes()) return;
+  const std::optional<Network> copy = current.with_original_routes();
+  const Network& without_detours = copy ? *copy : current;
   const auto add = [&](NodeId, NodeId router) {
     for (std::vector<NodeId>& reserve : core.reserves) {
       if (std::erase(reserve, router) > 0) core.nodes.push_back(router);
@@ -62,14 +64,14 @@ void add_routers(Core& core, const Network& present) {
   };
   for (std::size_t i = 0; i < core.nodes.size(); ++i) {
     for (std::size_t j = 0; j < i; ++j) {
-      network.for_each_hop(core.nodes[i], core.nodes[j], add);
-      network.for_each_hop(core.nodes[j], core.nodes[i], add);
+      without_detours.for_each_hop(core.nodes[i], core.nodes[j], add);
+      without_detours.for_each_hop(core.nodes[j], core.nodes[i], add);
     }
   }
 }
 
-bool is_survived(NodeId lost, std::vector<NodeId> core,
-                 const std::vector<FaultTolerance*>& stores) {
+bool is_loss_tolerated(NodeId lost, std::vector<NodeId> core,
+                       const std::vector<FaultTolerance*>& stores) {
   std::erase(core, lost);
   const Healing rest{std::move(core)};
   return std::any_of(stores.begin(), stores.end(),
@@ -81,13 +83,14 @@ bool is_survived(NodeId lost, std::vector<NodeId> core,
 void heal_routes(const std::vector<NodeId>& core, World& world) {
   world.heal_all({core, core});
   if (!world.network().has_routes()) return;
-  const std::optional<Network> first = world.network().with_first_routes();
-  const Network& network = first ? *first : world.network();
+  const std::optional<Network> copy = world.network().with_original_routes();
+  const Network& without_detours = copy ? *copy : world.network();
   // A route may lead through nodes that are not in `core`, so its hops are healed one by one.
   std::set<std::pair<NodeId, NodeId>> hops;
   for (const NodeId from : core) {
     for (const NodeId to : core)
-      network.for_each_hop(from, to, [&](NodeId a, NodeId b) { hops.insert(std::minmax(a, b)); });
+      without_detours.for_each_hop(from, to,
+                                   [&](NodeId a, NodeId b) { hops.insert(std::minmax(a, b)); });
   }
   for (const auto& [a, b] : hops) world.heal_all(LinkSet::between(a, b));
   world.converge();
@@ -109,25 +112,25 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
   std::uint32_t next = 1;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const NodeGroup& group = scenario.groups[g];
-    std::vector<NodeId> able;
+    std::vector<NodeId> startable;
     for (std::uint32_t i = 0; i < group.count; ++i, ++next) {
-      if (!world.refuses_to_start({next})) able.push_back({next});
+      if (!world.refuses_to_start({next})) startable.push_back({next});
     }
-    core.why_none = why_no_core(group, able, world, voters[g]);
+    core.why_none = why_no_core(group, startable, world, voters[g]);
     if (!core.why_none.empty()) return core;
     const std::size_t fewest = is_asked_blindly(scenario, group) ? group.count : voters[g].fewest();
-    if (able.size() < fewest) {
+    if (startable.size() < fewest) {
       core.why_none = "a node of " + in_quotes(group.name) +
                       " has a damaged disk, and without a failure_detector it still gets requests";
       return core;
     }
-    const std::size_t size = fewest + random.below(able.size() - fewest + 1);
+    const std::size_t size = fewest + random.below(startable.size() - fewest + 1);
     for (std::size_t i = 0; i < size; ++i) {
-      std::swap(able[i], able[i + random.below(able.size() - i)]);
+      std::swap(startable[i], startable[i + random.below(startable.size() - i)]);
     }
-    const auto chosen = able.begin() + static_cast<std::ptrdiff_t>(size);
-    core.nodes.insert(core.nodes.end(), able.begin(), chosen);
-    core.reserves.emplace_back(chosen, able.end());
+    const auto chosen = startable.begin() + static_cast<std::ptrdiff_t>(size);
+    core.nodes.insert(core.nodes.end(), startable.begin(), chosen);
+    core.reserves.emplace_back(chosen, startable.end());
   }
   for (; next <= world.node_count(); ++next) core.nodes.push_back({next});
   sort_ascending(core.nodes);
@@ -153,11 +156,11 @@ void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const Worl
   }
   // Half of the runs leave as many nodes dead as possible. The others leave one or none, to test
   // that restarted nodes rejoin.
-  const std::uint64_t most = random.below(2) == 0 ? candidates.size() : random.below(2);
+  const std::uint64_t max_dead = random.below(2) == 0 ? candidates.size() : random.below(2);
   for (const bool up : {false, true}) {
     for (const NodeId each : candidates) {
-      if (world.is_up(each) != up || core.left_dead.size() == most) continue;
-      if (is_survived(each, core.nodes, stores) && std::erase(core.nodes, each) > 0)
+      if (world.is_up(each) != up || core.left_dead.size() == max_dead) continue;
+      if (is_loss_tolerated(each, core.nodes, stores) && std::erase(core.nodes, each) > 0)
         core.left_dead.push_back(each);
     }
   }
@@ -165,7 +168,7 @@ void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const Worl
 
 bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores) {
   return std::erase_if(core.left_dead, [&](NodeId node) {
-           if (is_survived(node, core.nodes, stores)) return false;
+           if (is_loss_tolerated(node, core.nodes, stores)) return false;
            core.nodes.insert(std::upper_bound(core.nodes.begin(), core.nodes.end(), node), node);
            return true;
          }) > 0;

@@ -151,11 +151,11 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   Aftermath aftermath = find_aftermath(run, service, was_stopped);
   measure_requests(run, aftermath, values);
   outcome.latencies = std::move(aftermath.latencies);
-  outcome.failures = std::move(aftermath.failures);
+  outcome.failures = std::move(aftermath.failure_latencies);
   outcome.open_failures = outcome.failures.count() - run.observer.history().failures().count();
   outcome.clients_of_open_failures = std::move(aftermath.clients_of_open_failures);
   outcome.are_open_failures_presumed = aftermath.is_presumed;
-  outcome.final_periods = std::move(aftermath.periods);
+  outcome.final_periods = std::move(aftermath.final_periods);
   measure_leaders(run, service, values);
   std::uint64_t messages = 0;
   for (NodeId node{1}; node.value <= run.world.node_count(); node = node.next()) {
