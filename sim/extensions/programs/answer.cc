@@ -380,6 +380,14 @@ void read_ranges(const Value& vary, Hello& hello, Reader& r) {
   });
 }
 
+// Each mistake has a code of its own, so that a sweep reports it as a failure of its own.
+std::string_view code_of_wrong_answer(const Value& answer, const Problems& problems) {
+  if (problems.has(ErrorCode::unknown_key)) return "unknown_answer_key";
+  const Value* effects = answer.find("effects");
+  const bool has_list = effects == nullptr || effects->is(Kind::array);
+  return has_list ? "state_not_an_object" : "effects_not_a_list";
+}
+
 // The effect as the program wrote it, with its body.
 std::string quoted_effect(std::string_view line, std::size_t index) {
   Value answer;
@@ -480,7 +488,9 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
     if (node.is_hosted) object.take(key);
   }
   object.finish();
-  if (!problems.empty()) reject({"wrong_answer", "the program's answer is wrong"}, problems, line);
+  if (!problems.empty())
+    reject({code_of_wrong_answer(answer, problems), "the program's answer is wrong"}, problems,
+           line);
 
   Reader of_effect(problems, "the effect");
   for (std::size_t i = 0; i < effects.size(); ++i) {

@@ -164,6 +164,14 @@ class Mistakes(Case):
                 self.canned(answer)
                 self.play(1, "VIOLATED assertion", part)
 
+    def test_each_mistake_in_an_answer_has_its_own_code(self):
+        for answer, code in [({"efects": []}, "unknown_answer_key"),
+                             ({"effects": {}}, "effects_not_a_list"),
+                             ({"effects": [], "state": 3}, "state_not_an_object")]:
+            self.canned(answer)
+            self.play(1)
+            self.assertEqual(json.loads(self.result("summary.json"))["violations"][0]["code"], code)
+
     def test_the_old_names_still_work(self):
         old = STUBBORN.replace("max_timeout", "patience").replace("max_after", "most")
         self.scenario({"program": "python3 node.py"})

@@ -166,7 +166,7 @@ class NodeIncarnation {
     if (awaited_.empty()) return;
     if (get(reply, "type").text != awaited_ + "_ok") {
       throw ProgramError{
-          {"wrong_answer", "the node gave a wrong answer"},
+          {"wrong_setup_reply", "the node gave a wrong answer"},
           " to " + awaited_,
           ": " + excerpt(to_json(reply)) + "; expected the type " + awaited_ + "_ok"};
     }
