@@ -41,6 +41,10 @@ void Arguments::add(std::string_view name, std::vector<std::string> values) {
   values_.push_back(std::move(values));
 }
 
+bool Arguments::declares(std::string_view name) const {
+  return std::ranges::find(names_, name) != names_.end();
+}
+
 const std::vector<std::string>& Arguments::all(std::string_view name) const {
   const auto found = std::find(names_.begin(), names_.end(), name);
   SIM_ASSERT(found != names_.end(), "a command reads only the options that it declares");

@@ -37,6 +37,7 @@ class Arguments {
   void add(std::string_view name, std::vector<std::string> values);
 
   const std::string& command_line() const { return command_line_; }
+  bool declares(std::string_view name) const;  // Whether the command has this option at all.
   const std::vector<std::string>& all(std::string_view name) const;
   std::string text(std::string_view name) const;  // empty if the option is absent
   bool has(std::string_view name) const { return !text(name).empty(); }

@@ -67,6 +67,7 @@ ExitCode print_document(const Arguments& arguments, const std::string& text) {
 }
 
 Painter painter_of(const Arguments& arguments) {
+  if (!arguments.declares("--color")) return Painter(ColorChoice::never);
   return Painter(arguments.choice("--color", ColorChoice::automatic));
 }
 

@@ -54,7 +54,9 @@ std::string table_text(const ResultTable& table, const Painter& paint) {
 
 // Scripts look for a verdict, so its line is not wrapped.
 std::string headline_text(const Result& result, const Painter& paint) {
-  if (!result.verdict) return result.headline.empty() ? "" : wrap("", result.headline, 0);
+  if (result.headline.empty()) return "";
+  if (!result.verdict)
+    return result.is_headline_verbatim ? result.headline + "\n" : wrap("", result.headline, 0);
   Color color = result.verdict == Verdict::held ? Color::green : Color::yellow;
   if (result.verdict == Verdict::violated || result.headline.starts_with(missed_word))
     color = Color::red;
@@ -91,7 +93,7 @@ std::string result_text(const Result& result, const Painter& paint) {
                      paint(Color::dim, visible(result.method)));
   text += details_text(result.details);
   for (const ResultTable& table : result.tables) text += table_text(table, paint);
-  text += headline_text(result, paint);
+  text += headline_text(result, paint) + result.listing;
   for (const ResultLine& line : result.explanation) {
     if (!line.text.empty())
       text += line.is_verbatim ? formatted("    {}\n", line.text) : wrapped(line.text);
@@ -109,6 +111,21 @@ ExitCode show_result(const Result& result, const Arguments& arguments, ExitCode 
   return print(is_json ? result_json(result) : result_text(result, painter_of(arguments)))
              ? code
              : ExitCode::io_error;
+}
+
+ExitCode show_results(const std::vector<Result>& results, const Arguments& arguments,
+                      ExitCode code) {
+  if (results.size() == 1) return show_result(results.front(), arguments, code);
+  std::string text;
+  if (format_of(arguments) == Format::json) {
+    std::vector<ResultRow> rows;
+    for (const Result& each : results) rows.push_back(result_members(each));
+    text = utf8(list_cell(rows).json) + "\n";
+  } else {
+    for (const Result& each : results)
+      text += (text.empty() ? "" : "\n") + result_text(each, painter_of(arguments));
+  }
+  return print(text) ? code : ExitCode::io_error;
 }
 
 }  // namespace ballast

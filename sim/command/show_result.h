@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "sim/command/options.h"
 #include "sim/output/result.h"
@@ -10,10 +11,14 @@ namespace ballast {
 
 std::string result_text(const Result& result, const Painter& paint);
 
-// Prints the result as text, or as JSON with --json. REQUIRES that the command has that option and
-// --color. Returns `code`, or io_error if the result could not be written.
+// Prints the result as text, or as JSON with --json. REQUIRES that the command has that option.
+// Returns `code`, or io_error if the result could not be written.
 ExitCode show_result(const Result& result, const Arguments& arguments,
                      ExitCode code = ExitCode::held);
+// Prints a single result in the same way. Several are separated by empty lines, or form a JSON
+// list.
+ExitCode show_results(const std::vector<Result>& results, const Arguments& arguments,
+                      ExitCode code);
 
 // Wraps a sentence into indented lines.
 std::string wrapped(std::string_view sentence);

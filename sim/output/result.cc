@@ -150,18 +150,22 @@ std::vector<std::vector<std::string>> ResultTable::texts() const {
 
 std::string row_json(const ResultRow& row) { return utf8(object_cell(row).json) + "\n"; }
 
-std::string result_json(const Result& result) {
+ResultRow result_members(const Result& result) {
   ResultRow all{{"scenario", result.title},
                 {"method", result.method},
                 {"headline", result.headline},
                 {"notes", json_cell(to_json(result.notes))},
                 {"warnings", json_cell(to_json(result.warnings))}};
+  for (const NamedCell& own : result.data)
+    std::erase_if(all, [&](const NamedCell& common) { return common.key == own.key; });
   all.insert(all.end(), result.data.begin(), result.data.end());
   for (const ResultTable& table : result.tables) {
     if (!table.key.empty()) all.push_back({table.key, "", list_cell(table.rows)});
   }
-  return row_json(all);
+  return all;
 }
+
+std::string result_json(const Result& result) { return row_json(result_members(result)); }
 
 std::string csv_heading(const ResultRow& row) {
   std::vector<std::string> keys;

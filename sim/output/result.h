@@ -97,7 +97,10 @@ struct Result {
   std::vector<ResultTable> tables = {};
   // The answer to the user's question. If there is a verdict, it begins with that, in capitals.
   std::string headline = {};
+  bool is_headline_verbatim = false;  // It is never wrapped, because scripts read it as one line.
   std::optional<Verdict> verdict = {};
+  // These whole lines have a layout of their own, such as the operations of a counterexample.
+  std::string listing = {};
   std::vector<ResultLine> explanation = {};  // of the headline, without labels
   std::vector<Note> notes = {};
   std::vector<Note> warnings = {};    // reasons to doubt the answer
@@ -105,7 +108,9 @@ struct Result {
   ResultRow data = {};                // further members for JSON
 };
 
-// Leaves out `details`, `explanation` and `next`, which are for people.
+// Leaves out `details`, `listing`, `explanation` and `next`, which are for people. A member of
+// `data` replaces a common member with the same key.
+ResultRow result_members(const Result& result);
 std::string result_json(const Result& result);
 // A document with the members of this row.
 std::string row_json(const ResultRow& row);
