@@ -2,6 +2,7 @@
 import json
 
 from commands import Case
+from notes import notes_in, require_note
 from simulator import ROOT, refusal
 
 
@@ -237,11 +238,11 @@ class Check(Case):
 
     def test_equal_times_are_concurrent_and_all_equal_ones_are_mentioned(self):
         # The read may come before the write, because all operations overlap.
-        both = self.check(lines((0, "write", 1, 5, 5), (1, "read", None, 5, 5)))
-        self.assertIn('note: every operation of', both.stderr)
+        both = self.check(lines((0, "write", 1, 5, 5), (1, "read", None, 5, 5)), "--json")
+        require_note(json.loads(both.stdout), "equal_times")
         self.check(lines((0, "write", 1, 5, 5), (1, "read", 7, 5, 5)), code=1)
-        later = self.check(lines((0, "write", 1, 5, 5), (1, "read", None, 5, 6)))
-        self.assertEqual("", later.stderr)
+        later = self.check(lines((0, "write", 1, 5, 5), (1, "read", None, 5, 6)), "--json")
+        self.assertEqual([], notes_in(json.loads(later.stdout)))
 
     def test_one_array_of_json_is_as_good_as_lines(self):
         operations = STALE.replace("\n", ",\n")[:-2]

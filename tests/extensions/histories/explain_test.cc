@@ -349,8 +349,8 @@ TEST_CASE("text, JSON and HTML reports are complete, and the page is self-contai
   says(as_text(judgement), "not linearizable: 4 operations on 1 object as register");
   says(as_text(judgement),
        "3 operations of 4 that cannot be explained together; this set is minimal");
-  says(as_json(judgement), "\"verdict\": \"not linearizable\"");
-  says(as_json(judgement), "\"stuck\": {");
+  says(row_json(as_data(judgement)), "\"verdict\": \"not linearizable\"");
+  says(row_json(as_data(judgement)), "\"stuck\": {");
   Page drawn{&builder.history, "a <history>", {}, {}};
   add_to(drawn, judgement);
   const std::string page = as_html(drawn);

@@ -3,6 +3,7 @@ import json
 import subprocess
 
 from commands import Case
+from notes import notes_in
 from simulator import BALLAST
 
 
@@ -124,10 +125,10 @@ class InitialState(Foreign):
             self.assertIn(expected, error)
         for model, text in (("register", operation(0, "write", 1, key="b")),
                             ("rw-register", operation(0, "txn", [["w", "b", 1]]))):
-            note = self.check(model, text, "--initial", '{"a":1}').stderr
-            self.assertIn("has none of the keys that --initial names", note)
-            self.assertEqual("", self.check(model, text, "--initial", '{"b":7}').stderr)
-            self.assertEqual("", self.check(model, text, "--initial", '{"b":null}').stderr)
+            for initial, codes in (('{"a":1}', ["unused_initial"]), ('{"b":7}', []),
+                                   ('{"b":null}', [])):
+                answer = json.loads(self.check(model, text, "--initial", initial, "--json").stdout)
+                self.assertEqual([note["code"] for note in notes_in(answer)], codes)
         error = self.check("counter", operation(0, "add", 1), "--initial", '{"a":1}',
                            code=65).stderr
         self.assertIn("no operation here has a key", error)

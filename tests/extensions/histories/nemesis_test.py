@@ -3,6 +3,7 @@ import json
 
 import pytest
 
+from notes import notes_in, require_note
 from simulator import ballast
 
 
@@ -23,4 +24,6 @@ def test_a_fault_without_any_success_gets_a_note(folder, f, value, steps, is_tol
         else:
             lines.append({"process": "nemesis", "type": "info", "f": step})
     (folder / "h.jsonl").write_text("\n".join(map(json.dumps, lines)))
-    assert ("faults" in ballast("check", "h.jsonl").stderr) == is_told
+    answer = json.loads(ballast("check", "h.jsonl", "--json").stdout)
+    require_note(answer, "guessed_model")
+    assert bool(notes_in(answer, "untested_faults")) == is_told

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "sim/command/terminal.h"
+#include "sim/command/show_result.h"
 #include "sim/extensions/histories/commands/bands.h"
 #include "sim/extensions/histories/histories.h"
 #include "sim/extensions/histories/workers.h"
@@ -45,9 +45,18 @@ void judge_until(history::LinearizabilityCheck& check, const CheckCommand& comma
 // The result for one consistency model.
 struct CheckReport {
   history::Holds answer = history::Holds::unknown;
-  std::string text;
-  std::string json;
+  Result result;
 };
+
+// The first line of `text` has the verdict, and the other lines explain it.
+Result check_result(const std::string& text, ResultRow data, std::vector<Note> notes = {}) {
+  const std::size_t end = text.find('\n');
+  return {.headline = text.substr(0, end),
+          .is_headline_verbatim = true,
+          .listing = text.substr(end + 1),
+          .notes = std::move(notes),
+          .data = std::move(data)};
+}
 
 // Looks for initial values that make the history pass, in the form of --initial. Users often forget
 // that a store was not empty.
@@ -79,7 +88,7 @@ CheckReport report_linearizable(const CheckCommand& command, const history::Hist
     });
   }
   add_to(page, judgement);
-  return {answer, as_text(judgement) + hint(judgement.initial), as_json(judgement)};
+  return {answer, check_result(as_text(judgement) + hint(judgement.initial), as_data(judgement))};
 }
 
 CheckReport report_weaker(const CheckCommand& command, const history::WantedConsistency& wanted,
@@ -96,8 +105,8 @@ CheckReport report_weaker(const CheckCommand& command, const history::WantedCons
     });
   }
   add_to(page, judgement);
-  return {judgement.verdict.answer, as_text(judgement) + hint(judgement.initial),
-          as_json(judgement)};
+  return {judgement.verdict.answer, check_result(as_text(judgement) + hint(judgement.initial),
+                                                 as_data(judgement), judgement.verdict.notes)};
 }
 
 // A violation outweighs an unknown result, which outweighs a pass.
@@ -108,15 +117,6 @@ history::Holds worst_of(const std::vector<CheckReport>& all) {
     if (each.answer == history::Holds::unknown) worst = each.answer;
   }
   return worst;
-}
-
-std::string in_json(const std::vector<CheckReport>& all) {
-  if (all.size() == 1) return all[0].json;
-  std::string text = "[\n";
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    text += all[i].json.substr(0, all[i].json.size() - 1) + (i + 1 < all.size() ? ",\n" : "\n");
-  }
-  return text + "]\n";
 }
 
 ExitCode code_of(history::Holds answer) {
@@ -143,36 +143,23 @@ bool only_writes_succeeded(const history::History& history) {
 
 // A history without a successful operation must not pass: the path may be wrong, or the clients may
 // never have connected.
-ExitCode say_nothing_to_judge(const std::string& file, Format format, std::size_t operations,
+ExitCode say_nothing_to_judge(const std::string& file, std::size_t operations,
+                              const std::vector<Note>& notes, const Arguments& arguments,
                               std::string_view kind = "operation") {
   const std::string why = formatted("{} has no {} that {}: nothing was checked", file, kind,
                                     operations == 0 ? "may have happened" : "succeeded");
-  std::string shown = "unknown: " + why + "\n";
-  if (format == Format::json) {
-    shown.clear();
-    JsonWriter w(shown, JsonWriter::Style::indented);
-    w.begin_object()
-        .member("verdict", "unknown")
-        .member("operations", operations)
-        .member("why", why);
-    w.end_object();
-    shown += "\n";
-  }
-  return print(shown) ? ExitCode::inconclusive : ExitCode::io_error;
+  const Result result{
+      .headline = "unknown: " + why,
+      .is_headline_verbatim = true,
+      .notes = notes,
+      .data = {{"verdict", "unknown"}, {"operations", std::uint64_t{operations}}, {"why", why}}};
+  return show_result(result, arguments, ExitCode::inconclusive);
 }
 
-// Equal times everywhere are most likely a recording error.
-void mention_one_instant(const std::string& file) {
-  complain("ballast check: note: every operation of " + file +
-           " has the same \"time\", so all operations overlap; without \"time\" the "
-           "order of the lines counts\n");
-}
-
-// Warns about misspelt keys, which would otherwise go unnoticed.
-void mention_unused_initial(const CheckCommand& command, const std::vector<history::Word>& initial,
-                            const std::string& file) {
+// Detects misspelt keys, which would otherwise go unnoticed.
+bool is_initial_unused(const CheckCommand& command, const std::vector<history::Word>& initial) {
   const auto& given = command.read.initial;
-  if (!given || given->kind != history::Datum::Kind::map) return;
+  if (!given || given->kind != history::Datum::Kind::map) return false;
   const auto holds = [](const history::Datum& value) {
     return value.kind != history::Datum::Kind::null &&
            (value.kind != history::Datum::Kind::list || !value.items.empty());
@@ -180,12 +167,30 @@ void mention_unused_initial(const CheckCommand& command, const std::vector<histo
   bool expected = false;
   for (std::size_t i = 1; i < given->items.size(); i += 2) expected |= holds(given->items[i]);
   const auto is_set = [](history::Word word) { return word != history::nil; };
-  if (!expected || std::any_of(initial.begin(), initial.end(), is_set)) return;
-  complain("ballast check: note: " + file + " has none of the keys that --initial names\n");
+  return expected && std::none_of(initial.begin(), initial.end(), is_set);
+}
+
+// `read` is a history of single operations or of transactions.
+template <class AnyHistory>
+std::vector<Note> notes_on_history(const CheckCommand& command, const AnyHistory& read) {
+  std::vector<Note> notes = command.notes;
+  // Equal times everywhere are most likely a recording error.
+  if (read.one_instant) {
+    notes.push_back(
+        {"equal_times", formatted("every operation of {} has the same \"time\", so all operations "
+                                  "overlap; without \"time\" the order of the lines counts",
+                                  command.file)});
+  }
+  if (!read.untested_faults.empty()) notes.push_back({"untested_faults", read.untested_faults});
+  if (is_initial_unused(command, read.initial))
+    notes.push_back(
+        {"unused_initial", command.file + " has none of the keys that --initial names"});
+  return notes;
 }
 
 ExitCode check_transactions(const CheckCommand& command, const std::string& text,
-                            const std::string& file) {
+                            const Arguments& arguments) {
+  const std::string& file = command.file;
   const history::TransactionModel model = *command.transactions;
   Problems problems;
   const auto read = history::read_transactions(text, file, model, problems, command.read.initial);
@@ -194,21 +199,20 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
     return each.fate == history::Fate::committed;
   };
   if (std::none_of(read->transactions.begin(), read->transactions.end(), committed)) {
-    return say_nothing_to_judge(file, command.format, read->transactions.size());
+    return say_nothing_to_judge(file, read->transactions.size(), command.notes, arguments);
   }
-  if (read->one_instant) mention_one_instant(file);
-  mention_untested_faults(read->untested_faults);
-  mention_unused_initial(command, read->initial, file);
   const history::TransactionVerdict verdict =
       history::judge_transactions(*read, model, command.isolation);
   if (!command.html.empty()) {
     write_files({page_file(command, as_html(*read, model, command.isolation, verdict, file))},
                 {file});
   }
-  const bool json = command.format == Format::json;
-  std::string shown = json ? as_json(*read, model, command.isolation, verdict)
-                           : as_text(*read, model, command.isolation, verdict);
-  if (!json && !command.read.initial && verdict.answer == history::Holds::no) {
+  Result result = check_result(as_text(*read, model, command.isolation, verdict),
+                               as_data(*read, model, command.isolation, verdict),
+                               notes_on_history(command, *read));
+  // The hint costs a second check, and only the text has it.
+  if (format_of(arguments) == Format::text && !command.read.initial &&
+      verdict.answer == history::Holds::no) {
     const std::string guess = history::guess_initial(*read);
     const auto other = guess.empty() ? std::nullopt
                                      : history::read_transactions(
@@ -217,49 +221,44 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
     const bool explains =
         other &&
         history::judge_transactions(*other, model, command.isolation).answer == history::Holds::yes;
-    if (explains) shown += hint(guess);
+    if (explains) result.listing += hint(guess);
   }
-  return print(shown) ? code_of(verdict.answer) : ExitCode::io_error;
+  return show_result(result, arguments, code_of(verdict.answer));
 }
 
 }  // namespace
 
-void mention_untested_faults(const std::string& sentence) {
-  if (!sentence.empty()) complain("ballast check: note: " + sentence + "\n");
-}
-
-ExitCode report(const history::WorkloadVerdict& verdict, std::size_t operations, Format format) {
+ExitCode report(const history::WorkloadVerdict& verdict, const history::PlainHistory& plain,
+                const Arguments& arguments) {
   const std::string_view word = verdict.answer == history::Holds::yes  ? "valid"
                                 : verdict.answer == history::Holds::no ? "invalid"
                                                                        : "unknown";
-  std::string shown;
-  if (format == Format::json) {
-    JsonWriter w(shown, JsonWriter::Style::indented);
-    w.begin_object().member("verdict", word).member("workload", verdict.workload);
-    w.member("operations", operations).member("why", utf8(verdict.why)).end_object();
-  } else {
-    shown = formatted("{}: {} of the workload {}", word, counted(operations, "operation"),
-                      verdict.workload);
-    if (!verdict.why.empty()) shown += "\n  " + visible(verdict.why);
-  }
-  return print(shown + "\n") ? code_of(verdict.answer) : ExitCode::io_error;
+  const std::uint64_t operations = plain.operations.size();
+  Result result{.headline = formatted("{}: {} of the workload {}", word,
+                                      counted(operations, "operation"), verdict.workload),
+                .data = {{"verdict", word},
+                         {"workload", verdict.workload},
+                         {"operations", operations},
+                         {"why", verdict.why}}};
+  if (!verdict.why.empty()) result.listing = formatted("  {}\n", visible(verdict.why));
+  if (!plain.untested_faults.empty())
+    result.notes.push_back({"untested_faults", plain.untested_faults});
+  return show_result(result, arguments, code_of(verdict.answer));
 }
 
-ExitCode execute(const CheckCommand& command, const std::string& text) {
+ExitCode execute(const CheckCommand& command, const std::string& text, const Arguments& arguments) {
   const std::string& file = command.file;
   if (!command.html.empty()) check_output(page_file(command, {}), {file});
-  if (command.transactions) return check_transactions(command, text, file);
+  if (command.transactions) return check_transactions(command, text, arguments);
   Problems problems;
   const std::optional<history::History> read =
       history::read_history(text, file, command.read, problems);
   if (!read) throw problems.to_error();
   if (std::none_of(read->operations.begin(), read->operations.end(),
                    [](const history::RecordedOperation& each) { return each.known(); })) {
-    return say_nothing_to_judge(file, command.format, read->operations.size());
+    return say_nothing_to_judge(file, read->operations.size(), command.notes, arguments);
   }
-  if (read->one_instant) mention_one_instant(file);
-  mention_untested_faults(read->untested_faults);
-  mention_unused_initial(command, read->initial, file);
+  const std::vector<Note> notes = notes_on_history(command, *read);
   std::vector<CheckReport> all;
   history::Page page{&*read, file, {}, {}};
   if (!command.html.empty()) page.bands = bands_beside(file);
@@ -276,18 +275,17 @@ ExitCode execute(const CheckCommand& command, const std::string& text) {
                            (each.known() && command.read.fail == history::FailReading::absent);
                   });
   if (!succeeded && worst_of(all) == history::Holds::yes) {
-    return say_nothing_to_judge(file, command.format, read->operations.size());
+    return say_nothing_to_judge(file, read->operations.size(), notes, arguments);
   }
   if (only_writes_succeeded(*read) && worst_of(all) == history::Holds::yes) {
-    return say_nothing_to_judge(file, command.format, read->operations.size(), "read");
+    return say_nothing_to_judge(file, read->operations.size(), notes, arguments, "read");
   }
   if (!command.html.empty()) write_files({page_file(command, history::as_html(page))}, {file});
-  std::string shown = command.format == Format::json ? in_json(all) : "";
-  if (command.format == Format::text) {
-    for (const CheckReport& each : all) shown += (shown.empty() ? "" : "\n") + each.text;
-  }
-  if (!print(shown)) return ExitCode::io_error;
-  return code_of(worst_of(all));
+  std::vector<Result> results;
+  for (const CheckReport& each : all) results.push_back(each.result);
+  // The notes on the history apply to all models, so they appear once, at the end.
+  results.back().notes.insert(results.back().notes.end(), notes.begin(), notes.end());
+  return show_results(results, arguments, code_of(worst_of(all)));
 }
 
 }  // namespace ballast

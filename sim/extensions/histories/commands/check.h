@@ -22,14 +22,12 @@ struct CheckCommand {
   std::uint64_t bytes = std::uint64_t{1} << 30;  // memory limit of the search
   std::uint32_t jobs = 0;                        // objects at a time; 0 for all CPUs
   std::string html;                              // where to write the page; empty for none
-  Format format = Format::text;
+  std::vector<Note> notes;                       // These say which options were guessed.
 };
 
 // `text` is the content of the file.
-ExitCode execute(const CheckCommand& command, const std::string& text);
-ExitCode report(const history::WorkloadVerdict& verdict, std::size_t operations, Format format);
-
-// Prints History::untested_faults as a note, unless that is empty.
-void mention_untested_faults(const std::string& sentence);
+ExitCode execute(const CheckCommand& command, const std::string& text, const Arguments& arguments);
+ExitCode report(const history::WorkloadVerdict& verdict, const history::PlainHistory& plain,
+                const Arguments& arguments);
 
 }  // namespace ballast

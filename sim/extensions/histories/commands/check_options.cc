@@ -123,8 +123,7 @@ std::optional<ExitCode> recognise(const Arguments& arguments, const std::string&
         throw UsageError{ErrorCode::conflict, formatted("{} does not apply to the workload {}",
                                                         option, verdict->workload)};
     }
-    mention_untested_faults(plain.untested_faults);
-    return report(*verdict, plain.operations.size(), format_of(arguments));
+    return report(*verdict, plain, arguments);
   }
   const history::GuessedModel guess = guess_model(plain);
   if (guess.name.empty())
@@ -145,8 +144,8 @@ std::optional<ExitCode> recognise(const Arguments& arguments, const std::string&
     c.isolation = logged_isolation(c.file).value_or(c.isolation);
     chosen = formatted(" --isolation {}", name_of(c.isolation));
   }
-  complain(
-      formatted("ballast check: note: the history looks like --model {}{}\n", guess.name, chosen));
+  c.notes.push_back(
+      {"guessed_model", formatted("the history looks like --model {}{}", guess.name, chosen)});
   return {};
 }
 
@@ -177,8 +176,7 @@ ExitCode execute_check(const Arguments& arguments) {
   if (arguments.has("--memory")) c.bytes = bytes_of(arguments.text("--memory"));
   c.jobs = jobs_of(arguments);
   c.html = arguments.text("--html");
-  c.format = format_of(arguments);
-  return execute(c, text ? std::move(*text) : text_of(c.file));
+  return execute(c, text ? std::move(*text) : text_of(c.file), arguments);
 }
 
 CommandSpec check_spec() {

@@ -172,27 +172,29 @@ std::string as_text(const Judgement& judgement) {
   return text + "\n";
 }
 
-std::string as_json(const Judgement& judgement) {
+ResultRow as_data(const Judgement& judgement) {
   const LinearizabilityCheck& check = *judgement.check;
   const History& history = *judgement.history;
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object();
-  w.member("model", name_of(judgement.model)).member("verdict", name_of(check.answer()));
-  w.member("operations", history.operations.size()).member("objects", check.objects().size());
-  w.member("configurations", check.nodes());
-  w.key("violations").begin_array();
+  std::string violations;
+  JsonWriter w(violations, JsonWriter::Style::indented);
+  w.begin_array();
   for (const Explanation& each : judgement.explanations) write_explanation(w, judgement, each);
   w.end_array();
-  w.key("undecided").begin_array();
+  std::vector<std::string> undecided;
   for (const ObjectVerdict& verdict : check.objects()) {
-    if (verdict.answer != Linearizability::unknown) continue;
-    w.value(std::string_view(history.objects[verdict.object]));
+    if (verdict.answer == Linearizability::unknown)
+      undecided.push_back(history.objects[verdict.object]);
   }
-  w.end_array();
-  if (!judgement.initial.empty()) w.key("explained_by_initial").raw(judgement.initial);
-  w.end_object();
-  return text + "\n";
+  ResultRow data{{"model", name_of(judgement.model)},
+                 {"verdict", name_of(check.answer())},
+                 {"operations", std::uint64_t{history.operations.size()}},
+                 {"objects", std::uint64_t{check.objects().size()}},
+                 {"configurations", check.nodes()},
+                 {"violations", json_cell(violations)},
+                 {"undecided", json_cell(to_json(undecided))}};
+  if (!judgement.initial.empty())
+    data.emplace_back("explained_by_initial", json_cell(judgement.initial));
+  return data;
 }
 
 }  // namespace ballast::history

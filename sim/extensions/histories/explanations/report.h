@@ -9,6 +9,7 @@
 #include "sim/extensions/histories/transactions/isolation.h"
 #include "sim/history/linearizability/counterexample.h"
 #include "sim/history/weaker/consistency.h"
+#include "sim/output/result.h"
 
 namespace ballast::history {
 
@@ -27,8 +28,10 @@ struct Judgement {
 Judgement judge(const History& history, Model model, const LinearizabilityCheck& check,
                 std::size_t most);
 
+// For each kind of check, the first line of as_text() is the verdict, and as_data() returns the
+// members for JSON.
 std::string as_text(const Judgement& judgement);
-std::string as_json(const Judgement& judgement);
+ResultRow as_data(const Judgement& judgement);
 
 // A finished check of a weaker model. REQUIRES the history to outlive it.
 struct WeakJudgement {
@@ -38,8 +41,9 @@ struct WeakJudgement {
   ConsistencyVerdict verdict;
   std::string initial = {};  // see Judgement
 };
+// Both leave the notes of the verdict to the caller.
 std::string as_text(const WeakJudgement& judgement);
-std::string as_json(const WeakJudgement& judgement);
+ResultRow as_data(const WeakJudgement& judgement);
 
 // "process 3     read -> 5                 1.2 s to 1.3 s"
 std::string line_of(const History& history, std::uint32_t index);
@@ -95,8 +99,8 @@ std::string say(const TransactionHistory& history, const Transaction& transactio
 
 std::string as_text(const TransactionHistory& history, TransactionModel model, Isolation wanted,
                     const TransactionVerdict& verdict);
-std::string as_json(const TransactionHistory& history, TransactionModel model, Isolation wanted,
-                    const TransactionVerdict& verdict);
+ResultRow as_data(const TransactionHistory& history, TransactionModel model, Isolation wanted,
+                  const TransactionVerdict& verdict);
 
 // Returns a page with a section for each anomaly: a sentence, and a timeline of its transactions
 // and their neighbours, with an arrow for each dependency.

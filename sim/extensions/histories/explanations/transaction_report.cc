@@ -93,23 +93,16 @@ std::string as_text(const TransactionHistory& history, TransactionModel model, I
   return text;
 }
 
-std::string as_json(const TransactionHistory& history, TransactionModel model, Isolation wanted,
-                    const TransactionVerdict& verdict) {
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  const auto list = [&](std::string_view key, const std::vector<Isolation>& all) {
-    w.key(key).begin_array();
-    for (const Isolation each : all) w.value(name_of(each));
-    w.end_array();
+ResultRow as_data(const TransactionHistory& history, TransactionModel model, Isolation wanted,
+                  const TransactionVerdict& verdict) {
+  const auto levels_cell = [](const std::vector<Isolation>& levels) {
+    std::vector<std::string> names;
+    for (const Isolation each : levels) names.emplace_back(name_of(each));
+    return json_cell(to_json(names));
   };
-  w.begin_object().member("model", name_of(model)).member("isolation", name_of(wanted));
-  w.member("verdict", name_of(verdict.answer));
-  w.member("transactions", history.transactions.size()).member("keys", history.keys.size());
-  w.member("dependencies", verdict.dependencies);
-  list("strongest", verdict.strongest);
-  list("refuted", verdict.refuted);
-  w.member("anomaly_count", verdict.anomaly_count);
-  w.key("anomalies").begin_array();
+  std::string anomalies;
+  JsonWriter w(anomalies, JsonWriter::Style::indented);
+  w.begin_array();
   for (const Anomaly& anomaly : verdict.anomalies) {
     w.begin_object();
     w.member("anomaly", std::string_view(to_text(anomaly.kind, anomaly.extra)));
@@ -128,10 +121,18 @@ std::string as_json(const TransactionHistory& history, TransactionModel model, I
     for (const std::string& reason : anomaly.reasons) w.value(std::string_view(reason));
     w.end_array().end_object();
   }
-  w.end_array().key("not_checked").begin_array();
-  for (const std::string& doubt : verdict.unchecked) w.value(std::string_view(doubt));
-  w.end_array().end_object();
-  return text + "\n";
+  w.end_array();
+  return {{"model", name_of(model)},
+          {"isolation", name_of(wanted)},
+          {"verdict", name_of(verdict.answer)},
+          {"transactions", std::uint64_t{history.transactions.size()}},
+          {"keys", std::uint64_t{history.keys.size()}},
+          {"dependencies", std::uint64_t{verdict.dependencies}},
+          {"strongest", levels_cell(verdict.strongest)},
+          {"refuted", levels_cell(verdict.refuted)},
+          {"anomaly_count", std::uint64_t{verdict.anomaly_count}},
+          {"anomalies", json_cell(anomalies)},
+          {"not_checked", json_cell(to_json(verdict.unchecked))}};
 }
 
 }  // namespace ballast::history

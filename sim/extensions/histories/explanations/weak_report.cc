@@ -40,34 +40,21 @@ std::string as_text(const WeakJudgement& judgement) {
   if (verdict.breach_count > verdict.breaches.size()) {
     text += "\n" + some(verdict.breach_count - verdict.breaches.size(), "violation") + " more\n";
   }
-  const auto add = [&](const std::string& heading, const std::vector<std::string>& sentences) {
-    if (sentences.empty()) return;
-    text += "\n" + heading + "\n";
-    for (std::size_t i = 0; i < sentences.size() && i < max_lines; ++i) {
-      text += "  " + sentences[i] + "\n";
-    }
-    if (sentences.size() > max_lines) {
-      text += "  and " + some(sentences.size() - max_lines, "such sentence") + " more\n";
-    }
-  };
-  add("not checked:", verdict.unchecked);
-  add("notes:", messages_of(verdict.notes));
+  const std::vector<std::string>& unchecked = verdict.unchecked;
+  if (!unchecked.empty()) text += "\nnot checked:\n";
+  for (std::size_t i = 0; i < unchecked.size() && i < max_lines; ++i)
+    text += formatted("  {}\n", unchecked[i]);
+  if (unchecked.size() > max_lines)
+    text += formatted("  and {} more\n", some(unchecked.size() - max_lines, "such sentence"));
   return text;
 }
 
-std::string as_json(const WeakJudgement& judgement) {
+ResultRow as_data(const WeakJudgement& judgement) {
   const ConsistencyVerdict& verdict = judgement.verdict;
   const History& history = *judgement.history;
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object();
-  w.member("model", name_of(judgement.model));
-  w.member("consistency", std::string_view(to_text(judgement.wanted)));
-  w.member("verdict", name_of(verdict.answer));
-  w.member("operations", history.operations.size()).member("objects", history.objects.size());
-  w.member("configurations", verdict.configurations);
-  w.member("violation_count", verdict.breach_count);
-  w.key("violations").begin_array();
+  std::string violations;
+  JsonWriter w(violations, JsonWriter::Style::indented);
+  w.begin_array();
   for (const Violation& breach : verdict.breaches) {
     w.begin_object();
     w.member("key", std::string_view(history.objects[breach.object]));
@@ -77,11 +64,18 @@ std::string as_json(const WeakJudgement& judgement) {
     w.end_array().end_object();
   }
   w.end_array();
-  write_json(w.key("not_checked"), verdict.unchecked);
-  write_json(w.key("notes"), verdict.notes);
-  if (!judgement.initial.empty()) w.key("explained_by_initial").raw(judgement.initial);
-  w.end_object();
-  return text + "\n";
+  ResultRow data{{"model", name_of(judgement.model)},
+                 {"consistency", to_text(judgement.wanted)},
+                 {"verdict", name_of(verdict.answer)},
+                 {"operations", std::uint64_t{history.operations.size()}},
+                 {"objects", std::uint64_t{history.objects.size()}},
+                 {"configurations", verdict.configurations},
+                 {"violation_count", std::uint64_t{verdict.breach_count}},
+                 {"violations", json_cell(violations)},
+                 {"not_checked", json_cell(to_json(verdict.unchecked))}};
+  if (!judgement.initial.empty())
+    data.emplace_back("explained_by_initial", json_cell(judgement.initial));
+  return data;
 }
 
 void add_to(Page& page, const WeakJudgement& judgement) {
