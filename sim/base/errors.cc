@@ -8,18 +8,14 @@
 
 namespace ballast {
 
-void write_errors(JsonWriter& w, const std::vector<ErrorReport>& reports) {
-  w.key("errors").begin_array();
-  for (const ErrorReport& report : reports) {
-    w.begin_object().member("code", name_of(report.code));
-    // Errors quote file names and arguments, which can hold any bytes.
-    if (!report.source.empty()) w.member("source", utf8(report.source));
-    if (report.line != 0) w.member("line", report.line).member("column", report.column);
-    w.member("message", utf8(report.message));
-    if (!report.suggestion.empty()) w.member("suggestion", utf8(report.suggestion));
-    w.end_object();
-  }
-  w.end_array();
+void write_json(JsonWriter& w, const ErrorReport& report) {
+  w.begin_object().member("code", name_of(report.code));
+  // Errors quote file names and arguments, which can hold any bytes.
+  if (!report.source.empty()) w.member("source", utf8(report.source));
+  if (report.line != 0) w.member("line", report.line).member("column", report.column);
+  w.member("message", utf8(report.message));
+  if (!report.suggestion.empty()) w.member("suggestion", utf8(report.suggestion));
+  w.end_object();
 }
 
 void InputError::append(const InputError& more) {

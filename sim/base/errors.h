@@ -44,8 +44,8 @@ struct ErrorReport {
   std::uint32_t column = 0;
 };
 
-// Writes the member "errors" of the open object. Each report leaves out what is unknown.
-void write_errors(JsonWriter& w, const std::vector<ErrorReport>& reports);
+// Writes an object that leaves out what is unknown.
+void write_json(JsonWriter& w, const ErrorReport& report);
 
 // A file is missing or invalid, or the command line is wrong.
 struct InputError {

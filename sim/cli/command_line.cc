@@ -236,7 +236,7 @@ void print_errors_as_json(const std::vector<ErrorReport>& reports) {
   if (has_printed()) return;  // A second document would make the output invalid JSON.
   std::string json;
   JsonWriter w(json, JsonWriter::Style::indented);
-  write_errors(w.begin_object(), reports);
+  write_json(w.begin_object().key("errors"), reports);
   w.end_object();
   print(json + "\n");
 }

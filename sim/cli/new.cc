@@ -4,10 +4,10 @@
 #include <filesystem>
 
 #include "sim/base/embedded.h"
-#include "sim/base/json_writer.h"
 #include "sim/base/parts.h"
 #include "sim/cli/commands.h"
 #include "sim/command/shipped.h"
+#include "sim/command/show_result.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
 #include "sim/protocol/host/registry.h"
@@ -73,26 +73,23 @@ void refuse_to_overwrite(const Starter& starter) {
                     "will not overwrite " + existing + "; choose another name"};
 }
 
-std::string starter_text(const Starter& starter) {
-  std::string text = starter.name + ": " + starter.summary + "\n";
-  for (const OutputFile& file : starter.files) text += "  wrote     " + visible(file.path) + "\n";
-  for (const auto& [name, command] : starter.steps) {
-    text += "  " + name + std::string(10 - name.size(), ' ') + command + "\n";
+Result starter_result(const Starter& starter) {
+  Result result{.headline = formatted("{}: {}", starter.name, starter.summary),
+                .data = {{"name", starter.name}}};
+  if (!starter.language.empty()) result.data.emplace_back("language", starter.language);
+  std::vector<std::string> paths;
+  for (const OutputFile& file : starter.files) {
+    paths.push_back(utf8(file.path));
+    result.next.push_back({"wrote", visible(file.path)});
   }
-  return text;
-}
-
-std::string starter_json(const Starter& starter) {
-  std::string json;
-  JsonWriter w(json, JsonWriter::Style::indented);
-  w.begin_object().member("name", starter.name);
-  if (!starter.language.empty()) w.member("language", starter.language);
-  w.key("files").begin_array();
-  for (const OutputFile& file : starter.files) w.value(utf8(file.path));
-  w.end_array().key("commands").begin_object();
-  for (const auto& [name, command] : starter.steps) w.member(name, utf8(command));
-  w.end_object().end_object();
-  return json + "\n";
+  ResultRow commands;
+  for (const auto& [name, command] : starter.steps) {
+    commands.emplace_back(name, command);
+    result.next.push_back({name, command});
+  }
+  result.data.emplace_back("files", json_cell(to_json(paths)));
+  result.data.emplace_back("commands", object_cell(commands));
+  return result;
 }
 
 ExitCode execute_new(const Arguments& arguments) {
@@ -181,8 +178,7 @@ void copy_files(Starter& starter, const std::string& sources, const std::string&
 ExitCode write_starter(const Starter& starter, const Arguments& arguments) {
   refuse_to_overwrite(starter);
   write_files(starter.files, {});
-  return print_text(format_of(arguments) == Format::json ? starter_json(starter)
-                                                         : starter_text(starter));
+  return show_result(starter_result(starter), arguments);
 }
 
 CommandSpec new_spec() {

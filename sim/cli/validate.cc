@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/base/json_writer.h"
 #include "sim/base/parts.h"
 #include "sim/cli/commands.h"
 #include "sim/command/load.h"
+#include "sim/command/show_result.h"
 #include "sim/output/files/invocation.h"
 #include "sim/run/elections.h"
 #include "sim/run/run.h"
@@ -42,15 +42,13 @@ std::vector<std::string> summaries_of(const Scenario& scenario) {
 // A missing file takes priority over an invalid one.
 ExitCode both(ExitCode a, ExitCode b) { return std::max(a, b); }
 
-// Adds to the file's JSON object what a command has to say about a valid scenario, and returns the
-// same as text.
-using Examine = std::string (*)(const std::string& file, const Scenario& scenario, JsonWriter& w);
+// Returns what a command has to say about a valid scenario.
+using Examine = Result (*)(const std::string& file, const Scenario& scenario);
 
+// The text of each file appears at once, because a long list of runs can take minutes.
 ExitCode for_each_file(const Arguments& arguments, Examine examine) {
   const bool as_json = format_of(arguments) == Format::json;
-  std::string json;
-  JsonWriter w(json, JsonWriter::Style::indented);
-  w.begin_object().key("files").begin_array();
+  std::vector<ResultRow> files;
   ExitCode code = ExitCode::held;
   for (const std::string& file : arguments.all("FILES")) {
     ScenarioOptions options{file, {}, std::nullopt};
@@ -58,49 +56,50 @@ ExitCode for_each_file(const Arguments& arguments, Examine examine) {
     options.program = arguments.text("--program");
     const Loaded loaded = load(options);
     code = both(code, loaded.error.exit_code);
-    w.begin_object().member("file", visible(file)).member("valid", loaded.scenario.has_value());
+    Result result;
     if (loaded.scenario) {
-      const std::string text = examine(file, *loaded.scenario, w);
-      if (!as_json && !print(text)) return ExitCode::io_error;
+      result = examine(file, *loaded.scenario);
+      if (!as_json && show_result(result, arguments) != ExitCode::held) return ExitCode::io_error;
     } else {
-      write_errors(w, loaded.error.reports);
+      result.data.emplace_back("errors", json_cell(to_json(loaded.error.reports)));
       complain(loaded.error.text);
     }
-    w.end_object();
+    result.data.insert(result.data.begin(),
+                       {{"file", visible(file)}, {"valid", loaded.scenario.has_value()}});
+    files.push_back(result_members(result));
   }
-  w.end_array().end_object();
-  return !as_json || print(json + "\n") ? code : ExitCode::io_error;
+  return !as_json || print(row_json({{"files", list_cell(files)}})) ? code : ExitCode::io_error;
 }
 
-std::string validate(const std::string& file, const Scenario& scenario, JsonWriter& w) {
-  const std::string offered = overload_warning(scenario) ? "" : load_of(scenario);
-  std::string text = visible(file) + ": ok" + (offered.empty() ? "" : "; " + offered) + "\n";
-  if (!offered.empty()) w.member("load", offered);
-  std::vector<Note> notes = notes_of(scenario);
+Result validate(const std::string& file, const Scenario& scenario) {
+  Result result{.title = scenario.name,
+                .headline = visible(file) + ": ok",
+                .is_headline_verbatim = true,
+                .notes = notes_of(scenario)};
+  if (const std::string offered = overload_warning(scenario) ? "" : load_of(scenario);
+      !offered.empty()) {
+    result.headline += "; " + offered;
+    result.data.emplace_back("load", offered);
+  }
   if (std::string split = votes_will_split(scenario); !split.empty())
-    notes.push_back({"votes_will_split", std::move(split)});
-  for (Note& note : notes) {
-    note.message = visible(note.message);
-    text += "  note: " + note.message + "\n";
-  }
-  write_json(w.key("notes"), notes);
-  w.key("groups").begin_array();
-  for (const std::string& line : summaries_of(scenario)) {
-    w.value(line);
-    text += "  " + line + "\n";
-  }
-  w.end_array();
-  return text;
+    result.notes.push_back({"votes_will_split", std::move(split)});
+  for (Note& note : result.notes) note.message = visible(note.message);
+  const std::vector<std::string> groups = summaries_of(scenario);
+  for (const std::string& line : groups) result.listing += formatted("  {}\n", line);
+  result.data.emplace_back("groups", json_cell(to_json(groups)));
+  return result;
 }
 
 // The verdict of the run does not affect the exit code.
-std::string fingerprint(const std::string& file, const Scenario& scenario, JsonWriter& w) {
+Result fingerprint(const std::string& file, const Scenario& scenario) {
   const std::string again = own_command("run") + shell_quoted(file);
   set_replay_command(again.c_str());
   const std::string hex = to_hex(run(scenario).fingerprint);
   set_replay_command(nullptr);
-  w.member("fingerprint", hex);
-  return hex + " " + visible(file) + "\n";
+  return {.title = scenario.name,
+          .headline = formatted("{} {}", hex, visible(file)),
+          .is_headline_verbatim = true,
+          .data = {{"fingerprint", hex}}};
 }
 
 ExitCode execute_validate(const Arguments& arguments) {

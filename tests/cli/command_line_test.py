@@ -204,7 +204,7 @@ class Replay(Case):
         self.assertEqual(self.ballast("replay", "capped").stdout.count("\n"), 2)
         old = shutil.copytree(self.folder / "held", self.folder / "old") / "trace.jsonl"
         old.write_text(old.read_text().replace('"format":5', '"format":4'))
-        self.assertIn("older format", self.ballast("replay", "old").stderr)
+        require_note(json.loads(self.ballast("replay", "old", "--json").stdout), "old_trace_format")
         for name, line in (("trace.jsonl", 7), ("history.jsonl", 3)):
             for folder in ("held", "capped"):
                 with self.subTest(name=name, folder=folder):
@@ -345,7 +345,7 @@ class Malformed(Case):
           "workload": { "arrivals": { "poisson": "150/s" } } }""", encoding="utf-8")
         file, = json.loads(self.ballast("validate", "busy.json", "--json").stdout)["files"]
         said = require_note(file, "overload", "1.50", "150.0", "100.0")["message"]
-        self.assertIn(f"ok\n  note: {said}", self.ballast("validate", "busy.json").stdout)
+        self.command("validate busy.json", 0, f"note: {said}")
         shown = " ".join(self.ballast("run", "busy.json", "--out", "busy").stdout.split())
         self.assertIn(said, shown)
         self.assertIn("HELD", shown)

@@ -1,5 +1,6 @@
 // `ballast diff`: shows the first divergence of two runs.
 #include "sim/command/load.h"
+#include "sim/command/show_result.h"
 #include "sim/command/sources.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
@@ -17,29 +18,30 @@ std::string lines(const std::string& heading, const std::vector<TraceRecord>& re
   return text;
 }
 
-void write(JsonWriter& w, std::string_view key, const std::vector<TraceRecord>& records,
-           const Names& names) {
-  w.key(key).begin_array();
+ResultCell records_cell(const std::vector<TraceRecord>& records, const Names& names) {
+  std::vector<ResultRow> rows;
   for (const TraceRecord& each : records) {
-    w.begin_object().member("event", each.event.value).member("time", each.at.ns);
-    w.member("node", names.of(each.node)).member("what", std::string_view(each.text));
-    w.end_object();
+    rows.push_back({{"event", each.event.value},
+                    {"time", each.at - Time{}},
+                    {"node", names.of(each.node)},
+                    {"what", each.text}});
   }
-  w.end_array();
+  return list_cell(rows);
 }
 
-std::string as_json(const Divergence& divergence, const Names& of_a, const Names& of_b) {
-  std::string text;
-  JsonWriter w(text, JsonWriter::Style::indented);
-  w.begin_object().member("same", divergence.same);
-  if (!divergence.same) {
-    w.member("event", divergence.event);
-    write(w, "before", divergence.before, of_a);
-    write(w, "a", divergence.a, of_a);
-    write(w, "b", divergence.b, of_b);
-  }
-  w.end_object();
-  return text + "\n";
+Result diff_result(const Arguments& arguments, const Divergence& parted, const Names& of_a,
+                   const Names& of_b) {
+  if (parted.same) return {.headline = "the same run, bit for bit", .data = {{"same", true}}};
+  std::string listing = parted.before.empty() ? "" : lines("both", parted.before, of_a);
+  listing += lines("A  " + visible(arguments.text("A")), parted.a, of_a);
+  listing += lines("B  " + visible(arguments.text("B")), parted.b, of_b);
+  return {.headline = "the runs diverge at event " + with_commas(parted.event),
+          .listing = std::move(listing),
+          .data = {{"same", false},
+                   {"event", parted.event},
+                   {"before", records_cell(parted.before, of_a)},
+                   {"a", records_cell(parted.a, of_a)},
+                   {"b", records_cell(parted.b, of_b)}}};
 }
 
 // The page of equal runs shows one of them.
@@ -53,7 +55,6 @@ std::string diff_page(const Arguments& arguments, const NamedRun& a, const Named
 }
 
 ExitCode execute_diff(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   const std::uint64_t context = arguments.number("--context", 0, 1000).value_or(3);
   const NamedRun a = find_run(arguments.text("A"), arguments);
   const NamedRun b = find_run(arguments.text("B"), arguments);
@@ -69,21 +70,8 @@ ExitCode execute_diff(const Arguments& arguments) {
     page.text = diff_page(arguments, a, b, parted);
     write_files({page}, inputs);
   }
-  const Names of_a(a.scenario);
-  const Names of_b(b.scenario);
-  std::string text;
-  if (format == Format::json) {
-    text = as_json(parted, of_a, of_b);
-  } else if (parted.same) {
-    text = "the same run, bit for bit\n";
-  } else {
-    text = "the runs diverge at event " + with_commas(parted.event) + "\n";
-    if (!parted.before.empty()) text += lines("both", parted.before, of_a);
-    text += lines("A  " + visible(arguments.text("A")), parted.a, of_a) +
-            lines("B  " + visible(arguments.text("B")), parted.b, of_b);
-  }
-  if (!print(text)) return ExitCode::io_error;
-  return parted.same ? ExitCode::held : ExitCode::violated;
+  return show_result(diff_result(arguments, parted, Names(a.scenario), Names(b.scenario)),
+                     arguments, parted.same ? ExitCode::held : ExitCode::violated);
 }
 
 }  // namespace

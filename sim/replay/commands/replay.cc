@@ -192,7 +192,6 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
 
 ExitCode execute_replay(const Arguments& arguments) {
   const std::string path = follow_to_earlier(arguments.text("PATH"), arguments.has("--fixed"));
-  const Format format = format_of(arguments);
   const Painter paint = painter_of(arguments);
   if (arguments.has("--keep") && !arguments.has("--fixed")) {
     throw UsageError{ErrorCode::missing_argument,
@@ -217,28 +216,27 @@ ExitCode execute_replay(const Arguments& arguments) {
   // If the fingerprints differ, comparing the files adds nothing.
   std::error_code ignored;
   std::vector<Altered> altered;
+  Result result{.title = repro->scenario.name};
   if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
       std::filesystem::is_directory(path, ignored)) {
     altered = find_altered(path);
     if (std::erase_if(altered, [](const Altered& each) { return each.line == 0; }) > 0)
-      complain("ballast replay: trace.jsonl has an older format, so it was not compared\n");
+      result.notes.push_back(
+          {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
   }
-  std::string text;
-  if (format == Format::json) {
-    text = row_json(comparison_row(*repro, outcome, compared, altered));
-  } else {
-    text = paint(compared.same_fingerprint ? Color::green : Color::red,
-                 sentence(*repro, outcome, compared)) +
-           "\n";
-    for (const Altered& each : altered) text += paint(Color::red, sentence(each)) + "\n";
-    text += verdict_line(repro->scenario, outcome, paint);
-    if (violated && outcome.verdict == Verdict::violated) {
-      for (const std::string& each : in_short(teller.tell(outcome))) text += wrapped(each);
-    } else if (violated) {
-      text += labelled("when fixed", fixed_command(path) + consent_arguments(arguments));
-    }
+  result.data = comparison_row(*repro, outcome, compared, altered);
+  result.listing = paint(compared.same_fingerprint ? Color::green : Color::red,
+                         sentence(*repro, outcome, compared)) +
+                   "\n";
+  for (const Altered& each : altered) result.listing += paint(Color::red, sentence(each)) + "\n";
+  result.listing += verdict_line(repro->scenario, outcome, paint);
+  if (violated && outcome.verdict == Verdict::violated) {
+    for (const std::string& each : in_short(teller.tell(outcome)))
+      result.explanation.push_back({"", each});
+  } else if (violated) {
+    result.next.push_back({"when fixed", fixed_command(path) + consent_arguments(arguments)});
   }
-  if (!print(text)) return ExitCode::io_error;
+  if (show_result(result, arguments) != ExitCode::held) return ExitCode::io_error;
   if (!compared.same_fingerprint && compared.same_program)
     complain(programs().why_not_deterministic(repro->scenario));
   return compared.same_fingerprint && altered.empty() ? ExitCode::held : ExitCode::diverged;

@@ -138,7 +138,9 @@ ExitCode show_critical_path(const Arguments& arguments) {
                           Names(rerun.scenario()),
                           formatted("{}--to zipkin {} --request {}", own_command("export"),
                                     rerun.words(), traced.spans[root].request)};
-  return show_result(report.to_result(), arguments);
+  Result result = report.to_result();
+  for (const Note& note : notes_on_tracing(traced)) result.notes.push_back(note);
+  return show_result(result, arguments);
 }
 
 }  // namespace ballast

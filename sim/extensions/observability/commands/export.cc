@@ -5,6 +5,7 @@
 
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
+#include "sim/command/show_result.h"
 #include "sim/extensions/observability/commands/traced.h"
 #include "sim/extensions/observability/exports/formats.h"
 #include "sim/extensions/observability/exports/openmetrics.h"
@@ -20,6 +21,7 @@ struct Exported {
   std::string text;
   std::uint64_t count = 0;
   std::uint64_t left_out = 0;  // because of --limit
+  std::vector<Note> notes = {};
 };
 
 template <std::string (&format)(const tracing::SpanExport&)>
@@ -39,7 +41,8 @@ Exported export_spans(Rerun& rerun, const Arguments& arguments) {
     chosen.selected.push_back(i);
   }
   if (chosen.selected.empty()) return {};
-  return {format(chosen), chosen.selected.size()};
+  return {
+      .text = format(chosen), .count = chosen.selected.size(), .notes = notes_on_tracing(traced)};
 }
 
 Exported export_metrics(Rerun& rerun, const Arguments&) {
@@ -106,7 +109,6 @@ constexpr auto exporter_names = [] {
 }();
 
 ExitCode execute_export(const Arguments& arguments) {
-  const Format format = format_of(arguments);
   const ExportFormat& to = exporters[parse_choice("--to", arguments.text("--to"), exporter_names)];
   for (const std::string option : {"--request", "--slower-than", "--correct-clocks"}) {
     if (to.unit != "span" && arguments.has(option))
@@ -131,22 +133,25 @@ ExitCode execute_export(const Arguments& arguments) {
   const bool loads = to.viewer.empty();
   const std::string next =
       loads ? std::string(to.load) + shell_quoted(path) : std::string(to.viewer);
-  std::string text;
-  if (format == Format::json) {
-    JsonWriter w(text, JsonWriter::Style::indented);
-    w.begin_object().member("to", to.name).member("file", path);
-    w.member(std::string(to.unit) + "s", exported.count);
-    if (exported.left_out > 0) w.member("left_out", exported.left_out);
-    w.member(loads ? "load" : "open", next).end_object();
-  } else {
-    text = formatted("wrote {} to {}", counted(exported.count, to.unit), visible(path));
-    if (exported.left_out > 0) {
-      text += formatted("; left out {}{} ones (see --limit)", with_commas(exported.left_out),
-                        arguments.has("--from") ? " later" : " earlier");
-    }
-    text += (loads ? "; the run starts at 2020-01-01 00:00 UTC\n  load  " : "\n  open  ") + next;
+  const std::string verb = loads ? "load" : "open";
+  Result result{
+      .title = rerun.scenario().name,
+      .headline = formatted("wrote {} to {}", counted(exported.count, to.unit), visible(path)),
+      .is_headline_verbatim = true,
+      .notes = exported.notes,
+      .next = {{verb, next}},
+      .data = {{"to", to.name},
+               {"file", path},
+               {std::string(to.unit) + "s", exported.count},
+               {verb, next}}};
+  if (exported.left_out > 0) {
+    result.data.emplace_back("left_out", exported.left_out);
+    result.headline +=
+        formatted("; left out {} {} ones (see --limit)", with_commas(exported.left_out),
+                  arguments.has("--from") ? "later" : "earlier");
   }
-  return print(text + "\n") ? ExitCode::held : ExitCode::io_error;
+  if (loads) result.headline += "; the run starts at 2020-01-01 00:00 UTC";
+  return show_result(result, arguments);
 }
 
 CommandSpec export_spec() {

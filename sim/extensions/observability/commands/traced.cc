@@ -9,12 +9,18 @@ tracing::TracedRun trace(Rerun& rerun) {
   tracing::Tracer tracer(rerun.from(), rerun.until());
   rerun.record(tracer);
   tracing::TracedRun traced = tracer.take();
-  if (traced.full) {
-    complain(formatted(
-        "ballast: tracing stopped after {} steps and spans; trace the rest with --from {}\n",
-        with_commas(tracing::Tracer::max_records), to_text(traced.ended - Time{})));
-  }
+  // The command may end with an error because of the missing spans, and then shows no result.
+  for (const Note& note : notes_on_tracing(traced))
+    complain(formatted("ballast: {}\n", note.message));
   return traced;
+}
+
+std::vector<Note> notes_on_tracing(const tracing::TracedRun& traced) {
+  if (!traced.full) return {};
+  return {
+      Note("tracing_stopped",
+           formatted("tracing stopped after {} steps and spans; trace the rest with --from {}",
+                     with_commas(tracing::Tracer::max_records), to_text(traced.ended - Time{})))};
 }
 
 std::size_t requested_root(const Arguments& arguments, const tracing::TracedRun& traced) {

@@ -7,6 +7,8 @@
 namespace ballast {
 
 tracing::TracedRun trace(Rerun& rerun);
+// Returns a note if the tracer was full before the run ended.
+std::vector<Note> notes_on_tracing(const tracing::TracedRun& traced);
 
 // Returns the root span of the request that --request names, or tracing::none without that option.
 std::size_t requested_root(const Arguments& arguments, const tracing::TracedRun& traced);

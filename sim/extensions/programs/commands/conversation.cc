@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "sim/base/text.h"
 #include "sim/command/options.h"
+#include "sim/command/show_result.h"
 #include "sim/extensions/programs/commands/smoke_test.h"
 #include "sim/extensions/programs/line.h"
 
@@ -54,54 +56,46 @@ std::string conversation_text(const SmokeTest& result) {
   return text;
 }
 
-std::string smoke_test_text(const SmokeTest& result, const Painter& paint) {
-  std::string text = paint(Color::red, "VIOLATED") + "  " + result.property;
-  if (result.verdict == Verdict::held) text = paint(Color::green, "HELD");
-  if (result.verdict == Verdict::inconclusive) text = paint(Color::yellow, "INCONCLUSIVE");
-  const bool complete = result.sentence.ends_with('?') || result.sentence.ends_with('.');
-  text += "\n" + wrap("  ", result.sentence + (complete ? "" : "."), 2);
-  if (result.verdict != Verdict::violated && !result.checks.empty()) {
-    std::string checks;
-    for (const std::string& check : result.checks) checks += ", " + check;
-    text += wrap("  checked   ", checks.substr(2), 12);
+Result smoke_test_result(const SmokeTest& test) {
+  const bool has_full_stop = test.sentence.ends_with('?') || test.sentence.ends_with('.');
+  Result result{.headline = upper(name_of(test.verdict)),
+                .verdict = test.verdict,
+                .explanation = {{"", test.sentence + (has_full_stop ? "" : ".")}},
+                .next = {{"scenario", test.scenario}},
+                .data = {{"verdict", name_of(test.verdict)},
+                         {"sentence", test.sentence},
+                         {"checked", json_cell(to_json(test.checks))},
+                         {"events", test.events}}};
+  if (test.verdict == Verdict::violated) {
+    result.headline += "  " + test.property;
+  } else if (!test.checks.empty()) {
+    result.explanation.push_back({"", "checked: " + joined(test.checks, ", ")});
   }
-  if (!result.scenario.empty()) text += "  scenario  " + result.scenario + "\n";
-  return text;
-}
-
-std::string smoke_test_json(const SmokeTest& result) {
-  std::string json;
-  JsonWriter w(json, JsonWriter::Style::indented);
-  w.begin_object().member("verdict", choices_of<Verdict>[static_cast<std::size_t>(result.verdict)]);
-  if (!result.property.empty()) w.member("property", result.property);
-  w.member("sentence", utf8(result.sentence)).key("checked").begin_array();
-  for (const std::string& check : result.checks) w.value(check);
-  w.end_array().member("events", result.events).key("exchanges").begin_array();
-  for (const Turn& turn : result.turns) {
-    w.begin_object().member("number", turn.number).member("node", turn.node.value);
-    w.member("event", turn.event).member("answer", turn.answer).member("log", turn.log);
-    w.end_object();
+  if (!test.property.empty()) result.data.emplace_back("property", test.property);
+  if (!test.scenario.empty()) result.data.emplace_back("scenario", json_cell(test.scenario));
+  ResultTable exchanges{"exchanges"};
+  for (const Turn& turn : test.turns) {
+    exchanges.rows.push_back({{"number", turn.number},
+                              {"node", turn.node.value},
+                              {"event", turn.event},
+                              {"answer", turn.answer},
+                              {"log", turn.log}});
   }
-  w.end_array();
-  if (!result.scenario.empty()) w.key("scenario").raw(result.scenario);
-  w.end_object();
-  return json + "\n";
+  result.tables.push_back(std::move(exchanges));
+  return result;
 }
 
 }  // namespace
 
 ExitCode show_conversation(const Arguments& arguments) {
-  const Format format = format_of(arguments);
-  const Painter paint = painter_of(arguments);
   const std::uint64_t nodes = arguments.number("--nodes", 1, 9).value_or(3);
   Problems problems;
   const std::optional<SmokeTest> result =
       smoke_test(launch_from(arguments), nodes, arguments.has("--all"), problems);
   if (!result) throw problems.to_error();
-  const std::string text = format == Format::json
-                               ? smoke_test_json(*result)
-                               : conversation_text(*result) + smoke_test_text(*result, paint);
-  return print(text) ? exit_code(result->verdict) : ExitCode::io_error;
+  if (format_of(arguments) == Format::text && !print(conversation_text(*result)))
+    return ExitCode::io_error;
+  return show_result(smoke_test_result(*result), arguments, exit_code(result->verdict));
 }
 
 }  // namespace ballast

@@ -10,6 +10,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/cli/commands.h"
+#include "sim/command/show_result.h"
 #include "sim/extensions/proxies/import/import.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/output.h"
@@ -79,50 +80,50 @@ importing::Answers answers_of(const Arguments& arguments, ScenarioOptions& scena
   return answers;
 }
 
-std::string imported_text(const Imported& imported, const std::vector<Note>& notes,
-                          const std::string& path, const std::string& command) {
-  std::string text = formatted("{}: {} behind {}\n", visible(utf8(imported.backend)),
-                               counted(imported.servers, "server"), imported.product);
-  const auto row = [&](std::string label, const std::string& rest) {
-    label.resize(14, ' ');
-    text += "  " + label + rest + "\n";
-  };
+// The remarks that can change the answer come first, and the harmless ones share a line.
+std::string remarks_listing(const Imported& imported) {
+  std::string text;
   importing::Words harmless;
   for (const bool warnings : {true, false}) {
     for (const auto& [at, remark] : imported.remarks) {
       if (remark.is_warning != warnings) continue;
       if (warnings || remark.fate == importing::Fate::taken) {
-        row(std::string(to_text(remark.fate)),
+        text += labelled(
+            to_text(remark.fate),
             formatted("line {}, {}: {}", at.line, remark.directive, joined(remark.reasons, "; ")));
       } else {
         harmless.push_back(formatted("{} (line {})", remark.directive, at.line));
       }
     }
   }
-  if (!harmless.empty()) row("harmless", "not modelled exactly: " + first_few(harmless));
-  for (const Note& each : imported.assumed) row("assumed", each.message);
-  for (const Note& each : notes) row("note", each.message);
-  row("wrote", visible(path));
-  row("run", command);
+  if (!harmless.empty())
+    text += labelled("harmless", "not modelled exactly: " + first_few(harmless));
+  for (const Note& each : imported.assumed) text += labelled("assumed", each.message);
   return text;
 }
 
-std::string imported_json(const Imported& imported, const std::vector<Note>& notes,
-                          const std::string& path, const std::string& command) {
-  std::string json;
-  JsonWriter w(json, JsonWriter::Style::indented);
-  w.begin_object().member("product", imported.product).member("backend", utf8(imported.backend));
-  w.member("servers", imported.servers).key("directives").begin_array();
+Result import_result(const Imported& imported, const std::vector<Note>& notes,
+                     const std::string& path, const std::string& command) {
+  std::vector<ResultRow> directives;
   for (const auto& [at, remark] : imported.remarks) {
-    w.begin_object().member("line", at.line).member("text", remark.directive);
-    w.member("fate", to_text(remark.fate)).member("reason", joined(remark.reasons, "; "));
-    w.member("matters", remark.is_warning).end_object();
+    directives.push_back({{"line", at.line},
+                          {"text", remark.directive},
+                          {"fate", to_text(remark.fate)},
+                          {"reason", joined(remark.reasons, "; ")},
+                          {"matters", remark.is_warning}});
   }
-  w.end_array();
-  write_json(w.key("assumed"), imported.assumed);
-  write_json(w.key("notes"), notes);
-  w.member("file", utf8(path)).member("command", utf8(command)).end_object();
-  return json + "\n";
+  return {.headline = formatted("{}: {} behind {}", visible(utf8(imported.backend)),
+                                counted(imported.servers, "server"), imported.product),
+          .listing = remarks_listing(imported),
+          .notes = notes,
+          .next = {{"wrote", visible(path)}, {"run", command}},
+          .data = {{"product", imported.product},
+                   {"backend", imported.backend},
+                   {"servers", std::uint64_t{imported.servers}},
+                   {"directives", list_cell(directives)},
+                   {"assumed", json_cell(to_json(imported.assumed))},
+                   {"file", path},
+                   {"command", command}}};
 }
 
 // Answers the open questions that the log can answer, and returns what it has chosen. Errors in the
@@ -232,9 +233,7 @@ ExitCode execute_import(const Arguments& arguments) {
                       "will not overwrite " + path + "; choose another name with --out"};
   write_files({{path, imported.scenario, ""}}, {file});
   const std::string command = own_command("run") + shell_quoted(path) + scenario_arguments(options);
-  return print_text(format_of(arguments) == Format::json
-                        ? imported_json(imported, notes, path, command)
-                        : imported_text(imported, notes, path, command));
+  return show_result(import_result(imported, notes, path, command), arguments);
 }
 
 // Loads the files of one command. All configurations get the requests that the first takes from a

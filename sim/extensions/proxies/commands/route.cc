@@ -82,66 +82,72 @@ struct Routes {
   bool moves(std::size_t key) const { return &before(key) != &after(key); }
 };
 
-std::string routes_text(const Routes& routes, bool lists_keys) {
-  const auto shown = [](const std::string& text) { return visible(utf8(text)); };
-  std::uint64_t moved = 0;
-  std::uint64_t needlessly = 0;
+ResultTable table_of_keys(const Routes& routes) {
+  ResultTable table;
   for (std::size_t i = 0; i < routes.keys.size(); ++i) {
-    moved += routes.moves(i);
-    needlessly += routes.moves(i) && routes.before(i).keys[1] > 0 && routes.after(i).keys[0] > 0;
+    const std::string change = routes.moves(i) ? " -> " + routes.after(i).name : "";
+    table.rows.push_back(
+        {{"", "key", utf8(routes.keys[i])}, {"", "server", utf8(routes.before(i).name + change)}});
   }
-  std::string text;
-  if (lists_keys) {
-    std::size_t width = 0;
-    for (const std::string& key : routes.keys) width = std::max(width, shown(key).size());
-    for (std::size_t i = 0; i < routes.keys.size(); ++i) {
-      const std::string key = shown(routes.keys[i]);
-      text += key + std::string(width + 2 - key.size(), ' ') + shown(routes.before(i).name) +
-              (routes.moves(i) ? " -> " + shown(routes.after(i).name) : "") + "\n";
-    }
-  } else {
-    ResultTable table;
-    for (const Routes::Server& server : routes.servers) {
-      table.rows.push_back({{"", "server", utf8(server.name)},
-                            {"", "keys", server.keys[0]},
-                            {"", routes.has_change() ? "then" : "", server.keys[1]}});
-    }
-    text = result_text({.tables = {table}}, Painter(ColorChoice::never));
-  }
-  if (!routes.has_change()) return text;
-  return formatted(
-      "{}moved: {} of {}{}\n", text, with_commas(moved), counted(routes.keys.size(), "key"),
-      lists_keys ? "" : ", " + with_commas(needlessly) + " of them between servers that stay");
+  return table;
 }
 
-std::string routes_json(const Routes& routes) {
+ResultTable table_of_servers(const Routes& routes) {
+  ResultTable table;
+  for (const Routes::Server& server : routes.servers) {
+    table.rows.push_back({{"", "server", utf8(server.name)},
+                          {"", "keys", server.keys[0]},
+                          {"", routes.has_change() ? "then" : "", server.keys[1]}});
+  }
+  return table;
+}
+
+// A log can have a million keys, for which rows of cells would take too much memory.
+ResultCell keys_cell(const Routes& routes) {
   std::string json;
   JsonWriter w(json, JsonWriter::Style::indented);
-  w.begin_object().key("keys").begin_array();
+  w.begin_array();
   for (std::size_t i = 0; i < routes.keys.size(); ++i) {
     w.begin_object().member("key", utf8(routes.keys[i]));
     w.member("server", utf8(routes.before(i).name));
     if (routes.moves(i)) w.member("moves_to", utf8(routes.after(i).name));
     w.end_object();
   }
-  w.end_array().end_object();
-  return json + "\n";
+  w.end_array();
+  return json_cell(std::move(json));
+}
+
+Result routes_result(const Routes& routes, bool lists_keys) {
+  Result result{.tables = {lists_keys ? table_of_keys(routes) : table_of_servers(routes)}};
+  result.data.emplace_back("keys", keys_cell(routes));
+  if (!routes.has_change()) return result;
+  std::uint64_t moved = 0;
+  std::uint64_t needlessly = 0;
+  for (std::size_t i = 0; i < routes.keys.size(); ++i) {
+    moved += routes.moves(i);
+    needlessly += routes.moves(i) && routes.before(i).keys[1] > 0 && routes.after(i).keys[0] > 0;
+  }
+  result.headline =
+      formatted("moved: {} of {}", with_commas(moved), counted(routes.keys.size(), "key"));
+  if (!lists_keys)
+    result.headline += formatted(", {} of them between servers that stay", with_commas(needlessly));
+  return result;
 }
 
 ExitCode execute_route(const Arguments& arguments) {
   std::vector<std::string> files{arguments.text("FILE")};
   if (arguments.has("--to")) files.push_back(arguments.text("--to"));
   const std::unique_ptr<ScenarioLoader> loader = loader_for(arguments, files);
-  std::set<std::string> notes;  // the guesses about the load do not bear on the map
+  std::set<Note> notes;  // the guesses about the load do not bear on the map
   const auto load_file = [&](const std::string& file) {
     Scenario loaded = loader->load({.file = file,
                                     .set = arguments.all("--set"),
                                     .until = {},
                                     .recordings = arguments.text("--recordings")},
                                    nullptr);
-    for (const std::string& caveat : loaded.caveats) notes.insert(visible(caveat));
+    for (const std::string& caveat : loaded.caveats) notes.insert(Note("caveat", visible(caveat)));
     for (const Note& note : loaded.notes) {
-      if (!note.code.starts_with("assumed_")) notes.insert(note.message);
+      if (!note.code.starts_with("assumed_")) notes.insert(note);
     }
     return loaded;
   };
@@ -156,10 +162,9 @@ ExitCode execute_route(const Arguments& arguments) {
   if (arguments.has("--without"))
     map = map_of(scenario, files.back(), routes.keys, nodes_without(arguments, map));
   if (arguments.has("--to") || arguments.has("--without")) routes.add(map);
-  for (const std::string& note : notes) complain(wrap("NOTE  ", note, 6));
-  return print_text(format_of(arguments) == Format::json
-                        ? routes_json(routes)
-                        : routes_text(routes, !arguments.all("KEYS").empty()));
+  Result result = routes_result(routes, !arguments.all("KEYS").empty());
+  result.notes.assign(notes.begin(), notes.end());
+  return show_result(result, arguments);
 }
 
 CommandSpec route_spec() {
