@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/protocol/host/effects.h"
 #include "sim/run/core.h"
 #include "sim/run/faults.h"
 #include "sim/scenario/stores.h"
@@ -270,14 +271,13 @@ std::uint64_t RunObserver::decisions() const {
 }
 
 [[gnu::noinline]] void RunObserver::read_log(const Occurrence& line) {
-  constexpr std::string_view host_prefix = "ballast: ";
   // Every line may differ from the others, so these limits bound the notes and the memory.
   constexpr std::size_t max_warnings = 3;
   constexpr std::size_t max_distinct_errors = 100;
   const std::string text(line.sentence);
-  if (text.starts_with(host_prefix)) {
+  if (text.starts_with(host_warning_prefix)) {
     if (warnings_.size() < max_warnings)
-      warnings_.insert(Note("host_warning", text.substr(host_prefix.size())));
+      warnings_.insert(Note("host_warning", text.substr(host_warning_prefix.size())));
   } else if (group_of_[line.node.value] == client_group_ &&
              (error_answers_.size() < max_distinct_errors || error_answers_.contains(text))) {
     ++error_answers_[text];

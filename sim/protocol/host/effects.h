@@ -44,6 +44,10 @@ struct TimerChange {
   std::uint64_t key = 0;
 };
 
+// The host of a real server begins its own lines in the server's log with this prefix. A run
+// reports such lines as warnings.
+inline constexpr std::string_view host_warning_prefix = "ballast: ";
+
 // A line of a real server's own log.
 struct LogLine {
   std::string text;

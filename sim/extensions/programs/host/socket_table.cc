@@ -11,6 +11,7 @@
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/protocol/host/effects.h"
 
 namespace ballast::external {
 namespace {
@@ -136,8 +137,8 @@ int SocketTable::bind(Socket& socket, SocketAddress address) {
   if (socket.state != State::fresh || socket.local.port != 0) return -EINVAL;
   if (address.ip != 0 && !address.is_loopback() && address.ip != addresses_.ip_of(self_) &&
       addresses_.node_at(address) != self_) {
-    warnings_ += formatted("ballast: {} is no address of {}; \"hosts\" can make it one\n",
-                           to_text(SocketAddress{address.ip}), to_text(self_));
+    warnings_ += formatted("{}{} is no address of {}; \"hosts\" can make it one\n",
+                           host_warning_prefix, to_text(SocketAddress{address.ip}), to_text(self_));
     return -EADDRNOTAVAIL;
   }
   if (is_taken(socket, address)) return -EADDRINUSE;
@@ -170,8 +171,8 @@ int SocketTable::connect(Socket& socket, SocketAddress address) {
   if (!socket.peer && address.is_loopback()) socket.peer = self_;
   if (!socket.peer) {
     if (unknown_addresses_.insert(address.ip).second)
-      warnings_ += formatted("ballast: no node has the address {}; \"hosts\" can name one\n",
-                             to_text(SocketAddress{address.ip}));
+      warnings_ += formatted("{}no node has the address {}; \"hosts\" can name one\n",
+                             host_warning_prefix, to_text(SocketAddress{address.ip}));
     return -ENETUNREACH;
   }
   const bool is_local = socket.peer == self_;
