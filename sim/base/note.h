@@ -1,9 +1,11 @@
-// A note tells the user something beside a result, such as a setting that has no effect. Warnings
-// have the same type.
+// A note tells the user something beside a result, such as a setting that has no effect. Warnings,
+// findings, missed bounds and the reasons for an inconclusive verdict have the same type.
 //
 //   notes.push_back({"few_clients", "some nodes get no requests", "workload.clients"});
+//   reasons.push_back(Note("interrupted", formatted("interrupted at {}", now)).with("at", now));
 //
-// Programs and tests read the code and the setting, so that the message is free to change.
+// Programs and tests read the code, the setting and the values, so that the message is free to
+// change.
 #pragma once
 
 #include <compare>
@@ -11,9 +13,10 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/describe.h"
+
 namespace ballast {
 
-class JsonWriter;
 class Reader;
 struct Limits;
 struct Value;
@@ -41,6 +44,14 @@ class NoteCode {
   std::string_view text_;
 };
 
+// A figure or a name from the message of a note, for programs to read.
+struct NoteValue {
+  std::string name;
+  std::string json;
+
+  std::strong_ordering operator<=>(const NoteValue&) const = default;
+};
+
 struct Note {
   // Users' scripts rely on the code, so it stays the same from one version to the next.
   std::string code;
@@ -48,8 +59,21 @@ struct Note {
   std::string message;
   // This is a dotted path, such as "faults.0.crash". It is empty if no single setting is meant.
   std::string setting;
+  std::vector<NoteValue> values;
 
   Note(NoteCode its_code, std::string its_message, std::string its_setting = {});
+
+  // Adds a value under a name that the note does not have yet. Times and durations become
+  // nanoseconds, and by convention the name of a duration ends in "_ns".
+  template <class T>
+  Note& with(std::string_view name, const T& value) {
+    return with_json(name, to_json(value));
+  }
+  Note& with(std::string_view name, Time time) { return with(name, time.ns); }
+  Note& with(std::string_view name, Duration duration) { return with(name, duration.ns); }
+  // Pass the node's name, such as "c1", because a note cannot tell a client from a server.
+  Note& with(std::string_view name, NodeId node) = delete;
+  Note& with_json(std::string_view name, std::string json);
 
   // Returns a copy whose message begins with "LABEL: ", unless the label is empty.
   Note labelled(std::string_view label) const;
@@ -66,7 +90,7 @@ Note no_effect_note(const std::string& setting, std::string_view why);
 
 std::vector<std::string> messages_of(const std::vector<Note>& notes);
 
-// Writes {"code", "message", "setting"}, and leaves out an empty setting.
+// Writes {"code", "message", "setting", "values"}, and leaves out the last two if they are empty.
 void write_json(JsonWriter& w, const Note& note);
 // Only whole lists are read, because there is no empty note to read into.
 bool read(const Value& v, std::vector<Note>& out, Reader& r, const Limits& limits);

@@ -18,3 +18,16 @@ def require_note(document, code, *values, setting=None):
         if setting in (None, note.get("setting")) and all(v in note["message"] for v in values):
             return note
     raise AssertionError(f"no note {code} on {setting} with {values} in {notes_in(document)}")
+
+
+def codes_of(notes):
+    return [note["code"] for note in notes]
+
+
+def require_values(notes, code, **expected):
+    """Returns all values of the first note in the list that has this code and these values."""
+    for note in notes:
+        values = note.get("values", {})
+        if note["code"] == code and expected.items() <= values.items():
+            return values
+    raise AssertionError(f"no note {code} with {expected} in {notes}")
