@@ -33,7 +33,7 @@ class NoteCode {
       if ((c < 'a' || c > 'z') && c != '_') a_note_needs_a_code_in_snake_case();
     }
   }
-  // Refers to a code that another process has chosen, such as a shard of a sweep.
+  // Refers to a code that was checked elsewhere, as in another note or in a shard of a sweep.
   static NoteCode received(std::string_view text) { return NoteCode(text); }
 
   std::string_view text() const { return text_; }

@@ -316,9 +316,9 @@ void Checks::finish(Time at, EventId last, bool random_faults) {
         if (!random_faults || !check.info.judges_objectives) {
           each.checker().finish(at, last);
         } else if (stated(check.own_facts) > 0) {
-          each.checker().undecided(
-              "its objectives are for the scenario's own faults, and the run "
-              "has random ones too");
+          each.checker().undecided("objectives_need_own_faults",
+                                   "its objectives are for the scenario's own faults, and the run "
+                                   "has random ones too");
         }
       }
     }

@@ -141,8 +141,8 @@ void add_checks(const Scenario& scenario, const RunOutcome& outcome,
   std::vector<std::string> checked, unchecked, explained;
   std::size_t usual = 0;
   for (const CheckTally& tally : outcome.checks) {
-    if (tally.decided == 0 && !tally.why_undecided.empty()) {
-      explained.push_back(formatted("{}: {}", tally.property, tally.why_undecided));
+    if (tally.decided == 0 && tally.why_undecided) {
+      explained.push_back(formatted("{}: {}", tally.property, tally.why_undecided->message));
     } else if (!scenario.check.selects_safety_checks() && find_check(tally.property) != nullptr) {
       usual += tally.decided > 0;
     } else {
@@ -178,7 +178,8 @@ Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const St
     result.explanation.push_back({"", outcome.missed[i]});
   if (outcome.verdict == Verdict::inconclusive) {
     for (std::size_t i = has_bound ? 0 : 1; i < outcome.reasons.size(); ++i)
-      result.explanation.push_back({"", (i == 0 ? "inconclusive: " : "and ") + outcome.reasons[i]});
+      result.explanation.push_back(
+          {"", (i == 0 ? "inconclusive: " : "and ") + outcome.reasons[i].message});
   }
   if (story == nullptr) return result;
   for (const std::string& sentence : in_short(*story)) result.explanation.push_back({"", sentence});

@@ -56,7 +56,8 @@ ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupt
   JobDigests jobs;
   const RunOutcome outcome = run(scenario, {&jobs, true, interrupted});
   RunVerdict end{outcome.verdict, outcome.as_expected, ""};
-  if (!outcome.reasons.empty()) end.why = outcome.reasons.front();
+  if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
+  if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;
   if (!outcome.violations.empty())
     end.why = outcome.violations.front().sentence.text(scenario.server_count());
   return {end,

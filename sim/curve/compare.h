@@ -18,7 +18,8 @@ namespace ballast {
 struct RunVerdict {
   Verdict verdict = Verdict::inconclusive;
   bool as_expected = true;
-  std::string why;  // the violation, or the reason why the run is inconclusive
+  std::string why;               // the violation, or the reason why the run is inconclusive
+  std::string reason_code = {};  // This is empty unless the run is inconclusive.
 };
 
 struct VariantTotals : MetricTotals {

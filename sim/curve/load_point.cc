@@ -278,7 +278,7 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
     measured.ended = outcome.ended;
   } else if (!window.to || *window.to == *window.from) {
     measured.trouble = outcome.cut_short && !outcome.reasons.empty()
-                           ? outcome.reasons.front()
+                           ? outcome.reasons.front().message
                            : "the run ended at " + to_text(outcome.ended) + ", before its window";
   }
   if (!measured.trouble.empty()) return measured;

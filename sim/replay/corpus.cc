@@ -36,7 +36,7 @@ CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
   } else if (sentence = why_stale(outcome); !sentence.empty()) {
     return {entry.file, entry.repro.property, CorpusResult::stale, sentence};
   } else if (!outcome.reasons.empty()) {
-    sentence = outcome.reasons.front();
+    sentence = outcome.reasons.front().message;
   }
   return {entry.file, entry.repro.property, judge_entry(entry.repro, outcome), sentence};
 }

@@ -223,7 +223,9 @@ class Continuation final : public Observer {
     if (!period->outlasts_workload || period->length > bound || !required.is_limit()) return;
     // Other seeds cannot make up for this run, because its service may never have come back.
     if (!is_met_under_endless_load(run_, required))
-      run_.outcome.reasons.push_back(why_outage_is_unjudged(run_.scenario, period->metric));
+      run_.outcome.reasons.push_back(
+          Note("outage_outlasts_workload", why_outage_is_unjudged(run_.scenario, period->metric))
+              .with("metric", period->metric));
   }
 
   std::optional<FinalPeriod> period_of(std::string_view metric) const {

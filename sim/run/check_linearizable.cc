@@ -147,7 +147,7 @@ class LinearizableCheck final : public RunCheck {
   }
 
   void report() override {
-    if (!why_left_to_others_.empty()) undecided(why_left_to_others_, /*optional=*/true);
+    if (why_left_to_others_) undecided(*why_left_to_others_, /*optional=*/true);
     if (weakly_judged_successes_ > 0)
       run_.outcome.checks.push_back({std::string(Linearizable::weaker), weakly_judged_successes_});
     if (judged_successes_ > 0 || weakly_judged_successes_ == 0) tally(judged_successes_);
@@ -187,7 +187,9 @@ class LinearizableCheck final : public RunCheck {
         has_shared_success = has_shared_success || (is_shared && op.succeeded());
       }
       if (has_shared_success && !tests_the_store(own, model_)) {
-        leave_untested(stores_[i], "too few requests reached only one store; hedge and retry less");
+        leave_untested(stores_[i],
+                       {"requests_span_stores",
+                        "too few requests reached only one store; hedge and retry less"});
       }
       LinearizabilityResult result = judge(stores_[i], own);
       if (result.answer == Linearizability::no) {
@@ -230,10 +232,12 @@ class LinearizableCheck final : public RunCheck {
       (is_weak(store) ? weakly_judged_successes_ : judged_successes_) += succeeded;
     } else if (succeeded > 0) {
       leave_untested(store,
-                     "no read succeeded after a write of its key; ask for both, with few keys");
+                     {"no_read_after_write",
+                      "no read succeeded after a write of its key; ask for both, with few keys"});
     }
     if (result.answer == Linearizability::unknown)
-      run_.outcome.reasons.push_back(result.sentence.text());
+      run_.outcome.reasons.push_back(
+          Note("consistency_undecided", result.sentence.text()).with("check", property_of(store)));
     if (result.answer != Linearizability::no) return;
     run_.outcome.explanation = result.explanation;
     run_.outcome.update = result.update;
@@ -249,7 +253,7 @@ class LinearizableCheck final : public RunCheck {
   // Records why the client history says nothing about this store's consistency. That makes the run
   // inconclusive only if no other check covers the store, because its algorithm has no checks of
   // its own and has reported no decided value.
-  void leave_untested(const Store& store, const std::string& why) {
+  void leave_untested(const Store& store, const Note& why) {
     const NodeGroup& group = *store.groups.front();
     const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
     if (!group.abilities.has(Ability::own_checks) && run_.observer.decisions(index) == 0)
@@ -356,7 +360,7 @@ class LinearizableCheck final : public RunCheck {
   std::vector<Store> stores_;
   std::size_t next_part_size_;  // poll() checks the history when it has this many operations.
   // Says why the history has not tested a store, if other checks cover that store.
-  std::string why_left_to_others_;
+  std::optional<Note> why_left_to_others_;
   bool has_forgotten_ = false;
   bool was_tested_ = false;  // An answer that has since been freed depended on the stored state.
   std::uint64_t forgotten_successes_ = 0;

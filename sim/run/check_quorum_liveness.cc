@@ -55,11 +55,14 @@ class QuorumLivenessCheck final : public RunCheck {
     const Duration max_final_wait = limit_ / 10;
     if (quorum_.exists() && since < run_.world.now() - max_final_wait) {
       answers_ = 0;
-      undecided("no operation was answered after " + to_text(since) +
-                ", but the run ended before the limit of " + to_text(limit_) +
-                "; raise \"duration\", or lower \"timeout_multiple\"");
+      undecided(Note("ended_before_deadline",
+                     formatted("no operation was answered after {}, but the run ended before the "
+                               "limit of {}; raise \"duration\", or lower \"timeout_multiple\"",
+                               since, to_text(limit_)))
+                    .with("limit_ns", limit_));
     } else if (answers_ == 0) {
-      undecided("no operation was answered while a quorum was connected");
+      undecided(
+          {"no_answer_with_quorum", "no operation was answered while a quorum was connected"});
     }
   }
 

@@ -35,10 +35,14 @@ class StableLeaderCheck final : public RunCheck {
 
   void finish() override {
     if (last_stable_ != Time{}) return;
-    if (is_leaderless()) return undecided("the nodes answer without electing a leader");
-    undecided("the run ended before a leader was in office for " + to_text(tenure_) +
-              ", and before a connected quorum had lasted for the limit of " + to_text(limit_) +
-              "; raise \"duration\", or lower \"min_tenure\" or \"timeout_multiple\"");
+    if (is_leaderless())
+      return undecided({"leaderless_algorithm", "the nodes answer without electing a leader"});
+    undecided(Note("ended_before_deadline",
+                   formatted("the run ended before a leader was in office for {}, and before a "
+                             "connected quorum had lasted for the limit of {}; raise \"duration\", "
+                             "or lower \"min_tenure\" or \"timeout_multiple\"",
+                             to_text(tenure_), to_text(limit_)))
+                  .with("limit_ns", limit_));
   }
 
   void report() override { tally(last_stable_ != Time{}); }

@@ -24,19 +24,24 @@ bool can_go_on(std::vector<NodeId> nodes, const World& world, const Voters& vote
 }
 
 // Explains why no healing lets the group make progress; empty if some healing does.
-std::string why_no_core(const NodeGroup& group, const std::vector<NodeId>& startable,
-                        const World& world, const Voters& voters) {
-  const std::string of_all = " of the " + std::to_string(group.count) + " nodes of \"" + group.name;
+std::optional<Note> why_no_core(const NodeGroup& group, const std::vector<NodeId>& startable,
+                                const World& world, const Voters& voters) {
   if (!voters.can_go_on(startable)) {
-    return "only " + std::to_string(startable.size()) + of_all +
-           "\" can start; the others have damaged disks, so there is no quorum";
+    return Note("too_few_can_start", formatted("only {} of the {} nodes of \"{}\" can start; the "
+                                               "others have damaged disks, so there is no quorum",
+                                               startable.size(), group.count, group.name))
+        .with("group", group.name)
+        .with("nodes", startable.size());
   }
   if (can_go_on(startable, world, voters)) return {};
   const auto remembering = std::count_if(startable.begin(), startable.end(), [&](NodeId node) {
     return world.process(node).remembers();
   });
-  return "only " + std::to_string(remembering) + of_all +
-         "\" have kept their state: too few to recover the others";
+  return Note("too_few_kept_state", formatted("only {} of the {} nodes of \"{}\" have kept their "
+                                              "state: too few to recover the others",
+                                              remembering, group.count, group.name))
+      .with("group", group.name)
+      .with("nodes", remembering);
 }
 
 // Whether requests are forwarded to the group by nodes that cannot tell which members work.
@@ -117,11 +122,13 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
       if (!world.refuses_to_start({next})) startable.push_back({next});
     }
     core.why_none = why_no_core(group, startable, world, voters[g]);
-    if (!core.why_none.empty()) return core;
+    if (core.why_none) return core;
     const std::size_t fewest = is_asked_blindly(scenario, group) ? group.count : voters[g].fewest();
     if (startable.size() < fewest) {
-      core.why_none = "a node of " + in_quotes(group.name) +
-                      " has a damaged disk, and without a failure_detector it still gets requests";
+      core.why_none = Note("damaged_node_gets_requests",
+                           formatted("a node of {} has a damaged disk, and without a "
+                                     "failure_detector it still gets requests",
+                                     in_quotes(group.name)));
       return core;
     }
     const std::size_t size = fewest + random.below(startable.size() - fewest + 1);

@@ -5,9 +5,10 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
+#include <optional>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/check/voters.h"
 #include "sim/kernel/world.h"
 #include "sim/protocol/checking/duty.h"
@@ -25,7 +26,7 @@ struct Core {
   // without quorums would otherwise seem to need all its nodes.
   std::vector<NodeId> left_dead;
   // If no healing can give a group a quorum, this says why, and the other members mean nothing.
-  std::string why_none;
+  std::optional<Note> why_none;
 };
 
 // Returns the initial voters of each group.

@@ -40,7 +40,8 @@ class DutyWait {
     const Duration limit = std::max(liveness_limit(run_.scenario), usual_limit * duty_limit_factor);
     poll();
     if (open_.empty()) return;
-    if (const char* why = excuse()) return give_up(why);
+    if (const std::optional<Note> why = excuse())
+      return give_up(NoteCode::received(why->code), why->message);
     const Duration backoff = run_.world.tcp().resumes_at(core_.nodes) - run_.world.now();
     if (backoff > Duration{} && !wait(backoff)) return;
     for (int i = 0; i < duty_command_attempts; ++i) {
@@ -63,10 +64,11 @@ class DutyWait {
       if (run_.observer.has_downloaded_since(run_.world.now() - limit)) continue;
       if (const std::string busy = overloaded_resource(run_.scenario, run_.world, before);
           !busy.empty())
-        return give_up(busy);
+        return give_up("resource_overloaded", busy);
       if (readmit_needed_nodes(core_, stores_) ||
           !has_quorums(core_, run_.world, run_.observer.voters()))
-        return give_up("the healed nodes have lost their quorum through a change of membership");
+        return give_up("voters_lost",
+                       "the healed nodes have lost their quorum through a change of membership");
       for (const OpenDuty& each : open_) {
         if (each.debt.amount >= each.amount_before_wait) return accuse(each);
       }
@@ -86,20 +88,21 @@ class DutyWait {
   void guarded(const auto& call) { run_.observer.checks().guarded(here(), call); }
 
   // Returns why even correct nodes may never finish background work, such as catching up a
-  // follower, under the scenario's permanent settings. Returns null if there is no such reason.
-  const char* excuse() const {
+  // follower, under the scenario's permanent settings. Returns nothing if there is no such reason.
+  std::optional<Note> excuse() const {
     const NetworkSpec& network = run_.scenario.network;
     const auto loses = [](const LinkSpec& link) { return link.loss && !link.loss->is_zero(); };
     if (!network.loss.is_zero() || std::any_of(network.links.begin(), network.links.end(), loses))
-      return "the network always loses messages";
+      return Note("lossy_network", "the network always loses messages");
     for (const NodeId node : core_.nodes) {
       if (node.value <= run_.scenario.server_count() &&
           !run_.world.network().has_path(core_.nodes.front(), node))
-        return "network.topology does not connect the healed nodes";
+        return Note("no_path", "network.topology does not connect the healed nodes");
     }
     if (healing_.round_trip > inactivity_timeout_of(run_.scenario))
-      return "a round trip between two servers may take longer than their timeout";
-    return nullptr;
+      return Note("timeout_too_short",
+                  "a round trip between two servers may take longer than their timeout");
+    return std::nullopt;
   }
 
   void poll() {
@@ -122,7 +125,7 @@ class DutyWait {
     while (!open_.empty() && run_.observer.violations().empty()) {
       const RunExtension::Result result = extension_.step(end);
       if (result == RunExtension::Result::stopped) {
-        if (run_.outcome.cut_short) give_up("the run was cut short");
+        if (run_.outcome.cut_short) give_up("cut_short", "the run was cut short");
         return false;
       }
       if (result == RunExtension::Result::idle) {
@@ -131,14 +134,14 @@ class DutyWait {
       }
       poll();
       if (cost_.in_events() < WaitCost::max_allowances) continue;
-      give_up("the wait has cost a hundred times as much as the run");
+      give_up("wait_too_expensive", "the wait has cost a hundred times as much as the run");
       break;
     }
     return false;
   }
 
-  void give_up(const std::string& why) const {
-    for (const OpenDuty& each : open_) each.duty->undecided(why);
+  void give_up(NoteCode code, const std::string& why) const {
+    for (const OpenDuty& each : open_) each.duty->undecided(code, why);
   }
 
   void accuse(const OpenDuty& owed) const {

@@ -70,9 +70,9 @@ std::string to_text(std::size_t number) {
   return number < words.size() ? std::string(words[number]) : with_commas(number);
 }
 
-// Returns a text such as "all five election timeouts are 300 ms" if so many nodes always time out
-// together, and vote for themselves, that none can win. Otherwise returns an empty string.
-std::string equal_timeouts(const Timeouts& all) {
+// Returns a note such as "all five election timeouts are 300 ms" if so many nodes always time out
+// together, and vote for themselves, that none can win.
+std::optional<Note> equal_timeouts(const Timeouts& all) {
   const std::size_t nodes = all.ranges.size();
   const Duration soonest =
       std::min_element(all.ranges.begin(), all.ranges.end(), [](const auto& a, const auto& b) {
@@ -85,23 +85,32 @@ std::string equal_timeouts(const Timeouts& all) {
   if (1 + nodes - together >= all.quorum) return {};
   std::string which = to_text(together) + " of " + to_text(nodes);
   if (together == nodes) which = nodes == 2 ? "both" : "all " + to_text(nodes);
-  return which + " election timeouts are " + with_spaced_unit(soonest);
+  return Note("equal_timeouts",
+              formatted("{} election timeouts are {}", which, with_spaced_unit(soonest)))
+      .with("nodes", together)
+      .with("timeout_ns", soonest);
 }
 
-std::string split_votes(const Timeouts& all, const Scenario& scenario) {
+std::optional<Note> split_votes(const Timeouts& all, const Scenario& scenario) {
   if (all.ranges.size() < 2) return {};
-  const std::string equal = equal_timeouts(all);
-  if (!equal.empty()) return equal;
+  if (std::optional<Note> equal = equal_timeouts(all)) return equal;
   // The cap keeps the rounding and the round trip from overflowing.
   const Duration latency =
       round_to_two_digits(std::min(mean_of(scenario.network.latency), Duration::max() / 4));
   if (all.longest() < latency * 2) {
-    return "the longest election timeout is " + with_spaced_unit(all.longest()) +
-           ", and a message and its answer take " + with_spaced_unit(latency * 2);
+    return Note(
+               "timeouts_below_round_trip",
+               formatted("the longest election timeout is {}, and a message and its answer take {}",
+                         with_spaced_unit(all.longest()), with_spaced_unit(latency * 2)))
+        .with("timeout_ns", all.longest())
+        .with("round_trip_ns", latency * 2);
   }
-  if (all.longest() - all.shortest() < latency) {
-    return "the election timeouts lie " + with_spaced_unit(all.longest() - all.shortest()) +
-           " apart at most, and a message takes " + with_spaced_unit(latency);
+  if (const Duration spread = all.longest() - all.shortest(); spread < latency) {
+    return Note("timeouts_too_close",
+                formatted("the election timeouts lie {} apart at most, and a message takes {}",
+                          with_spaced_unit(spread), with_spaced_unit(latency)))
+        .with("spread_ns", spread)
+        .with("latency_ns", latency);
   }
   return {};
 }
@@ -138,35 +147,42 @@ std::vector<Sentence> election_findings(const LeaderTimeline& leaders) {
   return findings;
 }
 
-std::string split_votes(const Scenario& scenario) {
+std::optional<Note> split_votes(const Scenario& scenario) {
   const std::optional<Timeouts> all = timeouts_of(scenario);
-  return all ? split_votes(*all, scenario) : "";
+  return all ? split_votes(*all, scenario) : std::nullopt;
 }
 
 std::string votes_will_split(const Scenario& scenario) {
   const std::optional<Timeouts> all = timeouts_of(scenario);
-  const std::string reason = all ? split_votes(*all, scenario) : "";
-  if (reason.empty()) return {};
+  const std::optional<Note> reason = all ? split_votes(*all, scenario) : std::nullopt;
+  if (!reason) return {};
   Scenario trial = scenario;
   trial.end_at(all->longest() * trial_election_timeouts);
   trial.statistics.reset();
-  return run(trial, {.check = false, .follows_open_requests = false}).elections > 0 ? "" : reason;
+  return run(trial, {.check = false, .follows_open_requests = false}).elections > 0
+             ? ""
+             : reason->message;
 }
 
-std::string why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {
+std::optional<Note> why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {
   const std::optional<Timeouts> all = timeouts_of(scenario);
   if (all && outcome.ended - Time{} < all->shortest()) {
-    return "no leader: the run ended at " + to_text(outcome.ended) +
-           ", before the first election timeout of " + with_spaced_unit(all->shortest());
+    return Note("ended_before_election",
+                formatted("no leader: the run ended at {}, before the first election timeout of {}",
+                          outcome.ended, with_spaced_unit(all->shortest())))
+        .with("timeout_ns", all->shortest());
   }
   if (all && outcome.servers_up < all->quorum) {
-    return "no leader: only " + to_text(outcome.servers_up) + " of " +
-           to_text(scenario.server_count()) + " nodes were up in the end";
+    return Note("too_few_up_to_elect",
+                formatted("no leader: only {} of {} nodes were up in the end",
+                          to_text(outcome.servers_up), to_text(scenario.server_count())))
+        .with("nodes", outcome.servers_up);
   }
-  const std::string split = all ? split_votes(*all, scenario) : "";
-  if (!split.empty()) return "no leader: " + split;
-  if (outcome.candidacies > 0) return "nodes stood for election, but none was elected";
-  return all ? "no leader: no node stood for election" : "";
+  if (const std::optional<Note> split = split_votes(scenario)) return split->labelled("no leader");
+  if (outcome.candidacies > 0)
+    return Note("no_candidate_elected", "nodes stood for election, but none was elected");
+  if (!all) return {};
+  return Note("no_candidate", "no leader: no node stood for election");
 }
 
 }  // namespace ballast

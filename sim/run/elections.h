@@ -1,6 +1,7 @@
 // Says who was elected, or explains from the election timeouts why a group has no leader.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "sim/run/run.h"
@@ -10,15 +11,15 @@ namespace ballast {
 // Returns a sentence on who was elected when, for each of the first few groups that had a leader.
 std::vector<Sentence> election_findings(const LeaderTimeline& leaders);
 
-// Returns a reason why every election may split the vote, or an empty string: "all five election
+// Returns a reason why every election may split the vote, if there is one: "all five election
 // timeouts are 300 ms".
-std::string split_votes(const Scenario& scenario);
-// Like split_votes(), but only if a short trial run elects no leader either. An algorithm or a
-// fault may break ties in other ways.
+std::optional<Note> split_votes(const Scenario& scenario);
+// Returns the message of split_votes(), but only if a short trial run elects no leader either. An
+// algorithm or a fault may break ties in other ways.
 std::string votes_will_split(const Scenario& scenario);
 
 // Why no leader was elected in a run without any: "no leader: the run ended at 0.100 s, before the
 // first election timeout of 150 ms". Empty for algorithms that elect none.
-std::string why_no_leader(const Scenario& scenario, const RunOutcome& outcome);
+std::optional<Note> why_no_leader(const Scenario& scenario, const RunOutcome& outcome);
 
 }  // namespace ballast

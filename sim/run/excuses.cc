@@ -186,6 +186,7 @@ std::string unlucky_requests(const MissedDeadline& missed) {
 }
 
 struct ExcuseRule {
+  NoteCode code;
   std::string (*why)(const MissedDeadline&);
   Excuse::Scope scope;
   bool needs_no_core = false;
@@ -195,29 +196,30 @@ struct ExcuseRule {
 // The last three are expensive, because they simulate a copy of the run.
 constexpr ExcuseRule excuse_rules[] = {
     // The clients must have asked.
-    {nothing_asked, Excuse::Scope::run_unless_optional},
-    {too_little_asked, Excuse::Scope::run_unless_optional},
-    {clients_idle, Excuse::Scope::run_unless_optional},
+    {"nothing_asked", nothing_asked, Excuse::Scope::run_unless_optional},
+    {"too_little_asked", too_little_asked, Excuse::Scope::run_unless_optional},
+    {"clients_idle", clients_idle, Excuse::Scope::run_unless_optional},
     // The healed nodes must be a connected quorum that is allowed to serve.
-    {server_disabled, Excuse::Scope::run},
-    {voters_lost, Excuse::Scope::run},
-    {quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
-    {no_path, Excuse::Scope::run},
+    {"server_disabled", server_disabled, Excuse::Scope::run},
+    {"voters_lost", voters_lost, Excuse::Scope::run},
+    {"quorum_guessed", quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
+    {"no_path", no_path, Excuse::Scope::run},
     // The nodes must not be overloaded, fetching a snapshot, or out of connections.
-    {recording_overloads, Excuse::Scope::run_unless_optional},
-    {still_downloading, Excuse::Scope::sweep},
-    {resource_overloaded, Excuse::Scope::sweep},
-    {proxy_connections_held, Excuse::Scope::run, /*needs_no_core=*/true},
+    {"recording_overloads", recording_overloads, Excuse::Scope::run_unless_optional},
+    {"still_downloading", still_downloading, Excuse::Scope::sweep},
+    {"resource_overloaded", resource_overloaded, Excuse::Scope::sweep},
+    {"proxy_connections_held", proxy_connections_held, Excuse::Scope::run, /*needs_no_core=*/true},
     // Other random choices must not end the stall.
-    {unlucky_timeouts, Excuse::Scope::sweep},
-    {unlucky_requests, Excuse::Scope::run_unless_optional}};
+    {"unlucky_timeouts", unlucky_timeouts, Excuse::Scope::sweep},
+    {"unlucky_requests", unlucky_requests, Excuse::Scope::run_unless_optional}};
 
 }  // namespace
 
 std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
   for (const ExcuseRule& rule : excuse_rules) {
     if (missed.core == nullptr && !rule.needs_no_core) continue;
-    if (std::string why = rule.why(missed); !why.empty()) return Excuse{rule.scope, std::move(why)};
+    if (std::string why = rule.why(missed); !why.empty())
+      return Excuse{rule.scope, Note(rule.code, std::move(why))};
   }
   return std::nullopt;
 }

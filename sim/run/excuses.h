@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "sim/run/core.h"
 #include "sim/run/run_check.h"
@@ -44,7 +43,7 @@ struct Excuse {
     sweep  // The stall may hide a bug, so other runs cannot make up for this one.
   };
   Scope scope;
-  std::string why;
+  Note why;
 };
 
 // Returns the first reason why the missed deadline may not be the nodes' fault. If there is none,

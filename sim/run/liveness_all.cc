@@ -79,7 +79,7 @@ class AllLiveness final : public RunCheck {
     const Scenario& scenario = run_.scenario;
     run_.injector.freeze();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
-    if (!core.why_none.empty()) return undecided(core.why_none);
+    if (core.why_none) return undecided(*core.why_none);
     heal(with_reserves(core), scenario.server_count(), /*may_disrupt=*/true, run_.world);
     run_.observer.listen(*this);
     run_.observer.metrics().stop_statistics();
@@ -94,8 +94,9 @@ class AllLiveness final : public RunCheck {
     const std::uint64_t answered = run_.observer.history().ended(Completion::ok) - before;
     const std::uint64_t baseline = answered_without_faults(scenario, from, to);
     if (baseline == 0) {
-      return undecided("without its faults the run answers nothing from " + to_text(from) + " to " +
-                       to_text(to));
+      return undecided(
+          {"baseline_answers_nothing",
+           formatted("without its faults the run answers nothing from {} to {}", from, to)});
     }
     decided_ = true;
     // The arrivals of the two runs differ, so allow four standard deviations of the difference of
@@ -108,7 +109,7 @@ class AllLiveness final : public RunCheck {
     const std::optional<RequestClass> stuck = classes_.stuck(to, period);
     if (const std::string why_unsure = classes_.why_unsure(to, period);
         is_back && !stuck && !why_unsure.empty())
-      undecided(why_unsure);
+      undecided({"too_little_asked", why_unsure});
     if ((is_back && !stuck) || is_excused({.run = run_, .is_all_healed = true})) return;
     StallEvidence evidence = observe_stall(run_.world, from);
     evidence.diagnosis = diagnose_lasting_harm(run_, healed);

@@ -98,7 +98,7 @@ class CoreLiveness final : public RunCheck {
   void extend(RunExtension& extension) override {
     run_.injector.freeze();
     core_ = choose_core(run_.scenario, run_.world, run_.observer.voters());
-    if (!core_.why_none.empty()) return undecided(core_.why_none);
+    if (core_.why_none) return undecided(*core_.why_none);
     if (has_unknown_voters(run_)) {
       core_.nodes = with_reserves(core_);
       for (std::vector<NodeId>& reserve : core_.reserves) reserve.clear();
@@ -235,9 +235,10 @@ class CoreLiveness final : public RunCheck {
     if (spent < WaitCost::max_allowances) return std::nullopt;
     const std::string busy = overloaded_resource(run_.scenario, run_.world, usage_at_healing_);
     cannot_judge(
-        "the wait after the healing cost over fifty times as much as the run, and too few "
-        "operations were answered" +
-        (busy.empty() ? "" : "; " + busy));
+        {"wait_too_expensive",
+         "the wait after the healing cost over fifty times as much as the run, and too few "
+         "operations were answered" +
+             (busy.empty() ? "" : "; " + busy)});
     return Wait::stopped;
   }
 
@@ -356,7 +357,7 @@ class CoreLiveness final : public RunCheck {
         have_programs_spent_allowance_
             ? observe_stall(world, deadline.last_answer())
             : diagnose_stall(world, deadline.last_answer(), limit_, missed.awaited);
-    if (missed.awaited.is_interrupted()) return cannot_judge("interrupted");
+    if (missed.awaited.is_interrupted()) return cannot_judge({"interrupted", "interrupted"});
     decided_ = 1;
     std::vector<NodeId> servers = core_.nodes;
     std::erase_if(servers, [&](NodeId node) { return node.value > server_count_; });

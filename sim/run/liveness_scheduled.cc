@@ -95,17 +95,21 @@ class ScheduledLiveness final : public RunCheck {
     if (decided_ && !stuck) {
       const std::string why_unsure = classes_.why_unsure(run_.world.now(), within);
       decided_ = why_unsure.empty();
-      if (!decided_) undecided(why_unsure);
+      if (!decided_) undecided({"too_little_asked", why_unsure});
       return;
     }
     if (run_.outcome.cut_short) return undecided(cut_short_at());
-    if (!healed) return undecided("a fault had not ended when the run did");
+    if (!healed) return undecided({"fault_not_ended", "a fault had not ended when the run did"});
     if (first_.attempt == Time::max()) {
-      return undecided("no operation began after the last fault ended at " + to_text(*healed));
+      return undecided(Note("nothing_asked",
+                            "no operation began after the last fault ended at " + to_text(*healed))
+                           .with("healed", *healed));
     }
     if (deadline > run_.world.now()) {
-      return undecided("the run ended at " + to_text(run_.world.now()) +
-                       ", before the deadline at " + to_text(deadline));
+      return undecided(
+          Note("ended_before_deadline", formatted("the run ended at {}, before the deadline at {}",
+                                                  run_.world.now(), deadline))
+              .with("deadline", deadline));
     }
     if (is_excused({.run = run_, .is_all_healed = true})) return;
     if (std::exchange(decided_, true)) {

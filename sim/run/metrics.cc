@@ -188,8 +188,9 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
     run.outcome.has_incomplete_final_reads = true;
     run.outcome.notes.push_back(incomplete_final_reads_note());
     if (is_within_limit_on_losses(run.scenario, lost))
-      run.outcome.reasons.emplace_back(
-          "lost_writes cannot be judged: the final reads are incomplete");
+      run.outcome.reasons.push_back(
+          {"final_reads_incomplete",
+           "lost_writes cannot be judged: the final reads are incomplete"});
   }
   if (lost > 0 || (would_notice_loss && run.observer.violations().empty()))
     values.set(service_metric("lost_writes"), lost);

@@ -160,24 +160,33 @@ class Runner final : public RunExtension {
     // Sent messages count too, because each is a future event.
     if (std::max(events, world_.counters().sent) >= scenario_.budget.events) {
       const std::string busy = overloaded_resource(scenario_, world_);
-      outcome_.reasons.push_back("the budget of " + with_commas(scenario_.budget.events) +
-                                 " events was spent at " + to_text(world_.now()) +
-                                 (busy.empty() ? "" : ", while " + busy));
+      outcome_.reasons.push_back(
+          Note("event_budget_spent", formatted("the budget of {} events was spent at {}{}",
+                                               with_commas(scenario_.budget.events), world_.now(),
+                                               busy.empty() ? "" : ", while " + busy))
+              .with("at", world_.now()));
       return true;
     }
     if (events >= storm_window_end_ && is_message_storm()) {
-      outcome_.reasons.push_back("a storm of messages that no timer or client drives went on at " +
-                                 to_text(world_.now()) + "; set budget.events to let it run");
+      outcome_.reasons.push_back(
+          Note("message_storm", formatted("a storm of messages that no timer or client drives went "
+                                          "on at {}; set budget.events to let it run",
+                                          world_.now()))
+              .with("at", world_.now()));
       return true;
     }
     if (options_.interrupted != nullptr && *options_.interrupted != 0) {
-      outcome_.reasons.push_back("interrupted at " + to_text(world_.now()));
+      outcome_.reasons.push_back(
+          Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
       return true;
     }
     constexpr std::uint64_t bytes_per_megabyte = 1 << 20;
     if (bytes_held(events) / bytes_per_megabyte >= scenario_.budget.megabytes) {
-      outcome_.reasons.push_back("the budget of " + with_commas(scenario_.budget.megabytes) +
-                                 " MB of memory was spent at " + to_text(world_.now()));
+      outcome_.reasons.push_back(
+          Note("memory_budget_spent",
+               formatted("the budget of {} MB of memory was spent at {}",
+                         with_commas(scenario_.budget.megabytes), world_.now()))
+              .with("at", world_.now()));
       return true;
     }
     return false;

@@ -58,8 +58,11 @@ struct CheckTally {
   // The number of facts, deadlines or operations that were judged. With 0, the check
   // proves nothing.
   std::uint64_t decided = 0;
-  std::string why_undecided = {};  // This is empty if the check gives no reason.
+  std::optional<Note> why_undecided = {};  // This is empty if the check gives no reason.
 };
+
+// Returns a check's reason as one of the whole run, which must say which check it comes from.
+Note reason_of_check(std::string_view check, const Note& why);
 
 // The number of times that any node reached a coverage goal.
 struct GoalTally {
@@ -89,7 +92,7 @@ struct OperationTally {
 // Everything that a run has found: its verdict with the evidence, its counts and its metrics.
 struct RunOutcome {
   Verdict verdict = Verdict::inconclusive;
-  std::vector<std::string> reasons;  // Each says why the run is inconclusive.
+  std::vector<Note> reasons;  // Each says why the run is inconclusive.
   // Counts the `reasons` that only say that this run tested too little, which other seeds can fix.
   std::size_t too_little_work_count = 0;
   bool cut_short = false;              // A budget, an interrupt or `until` has stopped the run.
@@ -193,7 +196,7 @@ struct RunOutcome {
 
   // Makes the run inconclusive because it has tested too little, as when no read succeeded. Runs
   // with other seeds can make up for that.
-  void mark_too_little_work(std::string reason);
+  void mark_too_little_work(Note reason);
   // Whether the run is inconclusive only because it has tested too little. A sweep over many seeds
   // counts such runs, but can still pass.
   bool is_starved() const {

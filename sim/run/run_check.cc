@@ -27,18 +27,18 @@ void RunCheck::raise(std::string code, Sentence sentence, Time at, StallEvidence
       {std::string(property_), sentence, run_.world.last_event(), at, {}, {}, std::move(code)});
 }
 
-void RunCheck::cannot_judge(const std::string& reason) {
-  run_.outcome.reasons.push_back(std::string(property_) + ": " + reason);
+void RunCheck::cannot_judge(const Note& reason) {
+  run_.outcome.reasons.push_back(reason_of_check(property_, reason));
 }
 
-void RunCheck::undecided(const std::string& reason, bool optional) {
-  if (!why_undecided_.empty()) return;
+void RunCheck::undecided(const Note& reason, bool optional) {
+  if (why_undecided_) return;
   why_undecided_ = reason;
-  if (!optional) run_.outcome.mark_too_little_work(std::string(property_) + ": " + reason);
+  if (!optional) run_.outcome.mark_too_little_work(reason_of_check(property_, reason));
 }
 
-std::string RunCheck::cut_short_at() const {
-  return "the run was cut short at " + to_text(run_.world.now());
+Note RunCheck::cut_short_at() const {
+  return {"cut_short", "the run was cut short at " + to_text(run_.world.now())};
 }
 
 void RunCheck::tally(std::uint64_t decided) {

@@ -79,13 +79,13 @@ class RunCheck : public OperationListener {
   // `code` is a stable name for the kind of failure, such as "no_answer".
   void raise(std::string code, Sentence sentence, Time at, StallEvidence stall);
   // Makes the run inconclusive, and a sweep with it.
-  void cannot_judge(const std::string& reason);
+  void cannot_judge(const Note& reason);
   // Says that the run has given the check nothing to judge. The run is then inconclusive unless the
   // check is optional, but a sweep can still hold through its other runs. Only the first reason is
   // kept.
-  void undecided(const std::string& reason, bool optional = false);
+  void undecided(const Note& reason, bool optional = false);
   // Returns the reason to pass to undecided() if the run was cut short.
-  std::string cut_short_at() const;
+  Note cut_short_at() const;
   // Records how many operations or deadlines the check has verified. With 0, it has proved nothing.
   void tally(std::uint64_t decided);
 
@@ -93,7 +93,7 @@ class RunCheck : public OperationListener {
 
  private:
   std::string_view property_;
-  std::string why_undecided_;
+  std::optional<Note> why_undecided_;
 };
 
 // Creates the checks that the scenario asks for.

@@ -296,16 +296,17 @@ void RunObserver::report(RunOutcome& outcome) const {
   report_logs(outcome);
   for (const Violation& violation : checks_.violations().all()) {
     if (violation.property == wrong_setting) {
-      outcome.reasons.push_back(violation.sentence.text());
+      outcome.reasons.push_back(
+          Note("wrong_setting", violation.sentence.text()).with("rule", violation.code));
     } else {
       outcome.violations.push_back(violation);
     }
   }
   for (const Checks::Active& check : checks_.active()) {
-    const std::string& why = check.decisions.why_undecided;
+    const std::optional<Note>& why = check.decisions.why_undecided;
     outcome.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
-    if (check.info.judges_objectives && !has_random_faults_ && !why.empty()) {
-      outcome.mark_too_little_work(std::string(check.info.name) + ": " + why);
+    if (check.info.judges_objectives && !has_random_faults_ && why) {
+      outcome.mark_too_little_work(reason_of_check(check.info.name, *why));
     }
   }
   outcome.operations = metrics_.operations();

@@ -11,7 +11,7 @@ namespace {
 
 // Makes the run inconclusive. Random faults may by chance prevent any election or success, so under
 // them a sweep can still pass through its other seeds.
-void mark_inconclusive(const Scenario& scenario, std::string reason, RunOutcome& outcome) {
+void mark_inconclusive(const Scenario& scenario, Note reason, RunOutcome& outcome) {
   scenario.has_random_faults ? outcome.mark_too_little_work(std::move(reason))
                              : outcome.reasons.push_back(std::move(reason));
 }
@@ -23,12 +23,14 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
     // A fault may be skipped to limit disk damage to a minority. That is fine if another one fired.
     if (fault.fired || fault.fault.optional || (any_fired && !fault.why_suppressed.empty()))
       continue;
-    mark_inconclusive(scenario,
-                      "the fault \"" + std::string(name_of(fault.fault.action)) + "\" due at " +
-                          to_text(fault.fault.at) + " never fired: " +
-                          (fault.why_suppressed.empty() ? "its trigger or selector never matched"
-                                                        : fault.why_suppressed),
-                      outcome);
+    const std::string_view kind = name_of(fault.fault.action);
+    const bool is_suppressed = !fault.why_suppressed.empty();
+    Note reason(
+        "fault_never_fired",
+        formatted("the fault \"{}\" due at {} never fired: {}", kind, fault.fault.at,
+                  is_suppressed ? fault.why_suppressed : "its trigger or selector never matched"));
+    reason.with("fault", kind).with("at", fault.fault.at).with("suppressed", is_suppressed);
+    mark_inconclusive(scenario, std::move(reason), outcome);
   }
   const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));
   const auto too_late = static_cast<std::uint64_t>(
@@ -39,7 +41,7 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
   if (any_fired)
     return outcome.notes.push_back(
         {"faults_after_end", text + with_commas(too_late) + " of its faults"});
-  mark_inconclusive(scenario, text + "its first fault", outcome);
+  mark_inconclusive(scenario, {"ended_before_faults", text + "its first fault"}, outcome);
 }
 
 bool serves_clients(const Scenario& scenario) {
@@ -49,30 +51,47 @@ bool serves_clients(const Scenario& scenario) {
 
 // Explains why a run without clients proves nothing. A scenario that needs no clients, such as one
 // about elections, must name its checks, and each check must have judged something.
-std::string why_idle_without_workload(const Scenario& scenario, const RunOutcome& outcome) {
-  if (outcome.counters.facts == 0) return "no node stated anything";
+std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunOutcome& outcome) {
+  if (outcome.counters.facts == 0) return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.safety) {
-    return "no operation was asked for: the scenario has no \"workload\"; one that needs none "
-           "names its checks, as in \"check\": [\"election_safety\"]";
+    return Note("no_workload",
+                "no operation was asked for: the scenario has no \"workload\"; one that needs none "
+                "names its checks, as in \"check\": [\"election_safety\"]");
   }
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided == 0)
-      return "no operation was asked for, and " + tally.property + " decided nothing";
+      return Note("check_needs_workload",
+                  formatted("no operation was asked for, and {} decided nothing", tally.property))
+          .with("check", tally.property);
   }
   return {};
 }
 
-std::string why_no_success(const Scenario& scenario, const RunOutcome& outcome) {
+std::optional<Note> why_no_success(const Scenario& scenario, const RunOutcome& outcome) {
   if (outcome.ok > 0) return {};
-  if (outcome.invoked > 0) return "no client operation succeeded";
+  if (outcome.invoked > 0) return Note("no_success", "no client operation succeeded");
   const Workload& workload = *scenario.workload;
-  std::string text = "no operation was asked for";
-  if (!workload.script && outcome.ended <= Time{} + workload.start) {
-    text += ": clients begin at " + to_text(Time{} + workload.start) + ", and the run ended at " +
-            to_text(outcome.ended);
-  }
-  return text;
+  const Time start = Time{} + workload.start;
+  if (workload.script || outcome.ended > start)
+    return Note("no_requests", "no operation was asked for");
+  return Note("ended_before_workload",
+              formatted("no operation was asked for: clients begin at {}, and the run ended at {}",
+                        start, outcome.ended))
+      .with("start", start);
+}
+
+Note why_operation_is_untested(std::string_view name, const OperationTally& tally,
+                               const RunOutcome& outcome) {
+  if (tally.invoked > 0)
+    return {"operation_never_succeeded",
+            formatted("no {} succeeded, of {} asked for", name, with_commas(tally.invoked))};
+  if (outcome.cut_short)
+    return {
+        "ended_before_operation",
+        formatted("no {} was asked for before the run was cut short at {}", name, outcome.ended)};
+  return {"operation_never_asked",
+          formatted("no {} was asked for; raise its weight, the rate or the duration", name)};
 }
 
 // Each kind of operation must succeed at least once. For example, a store that fails every read is
@@ -81,35 +100,27 @@ void judge_operations(const Workload& workload, RunOutcome& outcome) {
   for (const Operation operation : operations_of(workload)) {
     const OperationTally& tally = outcome.operations[static_cast<std::size_t>(operation)];
     if (tally.ok > 0) continue;
-    const std::string name(name_of(operation));
-    if (tally.invoked > 0) {
-      outcome.mark_too_little_work("no " + name + " succeeded, of " + with_commas(tally.invoked) +
-                                   " asked for");
-    } else if (outcome.cut_short) {
-      outcome.mark_too_little_work("no " + name +
-                                   " was asked for before the run was cut short at " +
-                                   to_text(outcome.ended));
-    } else {
-      outcome.mark_too_little_work("no " + name +
-                                   " was asked for; raise its weight, the rate or the duration");
-    }
+    const std::string_view name = name_of(operation);
+    outcome.mark_too_little_work(
+        why_operation_is_untested(name, tally, outcome).with("operation", name));
   }
 }
 
 void judge_services(RunOutcome& outcome) {
   for (const GoalTally& goal : outcome.goals) {
     if (goal.count > 0 || goal.if_idle.empty()) continue;
-    outcome.mark_too_little_work(std::string(goal.algorithm) +
-                                 " had nothing to do: " + std::string(goal.if_idle));
+    outcome.mark_too_little_work(
+        Note("idle_algorithm", formatted("{} had nothing to do: {}", goal.algorithm, goal.if_idle))
+            .with("algorithm", goal.algorithm));
   }
 }
 
 // Makes the run inconclusive if a check that the user has named verified nothing, and says why.
 void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outcome) {
   for (const CheckTally& tally : outcome.checks) {
-    if (tally.decided > 0 || tally.why_undecided.empty()) continue;
+    if (tally.decided > 0 || !tally.why_undecided) continue;
     if (std::count(names.begin(), names.end(), tally.property) == 0) continue;
-    outcome.mark_too_little_work(tally.property + ": " + tally.why_undecided);
+    outcome.mark_too_little_work(reason_of_check(tally.property, *tally.why_undecided));
   }
 }
 
@@ -119,14 +130,14 @@ bool has_decided_safety(const RunOutcome& outcome) {
   });
 }
 
-// Returns why `linearizable` had nothing to verify, if no safety check verified anything either, or
-// else an empty string. Liveness checks do not count, because wrong answers satisfy them too.
-std::string why_store_is_untested(const RunOutcome& outcome) {
-  std::string why;
+// Returns why `linearizable` had nothing to verify, if no safety check verified anything either.
+// Liveness checks do not count, because wrong answers satisfy them too.
+std::optional<Note> why_store_is_untested(const RunOutcome& outcome) {
+  std::optional<Note> why;
   for (const CheckTally& tally : outcome.checks) {
     if (tally.property == Linearizable::name && tally.decided == 0) why = tally.why_undecided;
   }
-  return why.empty() || has_decided_safety(outcome) ? "" : why;
+  return !why || has_decided_safety(outcome) ? std::nullopt : why;
 }
 
 // Returns a reason if no check has looked at the answers of some data store, unless the scenario
@@ -152,9 +163,9 @@ std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& ou
 
 void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
   if (const std::string why = why_store_is_unjudged(scenario, outcome); !why.empty())
-    return outcome.mark_too_little_work(why);
-  if (const std::string why = why_store_is_untested(outcome); !why.empty()) {
-    return outcome.mark_too_little_work("linearizable: " + why);
+    return outcome.mark_too_little_work({"store_not_judged", why});
+  if (const std::optional<Note> why = why_store_is_untested(outcome)) {
+    return outcome.mark_too_little_work(reason_of_check(Linearizable::name, *why));
   }
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
@@ -165,7 +176,8 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
   }
   std::string reasons;
   for (const CheckTally& tally : outcome.checks) {
-    if (!tally.why_undecided.empty()) reasons += "; " + tally.property + ": " + tally.why_undecided;
+    if (tally.why_undecided)
+      reasons += formatted("; {}: {}", tally.property, tally.why_undecided->message);
   }
   // A `work` request has no result that could be wrong, so a run with only those needs no check.
   if (!named && scenario.workload &&
@@ -175,7 +187,7 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
                     : "; the nodes stated no fact that a check reads";
   }
-  outcome.mark_too_little_work("no check decided anything" + reasons);
+  outcome.mark_too_little_work({"no_check_decided", "no check decided anything" + reasons});
 }
 
 }  // namespace
@@ -183,25 +195,25 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
 void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   judge_faults(scenario, outcome);
   if (outcome.statistics && !outcome.statistics->converged) {
-    outcome.reasons.push_back(outcome.statistics->shortfall());
+    outcome.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
   }
   const bool leaderless = outcome.elections == 0 && (outcome.ok == 0 || outcome.candidacies > 0);
-  const std::string no_leader = leaderless ? why_no_leader(scenario, outcome) : "";
+  const std::optional<Note> no_leader =
+      leaderless ? why_no_leader(scenario, outcome) : std::nullopt;
   // Split votes also help to explain a violation.
-  const std::string split = leaderless ? split_votes(scenario) : "";
-  if (!split.empty() && !outcome.violations.empty())
-    outcome.notes.push_back({"no_leader", "no leader: " + split});
+  const std::optional<Note> split = leaderless ? split_votes(scenario) : std::nullopt;
+  if (split && !outcome.violations.empty())
+    outcome.notes.push_back({"no_leader", "no leader: " + split->message});
   if (outcome.reasons.size() > outcome.too_little_work_count) return;
-  const std::string idle = scenario.workload ? why_no_success(scenario, outcome)
-                                             : why_idle_without_workload(scenario, outcome);
-  for (const std::string& reason : {no_leader, idle}) {
-    if (!reason.empty()) mark_inconclusive(scenario, reason, outcome);
-  }
-  if (!no_leader.empty() || !idle.empty() || !outcome.violations.empty()) return;
+  const std::optional<Note> idle = scenario.workload ? why_no_success(scenario, outcome)
+                                                     : why_idle_without_workload(scenario, outcome);
+  if (no_leader) mark_inconclusive(scenario, *no_leader, outcome);
+  if (idle) mark_inconclusive(scenario, *idle, outcome);
+  if (no_leader || idle || !outcome.violations.empty()) return;
   if (scenario.workload) judge_operations(*scenario.workload, outcome);
   judge_services(outcome);
   if (!checked) {
-    outcome.reasons.push_back("nothing was checked");
+    outcome.reasons.push_back({"checks_disabled", "nothing was checked"});
   } else if (outcome.reasons.empty()) {
     judge_checks(scenario, outcome);
   }

@@ -135,7 +135,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       const std::string& why = loaded_.baseline_runs[cell]
                                    .of(loaded_.scenarios[cell], *loaded_.profiles[cell])
                                    .why_no_fresh_keys;
-      if (!why.empty()) row->undecided.push_back({"keys that are written once", 0, why});
+      if (!why.empty())
+        row->undecided.push_back({"keys that are written once", 0, Note("no_fresh_keys", why)});
     }
     set_replay_command(nullptr);
     return row;

@@ -73,7 +73,9 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
   return all;
 }
 
-Example example_of(const SweepRow& row) { return {row.run, row.seed, row.sentence, row.failure}; }
+Example example_of(const SweepRow& row) {
+  return {row.run, row.seed, row.sentence, row.failure, row.reason_code};
+}
 
 }  // namespace
 
@@ -93,11 +95,12 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     row.failure = failure_id(cause_of(scenario, outcome));
     row.sentence = first.sentence.brief(scenario.server_count());
   } else if (outcome.verdict == Verdict::inconclusive) {
-    row.sentence = outcome.reasons.front();
+    row.sentence = outcome.reasons.front().message;
+    row.reason_code = outcome.reasons.front().code;
     row.starved = outcome.is_starved();
   }
   for (const CheckTally& check : outcome.checks) {
-    if (check.decided == 0 && !check.why_undecided.empty()) row.undecided.push_back(check);
+    if (check.decided == 0 && check.why_undecided) row.undecided.push_back(check);
   }
   row.events = outcome.counters.events;
   row.sim_ns = static_cast<std::uint64_t>(outcome.ended.ns);
@@ -195,7 +198,8 @@ void CellTotals::add(const SweepRow& row) {
   }
   if (row.recovery) recoveries.record(*row.recovery);
   for (const CheckTally& each : row.undecided) {
-    add_undecided({each.property, 1, {row.run, row.seed, each.why_undecided, {}}});
+    const Note& why = *each.why_undecided;
+    add_undecided({each.property, 1, {row.run, row.seed, why.message, {}, why.code}});
   }
   // All runs of a cell list their goals in the same order, so the index identifies a goal.
   if (goals.empty()) {

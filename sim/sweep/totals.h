@@ -28,6 +28,7 @@ struct SweepRow {
   std::string fault_kinds;
   // The sentence describes the violation, or says why the run is inconclusive.
   std::string sentence;
+  std::string reason_code;  // An inconclusive run has the code of that reason here.
   // Describes the first bound of `expect` that the run has missed, if there is one.
   std::string missed_bound;
   // Holds the line of runs.csv from the column `seed` on, with its newline.
@@ -75,9 +76,12 @@ struct Example {
   std::uint64_t seed = 0;
   std::string sentence;
   std::string failure;  // A violated run has its failure_id() here.
-  static constexpr auto fields = Fields{
-      field("run", &Example::run).needed(), field("seed", &Example::seed).needed(),
-      field("sentence", &Example::sentence).needed(), field("failure", &Example::failure).needed()};
+  // If the sentence says why a run is inconclusive or a check is undecided, this is its code.
+  std::string reason_code = {};
+  static constexpr auto fields =
+      Fields{field("run", &Example::run).needed(), field("seed", &Example::seed).needed(),
+             field("sentence", &Example::sentence).needed(),
+             field("failure", &Example::failure).needed(), field("reason", &Example::reason_code)};
 };
 
 // The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's

@@ -250,7 +250,7 @@ class Interruption(Case):
         self.assertEqual(process.wait(timeout=60), 130)
         summary = self.read("out/summary.json")
         self.assertEqual(summary["verdict"], "inconclusive")
-        self.assertTrue(summary["reasons"][0].startswith("interrupted at "))
+        self.assertEqual(summary["reasons"][0]["code"], "interrupted")
 
 
 class Texts(Case):

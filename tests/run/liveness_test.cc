@@ -9,6 +9,7 @@
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
+#include "tests/support/notes.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -64,7 +65,7 @@ TEST_CASE("the core is a quorum of any size, and the other nodes stay broken") {
     world.boot();
     for (std::uint32_t node = 1; node <= 5; ++node) world.crash({node});
     const Core core = choose_core(s, world, initial_voters(s));
-    REQUIRE(core.why_none.empty());
+    REQUIRE_FALSE(core.why_none.has_value());
     sizes.insert(core.nodes.size() - 2);
     world.cut({NodeId{1}, NodeId{6}});
     world.cut({NodeId{7}, NodeId{2}});
@@ -114,7 +115,7 @@ TEST_CASE(
   const RunOutcome outcome = run(idle);
   CHECK(outcome.verdict == Verdict::inconclusive);
   REQUIRE_FALSE(outcome.reasons.empty());
-  CHECK(outcome.reasons.front().find("no operation was begun") != std::string::npos);
+  CHECK(outcome.reasons.front().code == "nothing_asked");
 }
 
 TEST_CASE("a run with a liveness phase replays bit for bit") {
@@ -218,8 +219,6 @@ TEST_CASE("a lossy network extends the deadline until enough requests were sent"
   const auto judged = [&](std::uint64_t seed) {
     return run(with_random_faults(scenario_from(text), *find_profile("default"), seed));
   };
-  const std::vector<std::string> too_few = {
-      "liveness: too few operations were begun to rule out message loss"};
   // No seed is accused. Most hold, and the search goes on until one has sent too few requests.
   std::uint64_t seed = 0;
   std::uint64_t held = 0;
@@ -228,7 +227,8 @@ TEST_CASE("a lossy network extends the deadline until enough requests were sent"
     const RunOutcome outcome = judged(seed);
     CHECK_MESSAGE(outcome.verdict != Verdict::violated, "seed ", seed);
     held += outcome.verdict == Verdict::held;
-    has_found |= outcome.verdict == Verdict::inconclusive && outcome.reasons == too_few;
+    has_found |= outcome.verdict == Verdict::inconclusive && outcome.reasons.size() == 1 &&
+                 data_of(outcome.reasons[0]) == "too_little_asked check=liveness";
   }
   CHECK(held > seed / 2);
 }
@@ -379,7 +379,7 @@ TEST_CASE("the core is a quorum of the current voters") {
       voters[0].hear({&two, {}, {}, {}, {node}, {1}});
     }
     const Core core = choose_core(s, world, voters);
-    CHECK(core.why_none.empty());
+    CHECK_FALSE(core.why_none.has_value());
     CHECK(std::binary_search(core.nodes.begin(), core.nodes.end(), NodeId{1}));
     CHECK(std::binary_search(core.nodes.begin(), core.nodes.end(), NodeId{2}));
     cores.insert(core.nodes);
@@ -424,7 +424,7 @@ TEST_CASE("recurring states are not a livelock if another seed escapes them") {
     if (outcome.verdict != Verdict::inconclusive) continue;
     ++slow;
     REQUIRE_FALSE(outcome.reasons.empty());
-    CHECK(outcome.reasons.front().find("but chance can end that") != std::string::npos);
+    CHECK(outcome.reasons.front().code == "unlucky_timeouts");
   }
   CHECK(slow > 3);
   // All five stand for election at the same instant, for ever.

@@ -8,6 +8,7 @@
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
+#include "tests/support/notes.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -35,9 +36,7 @@ TEST_CASE("liveness is inconclusive if too many nodes have lost their state" *
   const RunOutcome outcome = run(crashing(three, without_disk));
   CHECK(outcome.verdict == Verdict::inconclusive);
   REQUIRE(outcome.reasons.size() == 1);
-  CHECK(outcome.reasons[0] ==
-        "liveness: only 2 of the 5 nodes of \"server\" have kept their state: "
-        "too few to recover the others");
+  CHECK(data_of(outcome.reasons[0]) == "too_few_kept_state group=server nodes=2 check=liveness");
   CHECK(run(crashing(three, "raft")).verdict == Verdict::held);
 }
 

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "sim/protocol/register.h"
+#include "tests/support/notes.h"
 #include "tests/support/print.h"
 
 using namespace ballast;
@@ -152,7 +153,7 @@ std::string judged(const Scenario& s, const RunOptions& options = {}) {
   for (const Violation& violation : outcome.violations) {
     text += "; " + violation.property + ": " + violation.sentence.text();
   }
-  for (const std::string& reason : outcome.reasons) text += "; " + reason;
+  for (const Note& reason : outcome.reasons) text += "; " + data_of(reason);
   return text;
 }
 bool starts_with(const std::string& text, std::string_view with) {
@@ -224,7 +225,7 @@ TEST_CASE("a rule that is broken at boot ends the run there") {
 
 TEST_CASE("a history that no register explains is a violation of linearizability") {
   Scenario s = scenario(Manner::forgetful);
-  CHECK(starts_with(judged(s), "inconclusive; no check decided anything"));
+  CHECK(starts_with(judged(s), "inconclusive; no_check_decided"));
   s.check.linearizable.emplace();
   CHECK(starts_with(judged(s), "violated; linearizable: Stale read"));
 }
@@ -238,51 +239,51 @@ TEST_CASE("a run that spends a budget is inconclusive, and says which and when")
   CHECK(outcome.verdict == Verdict::inconclusive);
   CHECK(outcome.counters.events == 100);
   REQUIRE(outcome.reasons.size() == 1);
-  CHECK(outcome.reasons[0] == "the budget of 100 events was spent at " + to_text(outcome.ended));
+  CHECK(data_of(outcome.reasons[0]) == formatted("event_budget_spent at={}", outcome.ended.ns));
 
   Scenario memory = scenario(Manner::hoarding);
   memory.budget.megabytes = 5;
-  CHECK(starts_with(judged(memory), "inconclusive; the budget of 5 MB of memory was spent at 1."));
+  const Time full = run(memory).ended;
+  CHECK(starts_with(judged(memory), formatted("inconclusive; memory_budget_spent at={}", full.ns)));
+  CHECK((Time{} + 1_s <= full && full < Time{} + 2_s));
 }
 
 TEST_CASE("a run that is interrupted from outside is inconclusive") {
   const volatile int interrupted = 1;
   const RunOutcome outcome = run(scenario(Manner::honest), {nullptr, true, &interrupted});
   CHECK(outcome.verdict == Verdict::inconclusive);
-  CHECK(outcome.reasons.at(0) == "interrupted at " + to_text(outcome.ended));
+  CHECK(data_of(outcome.reasons.at(0)) == formatted("interrupted at={}", outcome.ended.ns));
   CHECK(outcome.ended < Time{} + 10_s);
 }
 
 TEST_CASE("a run in which nothing happened proves nothing") {
-  CHECK(judged(scenario(Manner::silent)) == "inconclusive; no client operation succeeded");
+  CHECK(judged(scenario(Manner::silent)) == "inconclusive; no_success");
   Scenario deserted = scenario(Manner::honest);
   deserted.workload.reset();
-  CHECK(judged(deserted) == "inconclusive; no node stated anything");
+  CHECK(judged(deserted) == "inconclusive; no_facts");
   Scenario contest = scenario(Manner::ambitious);
-  CHECK(judged(contest) == "inconclusive; nodes stood for election, but none was elected");
+  CHECK(judged(contest) == "inconclusive; no_candidate_elected");
 }
 
 TEST_CASE("a run without checks is inconclusive, and has the same fingerprint") {
   const Scenario s = scenario(Manner::honest);
-  CHECK(judged(s, {nullptr, false}) == "inconclusive; nothing was checked");
+  CHECK(judged(s, {nullptr, false}) == "inconclusive; checks_disabled");
   CHECK(run(s, {nullptr, false}).fingerprint == run(s).fingerprint);
 }
 
 TEST_CASE("a fault that never fired makes a run inconclusive, also if it still waits at the end") {
   Scenario s = scenario(Manner::honest);
   s.faults.push_back(fault(2_s, Crash{Selector::of(Role::candidate)}, 1_s));
-  const std::string never = " never fired: its trigger or selector never matched";
-  CHECK(judged(s) == "inconclusive; the fault \"crash\" due at 2.000 s" + never);
+  CHECK(judged(s) == "inconclusive; fault_never_fired fault=crash at=2000000000 suppressed=false");
   s.faults.front().at = Time{} + 8_s;
-  CHECK(judged(s) == "inconclusive; the fault \"crash\" due at 8.000 s" + never);
+  CHECK(judged(s) == "inconclusive; fault_never_fired fault=crash at=8000000000 suppressed=false");
 }
 
 TEST_CASE("a search for an order that spends its budget is inconclusive") {
   Scenario s = scenario(Manner::honest);
   s.workload->operations = {1, 1, 1, 0, 0};
   s.check.linearizable.emplace().budget = 1;
-  CHECK(
-      starts_with(judged(s), "inconclusive; linearizable: the search budget of 1 steps for key "));
+  CHECK(starts_with(judged(s), "inconclusive; consistency_undecided check=linearizable"));
   s.check.linearizable->budget = 100'000;
   CHECK(judged(s) == "held");
 }
@@ -306,15 +307,12 @@ TEST_CASE("progress is checked only if the world was healed, and for long enough
   Scenario s = scenario(Manner::sulking);
   s.check.liveness = Liveness{.within = 2_s, .heal = Heal::scheduled};
   s.faults.push_back(fault(1_s, Isolate{only(3)}));
-  CHECK(judged(s) == "inconclusive; liveness: a fault had not ended when the run did");
+  CHECK(judged(s) == "inconclusive; fault_not_ended check=liveness");
   s.faults[0].lasts = 8_s;
-  CHECK(starts_with(judged(s),
-                    "inconclusive; liveness: the run ended at 10.000 s, before the "
-                    "deadline at 11."));
+  CHECK(starts_with(judged(s), "inconclusive; ended_before_deadline deadline=11"));
   s.faults[0] = fault(4_s, Isolate{only(3)}, 1_s);
   s.workload->stop = 5_s;
-  CHECK(judged(s) ==
-        "inconclusive; liveness: no operation began after the last fault ended at 5.000 s");
+  CHECK(judged(s) == "inconclusive; nothing_asked healed=5000000000 check=liveness");
 }
 
 TEST_CASE("progress counts from the first operation that could show it") {

@@ -3,6 +3,7 @@
 
 #include "sim/run/elections.h"
 #include "tests/support/needs.h"
+#include "tests/support/notes.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;
@@ -21,57 +22,59 @@ const std::string asked = R"(, "workload": { "arrivals": { "poisson": "50/s" } }
 std::string verdict_of(const Scenario& scenario) {
   const RunOutcome outcome = run(scenario);
   std::string text(name_of(outcome.verdict));
-  for (const std::string& reason : outcome.reasons) text += "; " + reason;
+  for (const Note& reason : outcome.reasons) text += "; " + data_of(reason);
   return text;
 }
 bool says(const Scenario& scenario, std::string_view reason) {
   return verdict_of(scenario).find(reason) != std::string::npos;
+}
+std::string why_votes_split(const Scenario& scenario) {
+  const std::optional<Note> why = split_votes(scenario);
+  return why ? data_of(*why) : "";
 }
 
 }  // namespace
 
 TEST_CASE("a run without a leader says why") {
   CHECK(verdict_of(raft(R"(["300ms", "300ms"])", asked)) ==
-        "inconclusive; no leader: all five election timeouts are 300 ms; no client operation "
-        "succeeded");
+        "inconclusive; equal_timeouts nodes=5 timeout_ns=300000000; no_success");
   const std::string usual = R"(["150ms", "300ms"])";
   CHECK(says(raft(usual, asked + R"(, "network": { "latency": "200ms" })"),
-             "no leader: the longest election timeout is 300 ms, and a message and its answer "
-             "take 400 ms"));
+             "timeouts_below_round_trip timeout_ns=300000000 round_trip_ns=400000000"));
   Scenario early = raft(usual, asked);
   early.end_at({100'000'000});
-  CHECK(says(early,
-             "no leader: the run ended at 0.100 s, before the first election timeout of 150 ms"));
+  CHECK(says(early, "ended_before_election timeout_ns=150000000"));
   CHECK(
       says(raft(usual, asked + R"(, "faults": [{ "at": "0s", "crash": { "nodes": [1, 2, 3] } }])"),
-           "no leader: only two of five nodes were up in the end"));
+           "too_few_up_to_elect nodes=2"));
 }
 
 TEST_CASE("timeouts that split most votes are known beforehand") {
   const std::string equal = R"(["300ms", "300ms"])";
-  CHECK(split_votes(raft(equal)) == "all five election timeouts are 300 ms");
-  CHECK(split_votes(raft(R"(["150ms", "300ms"])")).empty());
-  CHECK(split_votes(raft(equal, "", R"("count": 1)")).empty());
-  CHECK(split_votes(raft(R"(["150ms", "151ms"])", R"(, "network": { "latency": "10ms" })")) ==
-        "the election timeouts lie 1 ms apart at most, and a message takes 10 ms");
+  CHECK(why_votes_split(raft(equal)) == "equal_timeouts nodes=5 timeout_ns=300000000");
+  CHECK(why_votes_split(raft(R"(["150ms", "300ms"])")).empty());
+  CHECK(why_votes_split(raft(equal, "", R"("count": 1)")).empty());
+  CHECK(why_votes_split(raft(R"(["150ms", "151ms"])", R"(, "network": { "latency": "10ms" })")) ==
+        "timeouts_too_close spread_ns=1000000 latency_ns=10000000");
   // A node that always times out first is elected; four nodes with equal timeouts split the vote.
   const auto with = [&](const std::string& nodes) {
     return raft(equal, "",
                 R"("count": 5, "variants": [{ "nodes": )" + nodes +
                     R"(, "config": { "election_timeout": ["200ms", "200ms"] } }])");
   };
-  CHECK(split_votes(raft(equal, "", R"("count": 2)")) == "both election timeouts are 300 ms");
-  CHECK(split_votes(with("[1]")).empty());
-  CHECK(split_votes(with("[1, 2, 3, 4]")) == "four of five election timeouts are 200 ms");
+  CHECK(why_votes_split(raft(equal, "", R"("count": 2)")) ==
+        "equal_timeouts nodes=2 timeout_ns=300000000");
+  CHECK(why_votes_split(with("[1]")).empty());
+  CHECK(why_votes_split(with("[1, 2, 3, 4]")) == "equal_timeouts nodes=4 timeout_ns=200000000");
 }
 
 TEST_CASE("a warning comes only where a trial finds no leader either" * needs({"multi_paxos"})) {
   Scenario scenario = raft(R"(["300ms", "300ms"])", asked);
-  CHECK(votes_will_split(scenario) == "all five election timeouts are 300 ms");
+  CHECK(votes_will_split(scenario) == split_votes(scenario).value().message);
   // Multi-Paxos breaks ties by the owner of a ballot.
   Scenario paxos = scenario_from(R"({ "name": "five", "nodes": { "server": { "count": 5,
       "algorithm": "multi_paxos", "config": { "election_timeout": ["300ms", "300ms"] } } } })");
-  CHECK_FALSE(split_votes(paxos).empty());
+  CHECK_FALSE(why_votes_split(paxos).empty());
   CHECK(votes_will_split(paxos).empty());
   // A mean latency of 1.2 ms can separate timeouts within a range of 1 ms.
   Scenario narrow = raft(R"(["150ms", "151ms"])");
@@ -83,15 +86,14 @@ TEST_CASE("a warning comes only where a trial finds no leader either" * needs({"
 
 TEST_CASE("a run without requests is inconclusive") {
   const std::string usual = R"(["150ms", "300ms"])";
-  CHECK(says(raft(usual), "inconclusive; no operation was asked for: "));
+  CHECK(says(raft(usual), "inconclusive; no_workload"));
   // A scenario that checks only elections needs no clients.
   CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety"])")) == "held");
   CHECK(verdict_of(raft(usual, R"(, "check": ["election_safety", "promise_never_lowered"])")) ==
-        "inconclusive; no operation was asked for, and promise_never_lowered decided nothing");
+        "inconclusive; check_needs_workload check=promise_never_lowered");
   CHECK(verdict_of(
             raft(usual, R"(, "workload": { "arrivals": { "poisson": "50/s" }, "start": "9s" })")) ==
-        "inconclusive; no operation was asked for: clients begin at 9.000 s, and the run ended at "
-        "2.000 s");
+        "inconclusive; ended_before_workload start=9000000000");
 }
 
 TEST_CASE("the checks of the whole run report how much they checked") {

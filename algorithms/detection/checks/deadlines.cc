@@ -64,7 +64,8 @@ class Completeness final : public DeadlineCheck {
     const Time since = std::max({crashed, truth_->last_arrival(member, observer),
                                  view.not_failed_since, node.healthy_since});
     if (!has_passed(bound, since, now)) {
-      undecided("no crash lasted until it was detected or overdue; raise \"duration\"");
+      undecided("ended_before_deadline",
+                "no crash lasted until it was detected or overdue; raise \"duration\"");
       return std::nullopt;
     }
     return Sentence("{} crashed at {} and detection should take at most {}", member, crashed,

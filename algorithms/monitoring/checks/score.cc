@@ -50,7 +50,7 @@ class FaultAlerted final : public Checker {
       judge(expected, {nullptr, last, {}, at, key.first, {}});
   }
   void cut_short(Time at, EventId) override {
-    if (!expected_.empty()) undecided(Sentence("the run was cut short at {}", at));
+    if (!expected_.empty()) undecided("cut_short", Sentence("the run was cut short at {}", at));
   }
 
  private:
@@ -60,9 +60,11 @@ class FaultAlerted final : public Checker {
       if (class_of(e) == expected.fault && (!node || e.touches(node)))
         return judge(expected, e, end);
     }
-    undecided(Sentence(
-        "{} is expected after a {} fault, but no such fault happened; add one to \"faults\"",
-        expected.alert, expected.fault));
+    undecided(
+        "expected_fault_missing",
+        Sentence(
+            "{} is expected after a {} fault, but no such fault happened; add one to \"faults\"",
+            expected.alert, expected.fault));
   }
 
   void judge(AlertExpected expected, const FaultPeriod& fault, const StatedFact& end) const {
@@ -85,7 +87,8 @@ class FaultAlerted final : public Checker {
       }
     }
     if (first == nullptr && end.at <= deadline) {
-      return undecided(Sentence("{} is due by {}, but the run ended at {}; raise \"duration\"",
+      return undecided("ended_before_deadline",
+                       Sentence("{} is due by {}, but the run ended at {}; raise \"duration\"",
                                 expected.alert, deadline, end.at));
     }
     decided();

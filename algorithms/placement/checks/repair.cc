@@ -67,7 +67,8 @@ class CopiesRestored final : public Duty {
     if (!store_.has_directory(healing) || layout_->shards().empty()) return false;
     const detection::DetectorOptions& detector = store_.options->detector;
     if (healing.round_trip + detector.interval <= detector.usual_timeout()) return true;
-    undecided("the detector's timeout is so short that a healthy server may stay down");
+    undecided("timeout_too_short",
+              "the detector's timeout is so short that a healthy server may stay down");
     return false;
   }
 

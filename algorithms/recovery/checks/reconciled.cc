@@ -62,11 +62,15 @@ class Reconciled final : public Checker {
   void finish(Time at, EventId last) override {
     if (!store_) return;
     const std::optional<Time> due = deadline();
-    if (!due) return undecided("a fault had not ended, or the store or every controller was down");
+    if (!due)
+      return undecided("fault_not_ended",
+                       "a fault had not ended, or the store or every controller was down");
     if (at <= *due) {
-      return undecided(Sentence(
-          "the cluster must have settled by {}, but the run ended at {}; raise \"duration\"", *due,
-          at));
+      return undecided(
+          "ended_before_deadline",
+          Sentence(
+              "the cluster must have settled by {}, but the run ended at {}; raise \"duration\"",
+              *due, at));
     }
     decided();
     const Sentence wrong = first_difference();
@@ -76,7 +80,7 @@ class Reconciled final : public Checker {
         Sentence("nothing has disturbed the cluster since {}, but {}", undisturbed_since_, wrong));
   }
   void cut_short(Time at, EventId) override {
-    if (store_) undecided(Sentence("the run was cut short at {}", at));
+    if (store_) undecided("cut_short", Sentence("the run was cut short at {}", at));
   }
 
  private:

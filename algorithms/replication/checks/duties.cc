@@ -123,6 +123,7 @@ class ReplicaRejoins final : public Duty {
         if (std::max(healing.round_trip, own.detector.interval) * 2 > own.max_lag ||
             healing.round_trip + own.detector.interval > own.detector.usual_timeout()) {
           undecided(
+              "timeout_too_short",
               "max_lag or the detector's timeout is so short that a healthy replica may stay out");
           return false;
         }

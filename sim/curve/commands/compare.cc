@@ -72,8 +72,11 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
       const ExitCode of_run = exit_code(variants[v].expect, end.verdict, end.as_expected);
       code = worse(code, of_run);
       if (of_run == ExitCode::held || std::exchange(warned, true)) continue;
-      result.warnings.push_back(
-          {"unexpected_verdict", formatted("{}, seed {}: {}", axis.values[v], seeds[s], end.why)});
+      Note warning("unexpected_verdict",
+                   formatted("{}, seed {}: {}", axis.values[v], seeds[s], end.why));
+      warning.with("variant", axis.values[v]).with("seed", seeds[s]).with("verdict", end.verdict);
+      if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
+      result.warnings.push_back(std::move(warning));
     }
   }
   return code;

@@ -161,7 +161,8 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
                      expectation(scenario, outcome));
   }
   const bool are_all_idle = outcome.idle_faults > 0 && outcome.idle_faults == outcome.faults.size();
-  const std::string reservation = outcome.verdict == Verdict::inconclusive ? outcome.reasons.front()
+  const std::string reservation = outcome.verdict == Verdict::inconclusive
+                                      ? outcome.reasons.front().message
                                   : !outcome.impact.empty() ? "safe, but " + outcome.impact
                                   : are_all_idle            ? "safe, but no fault met a request"
                                                             : "";
@@ -258,7 +259,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.end_object();
   w.key("undecided").begin_object();
   for (const CheckTally& tally : outcome.checks) {
-    if (!tally.why_undecided.empty()) w.member(tally.property, tally.why_undecided);
+    if (tally.why_undecided) write_json(w.key(tally.property), *tally.why_undecided);
   }
   w.end_object();
   if (trace != nullptr) {

@@ -33,8 +33,8 @@ export function headPanel(view) {
   const reasons = summary.verdict === "inconclusive" ? summary.reasons : [];
   const shrunk = view.isShrunk && "Ballast shrank the failure to this run, so its seed, times " +
     "and values may differ from those of the full run.";
-  const messages = summary.notes.map((note) => note.message);
-  const notes = [shrunk, ...reasons, ...messages, ...omissions(view)]
+  const messages = (list) => list.map((note) => note.message);
+  const notes = [shrunk, ...messages(reasons), ...messages(summary.notes), ...omissions(view)]
     .map((note) => note && element("p.note", note));
   if (view.divergence) {
     const texts = view.runs.map(({ trace }) => trace.ofEvent(view.divergence)

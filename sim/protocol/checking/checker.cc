@@ -38,8 +38,8 @@ void Checker::raise(const StatedFact& heard, std::string_view code, const Senten
                       std::move(witnesses), std::string(code)});
 }
 
-void Checker::undecided(const Sentence& why) const {
-  if (decisions_->why_undecided.empty()) decisions_->why_undecided = why.text();
+void Checker::undecided(NoteCode code, const Sentence& why) const {
+  if (!decisions_->why_undecided) decisions_->why_undecided = Note(code, why.text());
 }
 
 std::span<const CheckInfo> checks() { return all_checks(); }

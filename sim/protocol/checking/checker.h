@@ -31,6 +31,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/protocol/checking/fault_timeline.h"
 #include "sim/protocol/checking/violation.h"
 #include "sim/protocol/fact.h"
@@ -114,7 +115,7 @@ class FactListener {
 // The work of all checkers of one property.
 struct CheckDecisions {
   std::uint64_t count = 0;
-  std::string why_undecided;
+  std::optional<Note> why_undecided;
 };
 
 class Checker : public FactListener {
@@ -139,8 +140,9 @@ class Checker : public FactListener {
 
   // For a check with CheckInfo::counts_decisions: the property could have broken here.
   void decided() const { ++decisions_->count; }
-  // Says at the end of a run what the check has left open, and what to change.
-  [[gnu::cold]] void undecided(const Sentence& why) const;
+  // Says at the end of a run what the check has left open, and what to change. The code is a
+  // stable name for the reason, such as "ended_before_deadline". Only the first reason is kept.
+  [[gnu::cold]] void undecided(NoteCode code, const Sentence& why) const;
 
  private:
   friend class Checks;

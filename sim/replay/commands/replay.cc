@@ -90,8 +90,8 @@ Result fix_result(const FixTrial& trial, const Repro& failure, const std::string
                    {"next", "sweep again: other timeouts alone can hide a bug from these faults"}};
   } else if (trial.result == CorpusResult::inconclusive) {
     result.headline = formatted("INCONCLUSIVE  the run does not show that {} holds", property);
-    for (const std::string& reason : trial.outcome.reasons)
-      result.explanation.push_back({"", reason});
+    for (const Note& reason : trial.outcome.reasons)
+      result.explanation.push_back({"", reason.message});
   } else {
     const Violation& first = trial.outcome.violations.front();
     result.headline = formatted(

@@ -50,8 +50,11 @@ void mention_undecided_checks(const SweepResult& result, std::vector<Note>& note
       if (each.runs < cell.runs() || mentioned.contains(each.check)) continue;
       mentioned.insert(each.check);
       notes.push_back(
-          {"check_never_decided", formatted("no run checked {}; seed {}: {}", each.check,
-                                            each.first.seed, each.first.sentence)});
+          Note("check_never_decided", formatted("no run checked {}; seed {}: {}", each.check,
+                                                each.first.seed, each.first.sentence))
+              .with("check", each.check)
+              .with("seed", each.first.seed)
+              .with("reason", each.first.reason_code));
     }
   }
 }
@@ -89,19 +92,22 @@ void mention_program_notes(const SweepResult& result, std::vector<Note>& notes) 
 // inconclusive only if some cell has nothing else, and no run is inconclusive for another reason.
 void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& notes) {
   const CellTotals& sum = result.sum();
-  if (sum.first_inconclusive) {
+  const auto mention = [&](NoteCode code, std::string_view label, std::uint64_t runs,
+                           const Example& first) {
+    Note note = Note(code, count_with_example(runs, first)).labelled(label);
     notes.push_back(
-        {"inconclusive_runs", "inconclusive: " + count_with_example(sum.inconclusive - sum.starved,
-                                                                    *sum.first_inconclusive)});
+        note.with("runs", runs).with("seed", first.seed).with("reason", first.reason_code));
+  };
+  if (sum.first_inconclusive) {
+    mention("inconclusive_runs", "inconclusive", sum.inconclusive - sum.starved,
+            *sum.first_inconclusive);
   }
   if (!sum.first_starved) return;
   const std::optional<Example> example = result.why_inconclusive();
   if (example && !sum.first_inconclusive) {
-    notes.push_back(
-        {"inconclusive_runs", "inconclusive: " + count_with_example(sum.starved, *example)});
+    mention("inconclusive_runs", "inconclusive", sum.starved, *example);
   } else {
-    notes.push_back({"starved_runs", "too little work for a verdict: " +
-                                         count_with_example(sum.starved, *sum.first_starved)});
+    mention("starved_runs", "too little work for a verdict", sum.starved, *sum.first_starved);
   }
 }
 

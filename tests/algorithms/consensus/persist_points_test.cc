@@ -60,7 +60,7 @@ std::string tell(const RunOutcome& outcome) {
   std::string text(name_of(outcome.verdict));
   for (const Violation& v : outcome.violations)
     text += "\n  " + v.property + ": " + v.sentence.text();
-  for (const std::string& reason : outcome.reasons) text += "\n  " + reason;
+  for (const Note& reason : outcome.reasons) text += "\n  " + reason.message;
   return text;
 }
 

@@ -113,7 +113,7 @@ std::optional<SmokeTest> talk(const external::Launch& launch, std::uint64_t node
         formatted("The program kept to the protocol in {} answers, and served {} of {} requests",
                   with_commas(transcript.last().number), with_commas(outcome.ok),
                   with_commas(outcome.invoked));
-    for (const std::string& reason : outcome.reasons) result.sentence += "; " + reason;
+    for (const Note& reason : outcome.reasons) result.sentence += "; " + reason.message;
   }
   return result;
 }

@@ -52,7 +52,9 @@ class MaelstromCheck final : public RunCheck {
       for (const std::uint64_t key : keys) {
         if (read_to_end(all[i], key, extension)) continue;
         read_all_ = false;
-        if (!stopped_) cannot_judge(to_text(all[i]) + " did not answer its final read");
+        if (!stopped_)
+          cannot_judge(
+              {"final_read_unanswered", to_text(all[i]) + " did not answer its final read"});
         break;
       }
     }
@@ -70,11 +72,12 @@ class MaelstromCheck final : public RunCheck {
                                         {},
                                         code});
     } else if (!sentence.empty()) {
-      cannot_judge(sentence.text());
+      cannot_judge({"consistency_undecided", sentence.text()});
     } else if (is_eventual(options_.workload) && run_.outcome.cut_short) {
       undecided(cut_short_at());
     } else if (is_eventual(options_.workload) && (updates_ == 0 || !reading_)) {
-      undecided(reading_ ? "no update succeeded" : "the run ended without final reads");
+      undecided(reading_ ? Note("no_update_succeeded", "no update succeeded")
+                         : Note("no_final_reads", "the run ended without final reads"));
     }
   }
 
