@@ -305,12 +305,16 @@ class DoubtNarrator final : public Narrator {
     if (doubt) longest_ = std::max(longest_, {heard.at - doubt.mapped(), heard.node});
   }
 
-  void tell(std::vector<Sentence>& findings, Time ended) const override {
+  void tell(Findings& findings, Time ended) const override {
     auto longest = longest_;
     for (const auto& [key, since] : since_) longest = std::max(longest, {ended - since, key.first});
     if (!longest.second) return;
-    findings.push_back({"{} was in doubt the longest, and held its lock for {}{}", longest.second,
-                        rounded(longest.first), longest == longest_ ? "" : " until the run ended"});
+    findings
+        .add("longest_in_doubt",
+             {"{} was in doubt the longest, and held its lock for {}{}", longest.second,
+              rounded(longest.first), longest == longest_ ? "" : " until the run ended"})
+        .with("held_ns", longest.first)
+        .with("released", longest == longest_);
   }
 
  private:

@@ -290,19 +290,23 @@ MetricValues Checks::measure(Time ended, EventId last) {
 }
 
 // Only recorded runs come here, so an exception must not change the verdict.
-std::vector<Sentence> Checks::findings(Time ended) const {
-  std::vector<Sentence> all;
+std::vector<Note> Checks::findings(Time ended, std::uint32_t servers) const {
+  // A meter may speak of each of thousands of groups.
+  constexpr std::size_t max_per_meter = 12;
+  std::vector<Note> all;
   for (const Member& each : meters_) {
-    const std::size_t most = all.size() + 12;  // a meter may speak of each of thousands of groups
+    Findings findings(servers);
     try {
-      static_cast<const Meter&>(*each.listener).tell(all, ended);
+      static_cast<const Meter&>(*each.listener).tell(findings, ended);
     } catch (const std::exception& error) {
-      all.push_back({"A meter or narrator threw an exception: {}", error.what()});
+      findings.add("meter_failed", {"A meter or narrator threw an exception: {}", error.what()});
     }
-    if (all.size() <= most + 1) continue;
-    all[most] =
-        Sentence("{} more findings of this kind are left out", with_commas(all.size() - most));
-    all.resize(most + 1);
+    const std::vector<Note>& own = findings.all();
+    const bool are_too_many = own.size() > max_per_meter + 1;
+    all.insert(all.end(), own.begin(), are_too_many ? own.begin() + max_per_meter : own.end());
+    if (!are_too_many) continue;
+    all.push_back({"more_findings", formatted("{} more findings of this kind are left out",
+                                              with_commas(own.size() - max_per_meter))});
   }
   return all;
 }

@@ -88,7 +88,7 @@ class Checks {
   // Collects the reports of the meters. Call this once, before release().
   MetricValues measure(Time ended, EventId last);
   // REQUIRES measure().
-  std::vector<Sentence> findings(Time ended) const;
+  std::vector<Note> findings(Time ended, std::uint32_t servers) const;
 
   // Call either function when the run ends. With `random_faults`, objectives stay undecided.
   void finish(Time at, EventId last, bool random_faults = false);

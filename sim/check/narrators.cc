@@ -50,6 +50,10 @@ class ChoiceNarrator final : public Narrator {
     const auto place = std::ranges::lower_bound(voters, heard.node);
     if (place == voters.end() || *place != heard.node) voters.insert(place, heard.node);
     if (!decree.quorums.choose(Slot{}, vote.ballot, voters)) return;
+    if (decree.chosen.empty()) {
+      decree.first_voters = voters;
+      decree.is_first_ballot_fast = decree.quorums.is_fast(vote.ballot);
+    }
     decree.chosen.push_back(vote.value);
     decree.choice += Sentence(
         "{} value {} was chosen at {}, in {} {}, by the votes of {}",
@@ -57,11 +61,17 @@ class ChoiceNarrator final : public Narrator {
         decree.quorums.is_fast(vote.ballot) ? "the fast ballot" : "ballot", vote.ballot, voters);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     for (const Decree& decree : decrees_) {
-      if (!decree.choice.empty()) findings.push_back(decree.choice);
-      if (decree.choice.empty() && !decree.votes.empty()) {
-        findings.emplace_back("No value was chosen: no quorum voted alike in one ballot");
+      if (!decree.chosen.empty()) {
+        findings.add("value_chosen", decree.choice)
+            .with("chosen", decree.chosen)
+            .with("voters", findings.names_of(decree.first_voters))
+            .with("fast", decree.is_first_ballot_fast);
+      } else if (!decree.choice.empty()) {
+        findings.add("first_decision", decree.choice);
+      } else if (!decree.votes.empty()) {
+        findings.add("no_value_chosen", "No value was chosen: no quorum voted alike in one ballot");
       }
     }
   }
@@ -72,6 +82,9 @@ class ChoiceNarrator final : public Narrator {
     std::map<std::pair<Ballot, std::uint64_t>, std::vector<NodeId>> votes = {};
     std::vector<ValueDigest> chosen = {};  // a second one is a bug
     Sentence choice = {};
+    // These two describe the ballot that chose the first value.
+    std::vector<NodeId> first_voters = {};
+    bool is_first_ballot_fast = false;
   };
   Decree& decree_of(const StatedFact& heard) { return decrees_[group_of_[heard.node]]; }
 

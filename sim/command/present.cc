@@ -204,8 +204,8 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
   if (outcome.recovery)
     lines.push_back({"recovery", rounded(*outcome.recovery) + " from healing to the first answer"});
   add_values(metrics, asked, lines);
-  for (const std::string& each : outcome.findings)
-    lines.push_back({"findings", visible(each) + "."});
+  for (const Note& each : outcome.findings)
+    lines.push_back({"findings", visible(each.message) + "."});
   add_checks(scenario, outcome, lines);
   return lines;
 }

@@ -130,21 +130,26 @@ Sentence elections_of_group(const std::vector<Tenure>& all) {
 
 }  // namespace
 
-std::vector<Sentence> election_findings(const LeaderTimeline& leaders) {
+std::vector<Note> election_findings(const LeaderTimeline& leaders, std::uint32_t servers) {
   // A sharded service has many groups, whose elections would crowd out the other findings.
   constexpr std::size_t max_groups = 3;
   std::map<std::size_t, std::vector<Tenure>> by_group;
   for (const Tenure& each : leaders.tenures()) {
     if (!each.is_renewal) by_group[each.group].push_back(each);
   }
-  std::vector<Sentence> findings;
+  Findings findings(servers);
   for (const auto& [group, all] : by_group) {
-    if (findings.size() < max_groups) findings.push_back(elections_of_group(all));
+    if (findings.all().size() == max_groups) break;
+    findings.add("leaders_elected", elections_of_group(all))
+        .with("elections", all.size())
+        .with("first", findings.name_of(all.front().node))
+        .with("last", findings.name_of(all.back().node))
+        .with("last_at", all.back().from);
   }
   if (by_group.size() > max_groups)
-    findings.push_back(
-        {"{} elected leaders too", counted(by_group.size() - max_groups, "more group")});
-  return findings;
+    findings.add("more_groups_elected",
+                 {"{} elected leaders too", counted(by_group.size() - max_groups, "more group")});
+  return findings.all();
 }
 
 std::optional<Note> split_votes(const Scenario& scenario) {

@@ -50,28 +50,33 @@ class ActiveFaults {
 
 // Why the faults keep a group from serving; empty if they do not. A stateless group has no
 // `voters`.
-std::string why_stopped(const Group& group, const Voters* voters, const ActiveFaults& faults) {
+std::optional<Note> why_stopped(const Group& group, const Voters* voters,
+                                const ActiveFaults& faults) {
   const std::vector<NodeId> up = faults.working(group.nodes);
   const std::string name = in_quotes(group.name);
-  if (up.empty()) return formatted("no node of {} is running", name);
+  if (up.empty())
+    return Note("group_down", formatted("no node of {} is running", name))
+        .with("group", group.name);
   // A group without quorums, such as the servers of shards, appears to need all its nodes, and "no
   // quorum" would be wrong for it. Only from three nodes on does that differ from a majority.
   constexpr std::size_t min_fault_tolerant_size = 3;
   if (voters == nullptr ||
       voters->fewest() >= std::max(group.nodes.size(), min_fault_tolerant_size))
-    return "";
+    return {};
   if (!voters->can_go_on(up)) {
-    return formatted("no quorum, with {} of the {} nodes of {} running", up.size(),
-                     group.nodes.size(), name);
+    return Note("too_few_running", formatted("no quorum, with {} of the {} nodes of {} running",
+                                             up.size(), group.nodes.size(), name))
+        .with("group", group.name)
+        .with("running", up.size());
   }
   const auto can_lead = [&](NodeId node) { return voters->can_go_on(faults.working(up, node)); };
-  return std::ranges::any_of(up, can_lead)
-             ? ""
-             : formatted("no quorum, because {} is partitioned", name);
+  if (std::ranges::any_of(up, can_lead)) return {};
+  return Note("group_partitioned", formatted("no quorum, because {} is partitioned", name))
+      .with("group", group.name);
 }
 
 // Says what keeps all requests from being served at a moment; empty if nothing plainly does.
-std::string obstacle_at(const RunContext& run, Time at) {
+std::optional<Note> obstacle_at(const RunContext& run, Time at) {
   const Scenario& scenario = run.scenario;
   const auto target =
       std::ranges::find(scenario.groups, scenario.workload->target, &NodeGroup::name);
@@ -82,26 +87,37 @@ std::string obstacle_at(const RunContext& run, Time at) {
     return static_cast<std::size_t>(group - scenario.groups.data());
   };
   std::set<NodeId> on_path;
-  // Each group that serves requests itself gets an entry, which is empty if the group can work.
-  std::vector<std::string> reasons;
+  // These two concern only the groups that serve requests themselves.
+  std::vector<Note> reasons;
+  bool can_any_serve = false;
   for (const NodeGroup* group : scenario.reached_from(*target)) {
     const Group& own = groups[index(group)];
     on_path.insert(own.nodes.begin(), own.nodes.end());
     const bool is_stateless =
         group->forwards() || group->algorithm->options(group->config).capacity() > 0;
-    std::string why =
+    std::optional<Note> why =
         why_stopped(own, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
-    if (group == &*target && !why.empty()) return why;
-    if (why.empty() && group != &*target && faults.disconnects(groups[index(&*target)], own))
-      why = formatted("{} is cut off from {}", in_quotes(target->name), in_quotes(own.name));
-    if (!group->forwards()) reasons.push_back(std::move(why));
+    if (group == &*target && why) return why;
+    if (!why && group != &*target && faults.disconnects(groups[index(&*target)], own))
+      why = Note("group_cut_off",
+                 formatted("{} is cut off from {}", in_quotes(target->name), in_quotes(own.name)))
+                .with("group", own.name)
+                .with("proxy", target->name);
+    if (group->forwards()) continue;
+    can_any_serve |= !why;
+    if (why) reasons.push_back(std::move(*why));
   }
-  if (!reasons.empty() && std::ranges::count(reasons, "") == 0)
-    return first_few(reasons, max_listed_in_finding);
+  if (!reasons.empty() && !can_any_serve) {
+    // The message lists several groups, but a note has room for the code and values of only one.
+    Note first = reasons.front();
+    first.message = first_few(messages_of(reasons), max_listed_in_finding);
+    return first;
+  }
   if (faults.disconnects(groups.back(), groups[index(&*target)]))
-    return "the clients are cut off from " + in_quotes(target->name);
+    return Note("clients_cut_off", "the clients are cut off from " + in_quotes(target->name));
   for (const NodeId node : faults.overloaded) {
-    if (on_path.contains(node)) return formatted("the CPU of {} is overloaded", node);
+    if (on_path.contains(node))
+      return Note("cpu_overloaded", formatted("the CPU of {} is overloaded", node));
   }
   return {};
 }
@@ -133,20 +149,26 @@ void observe(const RunContext& run, const Service& service, OutageReport& report
     if (is_during(each)) leaderless.push_back(period_words(each, now));
   }
   if (!leaderless.empty())
-    report.observations.push_back("no leader " + first_few(leaderless, max_listed_in_finding));
+    report.observations.push_back(
+        {"no_leader", "no leader " + first_few(leaderless, max_listed_in_finding)});
   report.is_finding |= !leaderless.empty();
 
   const Time middle = outage.from + outage.length() / 2;
-  if (const std::string obstacle = obstacle_at(run, middle); !obstacle.empty())
-    report.observations.push_back(formatted("at {}, {}", to_brief_text(middle), obstacle));
+  if (std::optional<Note> obstacle = obstacle_at(run, middle)) {
+    obstacle->message = formatted("at {}, {}", to_brief_text(middle), obstacle->message);
+    report.observations.push_back(obstacle->with("at", middle));
+  }
   for (const auto& [node, download] : run.observer.downloads()) {
     if (!service.has_node(node) || !is_during({download.from, download.to})) continue;
-    report.observations.push_back(formatted("{} was fetching a snapshot {}", node,
-                                            period_words({download.from, download.to}, now)));
+    report.observations.push_back(
+        Note("fetching_snapshot", formatted("{} was fetching a snapshot {}", node,
+                                            period_words({download.from, download.to}, now)))
+            .with("node", to_text(node)));
   }
   const auto& [path, length, until] = run.world.counters().longest_hold;
   if (is_during({until - length, until}) && until <= outage.to && service.has_node(path.from))
-    report.observations.push_back(formatted("TCP was backing off until {}", to_brief_text(until)));
+    report.observations.push_back(
+        {"tcp_backoff", formatted("TCP was backing off until {}", to_brief_text(until))});
 }
 
 // Returns a text such as "writes failed for 8.95 s".
@@ -171,24 +193,28 @@ std::string other_requests_words(const OutageReport& report) {
   return formatted("{}; {} had an outage too", words, counted(report.further_sets, noun));
 }
 
-std::string impact_of(const RunContext& run, const MetricValues& metrics) {
+std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics) {
   const RunOutcome& outcome = run.outcome;
   if (outcome.ends_in_outage) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
-    return joined({formatted("unavailable from {} on", rounded(from - Time{})),
-                   obstacle_at(run, run.world.now())},
-                  ": ");
+    Note impact("unavailable", formatted("unavailable from {} on", rounded(from - Time{})));
+    if (const std::optional<Note> obstacle = obstacle_at(run, run.world.now())) {
+      impact.message += ": " + obstacle->message;
+      impact.with("obstacle", *obstacle);
+    }
+    return impact.with("from", from);
   }
   for (const OutageReport& each : outcome.outages) {
     if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
-      return outage_words(run.scenario, each) + other_requests_words(each);
+      return Note("partial_outage", outage_words(run.scenario, each) + other_requests_words(each));
   }
   const MetricValue* share = metrics.find("availability");
   if (share == nullptr || share->value == scale_of(MetricUnit::share)) return {};
-  return "availability is " + metric_words(MetricUnit::share, share->value);
+  return Note("reduced_availability",
+              "availability is " + metric_words(MetricUnit::share, share->value));
 }
 
-std::string finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
+Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
   const Outage& outage = report.outage;
   std::string text = formatted(
       "{}, {}{}{}", outage_words(scenario, report), period_words(outage, end_of_run),
@@ -201,8 +227,13 @@ std::string finding_on(const Scenario& scenario, const OutageReport& report, Tim
   for (const OutageCause& each : report.causes)
     causes.push_back(
         formatted("without {}, that shrinks to {}", each.words, rounded(each.remainder)));
-  return joined({joined({text, joined(causes, "; ")}, ": "), joined(report.observations, "; ")},
-                ". Observed: ");
+  text = joined({text, joined(causes, "; ")}, ": ");
+  text = joined({text, joined(messages_of(report.observations), "; ")}, ". Observed: ");
+  Note finding = report.requests.kind == RequestSet::Kind::all ? Note("outage", text)
+                                                               : Note("partial_outage", text);
+  return finding.with("from", outage.from)
+      .with("to", outage.to)
+      .with("downtime_ns", outage.downtime());
 }
 
 }  // namespace
@@ -226,7 +257,7 @@ void observe_outages(const RunContext& run, const Service& service, const Metric
 
 void report_outages(const Scenario& scenario, RunOutcome& outcome) {
   std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_finding; });
-  std::vector<std::string> findings;
+  std::vector<Note> findings;
   for (const OutageReport& each : outcome.outages)
     findings.push_back(finding_on(scenario, each, outcome.measured_until));
   outcome.findings.insert(outcome.findings.begin(), findings.begin(), findings.end());
@@ -245,14 +276,21 @@ void report_tcp_backoff(const RunContext& run) {
   // One or two losses in a row are normal. Three retransmissions take about 200 + 400 + 800 ms.
   constexpr Duration notable_backoff = 1400_ms;
   if (length < notable_backoff) return;
-  run.outcome.findings.push_back(formatted(
-      "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
-      run.world.name(path.from), run.world.name(path.to), rounded(length), to_brief_text(until)));
+  run.outcome.findings.push_back(
+      Note("tcp_backoff",
+           formatted(
+               "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
+               run.world.name(path.from), run.world.name(path.to), rounded(length),
+               to_brief_text(until)))
+          .with("held_ns", length)
+          .with("until", until));
 }
 
 void report_failing_clients(const RunContext& run) {
   RunOutcome& outcome = run.outcome;
-  if (outcome.abandoned > 0) outcome.findings.push_back(abandoned_text(outcome.abandoned));
+  if (outcome.abandoned > 0)
+    outcome.findings.push_back(Note("requests_abandoned", abandoned_text(outcome.abandoned))
+                                   .with("count", outcome.abandoned));
   std::set<NodeId> clients = run.observer.metrics().failing_clients();
   clients.insert(outcome.clients_of_open_failures.begin(), outcome.clients_of_open_failures.end());
   // A handful of failures falls on few clients by chance. The finding also says little unless at
@@ -262,9 +300,11 @@ void report_failing_clients(const RunContext& run) {
   if (outcome.failures.count() < min_failures ||
       clients.size() > std::min(run.scenario.client_count() / 2, max_named_clients))
     return;
+  const std::vector nodes(clients.begin(), clients.end());
+  Findings findings(run.scenario.server_count());
   outcome.findings.push_back(
-      Sentence("All failed requests were those of {}", std::vector(clients.begin(), clients.end()))
-          .text(run.scenario.server_count()));
+      findings.add("few_clients_failed", {"All failed requests were those of {}", nodes})
+          .with("clients", findings.names_of(nodes)));
 }
 
 // The note would be noise for a script, which places its few requests around the faults on purpose,

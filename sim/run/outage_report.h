@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/measure/outages.h"
 
 namespace ballast {
@@ -39,7 +40,7 @@ struct OutageReport {
   bool is_finding = false;
   // Says what else happened during the outage, such as "no leader from 3.000 s to 3.200 s". An
   // observation does not claim to be the cause.
-  std::vector<std::string> observations = {};
+  std::vector<Note> observations = {};
   std::vector<OutageCause> causes = {};
 };
 

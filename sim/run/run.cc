@@ -278,11 +278,10 @@ class Runner final : public RunExtension {
     sampler_.finish();
     report_metrics(context(), service_metrics_);
     if (options_.recorder != nullptr) {
-      std::vector<Sentence> findings = election_findings(observer_.leaders());
-      std::ranges::move(observer_.findings(world_.now()), std::back_inserter(findings));
-      for (const Sentence& each : findings) {
-        outcome_.findings.push_back(each.brief(scenario_.server_count()));
-      }
+      const std::uint32_t servers = scenario_.server_count();
+      const auto to_findings = std::back_inserter(outcome_.findings);
+      std::ranges::move(election_findings(observer_.leaders(), servers), to_findings);
+      std::ranges::move(observer_.checks().findings(world_.now(), servers), to_findings);
     }
     if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);

@@ -151,7 +151,7 @@ struct RunOutcome {
   std::vector<OutageReport> outages;  // Holds those worth reporting, if the run is recorded.
   // Sums up for the headline of a recorded run how its clients were affected, as in "unavailable
   // from 10.0 s on".
-  std::string impact;
+  std::optional<Note> impact;
   std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
   std::uint64_t elections = 0;
   std::uint64_t candidacies = 0;    // Counts how often any node stood for election.
@@ -165,7 +165,7 @@ struct RunOutcome {
 
   // Tells the user what happened, such as elections and outages, in sentences without full stops.
   // It is empty unless the run is recorded.
-  std::vector<std::string> findings;
+  std::vector<Note> findings;
 
   // This is set if the scenario asks for statistics.
   std::optional<StatisticsReport> statistics;

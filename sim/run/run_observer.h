@@ -59,7 +59,6 @@ class RunObserver final : public Observer {
     return !checks_.violations().empty();
   }
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
-  std::vector<Sentence> findings(Time ended) const { return checks_.findings(ended); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last, bool cut_short);
   // Copies the violations and the counts into the outcome.

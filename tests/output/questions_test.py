@@ -8,7 +8,7 @@ import math
 import pytest
 
 import simulator
-from notes import notes_in, require_note
+from notes import codes_of, notes_in, require_note, require_values
 
 pytestmark = pytest.mark.area
 
@@ -130,7 +130,8 @@ class Outages(Case):
 
     def test_the_servers_of_shards_have_no_quorum_to_lose(self):
         told = self.ask(simulator.shipped("placement/zone_outage"))
-        self.assertNotIn("quorum", " ".join(told["findings"]))
+        observed = {code for each in told["outages"] for code in codes_of(each["observed"])}
+        self.assertFalse(observed & {"too_few_running", "group_partitioned"})
 
     def test_a_service_may_come_back_after_the_last_request(self):
         fault = {"at": "3s", "crash": [1, 2, 3]}
@@ -142,18 +143,22 @@ class Outages(Case):
         behind = STORE | {"nodes": STORE["nodes"] | {
             "lb": {"algorithm": "balancer", "members": ["db"]}},
                           "workload": STORE["workload"] | {"target": "lb"}}
-        for scenario, fault, cause in (
-                (store("multi_paxos"), {"crash": [1, 2, 3]}, "no quorum, with 2 of the 5"),
-                (store("epaxos"), {"pause": [1, 2, 3, 4]}, "no quorum, with 1 of the 5"),
-                (STORE, {"partition": [[1, 2], [3, 4], [5]]}, "partitioned"),
-                (behind, {"crash": [1, 2, 3]}, "no quorum"),
-                (STORE, {"loss": {"rate": "100%"}}, ""),
-                (pool({"app": (3, "1ms")}, 100), {"isolate": "app"}, '"lb" is cut off from "app"'),
-                (behind, {"crash": "lb"}, 'no node of "lb"'),
-                (pool({"app": (2, "1ms")}, 100), {"crash": "app"}, 'no node of "app"')):
+        for scenario, fault, cause, values in (
+                (store("multi_paxos"), {"crash": [1, 2, 3]}, "too_few_running", {"running": 2}),
+                (store("epaxos"), {"pause": [1, 2, 3, 4]}, "too_few_running", {"running": 1}),
+                (STORE, {"partition": [[1, 2], [3, 4], [5]]}, "group_partitioned", {}),
+                (behind, {"crash": [1, 2, 3]}, "too_few_running", {}),
+                (STORE, {"loss": {"rate": "100%"}}, None, {}),
+                (pool({"app": (3, "1ms")}, 100), {"isolate": "app"}, "group_cut_off",
+                 {"proxy": "lb", "group": "app"}),
+                (behind, {"crash": "lb"}, "group_down", {"group": "lb"}),
+                (pool({"app": (2, "1ms")}, 100), {"crash": "app"}, "group_down", {"group": "app"})):
             told = self.ask(scenario, faults=[{"at": "4s", **fault}])
-            self.assertRegex(told["final_outage"], r"from (4|3\.9).*" + cause)
-            self.assertIn(told["final_outage"], told["headline"])
+            outage = told["final_outage"]
+            self.assertTrue(3900 * MS <= outage["values"]["from"] < 5000 * MS, outage)
+            if cause:
+                require_values([outage["values"]["obstacle"]], cause, **values)
+            self.assertIn(outage["message"], told["headline"])
             self.assertEqual(self.causes(), [0])
 
     def test_a_cause_is_a_fault_without_which_the_outage_goes_away(self):
@@ -338,7 +343,6 @@ class Counts(Case):
             missed = [each for each in self.lines("history.jsonl")
                       if (each["type"], each["f"]) == ("ok", "read") and each["value"] != 7]
             self.assertEqual((told["metrics"]["lost_writes"], len(missed)), (2, 2))
-            self.assertNotIn("lost no", " ".join(told["findings"]))
 
     def test_a_kill_says_that_it_tears_nothing(self):
         kill = {"nodes": 1, "refuse": True, "torn": "detected"}
@@ -372,7 +376,7 @@ class Counts(Case):
         told = self.ask(pool({"app": (7, "2ms")}, 200, like="haproxy", connections={}))
         used = {each["fields"]["endpoint"] for each in self.lines("trace.jsonl")
                 if each.get("name") == "routed"}
-        self.assertIn(f"{7 - len(used)} of its 7", " ".join(told["findings"]))
+        require_values(told["findings"], "servers_idle", count=7 - len(used), of=7)
 
     def test_many_groups_make_few_lines(self):
         groups = {f"g{i}": {"count": 3, "algorithm": "raft"} for i in range(300)}

@@ -131,7 +131,7 @@ class BalancerNarrator final : public Narrator {
   }
 
   // A request is stuck if it has waited for a tenth of the run, and ten times as long as usual.
-  void tell(std::vector<Sentence>& findings, Time ended) const override {
+  void tell(Findings& findings, Time ended) const override {
     std::vector<Tier> tiers = tiers_;
     for (const auto& of_balancer : open_) {
       for (const auto& [ticket, attempt] : of_balancer) {
@@ -150,8 +150,12 @@ class BalancerNarrator final : public Narrator {
       tell_shares(findings, who, tallies, tell_idle(findings, who, tier), tier.repeats > 0);
       tell_speeds(findings, tallies);
       if (tier.repeats == 0) continue;
-      findings.push_back({"{} added {} to the {} that it received, as retries or hedges", who,
-                          counted(tier.repeats, "attempt"), with_commas(tier.requests)});
+      findings
+          .add("attempts_added",
+               {"{} added {} to the {} that it received, as retries or hedges", who,
+                counted(tier.repeats, "attempt"), with_commas(tier.requests)})
+          .with("attempts", tier.repeats)
+          .with("requests", tier.requests);
     }
   }
 
@@ -163,17 +167,19 @@ class BalancerNarrator final : public Narrator {
     bool is_first = true;
   };
 
-  static void tell_ejections(std::vector<Sentence>& findings, const Sentence& who,
-                             const Tier& tier) {
+  static void tell_ejections(Findings& findings, const Sentence& who, const Tier& tier) {
     if (tier.ejected.empty()) return;
     const auto first =
         std::ranges::min_element(tier.ejected, {}, [](const auto& each) { return each.second; });
     Sentence words("{} took {} out of service at {}", who, first->first, first->second);
     if (tier.ejected.size() > 1) words += Sentence(", and later {} more", tier.ejected.size() - 1);
-    findings.push_back(words);
+    findings.add("servers_ejected", words)
+        .with("count", tier.ejected.size())
+        .with("first", findings.name_of(first->first))
+        .with("at", first->second);
   }
 
-  void tell_troubles(std::vector<Sentence>& findings, const Tallies& tallies) const {
+  void tell_troubles(Findings& findings, const Tallies& tallies) const {
     Trouble overloaded, failing;
     for (const auto& [node, tally] : tallies) {
       if (tally.sent < enough) continue;
@@ -184,18 +190,23 @@ class BalancerNarrator final : public Narrator {
       }
     }
     if (!overloaded.nodes.empty()) {
-      findings.push_back(
-          {"{} became overloaded: {} of the attempts there failed, timed out or were sent again",
-           overloaded.names(), share_text(overloaded.bad, overloaded.sent)});
+      findings
+          .add("servers_overloaded",
+               {"{} became overloaded: {} of the attempts there failed, timed out or were sent "
+                "again",
+                overloaded.names(), share_text(overloaded.bad, overloaded.sent)})
+          .with("nodes", findings.names_of(overloaded.nodes));
     }
     if (!failing.nodes.empty()) {
-      findings.push_back({"At {}, {} of the attempts failed, timed out or were sent again",
-                          failing.names(), share_text(failing.bad, failing.sent)});
+      findings
+          .add("servers_failing", {"At {}, {} of the attempts failed, timed out or were sent again",
+                                   failing.names(), share_text(failing.bad, failing.sent)})
+          .with("nodes", findings.names_of(failing.nodes));
     }
   }
 
   // Returns whether any member got no request.
-  bool tell_idle(std::vector<Sentence>& findings, const Sentence& who, const Tier& tier) const {
+  bool tell_idle(Findings& findings, const Sentence& who, const Tier& tier) const {
     Trouble idle, untested;
     for (const NodeId node : tier.members) {
       if (tier.endpoints.find(node) != nullptr) continue;
@@ -203,15 +214,19 @@ class BalancerNarrator final : public Narrator {
       if (struck_.contains(node)) untested.nodes.push_back(node);
     }
     if (idle.nodes.empty()) return false;
-    findings.push_back({"{} sent no request to {} of its {} servers: {}", who, idle.nodes.size(),
-                        tier.members.size(), idle.names()});
+    findings
+        .add("servers_idle", {"{} sent no request to {} of its {} servers: {}", who,
+                              idle.nodes.size(), tier.members.size(), idle.names()})
+        .with("count", idle.nodes.size())
+        .with("of", tier.members.size());
     if (!untested.nodes.empty())
-      findings.push_back({"The faults of {} therefore met no request", untested.names()});
+      findings.add("faults_on_idle_servers",
+                   {"The faults of {} therefore met no request", untested.names()});
     return true;
   }
 
-  static void tell_shares(std::vector<Sentence>& findings, const Sentence& who,
-                          const Tallies& tallies, bool some_are_idle, bool has_repeats) {
+  static void tell_shares(Findings& findings, const Sentence& who, const Tallies& tallies,
+                          bool some_are_idle, bool has_repeats) {
     if (tallies.size() < 2) return;
     std::uint64_t total = 0;
     for (const auto& [node, tally] : tallies) total += tally.sent;
@@ -219,15 +234,19 @@ class BalancerNarrator final : public Narrator {
         std::ranges::minmax_element(tallies, {}, [](const auto& each) { return each.second.sent; });
     const std::string low = share_text(fewest->second.sent, total);
     const std::string high = share_text(most->second.sent, total);
-    findings.push_back({"{} sent each of {}{} servers {} of the {}", who,
-                        some_are_idle ? "the other " : "", tallies.size(),
-                        low == high ? Sentence(low)
-                                    : Sentence("between {} ({}) and {} ({})", low, fewest->first,
-                                               high, most->first),
-                        has_repeats ? "attempts" : "requests"});
+    findings
+        .add("request_shares", {"{} sent each of {}{} servers {} of the {}", who,
+                                some_are_idle ? "the other " : "", tallies.size(),
+                                low == high ? Sentence(low)
+                                            : Sentence("between {} ({}) and {} ({})", low,
+                                                       fewest->first, high, most->first),
+                                has_repeats ? "attempts" : "requests"})
+        .with("min", fewest->second.sent)
+        .with("max", most->second.sent)
+        .with("of", total);
   }
 
-  static void tell_speeds(std::vector<Sentence>& findings, const Tallies& tallies) {
+  static void tell_speeds(Findings& findings, const Tallies& tallies) {
     std::vector<std::pair<Duration, NodeId>> means;
     for (const auto& [node, tally] : tallies) {
       if (tally.answers >= enough) means.emplace_back(tally.mean(), node);
@@ -235,8 +254,12 @@ class BalancerNarrator final : public Narrator {
     if (means.empty()) return;
     const auto [fastest, slowest] = std::ranges::minmax(means);
     if (slowest.first / 2 <= fastest.first) return;
-    findings.push_back({"The answers of {} took {} on average, those of {} only {}", slowest.second,
-                        rounded(slowest.first), fastest.second, rounded(fastest.first)});
+    findings
+        .add("speeds_differ",
+             {"The answers of {} took {} on average, those of {} only {}", slowest.second,
+              rounded(slowest.first), fastest.second, rounded(fastest.first)})
+        .with("slowest", findings.name_of(slowest.second))
+        .with("fastest", findings.name_of(fastest.second));
   }
 
   std::vector<Tier> tiers_;  // one for each group; those of other algorithms stay empty

@@ -137,26 +137,30 @@ class Quality final : public Meter {
     if (messages_ > 0) out.set(message_rate, second * messages_, uptime_.ns);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     if (detections_.count > 0) {
-      findings.push_back({"Observers declared a crashed member failed after {} on average",
-                          rounded(detections_.mean())});
+      findings.add("crashes_detected",
+                   {"Observers declared a crashed member failed after {} on average",
+                    rounded(detections_.mean())});
     }
     if (undetected_ > 0) {
-      findings.push_back({"In {} of {}, an observer missed a crash", undetected_,
-                          counted(undetected_ + detections_.count, "case")});
+      findings.add("crashes_undetected", {"In {} of {}, an observer missed a crash", undetected_,
+                                          counted(undetected_ + detections_.count, "case")});
     }
     if (mistakes_.count > 0) {
-      findings.push_back(
-          {"Observers suspected a running member in {}, for {} on average, and "
-           "declared it failed in {}",
-           counted(mistakes_.count, "case"), rounded(mistakes_.mean()), false_failures_});
+      findings.add("false_suspicions",
+                   {"Observers suspected a running member in {}, for {} on average, and "
+                    "declared it failed in {}",
+                    counted(mistakes_.count, "case"), rounded(mistakes_.mean()), false_failures_});
       if (false_failures_ > 0) {
-        findings.push_back({"{} of those failures concerned a member that no fault had touched",
-                            healthy_failures_ == 0 ? "None" : with_commas(healthy_failures_)});
+        findings
+            .add("healthy_declared_failed",
+                 {"{} of those failures concerned a member that no fault had touched",
+                  healthy_failures_ == 0 ? "None" : with_commas(healthy_failures_)})
+            .with("count", healthy_failures_);
       }
     } else if (messages_ > 0) {
-      findings.emplace_back("No running member was suspected");
+      findings.add("no_false_suspicion", "No running member was suspected");
     }
   }
 

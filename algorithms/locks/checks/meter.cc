@@ -64,27 +64,28 @@ class HolderMeter final : public Meter {
     out.set(lock_recovery, recovery_time_, recoveries_);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     constexpr std::size_t max_locks = 3;
     std::size_t held = 0;
     for (const auto& [key, lock] : locks_) {
       if (!lock.held.empty() && ++held <= max_locks)
-        findings.push_back(lock.story(name_of_lock(key)));
+        lock.tell(findings, name_of_lock(key)).with("lock", key.second);
     }
     if (held > max_locks)
-      findings.push_back({"Clients held {}", counted(held - max_locks, "more lock")});
+      findings.add("more_locks_held", {"Clients held {}", counted(held - max_locks, "more lock")});
     if (held == 0) {
-      findings.emplace_back("No client held a lock");
+      findings.add("no_lock_held", "No client held a lock");
     } else if (doubles_ == 0) {
-      findings.emplace_back("No client took a lock while another held it exclusively");
+      findings.add("no_holders_overlap", "No client took a lock while another held it exclusively");
     } else {
-      findings.push_back(
+      findings.add(
+          "holders_overlap",
           {"These times overlap: in {}, a client took a lock that another believed to hold",
            counted(doubles_, "case")});
     }
     if (refused_ > 0) {
-      findings.push_back(
-          {"The resource refused {} for a stale token", counted(refused_, "operation")});
+      findings.add("stale_tokens_refused",
+                   {"The resource refused {} for a stale token", counted(refused_, "operation")});
     }
   }
 
@@ -116,6 +117,19 @@ class HolderMeter final : public Meter {
       return std::erase(writers, node) + std::erase(readers, node) > 0;
     }
 
+    Note& tell(Findings& findings, const Sentence& name) const {
+      std::vector<std::string> holders;
+      std::vector<std::int64_t> times;
+      for (const auto& [holder, time] : held) {
+        holders.push_back(findings.name_of(holder));
+        times.push_back(time.ns);
+      }
+      return findings.add("lock_held", story(name))
+          .with("holders", holders)
+          .with("held_ns", times)
+          .with("vacant_ns", vacant)
+          .with("longest_vacancy_ns", longest_vacancy);
+    }
     Sentence story(const Sentence& name) const {
       Sentence words("{} was held by ", name);
       if (held.size() > 4) {

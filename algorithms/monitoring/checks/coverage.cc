@@ -129,22 +129,26 @@ class CoverageMeter final : public Meter {
     out.set(unseen_faults, static_cast<Wide>(std::ranges::count_if(incidents_, is_unseen)));
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     std::set<std::string_view> kinds;
     for (const Incident& incident : incidents_) {
       if (!incident.fired.empty() && kinds.insert(incident.kind).second)
-        findings.push_back(seen_words(incident.kind));
+        tell_seen(findings, incident.kind);
     }
     constexpr std::size_t max_unseen = 10;
     std::size_t unseen = 0;
     for (const Incident& incident : incidents_) {
-      if (incident.fired.empty() && ++unseen <= max_unseen)
-        findings.push_back(unseen_words(incident));
+      if (incident.fired.empty() && ++unseen <= max_unseen) tell_unseen(findings, incident);
     }
     if (unseen > max_unseen)
-      findings.push_back({"No alert saw {}", counted(unseen - max_unseen, "more fault")});
+      findings.add("more_faults_unseen",
+                   {"No alert saw {}", counted(unseen - max_unseen, "more fault")});
     for (const auto& [alert, at] : unfounded_)
-      findings.push_back({"{} fired without a fault, first at {}", printable(alert), at});
+      findings
+          .add("alert_without_fault",
+               {"{} fired without a fault, first at {}", printable(alert), at})
+          .with("alert", alert)
+          .with("at", at);
   }
 
  private:
@@ -174,7 +178,7 @@ class CoverageMeter final : public Meter {
     return best;
   }
 
-  Sentence seen_words(std::string_view kind) const {
+  void tell_seen(Findings& findings, std::string_view kind) const {
     std::uint64_t all = 0, seen = 0;
     std::map<Blob, DurationRange> delays;
     for (const Incident& incident : incidents_) {
@@ -187,17 +191,29 @@ class CoverageMeter final : public Meter {
       }
     }
     std::multimap<Duration, std::string> in_order;
+    std::vector<Blob> alerts;
+    DurationRange overall{Duration::max(), {}};
     for (const auto& [alert, range] : delays) {
+      alerts.push_back(alert);
+      overall = {std::min(overall.min, range.min), std::max(overall.max, range.max)};
       const std::string first = rounded(range.min), last = rounded(range.max);
       in_order.emplace(range.min,
                        printable(alert) + " after " + first + (first == last ? "" : " to " + last));
     }
     std::string list;
     for (const auto& [delay, words] : in_order) list += (list.empty() ? "" : ", ") + words;
-    return {"Alerts saw {} of {}: {}", seen, counted(all, std::string(kind) + " fault"), list};
+    findings
+        .add("faults_seen",
+             {"Alerts saw {} of {}: {}", seen, counted(all, std::string(kind) + " fault"), list})
+        .with("fault", kind)
+        .with("seen", seen)
+        .with("of", all)
+        .with("alerts", alerts)
+        .with("min_delay_ns", overall.min)
+        .with("max_delay_ns", overall.max);
   }
 
-  Sentence unseen_words(const Incident& incident) const {
+  void tell_unseen(Findings& findings, const Incident& incident) const {
     constexpr std::size_t max_nodes = 5;
     const std::vector<NodeId> nodes =
         (incident.hubs.empty() ? incident.nodes : incident.hubs).nodes();
@@ -218,7 +234,13 @@ class CoverageMeter final : public Meter {
     };
     list("; pending only: ", incident.pending);
     list("; firing already: ", firing);
-    return words;
+    Note& finding = incident.is_undecided ? findings.add("ended_before_alert", words)
+                                          : findings.add("fault_unseen", words);
+    finding.with("fault", incident.kind)
+        .with("nodes", findings.names_of(nodes))
+        .with("at", incident.from)
+        .with("pending", std::vector(incident.pending.begin(), incident.pending.end()))
+        .with("firing", std::vector(firing.begin(), firing.end()));
   }
 
   const GroundTruth* truth_ = nullptr;

@@ -155,20 +155,27 @@ class AlertMeter final : public Meter {
     out.set(duplicate_alerts, duplicates);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     constexpr std::size_t max_alerts = 4;
     std::size_t alerts = 0;
     for (const Announcements::Entry& told : told_->all) {
       if (told.duplicate || ++alerts > max_alerts) continue;
       const FaultPeriod* fault = fault_before(told);
-      findings.push_back({"The alert {} was paged at {}, {}", told.alert, told.at,
+      Note& finding = findings.add(
+          "alert_paged", {"The alert {} was paged at {}, {}", told.alert, told.at,
                           fault == nullptr ? Sentence("with no fault in the ten minutes before")
                                            : Sentence("{} after {}", rounded(told.at - fault->from),
                                                       words(*fault))});
+      finding.with("alert", told.alert.alertname).with("at", told.at);
+      if (told.alert.instance) finding.with("instance", findings.name_of(told.alert.instance));
+      if (fault == nullptr) continue;
+      finding.with("fault", fault->name).with("delay_ns", told.at - fault->from);
+      if (fault->node) finding.with("fault_node", findings.name_of(fault->node));
     }
-    if (alerts == 0) findings.emplace_back("No alert was paged");
+    if (alerts == 0) findings.add("no_alert_paged", "No alert was paged");
     if (alerts > max_alerts)
-      findings.push_back({"{} followed", counted(alerts - max_alerts, "more alert")});
+      findings.add("more_alerts_paged",
+                   {"{} followed", counted(alerts - max_alerts, "more alert")});
   }
 
  private:

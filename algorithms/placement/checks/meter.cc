@@ -114,7 +114,7 @@ class PlacementMeter final : public Meter {
     out.set(metric::data_loss, lost_ > 0 ? 1u : 0u);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     if (replicas_ == 0) return;
     Sentence moved = copies_ == 0
                          ? Sentence("No replica moved")
@@ -129,17 +129,24 @@ class PlacementMeter final : public Meter {
       moved += Sentence("; the ideal for the change from {} to {} is {}", first_members_.size(),
                         counted(members.size(), "server"), portion(most - stayed, most));
     }
-    findings.push_back(moved);
+    findings.add("replicas_moved", moved)
+        .with("moved", copies_)
+        .with("replicas", replicas_)
+        .with("servers_changed", most - stayed)
+        .with("servers", most);
     if (layout_->shards().size() != first_shards_) {
-      findings.push_back({"The directory turned {} into {}", counted(first_shards_, "shard"),
-                          layout_->shards().size()});
+      findings
+          .add("shard_count_changed", {"The directory turned {} into {}",
+                                       counted(first_shards_, "shard"), layout_->shards().size()})
+          .with("from", first_shards_)
+          .with("to", layout_->shards().size());
     }
     if (lost_ > 0) {
-      findings.push_back(
-          {"{} of {} lost every replica", lost_, counted(layout_->shards().size(), "shard")});
+      findings.add("shards_lost", {"{} of {} lost every replica", lost_,
+                                   counted(layout_->shards().size(), "shard")});
     } else if (!crashed_.empty()) {
-      findings.push_back(
-          {"Every shard kept a replica, with {} down", counted(crashed_.size(), "server")});
+      findings.add("no_shard_lost", {"Every shard kept a replica, with {} down",
+                                     counted(crashed_.size(), "server")});
     }
   }
 

@@ -103,38 +103,46 @@ class RecoveryMeter final : public Meter {
     out.set(metric::rolling_restart_time, rollouts_.total, rollouts_.count);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     if (detection_.count > 0) {
-      findings.push_back({"The controller noticed a crashed machine after {}", detection_.mean()});
+      findings.add("machine_crash_noticed",
+                   {"The controller noticed a crashed machine after {}", detection_.mean()});
     }
     if (outage_.count > 0) {
-      findings.push_back(
-          {"{} ran again {} after the crash", counted(outage_.count, "task"), outage_.mean()});
+      findings.add("tasks_ran_again", {"{} ran again {} after the crash",
+                                       counted(outage_.count, "task"), outage_.mean()});
     }
     if (replacements_.count > 0) {
-      findings.push_back(
-          {"A spare took the place of a crashed machine after {}", replacements_.mean()});
+      findings.add("spare_took_over",
+                   {"A spare took the place of a crashed machine after {}", replacements_.mean()});
     }
     for (const auto& [spare, since] : replacements_.began) {
       if (!since) continue;
-      findings.push_back(
-          {"The controller chose the spare {}, but no directory or balancer confirmed that it uses "
-           "it",
-           NodeId{spare}});
+      findings
+          .add("spare_unconfirmed", {"The controller chose the spare {}, but no directory or "
+                                     "balancer confirmed that it uses it",
+                                     NodeId{spare}})
+          .with("spare", findings.name_of(NodeId{spare}));
     }
-    if (rollouts_.count > 0) findings.push_back({"A rolling restart took {}", rollouts_.mean()});
+    if (rollouts_.count > 0)
+      findings.add("rolling_restart_ended", {"A rolling restart took {}", rollouts_.mean()});
     if (const std::optional<Time>* open = rollouts_.began.find(0); open != nullptr && *open) {
-      findings.push_back({"The rolling restart of {} had not ended; {} of {} unavailable", **open,
-                          ledger_->cluster.unavailable(),
-                          counted(ledger_->cluster.wanted, "machine")});
+      findings
+          .add("rolling_restart_unfinished",
+               {"The rolling restart of {} had not ended; {} of {} unavailable", **open,
+                ledger_->cluster.unavailable(), counted(ledger_->cluster.wanted, "machine")})
+          .with("unavailable", ledger_->cluster.unavailable())
+          .with("of", ledger_->cluster.wanted);
     }
     if (crashes_ > 0) {
-      findings.push_back({"Tasks crashed and backed off in {}", counted(crashes_, "case")});
+      findings.add("tasks_backed_off",
+                   {"Tasks crashed and backed off in {}", counted(crashes_, "case")});
     }
     if (missing_ > 0) {
-      findings.push_back({"At the end, {} did not run", counted(missing_, "wanted task")});
+      findings.add("tasks_missing",
+                   {"At the end, {} did not run", counted(missing_, "wanted task")});
     } else if (!ledger_->cluster.tasks.empty()) {
-      findings.emplace_back("At the end, every wanted task ran or was complete");
+      findings.add("no_task_missing", "At the end, every wanted task ran or was complete");
     }
   }
 

@@ -74,11 +74,15 @@ class CostMeter final : public Meter {
     out.set(metric::stale_reads, stale_, reads_.size());
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     if (reads_.empty()) return;
-    findings.push_back(stale_ == 0 ? Sentence("No read was stale")
-                                   : Sentence("{} of {} returned a stale value",
-                                              with_commas(stale_), counted(reads_.size(), "read")));
+    findings
+        .add("stale_reads", stale_ == 0
+                                ? Sentence("No read was stale")
+                                : Sentence("{} of {} returned a stale value", with_commas(stale_),
+                                           counted(reads_.size(), "read")))
+        .with("stale", stale_)
+        .with("reads", reads_.size());
   }
 
  private:

@@ -163,9 +163,9 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
   const bool are_all_idle = outcome.idle_faults > 0 && outcome.idle_faults == outcome.faults.size();
   const std::string reservation = outcome.verdict == Verdict::inconclusive
                                       ? outcome.reasons.front().message
-                                  : !outcome.impact.empty() ? "safe, but " + outcome.impact
-                                  : are_all_idle            ? "safe, but no fault met a request"
-                                                            : "";
+                                  : outcome.impact ? "safe, but " + outcome.impact->message
+                                  : are_all_idle   ? "safe, but no fault met a request"
+                                                   : "";
   return joined({word + expectation(scenario, outcome), reservation}, ": ");
 }
 
@@ -214,8 +214,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
   w.member("headline", run_headline(scenario, outcome));
-  if (!outcome.impact.empty()) w.member("impact", outcome.impact);
-  if (outcome.ends_in_outage) w.member("final_outage", outcome.impact);
+  if (outcome.impact) write_json(w.key("impact"), outcome.impact);
+  if (outcome.ends_in_outage) write_json(w.key("final_outage"), outcome.impact);
   w.key("expected");
   scenario.expect ? w.value(name_of(scenario.expect->verdict)) : w.null();
   w.member("as_expected", outcome.as_expected && outcome.missed.empty());

@@ -51,13 +51,13 @@ export function headPanel(view) {
     (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
     (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
   const { hasBallots, description } = view.run;
-  const lead = summary.findings.find((text) =>
-    (hasBallots ? text.includes(" was chosen ") : operations.invoked === 0));
-  const findings = summary.findings.filter((text) => text !== lead);
+  const lead = summary.findings.find(({ code }) =>
+    (hasBallots ? code === "value_chosen" : operations.invoked === 0));
+  const findings = messages(summary.findings.filter((finding) => finding !== lead));
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
     summary.missed?.join("; ") ??
-    (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact}`
-      : lead ?? (operations.invoked > 0 ? counts
+    (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact.message}`
+      : lead?.message ?? (operations.invoked > 0 ? counts
         : `${counted(summary.messages.sent, "message")} sent`));
   return [about(view.run), element("h1", shortened(`${sentence}.`, 400)),
     story?.explanation && element("details.muted", element("summary", "In detail"),

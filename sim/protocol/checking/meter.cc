@@ -33,6 +33,21 @@ const MetricValue* MetricValues::find(std::string_view name) const {
   return nullptr;
 }
 
+Note& Findings::add(NoteCode code, const Sentence& sentence) {
+  return all_.emplace_back(code, sentence.brief(servers_));
+}
+
+std::string Findings::name_of(NodeId node) const {
+  return Sentence::name_only(node).text(servers_);
+}
+
+std::vector<std::string> Findings::names_of(const std::vector<NodeId>& nodes) const {
+  std::vector<std::string> names;
+  names.reserve(nodes.size());
+  for (const NodeId node : nodes) names.push_back(name_of(node));
+  return names;
+}
+
 bool MeterInfo::measures(std::span<const Group> groups) const {
   for (const Group& group : groups) {
     for (const std::string_view algorithm : algorithms) {

@@ -23,9 +23,11 @@
 #include <cstdint>
 #include <initializer_list>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include "sim/base/note.h"
 #include "sim/base/wide.h"
 #include "sim/protocol/checking/checker.h"
 
@@ -72,13 +74,34 @@ class MetricValues {
   std::vector<MetricValue> all_;
 };
 
+// Collects what a meter has to say about a run. Scripts read the code and any values:
+//
+//   findings.add("aborts", {"{} aborted {} transactions", node, aborts_}).with("count", aborts_);
+class Findings {
+ public:
+  // The nodes above `servers` are the clients.
+  explicit Findings(std::uint32_t servers) : servers_(servers) {}
+
+  // The result is valid until the next call.
+  Note& add(NoteCode code, const Sentence& sentence);
+  // These return the names that a sentence would show, such as "n2" and "c1", for use as values.
+  std::string name_of(NodeId node) const;
+  std::vector<std::string> names_of(const std::vector<NodeId>& nodes) const;
+
+  const std::vector<Note>& all() const { return all_; }
+
+ private:
+  std::uint32_t servers_;
+  std::vector<Note> all_;
+};
+
 class Meter : public FactListener {
  public:
   // Is called once, when the run has ended, whatever its verdict.
   virtual void report(MetricValues& out, Time ended) = 0;
   // Adds the few sentences that a reader of this run wants first, without full stops. Is called
   // after report(), and only in a run that is recorded.
-  virtual void tell(std::vector<Sentence>& /*findings*/, Time /*ended*/) const {}
+  virtual void tell(Findings& /*findings*/, Time /*ended*/) const {}
 };
 
 // A meter without metrics. Only recorded runs have narrators, so they cost a sweep nothing.

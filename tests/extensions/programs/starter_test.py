@@ -104,7 +104,7 @@ class New(Case):
 
     def test_a_run_says_which_value_was_decided(self):
         self.json_of("new", "node", "x")
-        self.assertRegex(self.json_of("run", "x/x.json")["findings"][0], "first to decide.* value")
+        self.assertEqual(self.json_of("run", "x/x.json")["findings"][0]["code"], "first_decision")
 
     def test_the_printed_commands_work_for_the_raft(self):
         self.paste_commands("raft", 2)

@@ -165,18 +165,20 @@ class InferenceMeter final : public Meter {
     out.set(preemptions, preemptions_);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     if (whole_.count() == 0) return;
-    findings.push_back(
-        {"{} of the requests met the objective: the first token within {}, {} "
-         "between tokens, and no gap over {}",
-         share_text(good_, whole_.count()), rounded(objective_.first_token),
-         rounded(objective_.between_tokens), rounded(objective_.longest_gap)});
+    findings.add("objective_share",
+                 {"{} of the requests met the objective: the first token within {}, {} "
+                  "between tokens, and no gap over {}",
+                  share_text(good_, whole_.count()), rounded(objective_.first_token),
+                  rounded(objective_.between_tokens), rounded(objective_.longest_gap)});
     if (objective_.from == Time{}) return;
-    findings.push_back(
-        {"That share and the measured values leave out the warm-up until {}; the "
-         "latency covers the whole run",
-         objective_.from});
+    findings
+        .add("warmup_left_out",
+             {"That share and the measured values leave out the warm-up until {}; the "
+              "latency covers the whole run",
+              objective_.from})
+        .with("until", objective_.from);
   }
 
  private:

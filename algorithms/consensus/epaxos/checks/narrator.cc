@@ -23,10 +23,13 @@ class PathNarrator final : public Narrator {
     commits_ += !std::exchange(*place, true);
   }
 
-  void tell(std::vector<Sentence>& findings, Time) const override {
+  void tell(Findings& findings, Time) const override {
     if (commits_ == 0) return;
-    findings.push_back({"{} of {} committed on the fast path, in one round trip",
-                        share_text(fast_, commits_), counted(commits_, "instance")});
+    findings
+        .add("fast_path_share", {"{} of {} committed on the fast path, in one round trip",
+                                 share_text(fast_, commits_), counted(commits_, "instance")})
+        .with("fast", fast_)
+        .with("commits", commits_);
   }
 
  private:

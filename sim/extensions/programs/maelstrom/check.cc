@@ -111,7 +111,8 @@ class MaelstromCheck final : public RunCheck {
       finding += formatted("; the stable latency has a median of {} and a maximum of {}",
                            rounded(stable[stable.size() / 2]), rounded(stable.back()));
     }
-    if (run_.options.recorder != nullptr) run_.outcome.findings.push_back(finding);
+    if (run_.options.recorder != nullptr)
+      run_.outcome.findings.push_back({"message_cost", finding});
   }
 
   bool has_logs() const { return options_.workload == maelstrom::WorkloadKind::kafka; }
