@@ -175,7 +175,7 @@ Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const St
   // The headline has the first missed bound, or else the first reason.
   const bool has_bound = leads_with_missed_bound(outcome);
   for (std::size_t i = has_bound ? 1 : 0; i < outcome.missed.size(); ++i)
-    result.explanation.push_back({"", outcome.missed[i]});
+    result.explanation.push_back({"", outcome.missed[i].message});
   if (outcome.verdict == Verdict::inconclusive) {
     for (std::size_t i = has_bound ? 0 : 1; i < outcome.reasons.size(); ++i)
       result.explanation.push_back(

@@ -105,7 +105,7 @@ bool has_kept_working_leader(const RunOutcome& outcome, const Requirement& limit
          (outage->is_first || limit.is_met_by(static_cast<std::uint64_t>(outage->downtime().ns)));
 }
 
-std::string missed_bound(const RunOutcome& outcome, const Requirement& required) {
+Note missed_bound(const RunOutcome& outcome, const Requirement& required) {
   const Metric& metric = required.metric;
   const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(metric);
   const std::optional<std::uint64_t> shown = metrics_of(outcome).value(metric);
@@ -122,7 +122,15 @@ std::string missed_bound(const RunOutcome& outcome, const Requirement& required)
   } else if (metric.name == "longest_outage" && got && outcome.outage->is_first) {
     value += " before the first answer (see workload.start)";
   }
-  return formatted("{} {}, but the scenario expects {}", metric.name, value, bound_text(required));
+  Note missed(
+      "bound_missed",
+      formatted("{} {}, but the scenario expects {}", metric.name, value, bound_text(required)),
+      "expect." + metric.name);
+  return missed.with("metric", metric.name)
+      .with("relation", required.sign())
+      .with_json("bound", metric_decimal(metric.unit, required.bound))
+      .with_json("value", got ? metric_decimal(metric.unit, *got) : "null")
+      .with("unfinished", is_unfinished(outcome, metric.name));
 }
 
 // Whether `expect` has a limit on lost_writes that this count meets, and a higher one might miss.

@@ -191,8 +191,8 @@ struct RunOutcome {
 
   // Whether the verdict is the one that the scenario expects; true if it expects none.
   bool as_expected = true;
-  // A sentence for each bound of `expect` that the run has missed.
-  std::vector<std::string> missed;
+  // This has a note for each bound of `expect` that the run has missed.
+  std::vector<Note> missed;
 
   // Makes the run inconclusive because it has tested too little, as when no read succeeded. Runs
   // with other seeds can make up for that.

@@ -113,7 +113,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.dropped = outcome.counters.all_dropped();
   for (const FaultRecord& fault : outcome.faults) row.faults += fault.fired;
   row.as_expected = outcome.as_expected;
-  if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front();
+  if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front().message;
   row.has_idle_faults = outcome.idle_faults > 0;
   row.metrics.add(plan.metrics, metrics_of(outcome), run / plan.cells.size());
   row.failovers = outcome.failovers;

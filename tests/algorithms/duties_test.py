@@ -5,7 +5,7 @@ import json
 import pytest
 
 import simulator
-from notes import require_note
+from notes import require_note, require_values
 from simulator import shipped
 
 pytestmark = pytest.mark.area
@@ -42,14 +42,19 @@ class Bounds(simulator.Case):
     def test_a_missed_bound_is_exit_code_3(self):
         self.play(REPLICAS, 0, "HELD, as expected",
                   expect={"lost_writes": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
-        self.play(REPLICAS, 3, "MISSED", "lost_writes is 0, but the scenario expects >0",
+        self.play(REPLICAS, 3, "MISSED",
                   expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
         self.assertFalse(self.summary()["as_expected"])
-        self.command("run out/scenario.resolved.json --out again", 3, "MISSED", "write_outage is")
+        missed = self.summary()["missed"]
+        require_values(missed, "bound_missed", metric="lost_writes", relation=">", bound=0, value=0)
+        require_values(missed, "bound_missed", metric="write_outage", bound=1_000_000)
+        self.command("run out/scenario.resolved.json --out again", 3, "MISSED",
+                     *(each["message"] for each in missed))
 
     def test_a_measure_without_a_value_misses_its_bound(self):
-        self.play(REPLICAS, 3, "detection_time has no value in this run", faults=[],
-                  expect={"detection_time": "<1s"})
+        self.play(REPLICAS, 3, faults=[], expect={"detection_time": "<1s"})
+        require_values(self.summary()["missed"], "bound_missed", metric="detection_time",
+                       value=None)
 
     def test_mistakes_have_a_place_and_a_suggestion(self):
         self.play(REPLICAS, 65, "s.json:1:", 'did you mean "lost_writes"', "expect.p99",

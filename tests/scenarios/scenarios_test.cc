@@ -89,7 +89,7 @@ TEST_CASE("every shipped scenario says what it shows, and gets its verdict and i
     INFO(tell(outcome));
     CHECK(outcome.as_expected);
     CHECK_MESSAGE(to_hex(outcome.fingerprint) == fingerprints[file], "see scripts/update");
-    for (const std::string& missed : outcome.missed) FAIL_CHECK(missed);
+    for (const Note& missed : outcome.missed) FAIL_CHECK(missed.message);
   }
 }
 

@@ -152,7 +152,7 @@ bool leads_with_missed_bound(const RunOutcome& outcome) {
 
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
   if (leads_with_missed_bound(outcome))
-    return formatted("{}  {}", missed_word, outcome.missed.front());
+    return formatted("{}  {}", missed_word, outcome.missed.front().message);
   const std::string word = upper(name_of(outcome.verdict));
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();

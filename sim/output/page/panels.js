@@ -55,7 +55,7 @@ export function headPanel(view) {
     (hasBallots ? code === "value_chosen" : operations.invoked === 0));
   const findings = messages(summary.findings.filter((finding) => finding !== lead));
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
-    summary.missed?.join("; ") ??
+    (summary.missed && messages(summary.missed).join("; ")) ??
     (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact.message}`
       : lead?.message ?? (operations.invoked > 0 ? counts
         : `${counted(summary.messages.sent, "message")} sent`));
