@@ -4,7 +4,7 @@ import json
 import pytest
 
 import simulator
-from notes import require_note
+from notes import require_finding, require_note
 
 pytestmark = pytest.mark.area
 
@@ -218,15 +218,16 @@ class Controller(Case):
         self.assertGreater(self.failed(), 0)
 
     def test_a_dead_machine_stops_the_rolling_restart(self):
-        self.shipped("recovery/rolling_restart", 0, "had not ended; 1 of 4 machines unavailable",
+        self.shipped("recovery/rolling_restart", 0,
                      changes={"controller": {"grace": "15s"},
                               "store": {"rolling_restarts": ["30s"]}},
                      faults=[{"at": "1s", "crash": 4}])
+        require_finding(self.summary(), "rolling_restart_unfinished", unavailable=1, of=4)
         self.assertEqual(self.records("cluster_changed", action="drain"), [])
 
     def test_a_group_without_a_quorum_is_not_said_to_be_repaired(self):
-        said = self.shipped("recovery/replace_replica", 0, "chose the spare n4, but no directory",
-                            faults=[{"at": "3s", "crash": [1, 2]}])
+        said = self.shipped("recovery/replace_replica", 0, faults=[{"at": "3s", "crash": [1, 2]}])
+        require_finding(self.summary(), "spare_unconfirmed", spare="n4")
         self.assertNotIn("replacement_time", said)
 
     def test_an_operator_drains_an_endpoint(self):

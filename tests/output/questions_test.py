@@ -8,7 +8,7 @@ import math
 import pytest
 
 import simulator
-from notes import codes_of, notes_in, require_note, require_values
+from notes import codes_of, notes_in, observed_in, require_note, require_values
 
 pytestmark = pytest.mark.area
 
@@ -130,7 +130,7 @@ class Outages(Case):
 
     def test_the_servers_of_shards_have_no_quorum_to_lose(self):
         told = self.ask(simulator.shipped("placement/zone_outage"))
-        observed = {code for each in told["outages"] for code in codes_of(each["observed"])}
+        observed = set(codes_of(observed_in(told)))
         self.assertFalse(observed & {"too_few_running", "group_partitioned"})
 
     def test_a_service_may_come_back_after_the_last_request(self):

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 import simulator
-from notes import require_note
+from notes import require_note, require_reason
 
 pytestmark = pytest.mark.area
 
@@ -67,8 +67,9 @@ class Workloads(simulator.Case):
         self.assertNotIn("delete", (self.folder / "out/history.jsonl").read_text())
 
     def test_a_run_that_ends_before_its_fault_is_inconclusive(self):
-        self.play(store(), 2, "before its first fault", duration="9s",
+        self.play(store(), 2, duration="9s",
                   budget={"duration_events": 10}, faults=[{"at": "8s", "crash": 1}])
+        require_reason(self.summary(), "ended_before_faults")
 
     def test_a_sweep_uses_lists_if_the_store_has_them(self):
         self.sweep(store(hello=LISTS), 40, 0)

@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from notes import notes_in, require_note
+from notes import codes_of, notes_in, observed_in, require_finding, require_note, require_values
 from simulator import Case, shipped
 
 pytestmark = pytest.mark.area
@@ -97,10 +97,12 @@ class Transport(Case):
     def test_only_a_backoff_is_called_one(self):
         raft = {"nodes": {"s": RAFT | {"count": 2}}, "duration": "40s", "network": TCP,
                 "workload": LOAD}
-        self.play(raft, 0, "TCP was backing off until", "TCP held up",
-                  faults=[{"at": "2s", "partition": [1, 2], "for": "15s"}])
-        self.assertNotIn("TCP held up", self.play(pool(), 0, faults=[
-            {"at": "1s", "loss": "3%", "for": "1s"}, {"at": "4s", "clog": {}, "for": "3s"}]))
+        self.play(raft, 0, faults=[{"at": "2s", "partition": [1, 2], "for": "15s"}])
+        require_values(observed_in(self.summary()), "tcp_backoff")
+        require_finding(self.summary(), "tcp_backoff")
+        self.play(pool(), 0, faults=[
+            {"at": "1s", "loss": "3%", "for": "1s"}, {"at": "4s", "clog": {}, "for": "3s"}])
+        self.assertNotIn("tcp_backoff", codes_of(self.summary()["findings"]))
 
     def test_a_comparison_warns_if_an_option_has_changed_the_transport(self):
         for network in {}, TCP:

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import simulator
-from notes import require_note
+from notes import notes_in, require_note, require_reason, require_values
 
 pytestmark = pytest.mark.area
 
@@ -166,7 +166,8 @@ class Promises(Case):
     def test_stores_that_share_every_request_do_not_pass(self):
         self.flaws("forgets")
         self.play(behind("balancer", {"a": register(), "b": register()}, hedge={"delay": "10us"},
-                         retry_budget=None), 2, "reached only one store")
+                         retry_budget=None), 2)
+        require_reason(self.summary(), "requests_span_stores")
 
     def test_a_store_may_promise_a_weaker_model(self):
         def store(model):
@@ -182,11 +183,13 @@ class Promises(Case):
     def test_the_checks_of_a_balancer_do_not_pass_its_store(self):
         self.flaws("forgets")
         scenario = behind("balancer", {"s": register(linearizable=False)})
-        self.play(scenario, 2, 'no check judged the answers of "s"')
+        self.play(scenario, 2, '"s"')
+        require_reason(self.summary(), "store_not_judged")
         self.sweep(scenario, 3, 2)
         self.play(scenario, 0, check=[{"except": "linearizable"}])
-        self.play(behind("balancer", {"s": register()}), 2, "no read succeeded after a write",
+        self.play(behind("balancer", {"s": register()}), 2,
                   options="--set workload.operations.read=0")
+        require_reason(self.summary(), "no_read_after_write")
 
 
 @pytest.mark.needs("programs")
@@ -266,7 +269,8 @@ class Progress(Case):
         scenario = {"duration": "1s", "workload": LOAD, "check": ["liveness"],
                     "nodes": {"s": register(3, operations=["read", "write", "administer"])}}
         self.flaws("only_n1 dedupes")
-        said = self.sweep(scenario, 12, 0, "states no voters", options="--profile none")
+        said = self.sweep(scenario, 12, 0, options="--profile none")
+        require_values(notes_in(self.summary()), "starved_runs", reason="quorum_guessed")
         line = re.search(r'{"do".*}}}', said)[0].replace(" ", "")
         self.flaws("only_n1 dedupes " + line)
         self.sweep(scenario, 12, 1, "liveness", options="--profile none")
@@ -284,7 +288,8 @@ class Progress(Case):
         scenario = behind("balancer", {"s": RAFT}, like="haproxy", max_in_flight=2)
         scenario["faults"] = [{"at": "1s", "loss": {"rate": "100%", "to": 4, "from": "s"}}]
         scenario["network"] = {"transport": "datagram"}
-        self.play(scenario, 2, "hold all connections", check=[{"liveness": {"within": "10s"}}])
+        self.play(scenario, 2, check=[{"liveness": {"within": "10s"}}])
+        require_reason(self.summary(), "proxy_connections_held")
         self.play(scenario, 0, check=["liveness"], options="--set per_try_timeout=1s")
 
     def test_a_balancer_in_panic_may_keep_asking_a_dead_server(self):
@@ -352,8 +357,9 @@ class Costs(Case):
     @pytest.mark.long
     def test_a_storm_of_messages_ends(self):
         swim = {"count": 4, "algorithm": "swim", "config": {"bug": "never_refutes"}}
-        self.play({"duration": "120s", "nodes": {"member": swim}}, 2, "a storm of messages",
+        self.play({"duration": "120s", "nodes": {"member": swim}}, 2,
                   verb="sweep", options="--seeds 7..7")
+        require_values(notes_in(self.summary()), "inconclusive_runs", reason="message_storm")
         self.assertLess(self.summary()["events"], 4_000_000)
 
     @pytest.mark.long

@@ -8,7 +8,7 @@ import shutil
 import pytest
 
 import simulator
-from notes import require_note
+from notes import notes_in, require_note, require_reason, require_values
 from simulator import shipped
 
 pytestmark = pytest.mark.area
@@ -54,6 +54,11 @@ def behind(algorithm, options, **group):
 
 
 class Case(simulator.Case):
+    def why_undecided(self, check):
+        """Returns the code of the reason why a check has decided nothing in the last run."""
+        self.assertEqual(self.summary()["checks"][check], 0)
+        return self.summary()["undecided"][check]["code"]
+
     def stand_in(self, facts=(), serves=""):
         (self.folder / "idle.sh").write_text(STAND_IN)
         (self.folder / "serves").write_text(serves + "\n")
@@ -64,22 +69,29 @@ class Case(simulator.Case):
 
 class NoFalsePass(Case):
     def test_a_deadline_after_the_end_decides_nothing(self):
-        self.play(RESIZE, 2, "not checked reconciled: the cluster must have settled by")
+        self.play(RESIZE, 2)
+        self.assertEqual(self.why_undecided("reconciled"), "ended_before_deadline")
         self.assertEqual(self.summary()["checks"], {"reconciled": 0})
         self.play(RESIZE, 1, "VIOLATED reconciled", duration="15m")
-        self.play(RESIZE, 0, "not checked reconciled", check=[])
-        self.play(RESIZE, 0, "reconciled: the run was cut short", check=[], options="--until 200s")
-        self.play(RESIZE, 2, "INCONCLUSIVE: reconciled", check=["reconciled", "attempt_fencing"])
-        self.play(PAGED, 2, "Down of n2 is due by 140.000 s", duration="50s")
-        self.play(RAFT, 2, "the limit of 15s", check=["stable_leader"])
+        self.play(RESIZE, 0, check=[])
+        self.assertEqual(self.why_undecided("reconciled"), "ended_before_deadline")
+        self.play(RESIZE, 0, check=[], options="--until 200s")
+        self.assertEqual(self.why_undecided("reconciled"), "cut_short")
+        self.play(RESIZE, 2, check=["reconciled", "attempt_fencing"])
+        require_reason(self.summary(), "ended_before_deadline", check="reconciled")
+        self.play(PAGED, 2, "Down", "n2", "140.000 s", duration="50s")
+        require_reason(self.summary(), "ended_before_deadline", check="fault_alerted")
+        self.play(RAFT, 2, check=["stable_leader"])
+        require_reason(self.summary(), "ended_before_deadline", limit_ns=15e9)
         self.play(RAFT, 0, check=["stable_leader", "quorum_liveness"], duration="4s")
         deaf = [{"at": "1s", "loss": {"rate": "100%"}}]
-        self.play(RAFT, 2, "the limit of 15s", check=["quorum_liveness"], duration="4s",
-                  faults=deaf)
+        self.play(RAFT, 2, check=["quorum_liveness"], duration="4s", faults=deaf)
+        require_reason(self.summary(), "ended_before_deadline", limit_ns=15e9)
 
     @pytest.mark.long
     def test_a_named_check_must_decide_something(self):
-        self.play(RAFT, 2, "no check decided anything", check=["fencing", "shard_ownership"])
+        self.play(RAFT, 2, check=["fencing", "shard_ownership"])
+        require_reason(self.summary(), "no_check_decided")
         self.play(RAFT, 0, "not checked fencing", check=["fencing", "agreement"])
         for name, check in (("detection/swim", "detector_own_pause"),
                             ("balancing/random", "picks_least_loaded"),
@@ -87,28 +99,35 @@ class NoFalsePass(Case):
                             ("locks/chubby", "session_health")):
             scenario = {**shipped(name), "faults": [], "check": [check]}
             scenario.pop("statistics", None)
-            self.play(scenario, 2, "no check decided anything", options="--until 20s")
+            self.play(scenario, 2, options="--until 20s")
+            require_reason(self.summary(), "no_check_decided")
 
     def test_a_service_must_have_had_something_to_do(self):
         for algorithm in ("swim", "heartbeat"):
             nodes = {"member": {"count": 5, "algorithm": algorithm}}
-            self.play({"nodes": nodes}, 2, f"{algorithm} had nothing to do", duration="1ms")
-            self.play({"nodes": nodes}, 2, "had nothing to do", network={"loss": "100%"})
+            self.play({"nodes": nodes}, 2, duration="1ms")
+            require_reason(self.summary(), "idle_algorithm", algorithm=algorithm)
+            self.play({"nodes": nodes}, 2, network={"loss": "100%"})
+            require_reason(self.summary(), "idle_algorithm")
             self.play({"nodes": nodes}, 0)
-            self.play({"nodes": nodes}, 0, "not checked detector_completeness",
-                      faults=[{"at": "9990ms", "crash": 1}])
+            self.play({"nodes": nodes}, 0, faults=[{"at": "9990ms", "crash": 1}])
+            self.assertEqual(self.why_undecided("detector_completeness"), "ended_before_deadline")
         monitor = {"algorithm": "monitor", "config": {"interval": "1m"}}
-        self.play(RAFT, 2, "monitor had nothing to do", nodes={**RAFT["nodes"], "m": monitor})
+        self.play(RAFT, 2, nodes={**RAFT["nodes"], "m": monitor})
+        require_reason(self.summary(), "idle_algorithm", algorithm="monitor")
         empty = copy.deepcopy(RESIZE)
         empty["nodes"]["store"]["config"] = {}
-        self.play(empty, 2, "cluster_store had nothing to do", faults=[], check=[])
+        self.play(empty, 2, faults=[], check=[])
+        require_reason(self.summary(), "idle_algorithm", algorithm="cluster_store")
 
     def test_every_kind_of_operation_must_succeed(self):
         sink = {**RAFT, "nodes": {"server": self.stand_in(serves="write")}}
         sink["workload"] = {**RAFT["workload"], "operations": {"read": 1, "write": 1}}
-        self.play(sink, 2, "no read succeeded")
+        self.play(sink, 2)
+        require_reason(self.summary(), "operation_never_succeeded", operation="read")
         self.sweep(sink, 5, 1, "liveness", "no read was answered")
-        self.sweep(sink, 5, 2, "no read succeeded", options="--profile none")
+        self.sweep(sink, 5, 2, options="--profile none")
+        require_values(notes_in(self.summary()), "inconclusive_runs", reason="no_read_after_write")
         self.play(RAFT, 0, workload={"script": [{"at": "1s", "cas": {"expected": 5, "value": 6}}]})
 
     def test_a_history_is_a_test_only_if_a_read_could_see_a_write(self):
@@ -118,7 +137,8 @@ class NoFalsePass(Case):
         for workload in ({"operations": {"write": 1}}, {"operations": {"read": 1}},
                          {"keys": 1_000_000, "operations": {"read": 1, "write": 1}},
                          {"script": [read, write]}):
-            self.play(forgetful, 2, "no read succeeded after a write", workload=workload)
+            self.play(forgetful, 2, workload=workload)
+            require_reason(self.summary(), "no_read_after_write")
         self.sweep(forgetful, 5, 2, "no run came", workload={"operations": {"write": 1}})
         self.play(forgetful, 1, workload={"script": [write, {**read, "at": "1900ms"}]})
 
@@ -126,8 +146,9 @@ class NoFalsePass(Case):
         server = self.stand_in(serves="work")
         jobs = {"workload": {"operations": {"work": 1}}}
         self.play(jobs, 0, nodes={"server": server})
-        self.play(jobs, 2, "endpoint had nothing to do",
+        self.play(jobs, 2,
                   nodes={"b": {**server, "members": ["e"]}, "e": {"algorithm": "endpoint"}})
+        require_reason(self.summary(), "idle_algorithm", algorithm="endpoint")
 
     @pytest.mark.long
     def test_a_stand_in_that_does_nothing_useful_passes_in_no_area(self):
@@ -157,14 +178,15 @@ class NoFalsePass(Case):
 
     def test_a_sweep_counts_starved_runs_and_holds_in_spite_of_them(self):
         rare = {**RAFT["workload"], "operations": {"read": 1, "write": 40}}
-        self.sweep(RAFT, 20, 0, "no read was asked for", options="--profile none", workload=rare)
-        require_note(self.summary(), "starved_runs")
+        self.sweep(RAFT, 20, 0, options="--profile none", workload=rare)
+        require_values(notes_in(self.summary()), "starved_runs", reason="operation_never_asked")
         self.assertEqual(self.summary()["starved"], self.summary()["inconclusive"])
         self.assertIn('errors="0"', (self.folder / "out/junit.xml").read_text())
         # The work of one cell excuses no other cell.
         self.sweep(RAFT, 20, 2, options="--profile none --vary operations.write=1,1000000",
                    workload=rare)
-        self.sweep(RAFT, 5, 2, "the budget", options="--profile none", budget={"events": 300})
+        self.sweep(RAFT, 5, 2, options="--profile none", budget={"events": 300})
+        require_values(notes_in(self.summary()), "inconclusive_runs", reason="event_budget_spent")
 
 
 class NoFalseAccusation(Case):
@@ -201,8 +223,9 @@ class NoFalseAccusation(Case):
         self.sweep(RAFT, 30, (0, 2), " 0 violated", nodes=behind("raft", sticky))
 
     def test_an_algorithm_without_leaders_owes_no_stable_one(self):
-        self.play(RAFT, 2, "without electing a leader", duration="60s", check=["stable_leader"],
+        self.play(RAFT, 2, duration="60s", check=["stable_leader"],
                   nodes={"server": {"count": 3, "algorithm": "epaxos"}})
+        require_reason(self.summary(), "leaderless_algorithm")
 
     def test_a_slow_disk_is_a_fault_and_its_alert_keeps_its_name(self):
         alert = "ClientsKeepRetryingTheirWritesForLong"
@@ -226,13 +249,16 @@ class NoFalseAccusation(Case):
         self.play(PAGED, 0)
         self.sweep(PAGED, 8, (0, 2), " 0 violated", options="--profile default")
         require_note(self.summary(), "check_never_decided", "fault_alerted")
-        self.play(PAGED, 2, "no such fault happened", faults=[])
+        self.play(PAGED, 2, faults=[])
+        require_reason(self.summary(), "expected_fault_missing")
         self.play(PAGED, 1, "was not paged", options="--set rules.0.for=5m")
 
     def test_a_run_that_is_cut_short_misses_no_deadline(self):
-        self.play(PAGED, 2, "before its first fault", options="--until 20s")
+        self.play(PAGED, 2, options="--until 20s")
+        require_reason(self.summary(), "ended_before_faults")
         self.command("replay out", 0, "INCONCLUSIVE")
-        self.play(PAGED, 2, "cut short", options="--set rules.0.for=5m --until 170s")
+        self.play(PAGED, 2, options="--set rules.0.for=5m --until 170s")
+        require_reason(self.summary(), "cut_short", check="fault_alerted")
         self.play(RESIZE, 2, duration="15m", options="--until 899s")
         dead = [{"at": "0s", "crash": "all", "for": "1s"}]
         slow = "--set 'election_timeout=[\"5s\",\"6s\"]'"
@@ -244,8 +270,8 @@ class NoFalseAccusation(Case):
     def test_until_ends_the_checks_that_go_on_after_the_duration(self):
         for check in ("liveness", {"liveness": {"heal": "all"}}):
             for until in (1_500, 2_001):
-                self.play(RAFT, 2, "liveness: the run was cut short", check=[check],
-                          options=f"--until {until}ms")
+                self.play(RAFT, 2, check=[check], options=f"--until {until}ms")
+                require_reason(self.summary(), "cut_short", check="liveness")
                 self.assertEqual(self.summary()["time"], until * 1_000_000)
         self.sweep(RAFT, 10, (0, 2), options="--until 1500ms")
         with open(self.folder / "out/runs.csv", encoding="utf-8") as file:
@@ -264,8 +290,8 @@ class NoFalseAccusation(Case):
                    check=[{"liveness": {"heal": "scheduled", "within": "1s"}}],
                    workload={"script": [{"at": "1s", "write": 1}, {"at": "2s", "read": 0}]})
         require_note(self.summary(), "liveness_heals_core", setting="check.liveness")
-        self.sweep(paxos, 5, 2, "no operation was begun", check=["liveness"],
-                   workload={"clients": 3, "script": script})
+        self.sweep(paxos, 5, 2, check=["liveness"], workload={"clients": 3, "script": script})
+        require_values(notes_in(self.summary()), "inconclusive_runs", reason="nothing_asked")
 
     def test_a_recording_that_ends_in_a_backlog_accuses_nobody(self):
         burst = {"replay": {"requests": [{"at": "1.5s"}] * 20 + [
@@ -280,13 +306,15 @@ class NoFalseAccusation(Case):
                 nodes["redis"] = {"count": 3, "algorithm": "redlock_server"}
             scenario = {"duration": "2s", "nodes": nodes, "check": ["liveness"],
                         "workload": {"arrivals": burst, "operations": {"work": 1}, "keys": 1}}
-            self.play(scenario, 2, "cannot slow down a recording")
+            self.play(scenario, 2)
+            require_reason(self.summary(), "recording_overloads")
 
     def test_a_recording_whose_last_request_was_answered_is_not_called_unanswered(self):
         late = {"replay": {"requests": [{"at": "1s"}, {"at": "2100ms"}]}}
         scenario = {"duration": "2s", "nodes": {"s": {"algorithm": "raft", "count": 3}},
                     "check": ["liveness"], "workload": {"arrivals": late}}
-        self.play(scenario, 2, "the latest operation was answered")
+        self.play(scenario, 2)
+        require_reason(self.summary(), "clients_idle")
 
     def test_a_sweep_is_not_held_to_goals_that_its_workload_cannot_reach(self):
         scenario = shipped("quick/raft_five_nodes")

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 import simulator
+from notes import codes_of
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -112,5 +113,5 @@ class Growth(simulator.Case):
                         if key not in ("expect", "$schema")}
             used = self.megabytes(2, **{**scenario, "duration": "1000h",
                                         "budget": {"megabytes": 60}})
-            self.assertIn("the budget of 60 MB of memory was spent", self.said, name)
+            self.assertIn("memory_budget_spent", codes_of(self.summary()["reasons"]), name)
             self.assertTrue(30 < used < 120, (name, used))

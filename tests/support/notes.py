@@ -31,3 +31,17 @@ def require_values(notes, code, **expected):
         if note["code"] == code and expected.items() <= values.items():
             return values
     raise AssertionError(f"no note {code} with {expected} in {notes}")
+
+
+def require_reason(summary, code, **expected):
+    """Requires that a run is inconclusive for this reason."""
+    return require_values(summary["reasons"], code, **expected)
+
+
+def require_finding(summary, code, **expected):
+    return require_values(summary["findings"], code, **expected)
+
+
+def observed_in(summary):
+    """Returns the notes on what was observed in any outage of a run."""
+    return [note for outage in summary["outages"] for note in outage["observed"]]

@@ -3,6 +3,7 @@ import json
 
 import pytest
 
+from notes import observed_in, require_values
 from simulator import Case
 
 pytestmark = pytest.mark.area
@@ -44,7 +45,8 @@ class SnapshotSize(Case):
         scenario = lagging("raft", snapshot_size=50_000_000)
         scenario["faults"].append({"at": "10s", "crash": 2})
         del scenario["workload"]["stop"]
-        self.play(scenario, 0, "n3 was fetching a snapshot from")
+        self.play(scenario, 0)
+        require_values(observed_in(self.summary()), "fetching_snapshot", node="n3")
 
     def test_one_download_is_enough_under_load(self):
         for algorithm in LOGS:

@@ -5,7 +5,7 @@ import textwrap
 import pytest
 
 import simulator
-from notes import require_note
+from notes import require_finding, require_note
 
 pytestmark = [pytest.mark.area, pytest.mark.needs("yaml")]
 
@@ -206,6 +206,16 @@ class Metrics(Case):
 
 
 class Coverage(Case):
+    def require_crashes_seen(self, seen, of, min_seconds, max_seconds):
+        told = require_finding(self.summary(), "faults_seen", fault="crash", seen=seen, of=of,
+                               alerts=["Down"])
+        self.assertAlmostEqual(told["min_delay_ns"] / 1e9, min_seconds, delta=0.05)
+        self.assertAlmostEqual(told["max_delay_ns"] / 1e9, max_seconds, delta=0.05)
+
+    def require_unseen(self, fault, node, seconds, pending=(), firing=()):
+        require_finding(self.summary(), "fault_unseen", fault=fault, nodes=[node], at=seconds * 1e9,
+                        pending=list(pending), firing=list(firing))
+
     def test_each_fault_is_seen_or_named(self):
         text = self.simulate("""
             groups:
@@ -217,31 +227,31 @@ class Coverage(Case):
                   {"at": "395s", "crash": 2, "for": "10s"},
                   {"at": "500s", "slow_disk": {"nodes": 1, "flush": "20ms"}, "for": "1m"},
                   {"at": "600s", "partition": [[1], [2, 3]], "for": "1m"}], duration="12m")
-        for words in ("Alerts saw 2 of 3 crash faults: Down after 30.0 s to 34.0 s.",
-                      "No alert saw the crash fault of n2 at 395.000 s; pending only: Down.",
-                      "No alert saw the slow_flush fault of n1 at 500.000 s.",
-                      "No alert saw the cut fault of n1 at 600.000 s.",
-                      "Early fired without a fault, first at 5.000 s.", "unseen_faults 3"):
-            self.assertIn(words, text)
+        self.require_crashes_seen(2, 3, 30, 34)
+        self.require_unseen("crash", "n2", 395, pending=["Down"])
+        self.require_unseen("slow_flush", "n1", 500)
+        self.require_unseen("cut", "n1", 600)
+        require_finding(self.summary(), "alert_without_fault", alert="Early", at=5e9)
+        self.assertIn("unseen_faults 3", text)
 
     def test_a_slow_alert_belongs_to_the_fault_that_began_its_condition(self):
-        text = self.simulate(DOWN.replace("20s", "2m"), [
+        self.simulate(DOWN.replace("20s", "2m"), [
             {"at": "15s", "crash": 2}, {"at": "100s", "pause": 3, "for": "2s"}])
-        self.assertIn("1 of 1 crash fault: Down after 130 s", text)
-        self.assertIn("No alert saw the pause fault", text)
+        self.require_crashes_seen(1, 1, 130, 130)
+        require_finding(self.summary(), "fault_unseen", fault="pause")
 
     def test_a_short_fault_does_not_take_the_alert_of_a_long_one(self):
-        text = self.simulate(DOWN.replace("up == 0", "sum(up) < 3"), [
+        self.simulate(DOWN.replace("up == 0", "sum(up) < 3"), [
             {"at": "35s", "crash": 2, "for": "100s"}, {"at": "36s", "pause": 1, "for": "1ms"},
             {"at": "90s", "crash": 3, "for": "20s"}])
-        self.assertIn("Alerts saw 1 of 2 crash faults: Down after 30.0 s.", text)
-        self.assertIn("crash fault of n3 at 90.000 s; firing already: Down.", text)
+        self.require_crashes_seen(1, 2, 30, 30)
+        self.require_unseen("crash", "n3", 90, firing=["Down"])
 
     def test_the_end_of_the_run_leaves_a_fault_undecided(self):
         text = self.simulate(faults=[{"at": "21s", "crash": 2, "for": "1s"},
                                      {"at": "65s", "crash": 2}, {"at": "165s", "crash": 3}])
-        self.assertIn("Alerts saw 1 of 2 crash faults: Down after 30.0 s.", text)
-        self.assertIn("The run ended before an alert could see the crash fault of n3", text)
+        self.require_crashes_seen(1, 2, 30, 30)
+        require_finding(self.summary(), "ended_before_alert", fault="crash", nodes=["n3"])
         self.assertIn("unseen_faults 1", text)
 
     def test_a_fault_that_comes_and_goes_counts_once(self):

@@ -54,7 +54,8 @@ class MaelstromCheck final : public RunCheck {
         read_all_ = false;
         if (!stopped_)
           cannot_judge(
-              {"final_read_unanswered", to_text(all[i]) + " did not answer its final read"});
+              Note("final_read_unanswered", to_text(all[i]) + " did not answer its final read")
+                  .with("node", to_text(all[i])));
         break;
       }
     }

@@ -15,6 +15,7 @@ from unittest import mock
 import pytest
 
 import simulator
+from notes import require_finding, require_reason
 from simulator import COMPILER
 
 pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
@@ -123,7 +124,8 @@ class Runs(Case):
         self.write("g-set", python(str(HERE / "gossip.py"), "select"), 2,
                    workload={"clients": 2, "script": [{"at": "200ms", "add": 1}, *reads]},
                    expect={"stable_latency_median": ">699ms", "stable_latency_max": "<700ms"})
-        self.assertIn("the stable latency has a median of 700 ms", self.play(0))
+        self.assertIn("700 ms", self.play(0))
+        require_finding(self.summary(), "message_cost")
 
     def test_time_and_randomness_are_virtual(self):
         self.expect_virtual(node("unique-ids", "memory", """import os, time; time.sleep(1)
@@ -183,7 +185,8 @@ class Sweeps(Case):
     def test_a_missing_final_read_proves_nothing(self):
         change = "if 'value' in reply: reply.update(type='error', code=11)"
         self.write("g-set", node("g-set", "memory", change))
-        self.assertIn("n1 did not answer its final read", self.play(2))
+        self.play(2)
+        require_reason(self.summary(), "final_read_unanswered", node="n1")
 
     def test_each_service_is_as_weak_as_it_says(self):
         for store, isolation, code in [("seq-kv", "strict-serializable", 1),
@@ -217,7 +220,8 @@ for m in map(json.loads, sys.stdin):
                    workload={"clients": 2, "arrivals": {"poisson": "100/s"},
                              "operations": {"read": 1}},
                    faults=[{"at": "1s", "crash": 1, "for": "1ms"}])
-        self.assertIn("no update succeeded", self.play(2))
+        self.play(2)
+        require_reason(self.summary(), "no_update_succeeded")
 
     def test_every_way_to_wait_has_a_timeout(self):
         waits = "select", "poll", "epoll", "busy", "sleep"
