@@ -43,13 +43,14 @@ struct AppliedFault {
 struct FaultContext {
   World& world;
   const std::vector<Group>& groups;
-  // Holds every fault that has fired, oldest first. `active` and `self` are indices into it.
+  // Holds every fault that has fired, oldest first. `active_indices` and `current_index` are
+  // indices into it.
   std::vector<AppliedFault>& faults;
-  const std::vector<std::size_t>& active;  // These faults had not ended before this call.
-  std::size_t self;                        // This fault is being applied or undone.
-  Stream& random;                          // Each entry of the schedule has its own stream.
+  const std::vector<std::size_t>& active_indices;  // These faults had not ended before this call.
+  std::size_t current_index;                       // This fault is being applied or undone.
+  Stream& random;                                  // Each entry of the schedule has its own stream.
 
-  AppliedFault& applied() { return faults[self]; }
+  AppliedFault& applied() { return faults[current_index]; }
 };
 
 // Context for resolving a selector to nodes.
@@ -61,17 +62,18 @@ struct SelectorContext {
 
 // Makes a fault explicit: replaces each selector by nodes, and makes all random choices. Returns
 // false, and leaves the stream unchanged, if the fault has no target now. If a FireTimer fails only
-// for lack of a timer, `without_timer` receives its nodes.
+// for lack of a timer, `nodes_without_timer` receives its nodes.
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
-             std::vector<NodeId>& without_timer);
+             std::vector<NodeId>& nodes_without_timer);
 // Makes a fault's random choices other than its nodes, such as which record to corrupt. Returns
 // false if the fault cannot fire now.
 bool resolve_random_choices(FaultAction& action, const World& world, Stream& random);
 
-// resolve_shape() turns a partition such as a ring or a star into explicit links, and returns false
-// if the nodes cannot form it now. draw_spans() draws which links a swizzle blocks, and when.
-bool resolve_shape(FaultAction& action, const SelectorContext& context, Stream& random);
-void draw_spans(Swizzle& swizzle, Stream& random);
+// resolve_partition_shape() turns a partition such as a ring or a star into explicit links, and
+// returns false if the nodes cannot form it now. draw_clog_spans() draws which links a swizzle
+// blocks, and when.
+bool resolve_partition_shape(FaultAction& action, const SelectorContext& context, Stream& random);
+void draw_clog_spans(Swizzle& swizzle, Stream& random);
 
 // The nodes of a resolved selector, and the links of a resolved fault.
 std::vector<NodeId> nodes_of(const Selector& selector);
@@ -94,65 +96,65 @@ void lift_link_faults(FaultContext& context);
 
 // begin() applies a fault and returns the delay until wake() should be called, if ever. wake()
 // returns the next such delay. end() undoes the remaining changes.
-using Wake = std::optional<Duration>;
-Wake begin(const Partition& partition, FaultContext& context);
-Wake begin(const Isolate& isolate, FaultContext& context);
-Wake begin(const Cut& cut, FaultContext& context);
-Wake begin(const Bridge& bridge, FaultContext& context);
-Wake begin(const LinkDown& down, FaultContext& context);
-Wake begin(const Flap& flap, FaultContext& context);
-Wake begin(const LinksOnly& links_only, FaultContext& context);
-Wake begin(const DropInbound& drop, FaultContext& context);
-Wake begin(const DropOutbound& drop, FaultContext& context);
-Wake begin(const Swizzle& swizzle, FaultContext& context);
-Wake begin(const ResetConnection& reset, FaultContext& context);
-Wake begin(const Crash& crash, FaultContext& context);
-Wake begin(const Restart& restart, FaultContext& context);
-Wake begin(const Pause& pause, FaultContext& context);
-Wake begin(const SlowDisk& slow, FaultContext& context);
-Wake begin(const ClockJump& jump, FaultContext& context);
-Wake begin(const ClockDrift& drift, FaultContext& context);
-Wake begin(const CrashAtWrite& crash, FaultContext& context);
-Wake begin(const CrashLoop& loop, FaultContext& context);
-Wake begin(const SlowNode& slow, FaultContext& context);
-Wake begin(const Wipe& wipe, FaultContext& context);
-Wake begin(const Rollback& rollback, FaultContext& context);
-Wake begin(const FireTimer& fire, FaultContext& context);
-Wake begin(const Administer& order, FaultContext& context);
-Wake begin(const DiskStall& stall, FaultContext& context);
-Wake begin(const WriteError& error, FaultContext& context);
-Wake begin(const DiskFull& full, FaultContext& context);
-Wake begin(const LyingDisk& lying, FaultContext& context);
-Wake begin(const BitRot& rot, FaultContext& context);
-Wake begin(const MisdirectedWrite& write, FaultContext& context);
-Wake begin(const ClockStrobe& strobe, FaultContext& context);
-Wake begin(const ClockFreeze& freeze, FaultContext& context);
-Wake begin(const StallThread& stall, FaultContext& context);
-Wake begin(const LateTimers& timers, FaultContext& context);
-Wake begin(const RateChange& rate, FaultContext& context);
-Wake begin(const DoubleSubmit& twice, FaultContext& context);
+using WakeDelay = std::optional<Duration>;
+WakeDelay begin(const Partition& partition, FaultContext& context);
+WakeDelay begin(const Isolate& isolate, FaultContext& context);
+WakeDelay begin(const Cut& cut, FaultContext& context);
+WakeDelay begin(const Bridge& bridge, FaultContext& context);
+WakeDelay begin(const LinkDown& down, FaultContext& context);
+WakeDelay begin(const Flap& flap, FaultContext& context);
+WakeDelay begin(const LinksOnly& links_only, FaultContext& context);
+WakeDelay begin(const DropInbound& drop, FaultContext& context);
+WakeDelay begin(const DropOutbound& drop, FaultContext& context);
+WakeDelay begin(const Swizzle& swizzle, FaultContext& context);
+WakeDelay begin(const ResetConnection& reset, FaultContext& context);
+WakeDelay begin(const Crash& crash, FaultContext& context);
+WakeDelay begin(const Restart& restart, FaultContext& context);
+WakeDelay begin(const Pause& pause, FaultContext& context);
+WakeDelay begin(const SlowDisk& slow, FaultContext& context);
+WakeDelay begin(const ClockJump& jump, FaultContext& context);
+WakeDelay begin(const ClockDrift& drift, FaultContext& context);
+WakeDelay begin(const CrashAtWrite& crash, FaultContext& context);
+WakeDelay begin(const CrashLoop& loop, FaultContext& context);
+WakeDelay begin(const SlowNode& slow, FaultContext& context);
+WakeDelay begin(const Wipe& wipe, FaultContext& context);
+WakeDelay begin(const Rollback& rollback, FaultContext& context);
+WakeDelay begin(const FireTimer& fire, FaultContext& context);
+WakeDelay begin(const Administer& administer, FaultContext& context);
+WakeDelay begin(const DiskStall& stall, FaultContext& context);
+WakeDelay begin(const WriteError& error, FaultContext& context);
+WakeDelay begin(const DiskFull& full, FaultContext& context);
+WakeDelay begin(const LyingDisk& lying, FaultContext& context);
+WakeDelay begin(const BitRot& rot, FaultContext& context);
+WakeDelay begin(const MisdirectedWrite& write, FaultContext& context);
+WakeDelay begin(const ClockStrobe& strobe, FaultContext& context);
+WakeDelay begin(const ClockFreeze& freeze, FaultContext& context);
+WakeDelay begin(const StallThread& stall, FaultContext& context);
+WakeDelay begin(const LateTimers& timers, FaultContext& context);
+WakeDelay begin(const RateChange& rate, FaultContext& context);
+WakeDelay begin(const DoubleSubmit& double_submit, FaultContext& context);
 
 template <class Condition>
-Wake begin(const Imposed<Condition>& imposed, FaultContext& context) {
+WakeDelay begin(const LinkConditionFault<Condition>& imposed, FaultContext& context) {
   return impose(static_cast<const Condition&>(imposed), imposed, context);
 }
 template <class Action>
-  requires(Action::properties.is_shape)
-Wake begin(const Action&, FaultContext&) {
+  requires(Action::properties.is_partition_shape)
+WakeDelay begin(const Action&, FaultContext&) {
   SIM_ASSERT(false, "a partition shape is resolved before it is applied");
   return std::nullopt;
 }
 
 template <class Action>
-Wake wake(const Action&, FaultContext&) {
+WakeDelay wake(const Action&, FaultContext&) {
   return std::nullopt;
 }
-Wake wake(const Flap& flap, FaultContext& context);
-Wake wake(const Swizzle& swizzle, FaultContext& context);
-Wake wake(const Crash& crash, FaultContext& context);
-Wake wake(const CrashLoop& loop, FaultContext& context);
-Wake wake(const FireTimer& fire, FaultContext& context);
-Wake wake(const ClockStrobe& strobe, FaultContext& context);
+WakeDelay wake(const Flap& flap, FaultContext& context);
+WakeDelay wake(const Swizzle& swizzle, FaultContext& context);
+WakeDelay wake(const Crash& crash, FaultContext& context);
+WakeDelay wake(const CrashLoop& loop, FaultContext& context);
+WakeDelay wake(const FireTimer& fire, FaultContext& context);
+WakeDelay wake(const ClockStrobe& strobe, FaultContext& context);
 
 // Heals links, lifts conditions, and restarts the nodes that no other fault keeps down.
 void undo(FaultContext& context);

@@ -17,16 +17,17 @@ namespace {
 // Whether a majority of the group would keep its state if this node lost its own.
 bool can_lose_state(const FaultContext& context, NodeId node) {
   const std::vector<NodeId>& group = group_of(node, context.groups);
-  const auto remembering = std::count_if(group.begin(), group.end(), [&](NodeId other) {
+  const auto others_with_state = std::count_if(group.begin(), group.end(), [&](NodeId other) {
     return other != node && context.world.process(other).remembers() &&
            !context.world.refuses_to_start(other);
   });
-  return static_cast<std::size_t>(remembering) >= majority(group.size());
+  return static_cast<std::size_t>(others_with_state) >= majority(group.size());
 }
 
 // Crashes the node and keeps it down for this fault. With `keep_memory`, the node is spared if its
 // crash would leave less than a majority of its group with their state.
-void hold_down(FaultContext& context, NodeId node, bool keep_memory, CrashStyle style = {}) {
+void crash_and_hold_down(FaultContext& context, NodeId node, bool keep_memory,
+                         CrashStyle style = {}) {
   if (keep_memory && context.world.process(node).remembers() && !can_lose_state(context, node))
     return;
   context.world.crash(node, style);
@@ -38,12 +39,12 @@ void release_held_nodes(FaultContext& context) {
   std::vector<NodeId> nodes;
   nodes.swap(context.applied().nodes_held_down);
   for (const NodeId node : nodes) {
-    const bool held =
-        std::any_of(context.active.begin(), context.active.end(), [&](std::size_t other) {
+    const bool is_still_held = std::any_of(
+        context.active_indices.begin(), context.active_indices.end(), [&](std::size_t other) {
           const std::vector<NodeId>& down = context.faults[other].nodes_held_down;
           return std::find(down.begin(), down.end(), node) != down.end();
         });
-    if (!held) context.world.restart(node);
+    if (!is_still_held) context.world.restart(node);
   }
 }
 
@@ -57,10 +58,10 @@ void undo(FaultContext& context) {
   release_held_nodes(context);
 }
 
-Wake begin(const Crash& crash, FaultContext& context) { return wake(crash, context); }
+WakeDelay begin(const Crash& crash, FaultContext& context) { return wake(crash, context); }
 
 // Crashes the nodes whose offset is due. Returns the delay until the next offset.
-Wake wake(const Crash& crash, FaultContext& context) {
+WakeDelay wake(const Crash& crash, FaultContext& context) {
   const Duration elapsed = context.world.now() - context.applied().began_at;
   const bool is_first_step = context.applied().steps_taken++ == 0;
   const std::vector<NodeId> nodes = nodes_of(crash.nodes);
@@ -71,10 +72,10 @@ Wake wake(const Crash& crash, FaultContext& context) {
       next = next ? std::min(*next, offset) : offset;
     } else if (offset == elapsed && (is_first_step || offset > Duration{})) {
       // The machine of a killed process completes the flush.
-      hold_down(context, nodes[i], crash.keep_memory,
-                {.unflushed = crash.refuse ? Unflushed::all : crash.unflushed,
-                 .torn = crash.torn,
-                 .refuses = crash.refuse});
+      crash_and_hold_down(context, nodes[i], crash.keep_memory,
+                          {.unflushed = crash.refuse ? Unflushed::all : crash.unflushed,
+                           .torn = crash.torn,
+                           .refuses = crash.refuse});
     }
     if (!crash.power_loss_after) continue;
     const Duration power_loss = saturating_add(Time{} + offset, *crash.power_loss_after) - Time{};
@@ -85,18 +86,19 @@ Wake wake(const Crash& crash, FaultContext& context) {
   return std::nullopt;
 }
 
-Wake begin(const CrashAtWrite& crash, FaultContext& context) {
+WakeDelay begin(const CrashAtWrite& crash, FaultContext& context) {
   impose(context, crash.nodes, condition::CrashOnWrite{crash.nth, crash.keep, crash.down});
   return std::nullopt;
 }
 
-Wake begin(const CrashLoop& loop, FaultContext& context) { return wake(loop, context); }
+WakeDelay begin(const CrashLoop& loop, FaultContext& context) { return wake(loop, context); }
 
-Wake wake(const CrashLoop& loop, FaultContext& context) {
+WakeDelay wake(const CrashLoop& loop, FaultContext& context) {
   AppliedFault& applied = context.applied();
   if (applied.nodes_held_down.empty() && applied.steps_taken < loop.times) {
     ++applied.steps_taken;
-    for (const NodeId node : nodes_of(loop.nodes)) hold_down(context, node, loop.keep_memory);
+    for (const NodeId node : nodes_of(loop.nodes))
+      crash_and_hold_down(context, node, loop.keep_memory);
     return loop.down;
   }
   release_held_nodes(context);
@@ -107,10 +109,10 @@ Wake wake(const CrashLoop& loop, FaultContext& context) {
 
 // A restart undoes every crash of the node. A crash without a duration ends when its last node
 // restarts.
-Wake begin(const Restart& restart, FaultContext& context) {
+WakeDelay begin(const Restart& restart, FaultContext& context) {
   for (const NodeId node : nodes_of(restart.nodes)) {
     context.world.restart(node);
-    for (const std::size_t index : context.active) {
+    for (const std::size_t index : context.active_indices) {
       AppliedFault& applied = context.faults[index];
       if (std::erase(applied.nodes_held_down, node) == 0) continue;
       if (applied.nodes_held_down.empty() && !applied.has_scheduled_end) applied.ended = true;
@@ -119,7 +121,7 @@ Wake begin(const Restart& restart, FaultContext& context) {
   return std::nullopt;
 }
 
-Wake begin(const Pause& pause, FaultContext& context) {
+WakeDelay begin(const Pause& pause, FaultContext& context) {
   for (const NodeId node : nodes_of(pause.nodes)) {
     const Incarnation incarnation =
         context.world.is_up(node) ? context.world.incarnation(node) : Incarnation{};
@@ -139,7 +141,7 @@ void end(const Pause& pause, FaultContext& context) {
   }
 }
 
-Wake begin(const SlowNode& slow, FaultContext& context) {
+WakeDelay begin(const SlowNode& slow, FaultContext& context) {
   const Distribution default_delay = Distribution::constant(slow.factor ? Duration{} : 10_ms);
   impose(context, slow.nodes,
          condition::SlowSteps{slow.service.value_or(default_delay),
@@ -147,20 +149,20 @@ Wake begin(const SlowNode& slow, FaultContext& context) {
   return std::nullopt;
 }
 
-Wake begin(const Wipe& wipe, FaultContext& context) {
+WakeDelay begin(const Wipe& wipe, FaultContext& context) {
   for (const NodeId node : nodes_of(wipe.nodes)) {
-    hold_down(context, node, /*keep_memory=*/false);
+    crash_and_hold_down(context, node, /*keep_memory=*/false);
     context.world.roll_back(node, 0);
   }
   return std::nullopt;
 }
 
-Wake begin(const Rollback& rollback, FaultContext& context) {
+WakeDelay begin(const Rollback& rollback, FaultContext& context) {
   for (const NodeId node : nodes_of(rollback.nodes)) {
-    hold_down(context, node, /*keep_memory=*/false);
+    crash_and_hold_down(context, node, /*keep_memory=*/false);
     const std::uint64_t durable = context.world.machine(node).disk.durable();
-    const std::uint64_t present = durable - context.world.process(node).first_record();
-    const std::uint64_t lost = rollback.records.value_or(rollback.share.of(present));
+    const std::uint64_t stored_records = durable - context.world.process(node).first_record();
+    const std::uint64_t lost = rollback.records.value_or(rollback.share.of(stored_records));
     context.world.roll_back(node, durable - std::min(lost, durable));
   }
   return std::nullopt;
@@ -177,49 +179,49 @@ std::optional<std::uint32_t> find_timer(const World& world, NodeId node, std::st
   return due_last;
 }
 
-Wake begin(const FireTimer& fire, FaultContext& context) { return wake(fire, context); }
+WakeDelay begin(const FireTimer& fire, FaultContext& context) { return wake(fire, context); }
 
-Wake wake(const FireTimer& fire, FaultContext& context) {
+WakeDelay wake(const FireTimer& fire, FaultContext& context) {
   for (const NodeId node : nodes_of(fire.nodes)) {
     if (const auto timer = find_timer(context.world, node, fire.timer)) {
       context.world.fire_now(node, *timer);
     }
   }
-  if (++context.applied().steps_taken < fire.times) return Fault::least_gap;
+  if (++context.applied().steps_taken < fire.times) return Fault::min_firing_gap;
   context.applied().ended = true;
   return std::nullopt;
 }
 
-Wake begin(const Administer& order, FaultContext& context) {
+WakeDelay begin(const Administer& administer, FaultContext& context) {
   Command command;
   command.operation = Operation::administer;
-  command.key = static_cast<std::uint64_t>(order.command);
-  if (order.node) {
-    const std::vector<NodeId> subjects = nodes_of(*order.node);
+  command.key = static_cast<std::uint64_t>(administer.command);
+  if (administer.node) {
+    const std::vector<NodeId> subjects = nodes_of(*administer.node);
     // set_voters takes a bit mask in which bit 0 stands for n1. The other commands take the number
     // of one node.
-    const bool takes_mask = order.command == Administration::set_voters;
+    const bool takes_mask = administer.command == Administration::set_voters;
     for (const NodeId node : subjects) {
       command.value = takes_mask ? command.value | std::int64_t{1} << (node.value - 1) : node.value;
     }
   }
-  for (const NodeId node : nodes_of(order.nodes)) context.world.administer(node, command);
+  for (const NodeId node : nodes_of(administer.nodes)) context.world.administer(node, command);
   return std::nullopt;
 }
 
-Wake begin(const StallThread& stall, FaultContext& context) {
+WakeDelay begin(const StallThread& stall, FaultContext& context) {
   impose(context, stall.nodes, condition::StalledThread{stall.call});
   return std::nullopt;
 }
 
-Wake begin(const RateChange& rate, FaultContext& context) {
+WakeDelay begin(const RateChange& rate, FaultContext& context) {
   impose(context, rate.clients, condition::RateMultiplier{rate.factor});
   return std::nullopt;
 }
 
-Wake begin(const DoubleSubmit& twice, FaultContext& context) {
-  impose(context, twice.clients,
-         condition::DoubleSubmit{twice.share, twice.to == SecondServer::next});
+WakeDelay begin(const DoubleSubmit& double_submit, FaultContext& context) {
+  impose(context, double_submit.clients,
+         condition::DoubleSubmit{double_submit.share, double_submit.to == SecondServer::next});
   return std::nullopt;
 }
 

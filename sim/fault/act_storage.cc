@@ -2,32 +2,32 @@
 #include "sim/fault/act.h"
 
 namespace ballast {
-Wake begin(const SlowDisk& slow, FaultContext& context) {
+WakeDelay begin(const SlowDisk& slow, FaultContext& context) {
   impose(context, slow.nodes, condition::SlowFlush{slow.flush});
   return std::nullopt;
 }
 
-Wake begin(const DiskStall& stall, FaultContext& context) {
+WakeDelay begin(const DiskStall& stall, FaultContext& context) {
   impose(context, stall.nodes, condition::Stall{});
   return std::nullopt;
 }
 
-Wake begin(const WriteError& error, FaultContext& context) {
+WakeDelay begin(const WriteError& error, FaultContext& context) {
   impose(context, error.nodes, condition::CrashOnWrite{error.nth, std::nullopt, error.down});
   return std::nullopt;
 }
 
-Wake begin(const DiskFull& full, FaultContext& context) {
+WakeDelay begin(const DiskFull& full, FaultContext& context) {
   impose(context, full.nodes, condition::FullDisk{});
   return std::nullopt;
 }
 
-Wake begin(const LyingDisk& lying, FaultContext& context) {
+WakeDelay begin(const LyingDisk& lying, FaultContext& context) {
   impose(context, lying.nodes, condition::LyingFlush{});
   return std::nullopt;
 }
 
-Wake begin(const BitRot& rot, FaultContext& context) {
+WakeDelay begin(const BitRot& rot, FaultContext& context) {
   const std::vector<NodeId> nodes = nodes_of(rot.nodes);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     context.world.rot(nodes[i], rot.records[i], rot.on_recovery);
@@ -35,7 +35,7 @@ Wake begin(const BitRot& rot, FaultContext& context) {
   return std::nullopt;
 }
 
-Wake begin(const MisdirectedWrite& write, FaultContext& context) {
+WakeDelay begin(const MisdirectedWrite& write, FaultContext& context) {
   const std::vector<NodeId> nodes = nodes_of(write.nodes);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     context.world.misdirect(nodes[i], write.records[i], write.onto[i], write.on_recovery);

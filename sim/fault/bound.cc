@@ -6,26 +6,26 @@
 
 namespace ballast {
 
-bool DamageBound::admit(NodeId node, const std::vector<Group>& groups) {
+bool DiskDamageLimit::try_add_damaged(NodeId node, const std::vector<Group>& groups) {
   const auto is_damaged = [&](NodeId each) {
-    return std::find(damaged_.begin(), damaged_.end(), each) != damaged_.end();
+    return std::find(damaged_nodes_.begin(), damaged_nodes_.end(), each) != damaged_nodes_.end();
   };
   if (is_damaged(node)) return true;
   const std::vector<NodeId>& group = group_of(node, groups);
   const auto damaged_count =
       static_cast<std::size_t>(std::count_if(group.begin(), group.end(), is_damaged));
   if (2 * (damaged_count + 1) >= group.size()) return false;
-  damaged_.push_back(node);
+  damaged_nodes_.push_back(node);
   return true;
 }
 
-bool DamageBound::admit(FaultAction& action, const std::vector<Group>& groups) {
+bool DiskDamageLimit::restrict_to_minority(FaultAction& action, const std::vector<Group>& groups) {
   return action.visit([&](auto& fault) {
     if constexpr (requires { fault.bounded; }) {
       if (!fault.bounded) return true;
       auto& parts = fault.nodes.parts;
       for (std::size_t i = 0; i < parts.size();) {
-        if (admit(parts[i].node, groups)) {
+        if (try_add_damaged(parts[i].node, groups)) {
           ++i;
           continue;
         }

@@ -10,16 +10,17 @@
 
 namespace ballast {
 
-class DamageBound {
+// Remembers whose disks a run has damaged, and keeps those nodes a minority of their group.
+class DiskDamageLimit {
  public:
   // Removes from a resolved, `bounded` fault the nodes that would exceed the minority. Returns
   // false if no node is left. Faults that damage no disk pass unchanged.
-  bool admit(FaultAction& action, const std::vector<Group>& groups);
+  bool restrict_to_minority(FaultAction& action, const std::vector<Group>& groups);
 
  private:
-  bool admit(NodeId node, const std::vector<Group>& groups);
+  bool try_add_damaged(NodeId node, const std::vector<Group>& groups);
 
-  std::vector<NodeId> damaged_;
+  std::vector<NodeId> damaged_nodes_;
 };
 
 }  // namespace ballast

@@ -14,17 +14,19 @@ void list_options(std::vector<FaultOption>& options, T& action, const FieldList<
 
 FaultAction::FaultAction() : FaultAction(Partition{}) {}
 FaultAction::FaultAction(const FaultAction& other)
-    : index_(other.index_),
-      held_(other.visit([]<class T>(const T& held) -> void* { return new T(held); })) {}
+    : kind_index_(other.kind_index_),
+      concrete_action_(
+          other.visit([]<class T>(const T& concrete) -> void* { return new T(concrete); })) {}
 FaultAction::FaultAction(FaultAction&& other) noexcept
-    : index_(other.index_), held_(std::exchange(other.held_, nullptr)) {}
+    : kind_index_(other.kind_index_),
+      concrete_action_(std::exchange(other.concrete_action_, nullptr)) {}
 FaultAction& FaultAction::operator=(FaultAction other) noexcept {
-  std::swap(index_, other.index_);
-  std::swap(held_, other.held_);
+  std::swap(kind_index_, other.kind_index_);
+  std::swap(concrete_action_, other.concrete_action_);
   return *this;
 }
 FaultAction::~FaultAction() {
-  if (held_ != nullptr) visit([](auto& held) { delete &held; });
+  if (concrete_action_ != nullptr) visit([](auto& concrete) { delete &concrete; });
 }
 
 Fault::Fault() = default;
@@ -36,20 +38,21 @@ Fault::~Fault() = default;
 
 std::vector<FaultOption> options_of(FaultAction& action) {
   std::vector<FaultOption> options;
-  action.visit([&](auto& held) { list_options(options, held, held.fields); });
+  action.visit([&](auto& concrete) { list_options(options, concrete, concrete.fields); });
   return options;
 }
 
-bool leaves_model(const FaultAction& action) {
-  return action.visit([](const auto& held) {
-    if constexpr (requires { held.leaves_model(); }) return held.leaves_model();
+bool is_outside_fault_model(const FaultAction& action) {
+  return action.visit([](const auto& concrete) {
+    if constexpr (requires { concrete.is_outside_fault_model(); })
+      return concrete.is_outside_fault_model();
     return false;
   });
 }
 
 std::optional<Duration> own_duration(const FaultAction& action) {
-  return action.visit([](const auto& held) -> std::optional<Duration> {
-    if constexpr (requires { held.own_duration(); }) return held.own_duration();
+  return action.visit([](const auto& concrete) -> std::optional<Duration> {
+    if constexpr (requires { concrete.own_duration(); }) return concrete.own_duration();
     return std::nullopt;
   });
 }

@@ -33,6 +33,7 @@ struct FaultKinds {
                 "the doc of each instant fault, and of no other, ends with: Has no duration.");
 };
 
+// Lists every kind of fault. A FaultAction holds a value of one of them.
 using AnyFault =
     FaultKinds<Partition, Isolate, Cut, Bridge, Flap, Crash, Restart, Pause, SlowDisk, ClockJump,
                ClockDrift,
@@ -60,7 +61,8 @@ class FaultAction {
  public:
   FaultAction();
   template <FaultKind T>
-  FaultAction(T action) : index_(AnyFault::index_of<T>), held_(new T(std::move(action))) {}
+  FaultAction(T action)
+      : kind_index_(AnyFault::index_of<T>), concrete_action_(new T(std::move(action))) {}
   FaultAction(const FaultAction& other);
   // `other` may then only be assigned to or destroyed.
   FaultAction(FaultAction&& other) noexcept;
@@ -69,20 +71,20 @@ class FaultAction {
 
   // The action of the kind with this position in AnyFault, with its default options.
   static FaultAction with_defaults(std::size_t index);
-  std::size_t index() const { return index_; }
+  std::size_t index() const { return kind_index_; }
 
   template <FaultKind T>
   bool is() const {
-    return index_ == AnyFault::index_of<T>;
+    return kind_index_ == AnyFault::index_of<T>;
   }
   // Null if the action is of another kind.
   template <FaultKind T>
   T* get_if() {
-    return is<T>() ? static_cast<T*>(held_) : nullptr;
+    return is<T>() ? static_cast<T*>(concrete_action_) : nullptr;
   }
   template <FaultKind T>
   const T* get_if() const {
-    return is<T>() ? static_cast<const T*>(held_) : nullptr;
+    return is<T>() ? static_cast<const T*>(concrete_action_) : nullptr;
   }
   template <FaultKind T>
   const T& get() const {
@@ -90,29 +92,30 @@ class FaultAction {
     return *get_if<T>();
   }
 
-  // Calls `use` with the action as its concrete type, like std::visit, and returns the result.
-  template <class Use>
-  auto visit(Use&& use) {
-    return dispatch<false>(use, AnyFault{});
+  // Calls `visitor` with the action as its concrete type, like std::visit, and returns the result.
+  template <class Visitor>
+  auto visit(Visitor&& visitor) {
+    return dispatch<false>(visitor, AnyFault{});
   }
-  template <class Use>
-  auto visit(Use&& use) const {
-    return dispatch<true>(use, AnyFault{});
+  template <class Visitor>
+  auto visit(Visitor&& visitor) const {
+    return dispatch<true>(visitor, AnyFault{});
   }
 
  private:
-  template <class T, class Use>
-  static auto call(void* held, Use& use) {
-    return use(*static_cast<T*>(held));
+  template <class T, class Visitor>
+  static auto call_as(void* concrete, Visitor& visitor) {
+    return visitor(*static_cast<T*>(concrete));
   }
-  template <bool Constant, class Use, class... Ts>
-  auto dispatch(Use& use, FaultKinds<Ts...>) const {
-    static constexpr std::array table{&call<std::conditional_t<Constant, const Ts, Ts>, Use>...};
-    return table[index_](held_, use);
+  template <bool IsConst, class Visitor, class... Ts>
+  auto dispatch(Visitor& visitor, FaultKinds<Ts...>) const {
+    static constexpr std::array table{
+        &call_as<std::conditional_t<IsConst, const Ts, Ts>, Visitor>...};
+    return table[kind_index_](concrete_action_, visitor);
   }
 
-  std::size_t index_ = 0;
-  void* held_ = nullptr;  // Owns an object of the kind that `index_` names.
+  std::size_t kind_index_ = 0;
+  void* concrete_action_ = nullptr;  // Owns an object of the kind that `kind_index_` names.
 };
 
 inline std::string_view name_of(const FaultAction& action) {
@@ -130,7 +133,7 @@ TypeInfo options_info(const FaultAction& action);
 struct Fault {
   std::string id;  // The `after` of another fault refers to this name.
   Time at;
-  // The time between two firings. A shorter draw than `least_gap` is raised to it.
+  // The time between two firings. A shorter draw than `min_firing_gap` is raised to it.
   std::optional<Distribution> every;
   std::optional<When> when;
   std::optional<After> after;
@@ -156,7 +159,7 @@ struct Fault {
   bool has_trigger() const { return every || when || after; }
 
   // The minimum time between two firings. Without it, a recurring fault could stop time.
-  static constexpr Duration least_gap = 1_us;
+  static constexpr Duration min_firing_gap = 1_us;
 };
 
 // Whether the action has an end that `for` could set.
@@ -164,7 +167,7 @@ inline bool has_duration(const FaultAction& action) { return !properties_of(acti
 // The duration that applies without `for`; nothing means the rest of the run.
 std::optional<Duration> own_duration(const FaultAction& action);
 // Whether the action breaks the algorithms' assumptions about disks, even on a single node.
-bool leaves_model(const FaultAction& action);
+bool is_outside_fault_model(const FaultAction& action);
 
 // Reads {"at": "3s", "partition": [[1, 2], [3, 4, 5]], "for": "3s"}: when, what and how long. The
 // body of a fault may be the value of its first field alone.

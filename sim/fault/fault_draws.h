@@ -14,9 +14,9 @@ namespace ballast {
 // Numbers the random streams that generate faults. Changing a number gives each seed other faults.
 struct NemesisStream {
   // This stream decides whether a run gets the fault family `event_driven`, `combined` or neither.
-  static constexpr std::uint64_t style = ~std::uint64_t{0};
+  static constexpr std::uint64_t special_family = ~std::uint64_t{0};
   // This stream chooses the fault families of a run that gets neither.
-  static constexpr std::uint64_t families = 0;
+  static constexpr std::uint64_t ordinary_families = 0;
   static constexpr std::uint64_t of(Family family) {
     return static_cast<std::uint64_t>(family) + 1;
   }
@@ -32,7 +32,7 @@ struct TargetOdds {
 
 struct ThreadStallOdds {
   // A program with threads may get one stalled thread in place of a pause or a stalled disk.
-  static constexpr Ratio share{1, 2};
+  static constexpr Ratio replaces_other_fault{1, 2};
   static constexpr LogRange nth_system_call{1, 64};
 };
 
@@ -73,9 +73,9 @@ class FaultDraws {
     const std::uint64_t longest = std::max(shortest, Ratio{range.max, 100}.of(timeout));
     return {static_cast<std::int64_t>(log_uniform(random_, shortest, longest))};
   }
-  // Draws a uniform time from 0 to `most`.
-  Duration up_to(Duration most) {
-    return {static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(most.ns) + 1))};
+  // Draws a uniform time from 0 to `longest`.
+  Duration draw_time_up_to(Duration longest) {
+    return {static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(longest.ns) + 1))};
   }
   template <class T, std::size_t N>
   T pick(const std::array<T, N>& among) {
@@ -84,11 +84,11 @@ class FaultDraws {
 
   // Draws whether the next fault reaches beyond the first group.
   bool hits_other_groups() {
-    return context_.all_groups && context_.servers > context_.members &&
+    return context_.targets_all_groups && context_.servers > context_.members &&
            !chance(TargetOdds::first_group);
   }
   // Selects one server, at random or by its role.
-  Selector one_server() {
+  Selector draw_server() {
     if (hits_other_groups()) {
       const auto nth =
           static_cast<std::uint32_t>(random_.below(context_.servers - context_.members));
@@ -98,8 +98,9 @@ class FaultDraws {
     return Selector::of(pick(TargetOdds::roles));
   }
   // Selects all servers that faults may hit.
-  Selector servers() const {
-    if (!context_.all_groups || context_.servers == context_.members) return Selector::all();
+  Selector all_servers() const {
+    if (!context_.targets_all_groups || context_.servers == context_.members)
+      return Selector::all();
     std::vector<NodeId> all;
     for (std::uint32_t node = 1; node <= context_.servers; ++node) all.push_back({node});
     return Selector::of(std::move(all));
@@ -109,26 +110,28 @@ class FaultDraws {
   bool minority_has_several_servers() const { return context_.servers >= 5; }
 
   template <class Action>
-  static Action on(Selector nodes) {
+  static Action fault_on(Selector nodes) {
     Action action;
     action.nodes = std::move(nodes);
     return action;
   }
   Crash crash_of(Selector nodes) const {
-    Crash crash = on<Crash>(std::move(nodes));
-    crash.keep_memory = context_.forgets;
+    Crash crash = fault_on<Crash>(std::move(nodes));
+    crash.keep_memory = context_.is_diskless;
     return crash;
   }
 
-  bool stalls_thread_instead() { return context_.has_threads && chance(ThreadStallOdds::share); }
+  bool stalls_thread_instead() {
+    return context_.has_threads && chance(ThreadStallOdds::replaces_other_fault);
+  }
   StallThread stalled_thread(Selector nodes) {
-    StallThread stall = on<StallThread>(std::move(nodes));
+    StallThread stall = fault_on<StallThread>(std::move(nodes));
     stall.call = draw(ThreadStallOdds::nth_system_call);
     return stall;
   }
 
   FireTimer early_timer(Selector nodes) {
-    FireTimer fire = on<FireTimer>(std::move(nodes));
+    FireTimer fire = fault_on<FireTimer>(std::move(nodes));
     if (!context_.timers.empty())
       fire.timer = context_.timers[random_.below(context_.timers.size())];
     if (context_.may_count_ticks && chance(EarlyTimerOdds::repeated))
@@ -138,11 +141,11 @@ class FaultDraws {
 
   // The command goes to all members, because any of them may lead by then. Only the leader acts.
   Administer operator_command() {
-    Administer order = on<Administer>(Selector::all());
-    order.command = pick(OperatorOdds::commands);
-    const bool sets_voters = order.command == Administration::set_voters;
-    order.node = Selector::of(sets_voters ? pick(OperatorOdds::new_voters) : Role::any);
-    return order;
+    Administer administer = fault_on<Administer>(Selector::all());
+    administer.command = pick(OperatorOdds::commands);
+    const bool sets_voters = administer.command == Administration::set_voters;
+    administer.node = Selector::of(sets_voters ? pick(OperatorOdds::new_voters) : Role::any);
+    return administer;
   }
 
   const Profile& profile_;

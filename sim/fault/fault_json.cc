@@ -22,7 +22,7 @@ bool read_action(const NamedBody& named, FaultAction& out, Reader& r) {
   FaultAction action = FaultAction::with_defaults(
       static_cast<std::size_t>(std::find(names.begin(), names.end(), named.name) - names.begin()));
   const Reader::Level level = r.enter(named.name);
-  if (!action.visit([&](auto& held) { return read_body(named, held, r); })) return false;
+  if (!action.visit([&](auto& concrete) { return read_body(named, concrete, r); })) return false;
   out = std::move(action);
   return true;
 }
@@ -82,7 +82,7 @@ FaultAction FaultAction::with_defaults(std::size_t index) {
 }
 
 void write_json(JsonWriter& w, const FaultAction& action) {
-  action.visit([&](const auto& held) { write_json(w, held); });
+  action.visit([&](const auto& concrete) { write_json(w, concrete); });
 }
 
 TypeInfo options_info(const FaultAction& action) {
@@ -98,7 +98,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     Distribution gaps;
     if (!read(*every, gaps, r)) {
       object.fail();
-    } else if (gaps.max() < Fault::least_gap) {
+    } else if (gaps.max() < Fault::min_firing_gap) {
       r.error(ErrorCode::wrong_value, every->at,
               std::string(r.path()) + " is never more than " + to_text(gaps.max()) +
                   "; the gap between firings must be at least a microsecond");

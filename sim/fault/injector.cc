@@ -12,13 +12,13 @@ namespace {
 
 // Replaces the role "trigger" by the node.
 void bind_trigger_role(Fault& fault, NodeId node) {
-  const auto name = [&](Selector& selector) {
+  const auto bind = [&](Selector& selector) {
     for (Selector::Part& part : selector.parts) {
       if (part.is(Role::trigger)) part.node = node;
     }
   };
-  for_each_selector(fault.action, name);
-  if (fault.until && fault.until->node) name(*fault.until->node);
+  for_each_selector(fault.action, bind);
+  if (fault.until && fault.until->node) bind(*fault.until->node);
 }
 
 }  // namespace
@@ -28,41 +28,43 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
     : schedule_(std::move(schedule)),
       groups_(std::move(groups)),
       roles_(groups_),
-      needs_(schedule_.size()),
+      target_needs_(schedule_.size()),
       fire_count_(schedule_.size()),
-      future_count_(schedule_.size()),
-      unended_count_(schedule_.size()) {
+      future_fault_count_(schedule_.size()),
+      active_or_future_count_(schedule_.size()) {
   reseed(seed);
   for (std::size_t i = 0; i < schedule_.size(); ++i) {
     const Fault& fault = schedule_[i];
     if (fault.when) {
-      armed_.push_back({i, Trigger(*fault.when, fault.at)});
-      listen_for(armed_.back().trigger);
+      armed_triggers_.push_back({i, Trigger(*fault.when, fault.at)});
+      listen_for(armed_triggers_.back().trigger);
     } else if (fault.every) {
-      schedule_step(saturating_add(fault.at, draw_gap(i)), Step::begin, i);
+      schedule_step(saturating_add(fault.at, draw_repeat_gap(i)), Step::begin, i);
     } else if (!fault.after) {
       schedule_step(fault.at, Step::begin, i);
     }
     if (fault.until) listen_for(Trigger(fault.until->as_when(), {}));
-    derive_needs(i);
+    derive_target_needs(i);
   }
-  if (asks_for_leader_) facts_ |= ballast::facts<PolicySet>();
-  std::stable_sort(armed_.begin(), armed_.end(), [](const Armed& a, const Armed& b) {
-    return a.trigger.from() < b.trigger.from();
-  });
+  if (asks_for_leader_) watched_facts_ |= ballast::facts<PolicySet>();
+  std::stable_sort(armed_triggers_.begin(), armed_triggers_.end(),
+                   [](const ArmedTrigger& a, const ArmedTrigger& b) {
+                     return a.trigger.armed_from() < b.trigger.armed_from();
+                   });
 }
 
 void FaultInjector::listen_for(const Trigger& trigger) {
-  occurrences_ |= trigger.occurrences();
-  facts_ |= trigger.facts();
+  watched_occurrences_ |= trigger.occurrences();
+  watched_facts_ |= trigger.facts();
   asks_for_leader_ = asks_for_leader_ || trigger.asks_for_leader();
 }
 
-void FaultInjector::derive_needs(std::size_t index) {
+void FaultInjector::derive_target_needs(std::size_t index) {
   FaultAction action = schedule_[index].action;
-  Needs& needs = needs_[index];
+  TargetNeeds& needs = target_needs_[index];
   const FaultNeeds kind_needs = properties_of(action).needs;
-  needs.any_event = schedule_[index].after_event || kind_needs == FaultNeeds::durable_record;
+  needs.retry_after_each_event =
+      schedule_[index].after_event || kind_needs == FaultNeeds::durable_record;
   needs.leader = kind_needs == FaultNeeds::leader;
   for_each_selector(action, [&](const Selector& selector) {
     needs.leader |= selector.asks_for_leader();
@@ -71,9 +73,10 @@ void FaultInjector::derive_needs(std::size_t index) {
       // The roles after `random` in the enum, such as `shortest_log`, need the nodes' reports on
       // more than elections.
       if (part.role > Role::random && part.role != Role::trigger)
-        facts_ |= RoleTracker::all_role_facts();
+        watched_facts_ |= RoleTracker::all_role_facts();
       needs.unflushed_records |= part.role == Role::unflushed;
-      needs.any_event |= part.role == Role::unflushed || part.role == Role::shortest_log;
+      needs.retry_after_each_event |=
+          part.role == Role::unflushed || part.role == Role::shortest_log;
     }
   });
   asks_for_leader_ = asks_for_leader_ || needs.leader;
@@ -82,31 +85,32 @@ void FaultInjector::derive_needs(std::size_t index) {
 // Each fault has its own stream, keyed by its time and its rank among the faults of that time.
 // Removing faults at other times therefore does not change its choices.
 void FaultInjector::reseed(std::uint64_t seed) {
-  ++actions_;
-  random_.clear();
+  ++stream_version_;
+  streams_.clear();
   std::map<Time, std::uint64_t> ranks;
   for (const Fault& fault : schedule_) {
-    random_.emplace_back(seed, Purpose::fault,
-                         mix(static_cast<std::uint64_t>(fault.at.ns)) + ranks[fault.at]++);
+    streams_.emplace_back(seed, Purpose::fault,
+                          mix(static_cast<std::uint64_t>(fault.at.ns)) + ranks[fault.at]++);
   }
 }
 
 void FaultInjector::see(const Occurrence& seen, const World& world) {
-  if (seen.what == OccurrenceKind::sent && asks_for_leader_ && !roles_.states_roles()) {
-    roles_.sent(seen, world, is_client(seen.peer));
+  if (seen.what == OccurrenceKind::sent && asks_for_leader_ && !roles_.reports_roles()) {
+    roles_.count_sent_message(seen, world, is_client(seen.peer));
   }
-  if ((occurrences_ & mask_of(seen.what)) == 0) return;
-  for (auto armed = armed_.begin(); armed != armed_.end() && armed->trigger.from() <= seen.at;) {
+  if ((watched_occurrences_ & mask_of(seen.what)) == 0) return;
+  for (auto armed = armed_triggers_.begin();
+       armed != armed_triggers_.end() && armed->trigger.armed_from() <= seen.at;) {
     if (armed->trigger.see(seen, world, groups_, roles_)) {
-      triggered_.push_back({armed->index, seen.node});
+      triggered_firings_.push_back({armed->schedule_index, seen.node});
     }
-    armed = armed->trigger.is_spent() ? armed_.erase(armed) : armed + 1;
+    armed = armed->trigger.is_spent() ? armed_triggers_.erase(armed) : armed + 1;
   }
-  for (auto ending = armed_untils_.begin(); ending != armed_untils_.end();) {
-    const bool has_ended = applied_[ending->applied_index].ended;
-    const bool ends = !has_ended && ending->trigger.see(seen, world, groups_, roles_);
-    if (ends) end_after(*ending, seen.at);
-    ending = has_ended || ends ? armed_untils_.erase(ending) : ending + 1;
+  for (auto armed_until = armed_untils_.begin(); armed_until != armed_untils_.end();) {
+    const bool has_ended = applied_[armed_until->applied_index].ended;
+    const bool ends = !has_ended && armed_until->trigger.see(seen, world, groups_, roles_);
+    if (ends) end_after_event(*armed_until, seen.at);
+    armed_until = has_ended || ends ? armed_untils_.erase(armed_until) : armed_until + 1;
   }
 }
 
@@ -119,56 +123,57 @@ bool FaultInjector::is_client(NodeId node) const {
 
 // The fault ends a nanosecond after the event. Faults act before the events of their instant, so
 // only this duration lets a replay end the fault at the same point.
-void FaultInjector::end_after(const ArmedUntil& ending, Time event) {
+void FaultInjector::end_after_event(const ArmedUntil& armed_until, Time event) {
   const Time end = saturating_add(event, 1_ns);
-  Fault& recorded = history_[ending.history_index].fault;
+  Fault& recorded = history_[armed_until.history_index].fault;
   recorded.lasts = std::min(recorded.lasts.value_or(Duration::max()), end - recorded.at);
-  history_[ending.history_index].awaits_until = false;
-  schedule_step(end, Step::end, ending.applied_index);
+  history_[armed_until.history_index].awaits_until = false;
+  schedule_step(end, Step::end, armed_until.applied_index);
 }
 
 void FaultInjector::count_firing(std::size_t index) {
   const Fault& fault = schedule_[index];
   const bool repeats = fault.every || (fault.when && fault.when->repeated);
-  if (fire_count_[index]++ == 0 && !repeats) --future_count_;
+  if (fire_count_[index]++ == 0 && !repeats) --future_fault_count_;
 }
 
 // Schedules the faults that follow this one.
-void FaultInjector::schedule_dependents(const Firing& firing, FaultEnd point, Time now) {
-  const std::string& id = schedule_[firing.index].id;
+void FaultInjector::schedule_dependents(const Firing& firing, FaultBoundary point, Time now) {
+  const std::string& id = schedule_[firing.schedule_index].id;
   if (id.empty()) return;
   for (std::size_t i = 0; i < schedule_.size(); ++i) {
     const Fault& fault = schedule_[i];
     if (!fault.after || fault.after->fault != id || fault.after->point != point) continue;
-    schedule_step(saturating_add(now, fault.delay), Step::begin, i, firing.trigger);
+    schedule_step(saturating_add(now, fault.delay), Step::begin, i, firing.trigger_node);
   }
 }
 
 // A repeated trigger can leave very many firings due, so they form a heap.
 constexpr auto is_due_later = [](const auto& a, const auto& b) {
-  return std::tuple(a.at, a.step, a.order) > std::tuple(b.at, b.step, b.order);
+  return std::tuple(a.at, a.step, a.tie_breaker) > std::tuple(b.at, b.step, b.tie_breaker);
 };
 
 // Faults of one instant end in the order in which they began, whenever their ends were scheduled.
-void FaultInjector::schedule_step(Time at, Step step, std::size_t index, NodeId trigger) {
-  due_.push_back({at, step == Step::end ? index : next_order_++, step, index, trigger});
-  std::push_heap(due_.begin(), due_.end(), is_due_later);
+void FaultInjector::schedule_step(Time at, Step step, std::size_t index, NodeId trigger_node) {
+  due_steps_.push_back(
+      {at, step == Step::end ? index : next_tie_breaker_++, step, index, trigger_node});
+  std::push_heap(due_steps_.begin(), due_steps_.end(), is_due_later);
 }
 
 void FaultInjector::act(World& world) {
-  for (const Firing& firing : triggered_) {
-    const Time at = saturating_add(world.now(), schedule_[firing.index].delay);
-    schedule_step(at, Step::begin, firing.index, firing.trigger);
+  for (const Firing& firing : triggered_firings_) {
+    const Time at = saturating_add(world.now(), schedule_[firing.schedule_index].delay);
+    schedule_step(at, Step::begin, firing.schedule_index, firing.trigger_node);
   }
-  triggered_.clear();
-  while (!due_.empty() && due_.front().at <= world.now()) {
-    std::pop_heap(due_.begin(), due_.end(), is_due_later);
-    const DueStep due = due_.back();
-    due_.pop_back();
-    ++actions_;
+  triggered_firings_.clear();
+  while (!due_steps_.empty() && due_steps_.front().at <= world.now()) {
+    std::pop_heap(due_steps_.begin(), due_steps_.end(), is_due_later);
+    const DueStep due = due_steps_.back();
+    due_steps_.pop_back();
+    ++stream_version_;
     switch (due.step) {
       case Step::begin:
-        begin({due.index, due.trigger}, world);
+        begin({due.index, due.trigger_node}, world);
         break;
       case Step::wake:
         wake(due.index, world);
@@ -178,40 +183,40 @@ void FaultInjector::act(World& world) {
         break;
     }
   }
-  try_waiting(world);
+  retry_waiting_firings(world);
 }
 
 // Retries the waiting firings, and removes those that have begun or timed out. This runs after
 // every event while a fault waits, so it compacts the list in place.
-void FaultInjector::try_waiting(World& world) {
-  const std::int64_t expired = (world.now() - target_timeout).ns;
-  Waiting* const first = waiting_.data();
-  Waiting* const end = first + waiting_.size();
-  Waiting* kept_end = first;
-  for (Waiting* waiting = first; waiting != end; ++waiting) {
+void FaultInjector::retry_waiting_firings(World& world) {
+  const std::int64_t expiry_cutoff_ns = (world.now() - target_timeout).ns;
+  WaitingFiring* const first = waiting_firings_.data();
+  WaitingFiring* const end = first + waiting_firings_.size();
+  WaitingFiring* kept_end = first;
+  for (WaitingFiring* waiting = first; waiting != end; ++waiting) {
     // Check the timeout first, so that the result does not depend on how often act() is called.
-    if (waiting->since.ns <= expired) {
+    if (waiting->since.ns <= expiry_cutoff_ns) {
       record_unfired(*waiting);
-      retire_ended_faults(last_end_);
+      retire_ended_faults(last_fault_end_);
     } else if (!may_have_target(*waiting, world) || !try_begin(*waiting, world)) {
       if (kept_end != waiting) *kept_end = std::move(*waiting);
       ++kept_end;
     }
   }
-  if (kept_end != end) waiting_.resize(static_cast<std::size_t>(kept_end - first));
+  if (kept_end != end) waiting_firings_.resize(static_cast<std::size_t>(kept_end - first));
 }
 
 // Returns a number that grows whenever a selector could resolve to other nodes. That does not hold
-// for the faults with Needs::any_event.
+// for the faults with TargetNeeds::retry_after_each_event.
 [[gnu::always_inline]] inline std::uint64_t FaultInjector::target_version(
     const World& world) const {
-  return actions_ + roles_.changes() + world.counters().crashes + world.counters().restarts +
-         world.tcp().handshakes();
+  return stream_version_ + roles_.change_count() + world.counters().crashes +
+         world.counters().restarts + world.tcp().handshakes();
 }
 
 // Hundreds of faults may wait for a leader, so the answer is kept until a role changes.
 bool FaultInjector::has_leader() {
-  if (std::exchange(has_leader_version_, roles_.changes()) != roles_.changes()) {
+  if (std::exchange(has_leader_version_, roles_.change_count()) != roles_.change_count()) {
     has_leader_ = static_cast<bool>(roles_.leader(groups_.front().nodes));
   }
   return has_leader_;
@@ -219,10 +224,12 @@ bool FaultInjector::has_leader() {
 
 // Whether a fault that has found no target should look again, which costs more than an event. A
 // failed attempt uses up no random numbers, so it fails again until its inputs change.
-bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) const {
-  const std::size_t index = waiting.firing.index;
-  if (waiting.failed_version != target_version(world) || needs_[index].any_event) return true;
-  for (const NodeId node : waiting.without_timer) {
+bool FaultInjector::may_have_target(const WaitingFiring& waiting, const World& world) const {
+  const std::size_t index = waiting.firing.schedule_index;
+  if (waiting.last_tried_version != target_version(world) ||
+      target_needs_[index].retry_after_each_event)
+    return true;
+  for (const NodeId node : waiting.nodes_without_timer) {
     if (!world.is_up(node)) continue;
     if (find_timer(world, node, schedule_[index].action.get<FireTimer>().timer)) return true;
   }
@@ -230,28 +237,28 @@ bool FaultInjector::may_have_target(const Waiting& waiting, const World& world) 
 }
 
 void FaultInjector::freeze() {
-  for (const Waiting& waiting : waiting_) record_unfired(waiting);
-  waiting_.clear();
-  due_.clear();
-  armed_.clear();
+  for (const WaitingFiring& waiting : waiting_firings_) record_unfired(waiting);
+  waiting_firings_.clear();
+  due_steps_.clear();
+  armed_triggers_.clear();
   armed_untils_.clear();
   asks_for_leader_ = false;
-  triggered_.clear();
+  triggered_firings_.clear();
 }
 
 // Records a firing that found no target.
-void FaultInjector::record_unfired(const Waiting& waiting) {
-  const std::size_t index = waiting.firing.index;
+void FaultInjector::record_unfired(const WaitingFiring& waiting) {
+  const std::size_t index = waiting.firing.schedule_index;
   Fault fault = schedule_[index];
-  bind_trigger_role(fault, waiting.firing.trigger);
-  make_explicit(fault, waiting.since, index);
+  bind_trigger_role(fault, waiting.firing.trigger_node);
+  replace_trigger_by_time(fault, waiting.since, index);
   history_.push_back({.fault = std::move(fault), .fired = false});
   count_firing(index);
 }
 
 // Turns a firing into a fixed-time entry of the recorded schedule. The first firing keeps the id,
 // because an unfired fault may still refer to it.
-void FaultInjector::make_explicit(Fault& fault, Time at, std::size_t index) const {
+void FaultInjector::replace_trigger_by_time(Fault& fault, Time at, std::size_t index) const {
   fault.at = at;
   fault.every.reset();
   fault.when.reset();
@@ -261,8 +268,8 @@ void FaultInjector::make_explicit(Fault& fault, Time at, std::size_t index) cons
 }
 
 void FaultInjector::finish() {
-  for (const Waiting& waiting : waiting_) record_unfired(waiting);
-  waiting_.clear();
+  for (const WaitingFiring& waiting : waiting_firings_) record_unfired(waiting);
+  waiting_firings_.clear();
   // Record the faults that were never triggered. A fault with `every` is not required to fire.
   for (std::size_t i = 0; i < schedule_.size(); ++i) {
     const Fault& fault = schedule_[i];
@@ -272,65 +279,68 @@ void FaultInjector::finish() {
 }
 
 std::optional<Time> FaultInjector::healed_at() const {
-  if (unended_count_ > 0) return std::nullopt;
-  return last_end_;
+  if (active_or_future_count_ > 0) return std::nullopt;
+  return last_fault_end_;
 }
 
 // Removes ended faults from active_. If fewer faults are left than before, `now` becomes the time
-// that healed_at() reports. A firing without effect passes last_end_, which keeps that time.
+// that healed_at() reports. A firing without effect passes last_fault_end_, which keeps that time.
 void FaultInjector::retire_ended_faults(Time now) {
   std::erase_if(active_, [&](std::size_t index) { return applied_[index].ended; });
-  const std::size_t unended = active_.size() + future_count_;
-  if (unended < unended_count_) last_end_ = now;
-  unended_count_ = unended;
+  const std::size_t unended = active_.size() + future_fault_count_;
+  if (unended < active_or_future_count_) last_fault_end_ = now;
+  active_or_future_count_ = unended;
 }
 
-Duration FaultInjector::draw_gap(std::size_t index) {
-  return std::max(schedule_[index].every->at(random_[index].next()), Fault::least_gap);
+Duration FaultInjector::draw_repeat_gap(std::size_t index) {
+  return std::max(schedule_[index].every->at(streams_[index].next()), Fault::min_firing_gap);
 }
 
 void FaultInjector::begin(const Firing& firing, World& world) {
-  const Fault& fault = schedule_[firing.index];
+  const Fault& fault = schedule_[firing.schedule_index];
   if (fault.every) {
-    schedule_step(saturating_add(world.now(), draw_gap(firing.index)), Step::begin, firing.index);
+    schedule_step(saturating_add(world.now(), draw_repeat_gap(firing.schedule_index)), Step::begin,
+                  firing.schedule_index);
   }
-  Waiting waiting{firing, world.now()};
+  WaitingFiring waiting{firing, world.now()};
   if (try_begin(waiting, world)) return;
   // A repeated trigger will fire again; any other fault waits for a target.
   if (fault.when && fault.when->repeated) return;
-  waiting_.push_back(std::move(waiting));
+  waiting_firings_.push_back(std::move(waiting));
 }
 
 // Returns false if the firing must go on waiting, and true if it was applied or suppressed.
-bool FaultInjector::try_begin(Waiting& waiting, World& world) {
+bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   const Firing& firing = waiting.firing;
-  const std::size_t index = firing.index;
-  waiting.without_timer.clear();
+  const std::size_t index = firing.schedule_index;
+  waiting.nodes_without_timer.clear();
   // The frequent reasons for a failure are tested first, because they need no copy of the fault.
   const std::vector<NodeId>& members = groups_.front().nodes;
   const auto is_writing = [&](NodeId node) { return world.is_writing(node); };
-  if (needs_[index].leader) roles_.infer_leader(world);
-  waiting.failed_version = target_version(world);
-  if (needs_[index].leader && !has_leader()) return false;
-  if (needs_[index].unflushed_records && std::none_of(members.begin(), members.end(), is_writing))
+  if (target_needs_[index].leader) roles_.infer_leader(world);
+  waiting.last_tried_version = target_version(world);
+  if (target_needs_[index].leader && !has_leader()) return false;
+  if (target_needs_[index].unflushed_records &&
+      std::none_of(members.begin(), members.end(), is_writing))
     return false;
   if (world.last_event().value < schedule_[index].after_event.value_or(0)) return false;
   Fault fault = schedule_[index];
-  bind_trigger_role(fault, firing.trigger);
-  if (!resolve(fault.action, {world, groups_, roles_}, random_[index], waiting.without_timer)) {
+  bind_trigger_role(fault, firing.trigger_node);
+  if (!resolve(fault.action, {world, groups_, roles_}, streams_[index],
+               waiting.nodes_without_timer)) {
     return false;
   }
-  ++actions_;
-  make_explicit(fault, world.now(), index);
+  ++stream_version_;
+  replace_trigger_by_time(fault, world.now(), index);
   fault.after_event = world.last_event().value;
   if (!fault.lasts) fault.lasts = own_duration(fault.action);
-  if (!bound_.admit(fault.action, groups_)) {
+  if (!damage_limit_.restrict_to_minority(fault.action, groups_)) {
     history_.push_back(
         {.fault = fault,
          .fired = false,
          .why_suppressed = "as many nodes as \"bounded\" allows were damaged already"});
     count_firing(index);
-    retire_ended_faults(last_end_);
+    retire_ended_faults(last_fault_end_);
     return true;
   }
   count_firing(index);
@@ -342,53 +352,60 @@ bool FaultInjector::try_begin(Waiting& waiting, World& world) {
 void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world) {
   SIM_ASSERT(!fault.has_trigger(), "a fault is made explicit before it is applied");
   SIM_ASSERT(origins_.size() == applied_.size(), "each applied fault has its origin");
-  const std::size_t self = applied_.size();
-  const std::size_t record = history_.size();
-  history_.push_back({.fault = fault, .fired = true, .outside_model = leaves_model(fault.action)});
-  history_.back().schedule_index = firing.index;
+  const std::size_t applied_index = applied_.size();
+  const std::size_t history_index = history_.size();
+  history_.push_back(
+      {.fault = fault, .fired = true, .outside_model = is_outside_fault_model(fault.action)});
+  history_.back().schedule_index = firing.schedule_index;
   history_.back().fault.until.reset();
   history_.back().awaits_until = fault.until.has_value();
-  has_left_model_ = has_left_model_ || history_.back().outside_model;
+  has_left_fault_model_ = has_left_fault_model_ || history_.back().outside_model;
   AppliedFault& applied = applied_.emplace_back();
   origins_.push_back(firing);
-  active_.push_back(self);
+  active_.push_back(applied_index);
   applied.action = fault.action;
   applied.began_at = world.now();
   applied.has_scheduled_end = fault.lasts || fault.until;
-  FaultContext context{world, groups_, applied_, active_, self, random_[firing.index]};
-  const Wake wake_after =
+  FaultContext context{world,   groups_,       applied_,
+                       active_, applied_index, streams_[firing.schedule_index]};
+  const WakeDelay wake_after =
       fault.action.visit([&](const auto& a) { return ballast::begin(a, context); });
   if (fault.lasts) {
-    schedule_step(saturating_add(world.now(), *fault.lasts), Step::end, self);
+    schedule_step(saturating_add(world.now(), *fault.lasts), Step::end, applied_index);
   } else if (!has_duration(fault.action) && !wake_after) {
-    applied_[self].ended = true;
+    applied_[applied_index].ended = true;
   }
   if (fault.until)
-    armed_untils_.push_back({self, record, Trigger(fault.until->as_when(), world.now())});
-  if (wake_after) schedule_step(saturating_add(world.now(), *wake_after), Step::wake, self);
-  schedule_dependents(firing, FaultEnd::start, world.now());
-  if (applied_[self].ended) schedule_dependents(firing, FaultEnd::end, world.now());
+    armed_untils_.push_back(
+        {applied_index, history_index, Trigger(fault.until->as_when(), world.now())});
+  if (wake_after)
+    schedule_step(saturating_add(world.now(), *wake_after), Step::wake, applied_index);
+  schedule_dependents(firing, FaultBoundary::start, world.now());
+  if (applied_[applied_index].ended) schedule_dependents(firing, FaultBoundary::end, world.now());
   retire_ended_faults(world.now());
 }
 
 void FaultInjector::wake(std::size_t index, World& world) {
   if (applied_[index].ended) return;
-  FaultContext context{world, groups_, applied_, active_, index, random_[origins_[index].index]};
+  FaultContext context{world,   groups_, applied_,
+                       active_, index,   streams_[origins_[index].schedule_index]};
   const FaultAction action = applied_[index].action;
-  const Wake wake_after = action.visit([&](const auto& a) { return ballast::wake(a, context); });
+  const WakeDelay wake_after =
+      action.visit([&](const auto& a) { return ballast::wake(a, context); });
   if (wake_after) schedule_step(saturating_add(world.now(), *wake_after), Step::wake, index);
   if (!applied_[index].ended) return;
-  schedule_dependents(origins_[index], FaultEnd::end, world.now());
+  schedule_dependents(origins_[index], FaultBoundary::end, world.now());
   retire_ended_faults(world.now());
 }
 
 void FaultInjector::end(std::size_t index, World& world) {
   if (applied_[index].ended) return;  // The fault has already ended by itself.
   applied_[index].ended = true;
-  FaultContext context{world, groups_, applied_, active_, index, random_[origins_[index].index]};
+  FaultContext context{world,   groups_, applied_,
+                       active_, index,   streams_[origins_[index].schedule_index]};
   const FaultAction action = applied_[index].action;
   action.visit([&](const auto& a) { ballast::end(a, context); });
-  schedule_dependents(origins_[index], FaultEnd::end, world.now());
+  schedule_dependents(origins_[index], FaultBoundary::end, world.now());
   retire_ended_faults(world.now());
 }
 

@@ -21,7 +21,7 @@ struct FaultRecord {
   // The fault broke the algorithms' assumptions about disks, so a later violation need not be a
   // bug.
   bool outside_model = false;
-  // Says why a fault that had found its targets was not applied; see DamageBound.
+  // Says why a fault that had found its targets was not applied; see DiskDamageLimit.
   std::string why_suppressed{};
   bool awaits_until = false;       // The event that its `until` names has not happened yet.
   std::size_t schedule_index = 0;  // This is set only if the fault has fired.
@@ -44,10 +44,10 @@ class FaultInjector {
   // The kinds of occurrences that see() needs, and the kinds of facts that hear() needs.
   // The occurrences may become fewer during a run.
   OccurrenceMask occurrences() const {
-    return occurrences_ |
-           (asks_for_leader_ && !roles_.states_roles() ? mask_of(OccurrenceKind::sent) : 0);
+    return watched_occurrences_ |
+           (asks_for_leader_ && !roles_.reports_roles() ? mask_of(OccurrenceKind::sent) : 0);
   }
-  const FactSet& facts() const { return facts_; }
+  const FactSet& facts() const { return watched_facts_; }
   // Checks the armed triggers against an occurrence. A triggered fault fires at the next act().
   // Pass a fact to hear() before passing it here.
   void see(const Occurrence& seen, const World& world);
@@ -56,9 +56,9 @@ class FaultInjector {
 
   // When the next fault begins, ends or flaps; Time::max() if none does any more. Faults that wait
   // for a role, or for an event, are looked at again whenever act() is called.
-  Time next_at() const { return due_.empty() ? Time::max() : due_.front().at; }
+  Time next_at() const { return due_steps_.empty() ? Time::max() : due_steps_.front().at; }
   // Whether act() must be called after the current event, regardless of next_at().
-  bool is_waiting() const { return !waiting_.empty() || !triggered_.empty(); }
+  bool is_waiting() const { return !waiting_firings_.empty() || !triggered_firings_.empty(); }
   // Does everything that is due at world.now().
   void act(World& world);
 
@@ -69,6 +69,7 @@ class FaultInjector {
   // Call at the end of the run: records waiting and untriggered faults as not fired.
   void finish();
 
+  // These pass a node's reports, crashes and boots on, so that roles such as "leader" stay current.
   void hear(const StatedFact& heard) { roles_.hear(heard); }
   void crashed(NodeId node, Time at) { roles_.crashed(node, at); }
   void booted(NodeId node, Time at) { roles_.booted(node, at); }
@@ -82,7 +83,7 @@ class FaultInjector {
   // reproduce the run.
   const std::vector<FaultRecord>& history() const { return history_; }
   // Whether a fault outside the fault model has fired.
-  bool has_left_model() const { return has_left_model_; }
+  bool has_left_fault_model() const { return has_left_fault_model_; }
   // When the last fault ended; nothing while a fault is active or still to come.
   std::optional<Time> healed_at() const;
 
@@ -91,37 +92,37 @@ class FaultInjector {
   enum class Step : std::uint8_t { end, wake, begin };
   struct DueStep {
     Time at;
-    std::uint64_t order = 0;  // Breaks ties between equal steps of one instant.
+    std::uint64_t tie_breaker = 0;  // Breaks ties between equal steps of one instant.
     Step step = Step::begin;
     std::size_t index = 0;  // Points into schedule_ for Step::begin, and otherwise into applied_.
-    NodeId trigger;         // Only Step::begin uses this; see Firing.
+    NodeId trigger_node;    // Only Step::begin uses this; see Firing.
   };
   // A fault that is about to fire, and the node of the event that triggered it, if any.
   struct Firing {
-    std::size_t index = 0;
-    NodeId trigger;
+    std::size_t schedule_index = 0;
+    NodeId trigger_node;
   };
 
   // A firing that is due, but has not found its targets yet.
-  struct Waiting {
+  struct WaitingFiring {
     Firing firing;
     Time since;
     // The value of target_version() when no target was last found. While it stays the same, most
     // faults need not try again.
-    std::uint64_t failed_version = ~std::uint64_t{0};
+    std::uint64_t last_tried_version = ~std::uint64_t{0};
     // The nodes that a FireTimer chose in that attempt, none of which had the timer set.
-    std::vector<NodeId> without_timer = {};
+    std::vector<NodeId> nodes_without_timer = {};
   };
   // The conditions that a fault needs to find a target, as its selectors show them.
-  struct Needs {
+  struct TargetNeeds {
     bool leader = false;
     bool unflushed_records = false;
     // A target may appear at any event, so the fault must look for one after each.
-    bool any_event = false;
+    bool retry_after_each_event = false;
   };
   // A fault that waits for its trigger.
-  struct Armed {
-    std::size_t index = 0;
+  struct ArmedTrigger {
+    std::size_t schedule_index = 0;
     Trigger trigger;
   };
 
@@ -132,57 +133,59 @@ class FaultInjector {
     Trigger trigger;
   };
 
-  void schedule_step(Time at, Step step, std::size_t index, NodeId trigger = {});
+  void schedule_step(Time at, Step step, std::size_t index, NodeId trigger_node = {});
   bool is_client(NodeId node) const;
-  void derive_needs(std::size_t index);
+  void derive_target_needs(std::size_t index);
   void listen_for(const Trigger& trigger);
   void apply(const Fault& fault, const Firing& firing, World& world);
-  void end_after(const ArmedUntil& ending, Time event);
-  void record_unfired(const Waiting& waiting);
-  void make_explicit(Fault& fault, Time at, std::size_t index) const;
-  Duration draw_gap(std::size_t index);
+  void end_after_event(const ArmedUntil& armed_until, Time event);
+  void record_unfired(const WaitingFiring& waiting);
+  void replace_trigger_by_time(Fault& fault, Time at, std::size_t index) const;
+  Duration draw_repeat_gap(std::size_t index);
   void begin(const Firing& firing, World& world);
+  // Returns a number that grows whenever a waiting fault may have gained a target.
   std::uint64_t target_version(const World& world) const;
   bool has_leader();
-  bool may_have_target(const Waiting& waiting, const World& world) const;
-  bool try_begin(Waiting& waiting, World& world);
-  void schedule_dependents(const Firing& firing, FaultEnd point, Time now);
+  bool may_have_target(const WaitingFiring& waiting, const World& world) const;
+  bool try_begin(WaitingFiring& waiting, World& world);
+  void schedule_dependents(const Firing& firing, FaultBoundary point, Time now);
   void count_firing(std::size_t index);
-  void try_waiting(World& world);
+  void retry_waiting_firings(World& world);
   void end(std::size_t index, World& world);
+  // Takes the next step of an active fault that acts repeatedly, such as a flapping link.
   void wake(std::size_t index, World& world);
   void retire_ended_faults(Time now);
 
   std::vector<Fault> schedule_;
   std::vector<Group> groups_;
   RoleTracker roles_;
-  // has_leader() caches its answer, together with the value of roles_.changes() at that time.
+  // has_leader() caches its answer, together with the value of roles_.change_count() at that time.
   bool has_leader_ = false;
   std::uint64_t has_leader_version_ = 0;
-  DamageBound bound_;
-  std::vector<Stream> random_;  // Each entry of schedule_ has its own stream.
-  std::vector<DueStep> due_;    // This is a heap with the earliest step at the front.
-  std::uint64_t next_order_ = 0;
-  std::uint64_t actions_ = 0;  // Counts the calls that may have drawn from random_.
-  std::vector<Waiting> waiting_;
-  // The triggers are sorted by Trigger::from(), and removed once they cannot fire again.
-  std::vector<Armed> armed_;
+  DiskDamageLimit damage_limit_;
+  std::vector<Stream> streams_;     // Each entry of schedule_ has its own stream.
+  std::vector<DueStep> due_steps_;  // This is a heap with the earliest step at the front.
+  std::uint64_t next_tie_breaker_ = 0;
+  std::uint64_t stream_version_ = 0;  // Counts the calls that may have drawn from streams_.
+  std::vector<WaitingFiring> waiting_firings_;
+  // The triggers are sorted by Trigger::armed_from(), and removed once they cannot fire again.
+  std::vector<ArmedTrigger> armed_triggers_;
   std::vector<ArmedUntil> armed_untils_;
   bool asks_for_leader_ = false;
-  std::vector<Firing> triggered_;  // The next act() schedules these firings.
+  std::vector<Firing> triggered_firings_;  // The next act() schedules these firings.
   // These two have one element for each entry of schedule_.
-  std::vector<Needs> needs_;
+  std::vector<TargetNeeds> target_needs_;
   std::vector<std::uint64_t> fire_count_;
-  OccurrenceMask occurrences_ = 0;
-  FactSet facts_ = LeaderTimeline::interests();
+  OccurrenceMask watched_occurrences_ = 0;
+  FactSet watched_facts_ = LeaderTimeline::interests();
   std::vector<AppliedFault> applied_;
-  std::vector<Firing> origins_;      // origins_[i] is the firing that led to applied_[i].
-  std::vector<std::size_t> active_;  // These elements of applied_ have not ended.
-  std::size_t future_count_ = 0;     // Counts the entries of schedule_ that may still fire.
-  std::size_t unended_count_ = 0;    // Counts the active faults and the future ones.
-  Time last_end_;
+  std::vector<Firing> origins_;             // origins_[i] is the firing that led to applied_[i].
+  std::vector<std::size_t> active_;         // These elements of applied_ have not ended.
+  std::size_t future_fault_count_ = 0;      // Counts the entries of schedule_ that may still fire.
+  std::size_t active_or_future_count_ = 0;  // Counts the active faults and the future ones.
+  Time last_fault_end_;
   std::vector<FaultRecord> history_;
-  bool has_left_model_ = false;
+  bool has_left_fault_model_ = false;
 };
 
 }  // namespace ballast

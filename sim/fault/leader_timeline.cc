@@ -16,10 +16,10 @@ LeaderTimeline::LeaderTimeline(std::span<const Group> groups)
 
 void LeaderTimeline::hear(const StatedFact& heard) {
   if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
-    nodes_[heard.node].candidacy = campaigned->term;
+    nodes_[heard.node].last_campaign_term = campaigned->term;
     nodes_[heard.node].candidate_since = heard.at;
   } else if (const auto* elected = heard.fact->get_if<Elected>()) {
-    hear_election(heard, elected->term);
+    record_reported_election(heard, elected->term);
   } else if (const auto* down = heard.fact->get_if<SteppedDown>()) {
     const Tenure* tenure = tenure_of(heard.node);
     if (tenure != nullptr && down->term.value >= tenure->term.round)
@@ -29,21 +29,21 @@ void LeaderTimeline::hear(const StatedFact& heard) {
 
 // Records an election that a node has reported. The report may have waited for a disk flush while
 // the node's state already showed it as leader. That tenure is then updated, and not counted twice.
-void LeaderTimeline::hear_election(const StatedFact& heard, Term term) {
+void LeaderTimeline::record_reported_election(const StatedFact& heard, Term term) {
   const Node& node = nodes_[heard.node];
   GroupState& group = groups_[node.group];
-  if (std::exchange(group.states_elections, true) || !node.tenure)
+  if (std::exchange(group.reports_elections, true) || !node.tenure)
     return take_office(heard.node, Standing::term_of(term), heard.at, heard.event);
   Tenure& shown = tenures_[*node.tenure];
   if (highest_term_ == shown.term) highest_term_ = {};
   shown.term = group.term = Standing::term_of(term);
   shown.election = heard.event;
-  shown.is_stated = true;
+  shown.is_reported = true;
   highest_term_ = std::max(highest_term_, shown.term);
 }
 
 bool LeaderTimeline::see(NodeId node, const Standing& shown, Time at, EventId event) {
-  if (!shown.leads || states_elections(nodes_[node].group)) return false;
+  if (!shown.leads || reports_elections(nodes_[node].group)) return false;
   const Tenure* tenure = tenure_of(node);
   const Ballot term = shown.term.value_or(Ballot{});
   const bool is_elected = *shown.leads && (tenure == nullptr || tenure->term < term);
@@ -54,7 +54,7 @@ bool LeaderTimeline::see(NodeId node, const Standing& shown, Time at, EventId ev
 
 void LeaderTimeline::crashed(NodeId node, Time at) {
   leave_office(node, at);
-  stop_awaiting(node, at);
+  stop_awaiting_follower(node, at);
 }
 
 void LeaderTimeline::set_unreachable(NodeId node, bool is_unreachable, Time at) {
@@ -65,18 +65,19 @@ void LeaderTimeline::set_unreachable(NodeId node, bool is_unreachable, Time at) 
 void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event) {
   Node& node = nodes_[id];
   GroupState& group = groups_[node.group];
-  const bool campaigned_in_term = term.round > 0 && node.candidacy.value == term.round;
+  const bool campaigned_in_term = term.round > 0 && node.last_campaign_term.value == term.round;
   const bool is_renewal = node.tenure && group.leader == id && !campaigned_in_term;
-  elections_ += !is_renewal;
+  election_count_ += !is_renewal;
   end_tenure(id, at);
   // Without terms, a second leader replaces the first only if clients wait for one.
-  const bool replaces = term > group.term || (term == group.term && unserved_since_ < at);
-  if (replaces && group.leader && group.leader != id && !group.lost_at)
+  const bool replaces_leader =
+      term > group.term || (term == group.term && client_outage_start_ < at);
+  if (replaces_leader && group.leader && group.leader != id && !group.failover_start)
     backdate_failover(group, campaigned_in_term ? node.candidate_since : at);
   node.tenure = tenures_.size();
   node.is_unreachable = false;
   tenures_.push_back(
-      {{at, Time::max()}, id, node.group, term, event, group.states_elections, is_renewal});
+      {{at, Time::max()}, id, node.group, term, event, group.reports_elections, is_renewal});
   in_office_.push_back(id);
   highest_term_ = std::max(highest_term_, term);
   group.term = term;
@@ -93,16 +94,16 @@ void LeaderTimeline::end_tenure(NodeId node, Time at) {
 
 void LeaderTimeline::step_down(NodeId node, Time at) {
   GroupState& group = groups_[nodes_[node].group];
-  const bool had_leader = !group.lost_at;
+  const bool had_leader = !group.failover_start;
   leave_office(node, at);
-  if (had_leader && group.lost_at) backdate_failover(group, at);
+  if (had_leader && group.failover_start) backdate_failover(group, at);
 }
 
 // Begins a failover in the past, for a leader whose failure shows only now. For example, a leader's
 // disk hangs, clients go unserved from 3 s on, and a successor campaigns at 5 s (`latest`). The
 // failover then began at 3 s. It never begins before the old leader had started to work.
 void LeaderTimeline::backdate_failover(GroupState& group, Time latest) const {
-  group.lost_at = std::max(std::min(latest, unserved_since_), group.working_since);
+  group.failover_start = std::max(std::min(latest, client_outage_start_), group.working_since);
 }
 
 void LeaderTimeline::leave_office(NodeId node, Time at) {
@@ -112,7 +113,7 @@ void LeaderTimeline::leave_office(NodeId node, Time at) {
   update_failover(tenure->group, at);
   GroupState& group = groups_[tenure->group];
   if (tenure->term < group.term) return;
-  set_unaware(group, {});
+  set_unaware_followers(group, {});
   if (!group.vacant_since) group.vacant_since = at;
 }
 
@@ -124,12 +125,13 @@ void LeaderTimeline::update_failover(std::size_t index, Time at) {
            tenure_of(node)->term >= group.term;
   });
   if (working == in_office_.end()) {
-    if (group.leader && !group.lost_at) group.lost_at = at;
+    if (group.leader && !group.failover_start) group.failover_start = at;
     return;
   }
-  if (group.lost_at) complete_failovers_.push_back({{*group.lost_at, at}, index, group.leader});
-  if (group.lost_at || group.leader != *working) group.working_since = at;
-  group.lost_at.reset();
+  if (group.failover_start)
+    complete_failovers_.push_back({{*group.failover_start, at}, index, group.leader});
+  if (group.failover_start || group.leader != *working) group.working_since = at;
+  group.failover_start.reset();
   group.leader = *working;
 }
 
@@ -169,44 +171,46 @@ std::vector<Failover> LeaderTimeline::failovers(Time now) const {
   };
   for (const Failover& each : complete_failovers_) add(each);
   for (std::size_t g = 0; g < groups_.size(); ++g) {
-    if (const std::optional<Time> lost_at = groups_[g].lost_at)
-      add({{*lost_at, now}, g, groups_[g].leader, /*is_complete=*/false});
+    if (const std::optional<Time> failover_start = groups_[g].failover_start)
+      add({{*failover_start, now}, g, groups_[g].leader, /*is_complete=*/false});
   }
   return all;
 }
 
 // --- Followers -----------------------------------------------------------------------------------
 
-void LeaderTimeline::announce(NodeId leader, std::vector<NodeId> followers) {
+void LeaderTimeline::await_followers(NodeId leader, std::vector<NodeId> followers) {
   const Tenure& tenure = *tenure_of(leader);
   GroupState& group = groups_[tenure.group];
   if (!group.vacant_since || tenure.term < group.term) return;
-  group.announced = tenure;
-  set_unaware(group, std::move(followers));
-  if (group.unaware_followers.empty()) complete_change(group, tenure.from);
+  group.new_leader_tenure = tenure;
+  set_unaware_followers(group, std::move(followers));
+  if (group.unaware_followers.empty()) record_leader_change(group, tenure.from);
 }
 
 void LeaderTimeline::received(NodeId node, NodeId from, EventId sent_in, Time at) {
-  const Tenure& announced = groups_[nodes_[node].group].announced;
-  if (from == announced.node && sent_in >= announced.election) stop_awaiting(node, at);
+  const Tenure& new_leader_tenure = groups_[nodes_[node].group].new_leader_tenure;
+  if (from == new_leader_tenure.node && sent_in >= new_leader_tenure.election)
+    stop_awaiting_follower(node, at);
 }
 
-void LeaderTimeline::set_unaware(GroupState& group, std::vector<NodeId> followers) {
-  unaware_count_ -= group.unaware_followers.size();
-  unaware_count_ += followers.size();
+void LeaderTimeline::set_unaware_followers(GroupState& group, std::vector<NodeId> followers) {
+  unaware_follower_count_ -= group.unaware_followers.size();
+  unaware_follower_count_ += followers.size();
   group.unaware_followers = std::move(followers);
 }
 
-void LeaderTimeline::stop_awaiting(NodeId follower, Time at) {
+void LeaderTimeline::stop_awaiting_follower(NodeId follower, Time at) {
   GroupState& group = groups_[nodes_[follower].group];
   if (std::erase(group.unaware_followers, follower) == 0) return;
-  --unaware_count_;
-  if (group.unaware_followers.empty()) complete_change(group, at);
+  --unaware_follower_count_;
+  if (group.unaware_followers.empty()) record_leader_change(group, at);
 }
 
-void LeaderTimeline::complete_change(GroupState& group, Time at) {
+void LeaderTimeline::record_leader_change(GroupState& group, Time at) {
   const Time start = *std::exchange(group.vacant_since, {});
-  const LeaderChange change{group.announced.from - start, at - start, {group.announced.term.round}};
+  const LeaderChange change{
+      group.new_leader_tenure.from - start, at - start, {group.new_leader_tenure.term.round}};
   if (!longest_change_ || change.followed > longest_change_->followed) longest_change_ = change;
 }
 

@@ -28,15 +28,16 @@ namespace ballast {
 struct Tenure : Period {
   NodeId node;
   std::size_t group = 0;
-  Ballot term;              // This is zero if the node shows no term.
-  EventId election;         // The event in which the node took office.
-  bool is_stated = false;   // The node reported its election; it was not read from its state.
-  bool is_renewal = false;  // The leader has only moved to a new term, as for a change of members.
+  Ballot term;               // This is zero if the node shows no term.
+  EventId election;          // The event in which the node took office.
+  bool is_reported = false;  // The node reported its election; it was not read from its state.
+  bool is_renewal = false;   // The leader has only moved to a new term, as for a change of members.
 };
 
+// A period in which a group has lost its working leader, and has no new one yet.
 struct Failover : Period {
   std::size_t group = 0;
-  NodeId lost;              // This node was the working leader before the failover.
+  NodeId old_leader;        // This node was the working leader before the failover.
   bool is_complete = true;  // This is false if the run ended first.
 };
 
@@ -48,6 +49,7 @@ struct LeaderChange {
   Term term;          // The new leader was elected in this term.
 };
 
+// Records which node led each group at each time, and derives the failovers from that.
 class LeaderTimeline {
  public:
   // A node belongs to the first of the groups that has it, or else to group 0.
@@ -64,13 +66,13 @@ class LeaderTimeline {
   // Says whether a node in office is frozen or isolated from now on.
   void set_unreachable(NodeId node, bool is_unreachable, Time at);
   // The start of the clients' ongoing outage; Time::max() if there is none.
-  void set_unserved_since(Time since) { unserved_since_ = since; }
+  void set_client_outage_start(Time since) { client_outage_start_ = since; }
 
   // --- Results ---
 
   // There is one tenure for each election or renewal, in the order of time.
   const std::vector<Tenure>& tenures() const { return tenures_; }
-  std::uint64_t elections() const { return elections_; }
+  std::uint64_t elections() const { return election_count_; }
   const std::vector<NodeId>& in_office() const { return in_office_; }
   // Returns null unless the node is in office.
   const Tenure* tenure_of(NodeId node) const;
@@ -78,10 +80,10 @@ class LeaderTimeline {
   const Tenure* latest_election(NodeId member, EventId last) const;
   // The election time of the leader of the highest term; Time::max() if it has left office.
   Time in_office_since() const;
-  bool states_elections(std::size_t group) const { return groups_[group].states_elections; }
+  bool reports_elections(std::size_t group) const { return groups_[group].reports_elections; }
   bool has_campaigned(NodeId id) const {
     const Node* node = nodes_.find(id);
-    return node != nullptr && node->candidacy != Term{};
+    return node != nullptr && node->last_campaign_term != Term{};
   }
   // Returns the failovers of all groups. One that is still under way ends at `now`.
   std::vector<Failover> failovers(Time now) const;
@@ -90,11 +92,11 @@ class LeaderTimeline {
 
   // Call this after the fact Elected, with the nodes that must hear from that leader. Replacing a
   // leader that is still in office is not measured.
-  void announce(NodeId leader, std::vector<NodeId> followers);
+  void await_followers(NodeId leader, std::vector<NodeId> followers);
   // `node` has received a message that `from` sent in the event `sent_in`.
   void received(NodeId node, NodeId from, EventId sent_in, Time at);
   // Whether a follower has yet to hear from its leader. Only then is received() needed.
-  bool awaits_followers() const { return unaware_count_ > 0; }
+  bool has_unaware_followers() const { return unaware_follower_count_ > 0; }
   // The longest complete leader change; the earliest one if there is a tie.
   const std::optional<LeaderChange>& longest_change() const { return longest_change_; }
 
@@ -103,22 +105,22 @@ class LeaderTimeline {
     std::size_t group = 0;
     std::optional<std::size_t> tenure;  // An index into tenures_, while the node is in office.
     bool is_unreachable = false;
-    Term candidacy;  // The last term in which it has stood for election.
+    Term last_campaign_term;  // The last term in which it has stood for election.
     Time candidate_since;
   };
   struct GroupState {
     Ballot term;    // The highest term in office at the last election.
     NodeId leader;  // The last working leader.
     Time working_since;
-    std::optional<Time> lost_at;  // This is set during a failover.
-    bool states_elections = false;
+    std::optional<Time> failover_start;  // This is set during a failover.
+    bool reports_elections = false;
     std::optional<Time> vacant_since = Time{};  // This is set until all follow a new leader.
-    Tenure announced;                           // The tenure of that leader.
-    std::vector<NodeId> unaware_followers;
+    Tenure new_leader_tenure;                   // The tenure of that leader.
+    std::vector<NodeId> unaware_followers;      // These have not heard from that leader yet.
   };
 
   void take_office(NodeId node, Ballot term, Time at, EventId event);
-  void hear_election(const StatedFact& heard, Term term);
+  void record_reported_election(const StatedFact& heard, Term term);
   // Closes the record of the node's time in office, and does nothing else.
   void end_tenure(NodeId node, Time at);
   // Like leave_office(), but dates a resulting failover back to when clients went unserved.
@@ -127,19 +129,19 @@ class LeaderTimeline {
   // Calls end_tenure(), and updates the group's failover and its time without a leader.
   void leave_office(NodeId node, Time at);
   void update_failover(std::size_t group, Time at);
-  void set_unaware(GroupState& group, std::vector<NodeId> followers);
-  void stop_awaiting(NodeId follower, Time at);
-  void complete_change(GroupState& group, Time at);
+  void set_unaware_followers(GroupState& group, std::vector<NodeId> followers);
+  void stop_awaiting_follower(NodeId follower, Time at);
+  void record_leader_change(GroupState& group, Time at);
 
   PerNode<Node> nodes_;
   std::vector<GroupState> groups_;
   std::vector<Tenure> tenures_;
   std::vector<NodeId> in_office_;
   Ballot highest_term_;
-  std::uint64_t elections_ = 0;
-  Time unserved_since_ = Time::max();
+  std::uint64_t election_count_ = 0;
+  Time client_outage_start_ = Time::max();
   std::vector<Failover> complete_failovers_;
-  std::size_t unaware_count_ = 0;
+  std::size_t unaware_follower_count_ = 0;
   std::optional<LeaderChange> longest_change_;
 };
 

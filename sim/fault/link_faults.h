@@ -39,29 +39,29 @@ struct OnLinks {
 
 // The fault that imposes this condition.
 template <class Condition>
-struct Imposed : Condition, OnLinks {
+struct LinkConditionFault : Condition, OnLinks {
   static constexpr std::string_view name = Condition::name;
   static constexpr FaultProperties properties{};
   static constexpr std::string_view doc = Condition::doc;
   static constexpr auto fields = Condition::fields + OnLinks::fields;
 };
 
-struct LinkDelay : Imposed<condition::Delay> {
+struct LinkDelay : LinkConditionFault<condition::Delay> {
   static constexpr FaultProperties properties{.phrase = "links of {} were slow"};
 };
-struct LinkLoss : Imposed<condition::Loss> {
+struct LinkLoss : LinkConditionFault<condition::Loss> {
   static constexpr FaultProperties properties{.phrase = "links of {} lost messages"};
 };
-struct LinkDuplicate : Imposed<condition::Duplicate> {
+struct LinkDuplicate : LinkConditionFault<condition::Duplicate> {
   static constexpr FaultProperties properties{.ability = Ability::datagrams};
 };
-struct LinkReplay : Imposed<condition::Replay> {
+struct LinkReplay : LinkConditionFault<condition::Replay> {
   static constexpr FaultProperties properties{.ability = Ability::datagrams};
 };
-using LinkReorder = Imposed<condition::Reorder>;
-using LinkCorrupt = Imposed<condition::Corrupt>;
-using LinkClog = Imposed<condition::Clog>;
-struct LinkBandwidth : Imposed<condition::Bandwidth> {
+using LinkReorder = LinkConditionFault<condition::Reorder>;
+using LinkCorrupt = LinkConditionFault<condition::Corrupt>;
+using LinkClog = LinkConditionFault<condition::Clog>;
+struct LinkBandwidth : LinkConditionFault<condition::Bandwidth> {
   static constexpr FaultProperties properties{.limits_throughput = true};
 };
 
@@ -79,7 +79,8 @@ struct ResetConnection : OnLinks {
                                      "Whether to reset every connection on these links.")};
 };
 
-// One clog of a swizzle: all links of a node, or one link. Times are relative to the fault's start.
+// A period in which all links of a node, or one link, are clogged: they hold their messages back.
+// Times are relative to the start of the Swizzle.
 struct ClogSpan {
   NodeId node;
   NodeId to;  // If this is set, only the link from `node` to `to` is clogged.
@@ -99,7 +100,7 @@ struct Swizzle {
   Selector nodes = Selector::all();
   Duration over = 2_s;
   Ratio share{1, 2};
-  std::uint64_t pairs = 0;
+  std::uint64_t pairs = 0;  // This many single links are clogged too.
   std::optional<std::vector<ClogSpan>> spans;
   static constexpr std::string_view name = "swizzle";
   static constexpr FaultProperties properties{};

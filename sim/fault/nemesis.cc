@@ -17,7 +17,7 @@ class FamilyGenerator : FaultDraws {
       : FaultDraws(profile, context, seed, family),
         mean_gap_(draw_mean(profile.interval)),
         mean_duration_(draw_mean(profile.duration)),
-        refusal_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)) {
+        process_kill_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)) {
     if (family == Family::triggered) mean_gap_ = scale_time(mean_gap_, TriggerOdds::gap_factor);
     mean_gap_ = std::max(mean_gap_, context.duration / TimingOdds::max_faults_per_family);
   }
@@ -29,67 +29,69 @@ class FamilyGenerator : FaultDraws {
       fault.at = at;
       fault.optional = true;
       fault.action = draw_action(family);
-      const Duration lasts = around(mean_duration_);
+      const Duration lasts = draw_time_around(mean_duration_);
       if (has_duration(fault.action) && !chance(profile_.permanent_share)) fault.lasts = lasts;
       complete_options(fault, lasts);
       if (family == Family::triggered) add_trigger(fault);
       faults.push_back(std::move(fault));
-      at = saturating_add(saturating_add(at, lasts), around(mean_gap_));
+      at = saturating_add(saturating_add(at, lasts), draw_time_around(mean_gap_));
     }
     return faults;
   }
 
  private:
-  Duration draw_mean(const Multiples& range) {
+  Duration draw_mean(const TimeoutMultiples& range) {
     const Duration timeout = context_.inactivity_timeout;
-    const Duration least = std::max(scale_time(timeout, range.min), TimingOdds::min_mean);
-    const Duration most = std::max(scale_time(timeout, range.max), least);
-    return log_uniform_time(random_, least, most);
+    const Duration shortest = std::max(scale_time(timeout, range.min), TimingOdds::min_mean);
+    const Duration longest = std::max(scale_time(timeout, range.max), shortest);
+    return log_uniform_time(random_, shortest, longest);
   }
   // Draws a uniform time from half to twice `mean`.
-  Duration around(Duration mean) {
+  Duration draw_time_around(Duration mean) {
     const auto half = static_cast<std::uint64_t>(mean.ns / 2);
     return {static_cast<std::int64_t>(half + random_.below(3 * half + 1))};
   }
   Duration first_gap() {
-    if (chance(TimingOdds::late_start)) return around(mean_gap_);
-    return up_to(std::min(mean_gap_, context_.inactivity_timeout));
+    if (chance(TimingOdds::late_start)) return draw_time_around(mean_gap_);
+    return draw_time_up_to(std::min(mean_gap_, context_.inactivity_timeout));
   }
-  Duration effect_time() { return draw(TimingOdds::effect_time); }
-  Ratio affected_share() { return Ratio{draw(LinkOdds::affected_per_mille), 1000}.reduced(); }
+  // Draws a time within a fault, such as an added delay or the jump of a clock.
+  Duration draw_effect_time() { return draw(TimingOdds::effect_time); }
+  Ratio draw_message_share() { return Ratio{draw(LinkOdds::affected_per_mille), 1000}.reduced(); }
 
   NodeId any_client() {
     return {context_.servers + 1 + static_cast<std::uint32_t>(random_.below(context_.clients))};
   }
   // Selects one node or a minority; more if the profile's `all_down` allows it.
-  Selector some_servers() {
+  Selector draw_server_set() {
     using Scope = ScopeOdds::Scope;
     const Scope scope = pick(ScopeOdds::scopes);
-    if (scope == Scope::minority) return Selector::of(has_minority() ? Role::minority : Role::any);
+    if (scope == Scope::minority)
+      return Selector::of(has_nonempty_minority() ? Role::minority : Role::any);
     if (scope == Scope::beyond_minority && chance(profile_.all_down))
       return Selector::of(pick(ScopeOdds::beyond_minority));
-    return one_server();
+    return draw_server();
   }
-  bool has_minority() const { return context_.members > 2; }
+  bool has_nonempty_minority() const { return context_.members > 2; }
 
   FaultAction draw_action(Family family);
-  FaultAction network(Family family);
-  FaultAction split();
-  FaultAction partial_partition();
-  FaultAction crash();
-  FaultAction torn();
-  FaultAction disk();
-  FaultAction clocks();
-  FaultAction pause();
-  FaultAction slow();
-  FaultAction flap();
-  FaultAction triggered();
-  FaultAction amnesia();
+  FaultAction draw_link_fault(Family family);
+  FaultAction draw_partition();
+  FaultAction draw_partial_partition();
+  FaultAction draw_crash();
+  FaultAction draw_torn_write();
+  FaultAction draw_disk_fault();
+  FaultAction draw_clock_fault();
+  FaultAction draw_pause();
+  FaultAction draw_slowdown();
+  FaultAction draw_flap();
+  FaultAction draw_triggered_fault();
+  FaultAction draw_disk_loss();
 
   // Gives the fault a repeated trigger. A short fault at the right moment is enough, and repetition
   // finds bugs that need several leaders to fail in a row.
   void add_trigger(Fault& fault) {
-    fault.lasts = effect_time();
+    fault.lasts = draw_effect_time();
     When& when = fault.when.emplace();
     if (!last_trigger_event_ || chance(TriggerOdds::new_event))
       last_trigger_event_ = pick(TriggerOdds::events);
@@ -101,7 +103,7 @@ class FamilyGenerator : FaultDraws {
     if (chance(TriggerOdds::delayed)) {
       const Duration shortest = TriggerOdds::min_delay;
       const Duration longest =
-          scale_time(context_.inactivity_timeout, TriggerOdds::max_delay) + 2_ns;
+          scale_time(context_.inactivity_timeout, TriggerOdds::max_delay_in_timeouts) + 2_ns;
       fault.delay = log_uniform_time(random_, shortest, std::max(longest, shortest));
     }
   }
@@ -110,14 +112,14 @@ class FamilyGenerator : FaultDraws {
   void complete_options(Fault& fault, Duration lasts) {
     if (auto* at_write = fault.action.get_if<CrashAtWrite>()) at_write->down = lasts;
     if (auto* crash = fault.action.get_if<Crash>()) {
-      crash->keep_memory = context_.forgets;
-      crash->refuse = CrashOdds::process_only.happens(refusal_random_.next()) &&
+      crash->keep_memory = context_.is_diskless;
+      crash->refuse = CrashOdds::kills_process_only.happens(process_kill_random_.next()) &&
                       crash->unflushed == Unflushed::lost;
-      if (crash->refuse && CrashOdds::later_power_loss.happens(refusal_random_.next()))
+      if (crash->refuse && CrashOdds::later_power_loss.happens(process_kill_random_.next()))
         crash->power_loss_after = lasts / 2 + 1_ns;
     }
-    if (auto* loop = fault.action.get_if<CrashLoop>()) loop->keep_memory = context_.forgets;
-    if (auto* failing = fault.action.get_if<WriteError>()) failing->down = lasts;
+    if (auto* loop = fault.action.get_if<CrashLoop>()) loop->keep_memory = context_.is_diskless;
+    if (auto* write_error = fault.action.get_if<WriteError>()) write_error->down = lasts;
     if (auto* swizzle = fault.action.get_if<Swizzle>()) {
       swizzle->over = std::max(lasts, 2_ns);
       fault.lasts.reset();
@@ -127,14 +129,14 @@ class FamilyGenerator : FaultDraws {
   // The constructor draws these two at random, so swapping them would give each seed other faults.
   Duration mean_gap_;
   Duration mean_duration_;
-  Stream refusal_random_;
+  Stream process_kill_random_;  // Decides whether a crash kills only the process.
   std::optional<TriggerEvent> last_trigger_event_;
 };
 
-FaultAction FamilyGenerator::split() {
+FaultAction FamilyGenerator::draw_partition() {
   Split split;
   if (chance(PartitionOdds::single_node)) {
-    if (profile_.cuts_clients) return on<Isolate>(one_server());
+    if (profile_.cuts_clients) return fault_on<Isolate>(draw_server());
     split.sizes = Sizes::one;
     return split;
   }
@@ -144,7 +146,7 @@ FaultAction FamilyGenerator::split() {
     split.into = 3;
   if (chance(profile_.targeted)) split.with = Selector::of(Role::leader);
   split.clients = chance(PartitionOdds::splits_clients) && profile_.cuts_clients;
-  if (hits_other_groups()) split.nodes = servers();
+  if (hits_other_groups()) split.nodes = all_servers();
   return split;
 }
 
@@ -152,7 +154,7 @@ FaultAction FamilyGenerator::split() {
 // which would cost more to simulate than the group's traffic.
 constexpr std::uint32_t max_listed_nodes = 64;
 
-FaultAction FamilyGenerator::partial_partition() {
+FaultAction FamilyGenerator::draw_partial_partition() {
   using Shape = PartialPartitionOdds::Shape;
   const bool is_large = context_.members > max_listed_nodes;
   switch (is_large ? Shape::bridge : pick(PartialPartitionOdds::shapes)) {
@@ -172,26 +174,26 @@ FaultAction FamilyGenerator::partial_partition() {
       break;
   }
   Bridge bridge;
-  bridge.node = one_server();
+  bridge.node = draw_server();
   return bridge;
 }
 
-FaultAction FamilyGenerator::network(Family family) {
-  std::optional<Selector> where;
-  if (!chance(LinkOdds::all_links)) where = one_server();
+FaultAction FamilyGenerator::draw_link_fault(Family family) {
+  std::optional<Selector> affected_server;
+  if (!chance(LinkOdds::all_links)) affected_server = draw_server();
   const auto on_links = [&](auto action) {
-    action.nodes = where;
+    action.nodes = affected_server;
     return action;
   };
   if (family == Family::delay) {
     LinkDelay delay;
-    delay.add = chance(LinkOdds::constant_delay) ? Distribution::constant(effect_time())
-                                                 : Distribution::uniform({}, effect_time());
+    delay.add = chance(LinkOdds::constant_delay) ? Distribution::constant(draw_effect_time())
+                                                 : Distribution::uniform({}, draw_effect_time());
     return on_links(delay);
   }
   if (family == Family::loss) {
     LinkLoss loss;
-    loss.rate = affected_share();
+    loss.rate = draw_message_share();
     if (chance(LinkOdds::correlated_loss))
       loss.correlation = Ratio{draw(LinkOdds::loss_correlation_per_mille), 1000}.reduced();
     return on_links(loss);
@@ -199,18 +201,18 @@ FaultAction FamilyGenerator::network(Family family) {
   if (family == Family::duplicate) {
     if (chance(LinkOdds::late_copies)) {
       LinkReplay replay;
-      replay.rate = affected_share();
-      replay.delay = Distribution::uniform({}, effect_time() * LinkOdds::late_copy_factor);
+      replay.rate = draw_message_share();
+      replay.delay = Distribution::uniform({}, draw_effect_time() * LinkOdds::late_copy_factor);
       return on_links(replay);
     }
     LinkDuplicate duplicate;
-    duplicate.rate = affected_share();
+    duplicate.rate = draw_message_share();
     return on_links(duplicate);
   }
   if (family == Family::reorder) {
     LinkReorder reorder;
-    reorder.share = affected_share();
-    reorder.window = effect_time();
+    reorder.share = draw_message_share();
+    reorder.window = draw_effect_time();
     return on_links(reorder);
   }
   if (family == Family::bandwidth) {
@@ -221,173 +223,173 @@ FaultAction FamilyGenerator::network(Family family) {
   }
   if (family == Family::corruption) {
     LinkCorrupt corrupt;
-    corrupt.rate = affected_share();
+    corrupt.rate = draw_message_share();
     corrupt.detected = false;
     return on_links(corrupt);
   }
-  if (has_minority() && context_.members <= max_listed_nodes && chance(LinkOdds::swizzle))
+  if (has_nonempty_minority() && context_.members <= max_listed_nodes && chance(LinkOdds::swizzle))
     return Swizzle{};
   return on_links(LinkClog{});
 }
 
-FaultAction FamilyGenerator::crash() {
-  if (chance(CrashOdds::loop)) {
-    CrashLoop loop = on<CrashLoop>(one_server());
+FaultAction FamilyGenerator::draw_crash() {
+  if (chance(CrashOdds::crash_loop)) {
+    CrashLoop loop = fault_on<CrashLoop>(draw_server());
     loop.times = draw(CrashOdds::crashes_per_loop);
-    loop.down = effect_time();
-    loop.up = effect_time();
+    loop.down = draw_effect_time();
+    loop.up = draw_effect_time();
     return loop;
   }
-  Crash crash = on<Crash>(some_servers());
+  Crash crash = fault_on<Crash>(draw_server_set());
   if (chance(CrashOdds::keeps_prefix)) crash.unflushed = Unflushed::prefix;
-  if (chance(CrashOdds::staggered)) crash.stagger = effect_time();
+  if (chance(CrashOdds::staggered)) crash.stagger = draw_effect_time();
   return crash;
 }
 
-FaultAction FamilyGenerator::torn() {
+FaultAction FamilyGenerator::draw_torn_write() {
   if (chance(TornWriteOdds::torn_record)) {
-    Crash crash = on<Crash>(Selector::of(Role::unflushed));
+    Crash crash = fault_on<Crash>(Selector::of(Role::unflushed));
     crash.unflushed = chance(TornWriteOdds::keeps_subset) ? Unflushed::subset : Unflushed::prefix;
     crash.torn = Torn::detected;
     return crash;
   }
-  CrashAtWrite at_write = on<CrashAtWrite>(one_server());
+  CrashAtWrite at_write = fault_on<CrashAtWrite>(draw_server());
   at_write.nth = draw(TornWriteOdds::nth_write);
   at_write.keep = draw(TornWriteOdds::kept_records);
   return at_write;
 }
 
-FaultAction FamilyGenerator::disk() {
+FaultAction FamilyGenerator::draw_disk_fault() {
   switch (pick(DiskOdds::kinds)) {
     case DiskOdds::Kind::full:
-      return on<DiskFull>(one_server());
+      return fault_on<DiskFull>(draw_server());
     case DiskOdds::Kind::write_error: {
-      WriteError failing = on<WriteError>(one_server());
-      failing.nth = draw(DiskOdds::nth_write_fails);
-      return failing;
+      WriteError write_error = fault_on<WriteError>(draw_server());
+      write_error.nth = draw(DiskOdds::nth_write_fails);
+      return write_error;
     }
     case DiskOdds::Kind::stall:
-      return on<DiskStall>(one_server());
+      return fault_on<DiskStall>(draw_server());
     case DiskOdds::Kind::bit_rot:
       break;
   }
-  return on<BitRot>(Selector::of(Role::any));
+  return fault_on<BitRot>(Selector::of(Role::any));
 }
 
-FaultAction FamilyGenerator::clocks() {
+FaultAction FamilyGenerator::draw_clock_fault() {
   switch (pick(ClockOdds::kinds)) {
     case ClockOdds::Kind::jump: {
-      ClockJump jump = on<ClockJump>(one_server());
-      jump.by = effect_time();
+      ClockJump jump = fault_on<ClockJump>(draw_server());
+      jump.by = draw_effect_time();
       if (coin_flip()) jump.by = -jump.by;
       return jump;
     }
     case ClockOdds::Kind::strobe: {
-      ClockStrobe strobe = on<ClockStrobe>(one_server());
-      strobe.by = effect_time();
-      strobe.period = effect_time();
+      ClockStrobe strobe = fault_on<ClockStrobe>(draw_server());
+      strobe.by = draw_effect_time();
+      strobe.period = draw_effect_time();
       return strobe;
     }
     case ClockOdds::Kind::freeze:
-      return on<ClockFreeze>(one_server());
+      return fault_on<ClockFreeze>(draw_server());
     case ClockOdds::Kind::late_timers: {
-      LateTimers late = on<LateTimers>(one_server());
-      late.delay = Distribution::uniform({}, effect_time());
+      LateTimers late = fault_on<LateTimers>(draw_server());
+      late.delay = Distribution::uniform({}, draw_effect_time());
       return late;
     }
     case ClockOdds::Kind::drift:
       break;
   }
-  ClockDrift drift = on<ClockDrift>(one_server());
+  ClockDrift drift = fault_on<ClockDrift>(draw_server());
   drift.ppm = static_cast<std::int64_t>(draw(ClockOdds::drift_ppm));
   if (coin_flip()) drift.ppm = -drift.ppm;
   return drift;
 }
 
-FaultAction FamilyGenerator::triggered() {
+FaultAction FamilyGenerator::draw_triggered_fault() {
   const Selector target =
-      hits_other_groups() ? one_server() : Selector::of(pick(TriggerOdds::targets));
+      hits_other_groups() ? draw_server() : Selector::of(pick(TriggerOdds::targets));
   switch (pick(TriggerOdds::kinds)) {
     case TriggerOdds::Kind::isolate:
-      return on<Isolate>(target);
+      return fault_on<Isolate>(target);
     case TriggerOdds::Kind::pause:
-      return on<Pause>(target);
+      return fault_on<Pause>(target);
     case TriggerOdds::Kind::drop_outbound:
-      return on<DropOutbound>(target);
+      return fault_on<DropOutbound>(target);
     case TriggerOdds::Kind::crash:
       break;
   }
-  return on<Crash>(target);
+  return fault_on<Crash>(target);
 }
 
-FaultAction FamilyGenerator::amnesia() {
-  if (chance(OutsideModelOdds::wipe)) return on<Wipe>(Selector::of(Role::any));
-  return on<Rollback>(Selector::of(Role::any));
+FaultAction FamilyGenerator::draw_disk_loss() {
+  if (chance(OutsideModelOdds::wipe)) return fault_on<Wipe>(Selector::of(Role::any));
+  return fault_on<Rollback>(Selector::of(Role::any));
 }
 
-FaultAction FamilyGenerator::flap() {
+FaultAction FamilyGenerator::draw_flap() {
   Flap flap;
-  flap.between = {one_server(), Selector::of(Role::random)};
-  flap.down = effect_time();
-  flap.up = effect_time();
+  flap.between = {draw_server(), Selector::of(Role::random)};
+  flap.down = draw_effect_time();
+  flap.up = draw_effect_time();
   return flap;
 }
 
-FaultAction FamilyGenerator::pause() {
-  if (stalls_thread_instead()) return stalled_thread(one_server());
-  Pause pause = on<Pause>(some_servers());
+FaultAction FamilyGenerator::draw_pause() {
+  if (stalls_thread_instead()) return stalled_thread(draw_server());
+  Pause pause = fault_on<Pause>(draw_server_set());
   pause.clock_jump = !chance(SlowdownOdds::pause_stops_clock);
   return pause;
 }
 
-FaultAction FamilyGenerator::slow() {
+FaultAction FamilyGenerator::draw_slowdown() {
   if (chance(SlowdownOdds::slow_disk)) {
-    SlowDisk disk = on<SlowDisk>(some_servers());
-    disk.flush = Distribution::uniform({}, effect_time());
+    SlowDisk disk = fault_on<SlowDisk>(draw_server_set());
+    disk.flush = Distribution::uniform({}, draw_effect_time());
     return disk;
   }
-  SlowNode node = on<SlowNode>(one_server());
-  node.service =
-      Distribution::uniform({}, scale_time(effect_time(), SlowdownOdds::service_time) + 1_ns);
+  SlowNode node = fault_on<SlowNode>(draw_server());
+  node.service = Distribution::uniform(
+      {}, scale_time(draw_effect_time(), SlowdownOdds::service_time_factor) + 1_ns);
   return node;
 }
 
 FaultAction FamilyGenerator::draw_action(Family family) {
   switch (family) {
     case Family::partition:
-      return split();
+      return draw_partition();
     case Family::one_way:
       if (chance(PartitionOdds::one_way_to_some_peers)) {
         Cut cut;
-        cut.from = one_server();
+        cut.from = draw_server();
         cut.to = Selector::of(Role::random);
         return cut;
       }
-      if (coin_flip()) return on<DropInbound>(one_server());
-      return on<DropOutbound>(one_server());
+      if (coin_flip()) return fault_on<DropInbound>(draw_server());
+      return fault_on<DropOutbound>(draw_server());
     case Family::partial:
-      return partial_partition();
+      return draw_partial_partition();
     case Family::flapping:
-      return flap();
+      return draw_flap();
     case Family::delay:
     case Family::loss:
     case Family::duplicate:
     case Family::reorder:
     case Family::clog:
     case Family::bandwidth:
-      return network(family);
+      return draw_link_fault(family);
     case Family::crash:
-      return crash();
+      return draw_crash();
     case Family::torn:
-      return torn();
+      return draw_torn_write();
     case Family::pause:
-      return pause();
+      return draw_pause();
     case Family::slow:
-      return slow();
+      return draw_slowdown();
     case Family::disk:
-      return disk();
+      return draw_disk_fault();
     case Family::clock:
-      return clocks();
+      return draw_clock_fault();
     case Family::leadership:
       return early_timer(Selector::of(Role::any));
     case Family::operator_:
@@ -398,21 +400,21 @@ FaultAction FamilyGenerator::draw_action(Family family) {
       return rate;
     }
     case Family::client:
-      if (chance(ClientFaultOdds::crash)) return on<Crash>(Selector::of({any_client()}));
+      if (chance(ClientFaultOdds::crash)) return fault_on<Crash>(Selector::of({any_client()}));
       return DoubleSubmit{};
     case Family::triggered:
-      return triggered();
+      return draw_triggered_fault();
     case Family::amnesia:
-      return amnesia();
+      return draw_disk_loss();
     case Family::lying_disk:
-      return on<LyingDisk>(some_servers());
+      return fault_on<LyingDisk>(draw_server_set());
     case Family::corruption:
       if (chance(OutsideModelOdds::corrupt_record)) {
-        BitRot rot = on<BitRot>(Selector::of(Role::any));
+        BitRot rot = fault_on<BitRot>(Selector::of(Role::any));
         rot.on_recovery = Finding::undetected;
         return rot;
       }
-      return network(family);
+      return draw_link_fault(family);
     case Family::event_driven:
     case Family::combined:
       break;  // These have generators of their own.
@@ -422,29 +424,32 @@ FaultAction FamilyGenerator::draw_action(Family family) {
 
 }  // namespace
 
-std::string Multiples::problem() const { return max < min ? "max must not be less than min" : ""; }
+std::string TimeoutMultiples::problem() const {
+  return max < min ? "max must not be less than min" : "";
+}
 
-std::vector<Family> swarm(const Profile& profile, std::uint64_t seed) {
-  Stream random(seed, Purpose::nemesis, NemesisStream::families);
+std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed) {
+  Stream random(seed, Purpose::nemesis, NemesisStream::ordinary_families);
   std::vector<Family> families = profile.families;
   // Triggered faults are enabled independently of the other families.
   const bool has_triggered = std::erase(families, Family::triggered) > 0;
   const bool has_event_driven = std::erase(families, Family::event_driven) > 0;
   const bool has_combined = std::erase(families, Family::combined) > 0;
-  Stream style(seed, Purpose::nemesis, NemesisStream::style);
-  const bool event_driven = profile.event_driven_share.happens(style.next()) && has_event_driven;
-  const bool combined = profile.combined_share.happens(style.next()) && has_combined;
+  Stream special_random(seed, Purpose::nemesis, NemesisStream::special_family);
+  const bool event_driven =
+      profile.event_driven_share.happens(special_random.next()) && has_event_driven;
+  const bool combined = profile.combined_share.happens(special_random.next()) && has_combined;
   if (event_driven || combined) {
     std::vector<Family> chosen;
-    if (!families.empty() && SwarmOdds::extra_family.happens(style.next()))
-      chosen = {families[style.below(families.size())]};
+    if (!families.empty() && SwarmOdds::extra_family.happens(special_random.next()))
+      chosen = {families[special_random.below(families.size())]};
     chosen.push_back(event_driven ? Family::event_driven : Family::combined);
     std::stable_sort(chosen.begin(), chosen.end());
     return chosen;
   }
   if (profile.few_families_share.happens(random.next()) &&
-      families.size() > SwarmOdds::few_families.max) {
-    const std::size_t count = SwarmOdds::few_families.draw(random);
+      families.size() > SwarmOdds::few_families_count.max) {
+    const std::size_t count = SwarmOdds::few_families_count.draw(random);
     for (std::size_t i = 0; i < count; ++i) {
       std::swap(families[i], families[i + random.below(families.size() - i)]);
     }
@@ -459,10 +464,10 @@ std::vector<Family> swarm(const Profile& profile, std::uint64_t seed) {
   return families;
 }
 
-std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context,
-                           std::uint64_t seed) {
+std::vector<Fault> draw_fault_schedule(const Profile& profile, const NemesisContext& context,
+                                       std::uint64_t seed) {
   std::vector<Fault> all;
-  for (const Family family : swarm(profile, seed)) {
+  for (const Family family : enabled_families(profile, seed)) {
     const bool for_clients = family == Family::load || family == Family::client;
     if (for_clients && context.clients == 0) continue;
     if (family == Family::operator_ && !context.takes_commands) continue;

@@ -10,7 +10,7 @@
 
 namespace ballast {
 
-// The properties of a scenario that the nemesis needs.
+// The properties of a scenario that the nemesis, the generator of random faults, needs.
 struct NemesisContext {
   // Nodes are numbered from 1: the members of the first group, other servers, then clients.
   // `servers` includes the members. With 3 members, 5 servers and 2 clients, the nodes 4 and 5
@@ -20,12 +20,12 @@ struct NemesisContext {
   std::uint32_t clients = 0;
   // Most times are drawn as multiples of this, so that one profile fits fast and slow algorithms.
   Duration inactivity_timeout{1'000'000'000};
-  Duration duration;        // Faults begin within this time.
-  bool all_groups = false;  // Faults also hit the servers outside the first group.
+  Duration duration;                // Faults begin within this time.
+  bool targets_all_groups = false;  // Faults also hit the servers outside the first group.
 
   // The remaining fields describe the first group's algorithm.
   std::vector<std::string> timers;  // The nemesis may fire the timers with these names early.
-  bool forgets = false;             // It has no disk, so crashes must leave a majority with state.
+  bool is_diskless = false;         // It has no disk, so crashes must leave a majority with state.
   bool may_count_ticks = false;     // It is a program, which may need many ticks to time out.
   bool has_threads = false;         // It is a program in which a fault can stall one thread.
   bool takes_commands = false;      // An operator may move its leader and change its members.
@@ -34,19 +34,19 @@ struct NemesisContext {
 // Returns the families that this seed enables, sorted. A seed enables either each family with the
 // profile's `family_probability`, or one to three families, or `event_driven` or `combined` with at
 // most one other. In the first two cases it may add `triggered`.
-std::vector<Family> swarm(const Profile& profile, std::uint64_t seed);
+std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed);
 
 // Returns the schedule, sorted by time. Each family has its own random stream, so its faults do not
 // depend on which other families are enabled.
-std::vector<Fault> nemesis(const Profile& profile, const NemesisContext& context,
-                           std::uint64_t seed);
+std::vector<Fault> draw_fault_schedule(const Profile& profile, const NemesisContext& context,
+                                       std::uint64_t seed);
 
 // Says where, when and how fast the faults of a dense run strike. Such a run forces elections and
 // cuts links in quick rounds of a few message delays each.
 struct DenseRunParams {
   std::vector<NodeId> nodes;
   Time start;
-  Duration trip;  // One exchange of messages between the nodes usually takes this long.
+  Duration trip_time;  // One exchange of messages between the nodes usually takes this long.
 };
 struct DenseSchedule {
   std::vector<Fault> faults;

@@ -16,15 +16,15 @@ struct EpisodeOdds {
   // uniform one, both in timeouts.
   static constexpr Ratio first_wait{1, 2};
   static constexpr Ratio max_extra_first_wait{2, 1};
-  static constexpr PercentOfTimeout gap{1, 100};
+  static constexpr PercentOfTimeout gap_between_episodes{1, 100};
   // With this probability, the outage hits a server chosen as for other faults, and else the
   // leader.
   static constexpr Ratio any_victim{1, 4};
-  static constexpr UniformRange second_faults{1, 3};
+  static constexpr UniformRange second_fault_count{1, 3};
   // With this probability, the followers wait for their timeouts. Otherwise their timers fire
   // early.
-  static constexpr Ratio natural_election{1, 3};
-  static constexpr LogRange early_timers{1, 4};
+  static constexpr Ratio election_by_timeout{1, 3};
+  static constexpr LogRange early_timer_count{1, 4};
   static constexpr PercentOfTimeout early_timer_gap{1, 50};
   // More requests make it likelier that one meets the short time in which two nodes lead.
   static constexpr Ratio load_burst{1, 2};
@@ -32,6 +32,7 @@ struct EpisodeOdds {
   static constexpr std::int64_t max_load_burst_timeouts = 2;
 };
 
+// An outage pauses, crashes or cuts off one server, the victim, which is usually the leader.
 struct OutageOdds {
   // Most outages outlast the timeout, so that a successor takes over.
   static constexpr PercentOfTimeout length{70, 300};
@@ -40,7 +41,7 @@ struct OutageOdds {
       Kind::pause, Kind::crash,     Kind::one_way,   Kind::cut_to_follower, Kind::clog,
       Kind::clog,  Kind::partition, Kind::partition, Kind::partition,       Kind::partition};
   // The outage begins directly after an event, such as the check of a lease.
-  static constexpr Ratio at_event{1, 2};
+  static constexpr Ratio begins_at_event{1, 2};
   static constexpr LogRange nth_event{1, 30};
   // A partition leaves the victim in the largest minority, or else alone.
   static constexpr Ratio with_minority{1, 2};
@@ -48,6 +49,7 @@ struct OutageOdds {
   static constexpr Ratio splits_clients{1, 4};
 };
 
+// A second fault comes at about the time of the victim's outage, to disturb the failover.
 struct SecondFaultOdds {
   enum class Kind : std::uint8_t { clock, quick_restart, slow_link, late_copies, outage };
   static constexpr std::array kinds{Kind::clock, Kind::quick_restart, Kind::slow_link,
@@ -99,6 +101,7 @@ struct LeaseClockOdds {
   static constexpr PercentOfTimeout jump{50, 2'000};
 };
 
+// Generates outages of a leader, each combined with further faults that disturb the failover.
 class CombinedGenerator : FaultDraws {
  public:
   CombinedGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed)
@@ -108,28 +111,29 @@ class CombinedGenerator : FaultDraws {
     const Duration timeout = context_.inactivity_timeout;
     const Time end = Time{} + context_.duration;
     Time at = Time{} + scale_time(timeout, EpisodeOdds::first_wait) +
-              up_to(scale_time(timeout, EpisodeOdds::max_extra_first_wait));
+              draw_time_up_to(scale_time(timeout, EpisodeOdds::max_extra_first_wait));
     while (at < end) {
       const Duration lasts = draw(OutageOdds::length);
       const Selector victim =
-          chance(EpisodeOdds::any_victim) ? one_server() : Selector::of(Role::leader);
+          chance(EpisodeOdds::any_victim) ? draw_server() : Selector::of(Role::leader);
       add_outage(victim, at, lasts);
-      for (std::uint64_t more = draw(EpisodeOdds::second_faults); more > 0; --more)
+      for (std::uint64_t more = draw(EpisodeOdds::second_fault_count); more > 0; --more)
         add_second_fault(victim, at, lasts);
-      if (!chance(EpisodeOdds::natural_election)) add_early_election(at);
+      if (!chance(EpisodeOdds::election_by_timeout)) add_early_election(at);
       if (context_.clients > 0 && chance(EpisodeOdds::load_burst)) {
         RateChange burst;
         burst.factor = {draw(EpisodeOdds::load_factor), 1};
-        add(at, burst, std::min(lasts, timeout * EpisodeOdds::max_load_burst_timeouts));
+        add_fault(at, burst, std::min(lasts, timeout * EpisodeOdds::max_load_burst_timeouts));
       }
-      at += std::max(lasts, context_.duration / EpisodeOdds::max_per_run) + draw(EpisodeOdds::gap);
+      at += std::max(lasts, context_.duration / EpisodeOdds::max_per_run) +
+            draw(EpisodeOdds::gap_between_episodes);
     }
     std::erase_if(faults_, [&](const Fault& fault) { return fault.at >= end; });
     return std::move(faults_);
   }
 
  private:
-  Fault& add(Time at, FaultAction action, Duration lasts) {
+  Fault& add_fault(Time at, FaultAction action, Duration lasts) {
     Fault& fault = faults_.emplace_back();
     fault.at = std::max(at, Time{});
     fault.optional = true;
@@ -139,26 +143,26 @@ class CombinedGenerator : FaultDraws {
   }
 
   void add_outage(const Selector& victim, Time at, Duration lasts) {
-    Fault& fault = add(at, outage(victim), lasts);
-    if (chance(OutageOdds::at_event))
-      fault.when = When{TriggerEvent::any, {}, servers(), draw(OutageOdds::nth_event)};
+    Fault& fault = add_fault(at, draw_outage_action(victim), lasts);
+    if (chance(OutageOdds::begins_at_event))
+      fault.when = When{TriggerEvent::any, {}, all_servers(), draw(OutageOdds::nth_event)};
   }
 
-  FaultAction outage(const Selector& victim) {
+  FaultAction draw_outage_action(const Selector& victim) {
     using Kind = OutageOdds::Kind;
     switch (pick(OutageOdds::kinds)) {
       case Kind::pause:
-        return on<Pause>(victim);
+        return fault_on<Pause>(victim);
       case Kind::crash:
         return crash_of(victim);
       case Kind::one_way:
-        return coin_flip() ? Cut{victim, servers()} : Cut{servers(), victim};
+        return coin_flip() ? Cut{victim, all_servers()} : Cut{all_servers(), victim};
       case Kind::cut_to_follower:
         return Cut{victim, Selector::of(Role::follower)};
       case Kind::clog: {  // The victim's last messages arrive after those of its successor.
         LinkClog clog;
         clog.from = victim;
-        clog.to = servers();
+        clog.to = all_servers();
         return clog;
       }
       case Kind::partition:
@@ -167,62 +171,63 @@ class CombinedGenerator : FaultDraws {
     const bool with_minority = minority_has_several_servers() && chance(OutageOdds::with_minority);
     return Split{.sizes = with_minority ? Sizes::minority : Sizes::one,
                  .with = victim,
-                 .nodes = servers(),
+                 .nodes = all_servers(),
                  .clients = chance(OutageOdds::splits_clients)};
   }
 
-  // Here and below, `start` and `lasts` describe the victim's outage.
-  void add_second_fault(const Selector& victim, Time start, Duration lasts) {
+  // Here and below, `lasts` is the length of the victim's outage.
+  void add_second_fault(const Selector& victim, Time outage_start, Duration lasts) {
     using Kind = SecondFaultOdds::Kind;
-    const Time failover = start + draw(SecondFaultOdds::time_to_failover);
+    const Time failover_at = outage_start + draw(SecondFaultOdds::time_to_failover);
     switch (pick(SecondFaultOdds::kinds)) {
       case Kind::clock:
-        return add_clock_fault(victim, failover, lasts);
+        return add_clock_fault(victim, failover_at, lasts);
       case Kind::quick_restart:
-        return add_quick_restart(start, lasts, failover);
+        return add_quick_restart(outage_start, lasts, failover_at);
       case Kind::slow_link:
-        return add_slow_link(victim, start);
+        return add_slow_link(victim, outage_start);
       case Kind::late_copies:
-        return add_late_copies(victim, start, lasts);
+        return add_late_copies(victim, outage_start, lasts);
       case Kind::outage: {
-        const Selector other = one_server();
-        const Time at = start + up_to(lasts);
+        const Selector other = draw_server();
+        const Time at = outage_start + draw_time_up_to(lasts);
         return add_outage(other, at, draw(SecondFaultOdds::outage_length));
       }
     }
   }
 
-  void add_quick_restart(Time start, Duration lasts, Time failover) {
+  void add_quick_restart(Time outage_start, Duration lasts, Time failover_at) {
     using Odds = QuickRestartOdds;
-    const Selector nodes = chance(Odds::one_server)       ? one_server()
+    const Selector nodes = chance(Odds::one_server)       ? draw_server()
                            : chance(Odds::random_servers) ? Selector::of(Role::random)
                                                           : quorum_of_followers();
-    const Time at = chance(Odds::at_failover)     ? failover
-                    : chance(Odds::before_outage) ? start - draw(Odds::time_before_outage)
-                                                  : start + up_to(lasts);
+    const Time at = chance(Odds::at_failover)     ? failover_at
+                    : chance(Odds::before_outage) ? outage_start - draw(Odds::time_before_outage)
+                                                  : outage_start + draw_time_up_to(lasts);
     const Duration downtime = draw(Odds::downtime);
-    add(at, crash_of(nodes), downtime);
+    add_fault(at, crash_of(nodes), downtime);
     if (chance(Odds::early_election)) add_early_election(at + downtime);
   }
 
-  void add_slow_link(const Selector& victim, Time start) {
+  void add_slow_link(const Selector& victim, Time outage_start) {
     const Duration timeout = context_.inactivity_timeout;
     LinkDelay delay;
     delay.from = victim;
-    delay.to = chance(SlowLinkOdds::all_peers) ? servers() : Selector::of(Role::follower);
+    delay.to = chance(SlowLinkOdds::all_peers) ? all_servers() : Selector::of(Role::follower);
     if (coin_flip()) std::swap(delay.from, delay.to);
     delay.add = Distribution::constant(draw(SlowLinkOdds::delay));
-    const Duration before = up_to(timeout * SlowLinkOdds::max_timeouts_before_outage) + Duration{1};
-    add(start - before, delay, before + up_to(timeout));
+    const Duration lead_time =
+        draw_time_up_to(timeout * SlowLinkOdds::max_timeouts_before_outage) + Duration{1};
+    add_fault(outage_start - lead_time, delay, lead_time + draw_time_up_to(timeout));
   }
 
-  void add_late_copies(const Selector& victim, Time start, Duration lasts) {
+  void add_late_copies(const Selector& victim, Time outage_start, Duration lasts) {
     LinkReplay replay;
-    replay.from = chance(LateCopyOdds::only_from_victim) ? victim : servers();
+    replay.from = chance(LateCopyOdds::only_from_victim) ? victim : all_servers();
     replay.rate = {1, draw(LateCopyOdds::messages_per_copy)};
-    const Duration before = draw(LateCopyOdds::time_before_outage);
-    replay.delay = Distribution::uniform({}, before + lasts);
-    add(start - before, replay, before);
+    const Duration lead_time = draw(LateCopyOdds::time_before_outage);
+    replay.delay = Distribution::uniform({}, lead_time + lasts);
+    add_fault(outage_start - lead_time, replay, lead_time);
   }
 
   Selector quorum_of_followers() const {
@@ -235,11 +240,11 @@ class CombinedGenerator : FaultDraws {
   // An election timeout usually outlasts the lease, and so hides a node that fails to honour it.
   // When a follower's timer fires early, only the lease itself prevents a second leader.
   void add_early_election(Time at) {
-    for (std::uint64_t count = draw(EpisodeOdds::early_timers); count > 0; --count) {
+    for (std::uint64_t count = draw(EpisodeOdds::early_timer_count); count > 0; --count) {
       at += draw(EpisodeOdds::early_timer_gap);
       FireTimer fire = early_timer(Selector::of(Role::follower));
       fire.timer.clear();
-      add(at, fire, {});
+      add_fault(at, fire, {});
     }
   }
 
@@ -249,14 +254,14 @@ class CombinedGenerator : FaultDraws {
     const bool on_victim = chance(LeaseClockOdds::on_victim);
     const Selector nodes = on_victim ? victim : others;
     if (on_victim && chance(LeaseClockOdds::freeze)) {
-      add(at, on<ClockFreeze>(nodes), lasts);
+      add_fault(at, fault_on<ClockFreeze>(nodes), lasts);
     } else if (chance(LeaseClockOdds::drift)) {
       const auto ppm = static_cast<std::int64_t>(draw(LeaseClockOdds::drift_ppm));
       // The drift begins early, because the error needs time to build up.
-      add(at - lasts, ClockDrift{nodes, on_victim ? -ppm : ppm}, lasts * 2);
+      add_fault(at - lasts, ClockDrift{nodes, on_victim ? -ppm : ppm}, lasts * 2);
     } else {
       const Duration by = draw(LeaseClockOdds::jump);
-      add(at, ClockJump{nodes, on_victim ? -by : by}, {});
+      add_fault(at, ClockJump{nodes, on_victim ? -by : by}, {});
     }
   }
 

@@ -22,11 +22,11 @@ struct RoundOdds {
   static constexpr Ratio single_node_has_rounds{1, 3};
   static constexpr Ratio write_crashes{1, 16};
   static constexpr Ratio write_crashes_with_threads{1, 4};
-  static constexpr LogRange count{10, 70};
-  static constexpr LogRange single_node_count{3, 12};
+  static constexpr LogRange round_count{10, 70};
+  static constexpr LogRange single_node_round_count{3, 12};
   // With this probability, each round of a run elects a leader and then cuts it off. Otherwise the
   // rounds are unstructured: elections and link faults overlap at random.
-  static constexpr Ratio terms{65, 100};
+  static constexpr Ratio rounds_are_terms{65, 100};
   // A run draws the length of its typical round once. Several other times are multiples of it.
   static constexpr TripRange typical_length{{1, 2}, {3, 1}};
   // The last election waits for this many typical rounds, so that most faults have ended.
@@ -56,6 +56,7 @@ struct RoundMixOdds {
   static constexpr std::array commands{0, 30, 80};
 };
 
+// In an unstructured round, forced elections and link faults overlap at random.
 struct UnstructuredRoundOdds {
   // A round is up to this many times shorter or longer than the typical round.
   static constexpr std::int64_t length_spread = 3;
@@ -71,6 +72,8 @@ struct UnstructuredRoundOdds {
   static constexpr std::int64_t max_straggler_rounds = 12;
 };
 
+// A term is a round that elects a leader and then cuts it off. A trip is the usual time for one
+// exchange of messages.
 struct TermOdds {
   // A term has room for an election and a few messages. A run picks its upper bound once.
   static constexpr Ratio min_trips{3, 2};
@@ -97,7 +100,7 @@ struct RoundFaultOdds {
   static constexpr Ratio bare_majority{80, 100};
   // A late message is the original, or else a copy of a message that arrives on time.
   static constexpr Ratio delays_original{1, 2};
-  static constexpr std::int64_t stall_rounds = 2;
+  static constexpr std::int64_t stall_length_in_rounds = 2;
   // A node may restart while an operator's command takes effect.
   static constexpr Ratio restart_after_command{1, 4};
   static constexpr std::int64_t trips_from_command_to_restart = 2;
@@ -106,7 +109,7 @@ struct RoundFaultOdds {
   // A prefix of the unflushed records survives. If not, a program with threads may lose only its
   // process, and not its machine.
   static constexpr Ratio crash_keeps_prefix{1, 2};
-  static constexpr Ratio process_only{1, 2};
+  static constexpr Ratio kills_process_only{1, 2};
 };
 
 // A run without rounds crashes all nodes, or one, at the nth write, then at write n + 1, and so on.
@@ -128,20 +131,21 @@ class DenseGenerator : FaultDraws {
                  const DenseRunParams& params, std::uint64_t seed)
       : FaultDraws(profile, context, seed, Family::leadership),
         params_(params),
-        now_(params.start) {}
+        planned_until_(params.start) {}
 
   DenseSchedule schedule() {
-    force_election(now_ + Fault::least_gap, any_node());
+    force_election(planned_until_ + Fault::min_firing_gap, any_node());
     if (chooses_rounds()) {
       plan_rounds();
       for (auto round = rounds_.cbegin(); round != rounds_.cend(); ++round) {
-        has_terms_ ? add_term(round) : add_unstructured_round(*round);
+        rounds_are_terms_ ? add_term(round) : add_unstructured_round(*round);
         add_node_faults(*round);
       }
     } else {
       crash_at_each_write();
     }
-    const Time end = now_ + typical_round_ * RoundOdds::rounds_before_last_election;
+    const Time end =
+        planned_until_ + typical_round_length_ * RoundOdds::rounds_before_last_election;
     force_election(end, any_node());
     sort_by(faults_, [](const Fault& fault) { return fault.at.ns; });
     return {std::move(faults_), end};
@@ -150,6 +154,7 @@ class DenseGenerator : FaultDraws {
  private:
   using Nodes = std::vector<NodeId>;
 
+  // A short period of the run, in which `candidate` may be forced to start an election.
   struct Round {
     Time start;
     Duration length;
@@ -167,15 +172,18 @@ class DenseGenerator : FaultDraws {
   void plan_rounds() {
     constexpr std::int64_t spread = UnstructuredRoundOdds::length_spread;
     const LogRange count =
-        params_.nodes.size() == 1 ? RoundOdds::single_node_count : RoundOdds::count;
+        params_.nodes.size() == 1 ? RoundOdds::single_node_round_count : RoundOdds::round_count;
     for (std::uint64_t left = draw(count); left > 0; --left) {
       NodeId candidate = any_node();
       // A second draw makes the same candidate twice in a row rare, but not impossible.
       if (!rounds_.empty() && candidate == rounds_.back().candidate) candidate = any_node();
       const Duration length =
-          has_terms_ ? time_between(trips(TermOdds::min_trips), params_.trip * max_term_trips_)
-                     : time_between(typical_round_ / spread, typical_round_ * spread);
-      rounds_.push_back({std::exchange(now_, now_ + length), length, candidate});
+          rounds_are_terms_
+              ? draw_time_between(time_of_trips(TermOdds::min_trips),
+                                  params_.trip_time * max_term_trips_)
+              : draw_time_between(typical_round_length_ / spread, typical_round_length_ * spread);
+      rounds_.push_back(
+          {std::exchange(planned_until_, planned_until_ + length), length, candidate});
     }
   }
 
@@ -184,17 +192,17 @@ class DenseGenerator : FaultDraws {
     using Odds = UnstructuredRoundOdds;
     const auto [start, length, candidate] = round;
     const Duration lasts = length * pick(Odds::link_fault_rounds);
-    if (percent_chance(split_percent_)) split(candidate, start, lasts);
+    if (percent_chance(split_percent_)) add_partition(candidate, start, lasts);
     for (int i = 0; i < Odds::max_cuts && percent_chance(cut_percent_); ++i) {
       Nodes from{chance(Odds::cuts_candidate) ? candidate : any_node()};
       Nodes to = random_peers(from[0], Odds::cuts_each_peer);
       if (coin_flip()) std::swap(from, to);
-      cut_or_clog(from, to, start + up_to(length), lasts);
+      add_cut_or_clog(from, to, start + draw_time_up_to(length), lasts);
     }
     if (percent_chance(election_percent_)) force_election(start + Duration{1}, candidate);
-    if (percent_chance(rival_percent_)) {
+    if (percent_chance(rival_candidate_percent_)) {
       const NodeId rival = any_node();
-      force_election(start + up_to(params_.trip), rival);
+      force_election(start + draw_time_up_to(params_.trip_time), rival);
     }
     if (percent_chance(straggler_percent_)) add_stragglers(round);
   }
@@ -204,131 +212,137 @@ class DenseGenerator : FaultDraws {
   void add_term(std::vector<Round>::const_iterator round) {
     const auto [start, length, candidate] = *round;
     force_election(start + Duration{1}, candidate);
-    const Time cut_at = start + time_between(trips(TermOdds::min_trips_before_cut), length);
-    const Duration lasts = start + length - cut_at + draw_trips(TermOdds::cut_beyond_term);
+    const Time cut_at =
+        start + draw_time_between(time_of_trips(TermOdds::min_trips_before_cut), length);
+    const Duration lasts = start + length - cut_at + draw_time_in_trips(TermOdds::cut_beyond_term);
     const NodeId peer = any_node();
     Nodes peers = random_peers(candidate, TermOdds::cuts_each_peer);
     const bool is_small = params_.nodes.size() <= TermOdds::max_small_group;
     if (chance(is_small ? TermOdds::spares_peer_in_small_group : TermOdds::spares_peer))
       std::erase(peers, peer);
     if (percent_chance(split_percent_ / TermOdds::split_percent_divisor))
-      split(candidate, start, cut_at - start);
-    if (percent_chance(late_leader_percent_)) {
+      add_partition(candidate, start, cut_at - start);
+    if (percent_chance(late_leader_message_percent_)) {
       add_late_messages(Selector::of({candidate}), Selector::of(params_.nodes), start, length,
                         Distribution::uniform({}, length));
     }
-    cut_or_clog({candidate}, peers, cut_at, lasts);
+    add_cut_or_clog({candidate}, peers, cut_at, lasts);
     if (chance(TermOdds::cuts_inbound))
-      cut_or_clog(peers, {candidate}, start + length, cut_at + lasts - (start + length));
+      add_cut_or_clog(peers, {candidate}, start + length, cut_at + lasts - (start + length));
     const auto next_term =
         std::ranges::find(round + 1, rounds_.cend(), candidate, &Round::candidate);
     if (next_term == rounds_.cend() || peer == candidate || !percent_chance(straggler_percent_))
       return;
     const Duration until_next_term = next_term->start - cut_at;
-    add_late_messages(
-        Selector::of({peer}), Selector::of({candidate}), cut_at,
-        start + length + params_.trip - cut_at,
-        Distribution::uniform(until_next_term, until_next_term + next_term->length + params_.trip));
+    add_late_messages(Selector::of({peer}), Selector::of({candidate}), cut_at,
+                      start + length + params_.trip_time - cut_at,
+                      Distribution::uniform(until_next_term, until_next_term + next_term->length +
+                                                                 params_.trip_time));
   }
 
   void add_node_faults(const Round& round) {
     const auto [start, length, candidate] = round;
     const int max_restarts =
-        has_terms_ ? TermOdds::max_restarts : UnstructuredRoundOdds::max_restarts;
+        rounds_are_terms_ ? TermOdds::max_restarts : UnstructuredRoundOdds::max_restarts;
     for (int i = 0; i < max_restarts && percent_chance(restart_percent_); ++i) {
       const NodeId node = any_node();
-      restart(node, start + up_to(length));
+      add_restart(node, start + draw_time_up_to(length));
     }
     if (percent_chance(stall_percent_)) {
       const Selector node = Selector::of({any_node()});
-      add(start, stalls_thread_instead() ? FaultAction(stalled_thread(node)) : on<DiskStall>(node),
-          length * RoundFaultOdds::stall_rounds);
+      add_fault(
+          start,
+          stalls_thread_instead() ? FaultAction(stalled_thread(node)) : fault_on<DiskStall>(node),
+          length * RoundFaultOdds::stall_length_in_rounds);
     }
-    if (percent_chance(command_percent_)) {
-      const Time at = start + up_to(length);
-      add(at, operator_command());
+    if (percent_chance(operator_command_percent_)) {
+      const Time at = start + draw_time_up_to(length);
+      add_fault(at, operator_command());
       if (chance(RoundFaultOdds::restart_after_command))
-        restart(any_node(), at + params_.trip * RoundFaultOdds::trips_from_command_to_restart);
+        add_restart(any_node(),
+                    at + params_.trip_time * RoundFaultOdds::trips_from_command_to_restart);
     }
   }
 
   // Partitions the nodes in two. The candidate's side is the smallest majority, or sometimes less.
-  void split(NodeId candidate, Time at, Duration lasts) {
-    Nodes in{candidate}, out = params_.nodes;
-    std::erase(out, candidate);
+  void add_partition(NodeId candidate, Time at, Duration lasts) {
+    Nodes candidate_side{candidate}, other_side = params_.nodes;
+    std::erase(other_side, candidate);
     const std::size_t half = params_.nodes.size() / 2;
     const std::uint64_t peers =
         chance(RoundFaultOdds::bare_majority) ? half : random_.below(half + 1);
     for (std::uint64_t i = 0; i < peers; ++i) {
-      in.push_back(out[random_.below(out.size())]);
-      std::erase(out, in.back());
+      candidate_side.push_back(other_side[random_.below(other_side.size())]);
+      std::erase(other_side, candidate_side.back());
     }
-    if (!out.empty() && !percent_chance(clog_percent_))
-      return add(at, Partition{{Selector::of(in), Selector::of(out)}}, lasts);
-    cut_or_clog(in, out, at, lasts);
-    cut_or_clog(out, in, at, lasts);
+    if (!other_side.empty() && !percent_chance(clog_percent_))
+      return add_fault(at, Partition{{Selector::of(candidate_side), Selector::of(other_side)}},
+                       lasts);
+    add_cut_or_clog(candidate_side, other_side, at, lasts);
+    add_cut_or_clog(other_side, candidate_side, at, lasts);
   }
 
-  void cut_or_clog(const Nodes& from, const Nodes& to, Time at, Duration lasts) {
+  void add_cut_or_clog(const Nodes& from, const Nodes& to, Time at, Duration lasts) {
     if (from.empty() || to.empty()) return;
     LinkClog clog;
     clog.from = Selector::of(from);
     clog.to = Selector::of(to);
-    add(at, percent_chance(clog_percent_) ? FaultAction(clog) : Cut{*clog.from, *clog.to}, lasts);
+    add_fault(at, percent_chance(clog_percent_) ? FaultAction(clog) : Cut{*clog.from, *clog.to},
+              lasts);
   }
 
   // A node's messages of this round arrive several leaders later.
   void add_stragglers(const Round& round) {
     const Selector sender = Selector::of({any_node()});
     const Duration longest =
-        time_between(typical_round_ * UnstructuredRoundOdds::min_straggler_rounds,
-                     typical_round_ * UnstructuredRoundOdds::max_straggler_rounds);
+        draw_time_between(typical_round_length_ * UnstructuredRoundOdds::min_straggler_rounds,
+                          typical_round_length_ * UnstructuredRoundOdds::max_straggler_rounds);
     add_late_messages(sender, Selector::of(params_.nodes), round.start, round.length,
                       Distribution::uniform({}, longest));
   }
 
   void add_late_messages(const Selector& from, const Selector& to, Time at, Duration lasts,
-                         const Distribution& late) {
+                         const Distribution& extra_delay) {
     const OnLinks links{{}, from, to};
     LinkDelay delay;
-    delay.add = late;
+    delay.add = extra_delay;
     LinkReplay replay;
     replay.rate = {1, 1};
-    replay.delay = late;
+    replay.delay = extra_delay;
     static_cast<OnLinks&>(delay) = static_cast<OnLinks&>(replay) = links;
-    add(at, chance(RoundFaultOdds::delays_original) ? FaultAction(delay) : replay, lasts);
+    add_fault(at, chance(RoundFaultOdds::delays_original) ? FaultAction(delay) : replay, lasts);
   }
 
   // Each incarnation of a node crashes one write later than the previous one. For a program with
   // files, each sync counts as a write.
   void crash_at_each_write() {
-    CrashAtWrite crash = on<CrashAtWrite>(
+    CrashAtWrite crash = fault_on<CrashAtWrite>(
         Selector::of(chance(WriteCrashOdds::all_nodes) ? params_.nodes : Nodes{any_node()}));
-    crash.down = trips(WriteCrashOdds::downtime_in_trips);
+    crash.down = time_of_trips(WriteCrashOdds::downtime_in_trips);
     crash.nth = draw(WriteCrashOdds::first_write);
     for (std::uint64_t left = draw(WriteCrashOdds::crashes); left > 0; --left, ++crash.nth) {
       const Duration lasts =
-          params_.trip * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
+          params_.trip_time * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
       crash.keep = pick(WriteCrashOdds::kept_records);
-      add(now_, crash, lasts);
-      now_ += lasts + params_.trip;
-      force_election(now_, any_node());
+      add_fault(planned_until_, crash, lasts);
+      planned_until_ += lasts + params_.trip_time;
+      force_election(planned_until_, any_node());
     }
   }
 
-  void restart(NodeId node, Time at) {
+  void add_restart(NodeId node, Time at) {
     Crash crash = crash_of(Selector::of({node}));
     if (chance(RoundFaultOdds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
     crash.refuse = context_.has_threads && crash.unflushed == Unflushed::lost &&
-                   chance(RoundFaultOdds::process_only);
-    add(at, crash, draw_trips(RoundFaultOdds::downtime));
+                   chance(RoundFaultOdds::kills_process_only);
+    add_fault(at, crash, draw_time_in_trips(RoundFaultOdds::downtime));
   }
 
   void force_election(Time at, NodeId node) {
-    add(at, FireTimer{Selector::of({node}), {}, timer_repetitions_});
+    add_fault(at, FireTimer{Selector::of({node}), {}, timer_repetitions_});
   }
 
-  void add(Time at, FaultAction action, std::optional<Duration> lasts = {}) {
+  void add_fault(Time at, FaultAction action, std::optional<Duration> lasts = {}) {
     Fault& fault = faults_.emplace_back();
     fault.at = at;
     fault.optional = true;
@@ -340,42 +354,48 @@ class DenseGenerator : FaultDraws {
   NodeId any_node() { return params_.nodes[random_.below(params_.nodes.size())]; }
   // Includes each other node with the given probability.
   Nodes random_peers(NodeId node, Ratio probability) {
-    Nodes some;
+    Nodes peers;
     for (const NodeId each : params_.nodes) {
-      if (each != node && chance(probability)) some.push_back(each);
+      if (each != node && chance(probability)) peers.push_back(each);
     }
-    return some;
+    return peers;
   }
   // The added nanosecond keeps the lower bound positive, as a log-uniform draw requires.
-  Duration time_between(Duration least, Duration most) {
-    return log_uniform_time(random_, least + Duration{1}, most + Duration{1});
+  Duration draw_time_between(Duration shortest, Duration longest) {
+    return log_uniform_time(random_, shortest + Duration{1}, longest + Duration{1});
   }
-  Duration trips(Ratio count) const { return scale_time(params_.trip, count); }
-  Duration draw_trips(TripRange range) { return time_between(trips(range.min), trips(range.max)); }
+  // A trip is the usual time for one exchange of messages between the nodes.
+  Duration time_of_trips(Ratio count) const { return scale_time(params_.trip_time, count); }
+  Duration draw_time_in_trips(TripRange range) {
+    return draw_time_between(time_of_trips(range.min), time_of_trips(range.max));
+  }
 
   const DenseRunParams& params_;
-  Time now_;
+  Time planned_until_;
   std::vector<Round> rounds_;
   std::vector<Fault> faults_;
 
   // The initialisers draw random numbers, so reordering them would give each seed other faults.
-  const bool has_terms_ = chance(RoundOdds::terms);
-  const Duration typical_round_ = draw_trips(RoundOdds::typical_length);
+  const bool rounds_are_terms_ = chance(RoundOdds::rounds_are_terms);
+  const Duration typical_round_length_ = draw_time_in_trips(RoundOdds::typical_length);
   const int max_term_trips_ = pick(TermOdds::max_trips);
   const std::uint64_t timer_repetitions_ =
       context_.may_count_ticks && chance(RoundOdds::repeats_timer)
           ? draw(RoundOdds::timer_repetitions)
           : 1;
+  // Each is the percentage of this run's rounds that get the fault, except that clog_percent_ is
+  // the share of cuts that hold messages back. Stragglers are messages that arrive several leaders
+  // later.
   const int election_percent_ = pick(RoundMixOdds::elections);
-  const int rival_percent_ = pick(RoundMixOdds::rivals);
+  const int rival_candidate_percent_ = pick(RoundMixOdds::rivals);
   const int split_percent_ = pick(RoundMixOdds::splits);
   const int cut_percent_ = pick(RoundMixOdds::cuts);
   const int clog_percent_ = pick(RoundMixOdds::clogs);
   const int restart_percent_ = pick(RoundMixOdds::restarts);
   const int straggler_percent_ = pick(RoundMixOdds::stragglers);
-  const int late_leader_percent_ = pick(RoundMixOdds::late_leader_messages);
+  const int late_leader_message_percent_ = pick(RoundMixOdds::late_leader_messages);
   const int stall_percent_ = pick(RoundMixOdds::stalls);
-  const int command_percent_ = context_.takes_commands ? pick(RoundMixOdds::commands) : 0;
+  const int operator_command_percent_ = context_.takes_commands ? pick(RoundMixOdds::commands) : 0;
 };
 
 }  // namespace

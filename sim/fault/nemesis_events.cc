@@ -10,6 +10,7 @@
 namespace ballast {
 namespace {
 
+// A burst is a set of faults that are armed at once, and fire after different numbers of events.
 struct BurstOdds {
   // A run draws the mean gap between its bursts once. A long run widens the gap to get about
   // `max_per_run` bursts, so that its schedule stays short.
@@ -20,13 +21,13 @@ struct BurstOdds {
 
   // The spacing is the mean number of events between two faults of a burst. More servers make more
   // events, so it is multiplied by 1 for up to three servers, by 2 for up to six, at most by 10.
-  static constexpr LogRange spacing{6, 100};
+  static constexpr LogRange event_spacing{6, 100};
   static constexpr std::uint32_t servers_per_scale_step = 3;
   static constexpr std::uint32_t max_scaled_servers = 30;
-  // A burst has `base_faults`, and as many more as fit into `span_events`. For example, a spacing
-  // of 100 gives 5 faults, and a spacing of 30 or less gives 12.
+  // A burst has `base_faults`, and as many more as fit into `events_per_burst`. For example, a
+  // spacing of 100 gives 5 faults, and a spacing of 30 or less gives 12.
   static constexpr std::uint64_t base_faults = 2;
-  static constexpr std::uint64_t span_events = 300;
+  static constexpr std::uint64_t events_per_burst = 300;
   static constexpr std::uint64_t max_faults = 12;
   // A fault ends after up to this many spacings, so the faults of a burst overlap.
   static constexpr std::uint64_t max_length_in_spacings = 12;
@@ -43,10 +44,10 @@ struct BurstMixOdds {
 };
 
 struct EventFaultOdds {
-  // A fault hits the node whose event triggered it, except with the probability `other_node`. It
-  // then aims at the leader with the probability `leader` times Profile::targeted.
-  static constexpr Ratio other_node{1, 3};
-  static constexpr Ratio leader{1, 2};
+  // A fault hits the node whose event triggered it, except with the probability `hits_other_node`.
+  // It then aims at the leader with the probability `hits_leader` times Profile::targeted.
+  static constexpr Ratio hits_other_node{1, 3};
+  static constexpr Ratio hits_leader{1, 2};
   // A link fault affects the node's links with all servers, or else with one.
   static constexpr Ratio all_peers{1, 2};
 
@@ -65,6 +66,7 @@ struct EventFaultOdds {
   static constexpr UniformRange torn_write_kept_records{0, 2};
 };
 
+// Generates faults that begin and end after a random number of events, instead of at a time.
 class EventDrivenGenerator : FaultDraws {
  public:
   EventDrivenGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed)
@@ -75,8 +77,8 @@ class EventDrivenGenerator : FaultDraws {
         std::max(draw(BurstOdds::mean_gap), context_.duration / BurstOdds::max_per_run);
     const Time end = Time{} + context_.duration;
     choose_kinds();
-    const Time first = chance(BurstOdds::at_boot) ? Time{} : Time{} + up_to(gap);
-    for (Time at = first; at < end; at += gap / 2 + up_to(gap)) {
+    const Time first = chance(BurstOdds::at_boot) ? Time{} : Time{} + draw_time_up_to(gap);
+    for (Time at = first; at < end; at += gap / 2 + draw_time_up_to(gap)) {
       if (chance(BurstMixOdds::new_mix)) choose_kinds();
       add_burst(at);
     }
@@ -90,55 +92,58 @@ class EventDrivenGenerator : FaultDraws {
     clog,
     early_timer,
     isolate,
-    minority,
+    minority_partition,
     one_way,
     delay,
     replay,
-    stall,
+    disk_stall,
     pause,
-    torn,
+    torn_write,
     command
   };
 
   void choose_kinds() {
-    kinds_.clear();
-    const Kind last = context_.takes_commands ? Kind::command : Kind::torn;
-    while (kinds_.empty()) {
+    weighted_kinds_.clear();
+    const Kind last = context_.takes_commands ? Kind::command : Kind::torn_write;
+    while (weighted_kinds_.empty()) {
       for (std::uint8_t kind = 0; kind <= static_cast<std::uint8_t>(last); ++kind) {
         const bool is_common = Kind{kind} <= Kind::early_timer;
         if (chance(is_common ? BurstMixOdds::includes_common_kind
                              : BurstMixOdds::includes_other_kind))
-          kinds_.insert(kinds_.end(), draw(BurstMixOdds::weight), Kind{kind});
+          weighted_kinds_.insert(weighted_kinds_.end(), draw(BurstMixOdds::weight), Kind{kind});
       }
     }
   }
 
   void add_burst(Time at) {
-    const std::uint64_t spacing = draw(BurstOdds::spacing);
-    constexpr std::uint32_t step = BurstOdds::servers_per_scale_step;
-    const std::uint64_t scale =
-        (std::min(context_.servers, BurstOdds::max_scaled_servers) + step - 1) / step;
-    const std::uint64_t count =
-        std::min(BurstOdds::max_faults, BurstOdds::base_faults + BurstOdds::span_events / spacing);
-    const UniformRange events_between_faults{1, 2 * spacing * scale};
-    const UniformRange events_until_end{1, BurstOdds::max_length_in_spacings * spacing * scale};
-    std::uint64_t nth = 0;
-    for (std::uint64_t i = 0; i < count; ++i) {
+    const std::uint64_t spacing = draw(BurstOdds::event_spacing);
+    constexpr std::uint32_t servers_per_step = BurstOdds::servers_per_scale_step;
+    const std::uint64_t cluster_size_factor =
+        (std::min(context_.servers, BurstOdds::max_scaled_servers) + servers_per_step - 1) /
+        servers_per_step;
+    const std::uint64_t fault_count = std::min(
+        BurstOdds::max_faults, BurstOdds::base_faults + BurstOdds::events_per_burst / spacing);
+    const UniformRange events_between_faults{1, 2 * spacing * cluster_size_factor};
+    const UniformRange events_until_end{
+        1, BurstOdds::max_length_in_spacings * spacing * cluster_size_factor};
+    std::uint64_t trigger_event_number = 0;
+    for (std::uint64_t i = 0; i < fault_count; ++i) {
       Fault& fault = faults_.emplace_back();
       fault.at = at;
       fault.optional = true;
-      nth += draw(events_between_faults);
-      fault.when = When{TriggerEvent::any, {}, servers(), nth};
-      draw_action(kinds_[random_.below(kinds_.size())], fault);
+      trigger_event_number += draw(events_between_faults);
+      fault.when = When{TriggerEvent::any, {}, all_servers(), trigger_event_number};
+      draw_action(weighted_kinds_[random_.below(weighted_kinds_.size())], fault);
       if (!fault.lasts) continue;
-      fault.until = Until{TriggerEvent::any, {}, servers(), draw(events_until_end)};
+      fault.until = Until{TriggerEvent::any, {}, all_servers(), draw(events_until_end)};
     }
   }
 
-  Selector target() {
-    if (!chance(EventFaultOdds::other_node)) return Selector::of(Role::trigger);
-    return chance(EventFaultOdds::leader) && chance(profile_.targeted) ? Selector::of(Role::leader)
-                                                                       : one_server();
+  Selector draw_target() {
+    if (!chance(EventFaultOdds::hits_other_node)) return Selector::of(Role::trigger);
+    return chance(EventFaultOdds::hits_leader) && chance(profile_.targeted)
+               ? Selector::of(Role::leader)
+               : draw_server();
   }
 
   // Selects the links from or to the node: to one other server, or to all.
@@ -146,14 +151,14 @@ class EventDrivenGenerator : FaultDraws {
   Action on_links(const Selector& node) {
     Action action;
     action.from = node;
-    action.to = chance(EventFaultOdds::all_peers) ? servers() : Selector::of(Role::any);
+    action.to = chance(EventFaultOdds::all_peers) ? all_servers() : Selector::of(Role::any);
     if (coin_flip()) std::swap(action.from, action.to);
     return action;
   }
 
   // Sets the action, and the longest duration if the action has one.
   void draw_action(Kind kind, Fault& fault) {
-    const Selector node = target();
+    const Selector node = draw_target();
     fault.lasts = draw(EventFaultOdds::time_limit);
     switch (kind) {
       case Kind::crash: {
@@ -173,12 +178,12 @@ class EventDrivenGenerator : FaultDraws {
         fault.lasts.reset();
         return;
       case Kind::isolate:
-        fault.action = on<Isolate>(node);
+        fault.action = fault_on<Isolate>(node);
         return;
-      case Kind::minority:
+      case Kind::minority_partition:
         fault.action = Split{.sizes = minority_has_several_servers() ? Sizes::minority : Sizes::one,
                              .with = node,
-                             .nodes = servers()};
+                             .nodes = all_servers()};
         return;
       case Kind::one_way: {
         const auto links = on_links<OnLinks>(node);
@@ -193,7 +198,7 @@ class EventDrivenGenerator : FaultDraws {
         return;
       }
       case Kind::replay: {
-        auto replay = chance(EventFaultOdds::replays_both_directions) ? on<LinkReplay>(node)
+        auto replay = chance(EventFaultOdds::replays_both_directions) ? fault_on<LinkReplay>(node)
                                                                       : on_links<LinkReplay>(node);
         replay.rate = {1, 1};
         replay.delay = Distribution::uniform({}, draw(EventFaultOdds::late_message_delay));
@@ -201,15 +206,15 @@ class EventDrivenGenerator : FaultDraws {
         fault.lasts = draw(EventFaultOdds::late_message_window);
         return;
       }
-      case Kind::stall:
-        fault.action = on<DiskStall>(node);
+      case Kind::disk_stall:
+        fault.action = fault_on<DiskStall>(node);
         return;
       case Kind::pause:
         fault.action =
-            stalls_thread_instead() ? FaultAction(stalled_thread(node)) : on<Pause>(node);
+            stalls_thread_instead() ? FaultAction(stalled_thread(node)) : fault_on<Pause>(node);
         return;
-      case Kind::torn: {
-        CrashAtWrite crash = on<CrashAtWrite>(node);
+      case Kind::torn_write: {
+        CrashAtWrite crash = fault_on<CrashAtWrite>(node);
         crash.keep = draw(EventFaultOdds::torn_write_kept_records);
         crash.down = draw(EventFaultOdds::downtime);
         fault.action = crash;
@@ -218,7 +223,7 @@ class EventDrivenGenerator : FaultDraws {
     }
   }
 
-  std::vector<Kind> kinds_;  // A kind of weight n appears n times.
+  std::vector<Kind> weighted_kinds_;  // A kind of weight n appears n times.
   std::vector<Fault> faults_;
 };
 

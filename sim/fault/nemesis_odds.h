@@ -11,12 +11,13 @@
 
 namespace ballast {
 
+// Swarm testing: each run enables only some families of faults, which these odds help to choose.
 struct SwarmOdds {
   // Event-driven and combined faults need a system that works between them, so their runs get at
   // most one more family.
   static constexpr Ratio extra_family{1, 3};
   // The profile's `few_families_share` of the other runs enables this many families.
-  static constexpr UniformRange few_families{1, 3};
+  static constexpr UniformRange few_families_count{1, 3};
 };
 
 struct TimingOdds {
@@ -35,8 +36,8 @@ struct TimingOdds {
 
 // Crashes, pauses, slow disks and lying disks may hit several nodes at once.
 struct ScopeOdds {
-  // A draw of `beyond_minority` stands with the probability Profile::all_down, or else hits one
-  // node.
+  // If `beyond_minority` is drawn, it applies only with the probability Profile::all_down.
+  // Otherwise the fault hits one node.
   enum class Scope : std::uint8_t { minority, beyond_minority, one_node };
   static constexpr std::array scopes{Scope::minority, Scope::beyond_minority, Scope::one_node,
                                      Scope::one_node};
@@ -99,13 +100,13 @@ struct LinkOdds {
 
 struct CrashOdds {
   // A node crashes several times in a row, which can interrupt its recovery.
-  static constexpr Ratio loop{1, 8};
+  static constexpr Ratio crash_loop{1, 8};
   static constexpr LogRange crashes_per_loop{2, 8};
   // A prefix of the unflushed records survives.
   static constexpr Ratio keeps_prefix{1, 2};
   // Of the other crashes, some kill only the process, and the machine refuses connections. Some of
   // these machines then lose power halfway through the downtime.
-  static constexpr Ratio process_only{1, 2};
+  static constexpr Ratio kills_process_only{1, 2};
   static constexpr Ratio later_power_loss{1, 3};
   // The nodes of one crash go down at different times.
   static constexpr Ratio staggered{1, 4};
@@ -142,7 +143,7 @@ struct SlowdownOdds {
   static constexpr Ratio slow_disk{1, 2};
   // The service time is at most this fraction of TimingOdds::effect_time, so 1 % of the timeout.
   // The node should be slow, not overloaded.
-  static constexpr Ratio service_time{1, 300};
+  static constexpr Ratio service_time_factor{1, 300};
 };
 
 struct ClientFaultOdds {
@@ -172,9 +173,10 @@ struct TriggerOdds {
   // bound is a fraction of the timeout.
   static constexpr Ratio delayed{1, 2};
   static constexpr Duration min_delay = 1_us;
-  static constexpr Ratio max_delay{1, 10};
+  static constexpr Ratio max_delay_in_timeouts{1, 10};
 };
 
+// These faults break the algorithms' assumptions, by losing durable data or changing it unnoticed.
 struct OutsideModelOdds {
   // The family `amnesia` wipes a disk, or else rolls it back.
   static constexpr Ratio wipe{1, 2};

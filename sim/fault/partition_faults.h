@@ -35,12 +35,12 @@ BALLAST_ENUM(Sizes, halves, minority, majority, one, uniform, coin);
 
 struct Split {
   Sizes sizes = Sizes::halves;
-  std::uint32_t into = 2;
-  std::optional<Selector> with;
+  std::uint32_t into = 2;        // The nodes fall into this many parts.
+  std::optional<Selector> with;  // These nodes go into the first part.
   Selector nodes = Selector::all();
   bool clients = false;
   static constexpr std::string_view name = "split";
-  static constexpr FaultProperties properties{.is_shape = true};
+  static constexpr FaultProperties properties{.is_partition_shape = true};
   static constexpr std::string_view doc =
       "Splits the nodes at random into parts that cannot reach each other. The sizes: halves (as "
       "equal as possible); minority (the first part is the largest minority); majority (the first "
@@ -60,7 +60,7 @@ struct Split {
 struct ClientOnly {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "client_only";
-  static constexpr FaultProperties properties{.is_shape = true};
+  static constexpr FaultProperties properties{.is_partition_shape = true};
   static constexpr std::string_view doc =
       "Cuts clients off from the nodes, which still reach each other.";
   static constexpr auto fields =
@@ -90,7 +90,7 @@ struct DropOutbound {
 struct MajoritiesRing {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "ring";
-  static constexpr FaultProperties properties{.is_shape = true};
+  static constexpr FaultProperties properties{.is_partition_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a ring, in random order, in which each sees a different bare majority "
       "around itself (Jepsen's majorities-ring). With 3, 7, 11 ... nodes one of them sees one more "
@@ -102,7 +102,7 @@ struct MajoritiesRing {
 struct Chain {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "chain";
-  static constexpr FaultProperties properties{.is_shape = true};
+  static constexpr FaultProperties properties{.is_partition_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a chain, in random order; each reaches only its neighbours. An "
       "algorithm must not pass leadership back and forth forever.";
@@ -113,7 +113,7 @@ struct Star {
   Selector center = Selector::of(Role::follower);
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "star";
-  static constexpr FaultProperties properties{.is_shape = true};
+  static constexpr FaultProperties properties{.is_partition_shape = true};
   static constexpr std::string_view doc =
       "The nodes reach only the center: the leader loses its quorum, and only the center can lead "
       "(the quorum-loss scenario of Omni-Paxos).";
@@ -126,7 +126,8 @@ struct ConstrainedElection {
   Selector center = Selector::of(Role::shortest_log);
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "constrained_election";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::leader, .is_shape = true};
+  static constexpr FaultProperties properties{.needs = FaultNeeds::leader,
+                                              .is_partition_shape = true};
   static constexpr std::string_view doc =
       "A star with an isolated leader: only the center reaches a quorum, but an outdated log may "
       "keep it from winning (the constrained-election scenario of Omni-Paxos).";
@@ -141,7 +142,8 @@ struct ConstrainedElection {
 struct OldLeaderBridge {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "old_leader_bridge";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::leader, .is_shape = true};
+  static constexpr FaultProperties properties{.needs = FaultNeeds::leader,
+                                              .is_partition_shape = true};
   static constexpr std::string_view doc =
       "A bare majority of followers reach each other, and one of them also reaches the leader. All "
       "other links are cut. The majority must elect a new leader although the old one still talks "
@@ -153,7 +155,8 @@ struct OldLeaderBridge {
 struct TwoLeaf {
   Selector nodes = Selector::all();
   static constexpr std::string_view name = "two_leaf";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::leader, .is_shape = true};
+  static constexpr FaultProperties properties{.needs = FaultNeeds::leader,
+                                              .is_partition_shape = true};
   static constexpr std::string_view doc =
       "The leader and enough followers for a bare majority reach each other. Each other node keeps "
       "one link, alternately to one of these followers and to the leader. Writes must continue, "

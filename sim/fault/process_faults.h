@@ -20,10 +20,10 @@ struct Crash {
   Selector nodes;
   Unflushed unflushed = Unflushed::lost;
   Torn torn = Torn::no;
-  Duration stagger{};
+  Duration stagger{};  // The nodes crash at random times within this interval.
   std::vector<Duration> offsets{};
-  bool keep_memory = false;
-  bool refuse = false;
+  bool keep_memory = false;  // Spares nodes, so that a majority keeps its state.
+  bool refuse = false;       // Only the process dies, and its machine refuses connections.
   std::optional<Duration> power_loss_after{};
   static constexpr std::string_view name = "crash";
   static constexpr FaultProperties properties{.phrase = "{} crashed"};
@@ -59,13 +59,13 @@ struct Crash {
   std::string problem() const {
     return power_loss_after && !refuse ? R"(power_loss_after needs "refuse": true)" : "";
   }
-  bool leaves_model() const { return torn == Torn::undetected && !refuse; }
+  bool is_outside_fault_model() const { return torn == Torn::undetected && !refuse; }
 };
 
 struct CrashAtWrite {
   Selector nodes;
   std::uint64_t nth = 1;
-  std::uint64_t keep = 0;
+  std::uint64_t keep = 0;  // This many of the step's records become durable.
   std::optional<Duration> down{};
   static constexpr std::string_view name = "crash_at_write";
   static constexpr FaultProperties properties{.ability = Ability::disk};
@@ -89,7 +89,7 @@ struct CrashLoop {
   std::uint64_t times = 5;
   Duration down = 50_ms;
   Duration up = 5_ms;
-  bool keep_memory = false;
+  bool keep_memory = false;  // Spares nodes, so that a majority keeps its state.
   static constexpr std::string_view name = "crash_loop";
   static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
@@ -167,7 +167,7 @@ struct SlowNode {
 
 struct Wipe {
   Selector nodes;
-  bool bounded = true;
+  bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "wipe";
   static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
@@ -177,14 +177,14 @@ struct Wipe {
       Fields{field("nodes", &Wipe::nodes, "The affected nodes.").needed(),
              field("bounded", &Wipe::bounded,
                    "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return true; }
+  bool is_outside_fault_model() const { return true; }
 };
 
 struct Rollback {
   Selector nodes;
   Ratio share{1, 2};
   std::optional<std::uint64_t> records{};
-  bool bounded = true;
+  bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "rollback";
   static constexpr FaultProperties properties{};
   static constexpr std::string_view doc =
@@ -197,7 +197,7 @@ struct Rollback {
       field("records", &Rollback::records, "The number of lost records, instead of a share."),
       field("bounded", &Rollback::bounded,
             "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return !share.is_zero() || records.value_or(0) > 0; }
+  bool is_outside_fault_model() const { return !share.is_zero() || records.value_or(0) > 0; }
 };
 
 struct FireTimer {

@@ -86,15 +86,15 @@ constexpr auto enumerators(Family) {
 constexpr bool is_outside_model(Family family) { return family >= Family::amnesia; }
 
 // A range of times, in multiples of the algorithm's inactivity timeout.
-struct Multiples {
+struct TimeoutMultiples {
   Ratio min{1, 1};
   Ratio max{1, 1};
   // Returns an error message, or an empty string if the range is valid.
   std::string problem() const;
   static constexpr std::string_view name = "multiples";
   static constexpr auto fields =
-      Fields{field("min", &Multiples::min, "The lower bound.").at_most(1'000'000),
-             field("max", &Multiples::max, "The upper bound.").at_most(1'000'000)};
+      Fields{field("min", &TimeoutMultiples::min, "The lower bound.").at_most(1'000'000),
+             field("max", &TimeoutMultiples::max, "The upper bound.").at_most(1'000'000)};
 };
 
 // `fields` below explains each member. For the odds that users cannot set, see odds.h.
@@ -103,27 +103,29 @@ struct Profile {
   std::string description;
   std::vector<Family> families;
   Ratio family_probability{1, 2};
+  // Each of the next seven is the share of runs with that style of faults or clients.
   Ratio few_families_share{1, 4};
   Ratio triggered_share{1, 2};
   Ratio event_driven_share{1, 3};
   Ratio combined_share{1, 3};
-  Ratio dense_share{0, 1};
+  Ratio dense_share{0, 1};  // These runs force elections in quick rounds.
   Ratio write_once_share{0, 1};
-  Ratio event_cap_share{0, 1};
-  Multiples interval{{1, 1}, {20, 1}};
-  Multiples duration{{1, 10}, {10, 1}};
+  Ratio event_cap_share{0, 1};  // In these runs, faults stop after a number of events.
+  TimeoutMultiples interval{{1, 1}, {20, 1}};  // Bounds the mean time between two faults.
+  TimeoutMultiples duration{{1, 10}, {10, 1}};
   Ratio permanent_share{1, 16};
-  Ratio targeted{1, 2};
+  Ratio targeted{1, 2};  // This share of the faults picks its node by role.
+  // These shares of the runs randomise the algorithm's options, the network and the clients.
   Ratio vary_options{1, 2};
   Ratio network{1, 2};
   Ratio vary_clients{0, 1};
-  Ratio cpu_share{1, 8};
-  Ratio asynchronous_share{0, 1};
+  Ratio cpu_share{1, 8};           // In these runs, messages cost CPU time.
+  Ratio asynchronous_share{0, 1};  // In these runs, any message in flight may arrive next.
   Ratio short_run_share{0, 1};
   Ratio no_timeout_share{0, 1};
-  Ratio all_down{1, 8};
+  Ratio all_down{1, 8};  // This share of the crashes may take down a majority.
   bool cuts_clients = true;
-  std::uint32_t liveness = 200;
+  std::uint32_t liveness = 200;  // A healed quorum may stall for this many inactivity timeouts.
   static constexpr std::string_view name = "profile";
   static constexpr std::string_view doc =
       "The kinds and the intensity of the random faults in each run of a sweep. Times are "

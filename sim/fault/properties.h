@@ -21,15 +21,15 @@ enum class FaultNeeds : std::uint8_t {
 };
 
 // Two more properties depend on a fault's options, so a kind that has them defines a function:
-//   bool leaves_model() const       whether it breaks the algorithms' assumptions about disks
-//   Duration own_duration() const   the time after which it ends by itself
+//   bool is_outside_fault_model() const       whether it breaks the algorithms' assumptions about
+//   disks Duration own_duration() const   the time after which it ends by itself
 struct FaultProperties {
   FaultNeeds needs = FaultNeeds::nothing;
   // The fault has no effect on nodes that lack this ability, and validation says so.
   std::optional<Ability> ability = {};
-  bool instant = false;            // The fault has no end that "for" could set.
-  bool is_shape = false;           // resolve() replaces the fault by a Partition or LinksOnly.
-  bool limits_throughput = false;  // The fault caps the request rate that the system can serve.
+  bool instant = false;             // The fault has no end that "for" could set.
+  bool is_partition_shape = false;  // resolve() replaces the fault by a Partition or LinksOnly.
+  bool limits_throughput = false;   // The fault caps the request rate that the system can serve.
   // Says what happened, with {} for the nodes. The default is: the fault "wipe" hit {}.
   std::string_view phrase = {};
 };

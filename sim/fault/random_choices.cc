@@ -78,7 +78,7 @@ bool draw_choices(Action&, const World&, Stream&) {
 }  // namespace
 
 bool resolve_random_choices(FaultAction& action, const World& world, Stream& random) {
-  return action.visit([&](auto& held) { return draw_choices(held, world, random); });
+  return action.visit([&](auto& concrete) { return draw_choices(concrete, world, random); });
 }
 
 }  // namespace ballast

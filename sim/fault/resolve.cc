@@ -105,7 +105,7 @@ bool make_disjoint(Partition& partition) {
 }  // namespace
 
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
-             std::vector<NodeId>& without_timer) {
+             std::vector<NodeId>& nodes_without_timer) {
   bool has_targets = true;
   const bool must_be_up = properties_of(action).needs != FaultNeeds::down_nodes;
   // The work is done on copies, so that a failed attempt changes neither the fault nor its stream.
@@ -123,9 +123,9 @@ bool resolve(FaultAction& action, const SelectorContext& context, Stream& random
   if (auto* partition = resolved.get_if<Partition>(); partition != nullptr && has_targets) {
     has_targets = make_disjoint(*partition);
   }
-  if (auto* swizzle = resolved.get_if<Swizzle>()) draw_spans(*swizzle, trial_random);
-  if (!has_targets || !resolve_shape(resolved, context, trial_random)) return false;
-  if (const auto* fire = resolved.get_if<FireTimer>()) without_timer = nodes_of(fire->nodes);
+  if (auto* swizzle = resolved.get_if<Swizzle>()) draw_clog_spans(*swizzle, trial_random);
+  if (!has_targets || !resolve_partition_shape(resolved, context, trial_random)) return false;
+  if (const auto* fire = resolved.get_if<FireTimer>()) nodes_without_timer = nodes_of(fire->nodes);
   if (!resolve_random_choices(resolved, context.world, trial_random)) return false;
   action = std::move(resolved);
   random = trial_random;

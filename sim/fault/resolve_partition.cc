@@ -72,13 +72,13 @@ std::optional<std::size_t> first_part_size(const Split& split, std::size_t nodes
 }
 
 // Assigns each node to a random part. Retries if all nodes land in the same part.
-std::optional<std::vector<Nodes>> assign_at_random(const std::vector<Nodes>& start,
+std::optional<std::vector<Nodes>> assign_at_random(const std::vector<Nodes>& initial_parts,
                                                    const Nodes& nodes, Stream& random) {
   // With a node to place, an attempt fails with a probability of at most 1/2. The limit only ends
   // the loop if there is none, because `with` has taken all nodes.
   constexpr int max_attempts = 64;
   for (int attempt = 0; attempt < max_attempts; ++attempt) {
-    std::vector<Nodes> parts = start;
+    std::vector<Nodes> parts = initial_parts;
     for (const NodeId node : nodes) parts[random.below(parts.size())].push_back(node);
     if (std::count_if(parts.begin(), parts.end(), [](const Nodes& part) { return !part.empty(); }) >
         1) {
@@ -95,7 +95,7 @@ std::optional<std::vector<Nodes>> parts_of(const Split& split, Stream& random) {
   std::vector<Nodes> parts(split.into);
   Nodes others;
   if (all.size() < 2) return std::nullopt;
-  const std::optional<std::size_t> first = first_part_size(split, all.size(), random);
+  const std::optional<std::size_t> first_size = first_part_size(split, all.size(), random);
   for (const NodeId node : all) {
     if (contains(with, node)) {
       parts.front().push_back(node);
@@ -104,9 +104,9 @@ std::optional<std::vector<Nodes>> parts_of(const Split& split, Stream& random) {
     }
   }
   shuffle(others, random);
-  if (!first) return assign_at_random(parts, others, random);
-  if (*first < parts.front().size()) return std::nullopt;  // `with` names too many nodes.
-  while (parts.front().size() < *first) {
+  if (!first_size) return assign_at_random(parts, others, random);
+  if (*first_size < parts.front().size()) return std::nullopt;  // `with` names too many nodes.
+  while (parts.front().size() < *first_size) {
     parts.front().push_back(others.back());
     others.pop_back();
   }
@@ -116,6 +116,8 @@ std::optional<std::vector<Nodes>> parts_of(const Split& split, Stream& random) {
   return parts;
 }
 
+// Each overload returns its shape as a Partition or LinksOnly of explicit nodes, or nothing if the
+// nodes cannot form the shape now.
 std::optional<FaultAction> explicit_fault(const Split& split, const SelectorContext& context,
                                           Stream& random) {
   std::optional<std::vector<Nodes>> parts = parts_of(split, random);
@@ -135,11 +137,11 @@ std::optional<FaultAction> explicit_fault(const Split& split, const SelectorCont
   return partition;
 }
 
-std::optional<FaultAction> explicit_fault(const ClientOnly& cut, const SelectorContext& context,
+std::optional<FaultAction> explicit_fault(const ClientOnly& shape, const SelectorContext& context,
                                           Stream&) {
   for (const Group& group : context.groups) {
     if (group.name == "client" && !group.nodes.empty()) {
-      return Partition{{cut.nodes, Selector::of(group.nodes)}};
+      return Partition{{shape.nodes, Selector::of(group.nodes)}};
     }
   }
   return std::nullopt;
@@ -151,12 +153,12 @@ std::optional<FaultAction> explicit_fault(const ClientOnly& cut, const SelectorC
 // is odd one across. If n is odd too, one node is left over, and is linked to a second node across.
 std::optional<FaultAction> explicit_fault(const MajoritiesRing& ring, const SelectorContext&,
                                           Stream& random) {
-  const Nodes around = shuffled(nodes_of(ring.nodes), random);
-  const std::size_t n = around.size();
+  const Nodes ring_order = shuffled(nodes_of(ring.nodes), random);
+  const std::size_t n = ring_order.size();
   if (n < 3) return std::nullopt;
   KeptLinks kept(ring.nodes);
   const auto link = [&](std::size_t i, std::size_t steps) {
-    kept.connect(around[i], around[(i + steps) % n]);
+    kept.connect(ring_order[i], ring_order[(i + steps) % n]);
   };
   const std::size_t neighbours = n / 2;
   for (std::size_t steps = 1; steps <= neighbours / 2; ++steps) {
@@ -171,10 +173,11 @@ std::optional<FaultAction> explicit_fault(const MajoritiesRing& ring, const Sele
 
 std::optional<FaultAction> explicit_fault(const Chain& chain, const SelectorContext&,
                                           Stream& random) {
-  const Nodes row = shuffled(nodes_of(chain.nodes), random);
-  if (row.size() < 3) return std::nullopt;
+  const Nodes chain_order = shuffled(nodes_of(chain.nodes), random);
+  if (chain_order.size() < 3) return std::nullopt;
   KeptLinks kept(chain.nodes);
-  for (std::size_t i = 1; i < row.size(); ++i) kept.connect(row[i - 1], row[i]);
+  for (std::size_t i = 1; i < chain_order.size(); ++i)
+    kept.connect(chain_order[i - 1], chain_order[i]);
   return kept.take();
 }
 
@@ -188,13 +191,13 @@ std::optional<FaultAction> explicit_fault(const Star& star, const SelectorContex
   return star_of(star.center.parts.front().node, nodes_of(star.nodes), star.nodes);
 }
 
-std::optional<FaultAction> explicit_fault(const ConstrainedElection& cut,
+std::optional<FaultAction> explicit_fault(const ConstrainedElection& shape,
                                           const SelectorContext& context, Stream& random) {
-  const Nodes all = nodes_of(cut.nodes);
+  const Nodes all = nodes_of(shape.nodes);
   const NodeId leader = context.roles.leader(all);
   if (!leader || all.size() < 3) return std::nullopt;
   const Nodes followers = shuffled(without(all, leader), random);
-  NodeId center = cut.center.parts.front().node;
+  NodeId center = shape.center.parts.front().node;
   if (center == leader) {
     center = followers.front();
     for (const NodeId node : followers) {
@@ -202,52 +205,54 @@ std::optional<FaultAction> explicit_fault(const ConstrainedElection& cut,
       if (roles.log_length(node) < roles.log_length(center)) center = node;
     }
   }
-  return star_of(center, followers, cut.nodes);
+  return star_of(center, followers, shape.nodes);
 }
 
 // --- Partial partitions around the leader --------------------------------------------------------
 
-std::optional<FaultAction> explicit_fault(const OldLeaderBridge& cut,
+std::optional<FaultAction> explicit_fault(const OldLeaderBridge& shape,
                                           const SelectorContext& context, Stream& random) {
-  const Nodes all = nodes_of(cut.nodes);
+  const Nodes all = nodes_of(shape.nodes);
   const NodeId leader = context.roles.leader(all);
   if (!leader || all.size() < 3) return std::nullopt;
-  Nodes core = shuffled(without(all, leader), random);
-  core.resize(bare_majority(all));
-  KeptLinks kept(cut.nodes);
-  kept.connect_all(core);
-  kept.connect(core.front(), leader);
+  Nodes connected_majority = shuffled(without(all, leader), random);
+  connected_majority.resize(bare_majority(all));
+  KeptLinks kept(shape.nodes);
+  kept.connect_all(connected_majority);
+  kept.connect(connected_majority.front(), leader);
   return kept.take();
 }
 
-std::optional<FaultAction> explicit_fault(const TwoLeaf& cut, const SelectorContext& context,
+std::optional<FaultAction> explicit_fault(const TwoLeaf& shape, const SelectorContext& context,
                                           Stream& random) {
-  const Nodes all = nodes_of(cut.nodes);
+  const Nodes all = nodes_of(shape.nodes);
   const NodeId leader = context.roles.leader(all);
   if (!leader || all.size() < 3) return std::nullopt;
   const Nodes followers = shuffled(without(all, leader), random);
-  const std::size_t core = bare_majority(all) - 1;
-  Nodes clique(followers.begin(), followers.begin() + static_cast<std::ptrdiff_t>(core));
+  const std::size_t clique_followers = bare_majority(all) - 1;
+  Nodes clique(followers.begin(),
+               followers.begin() + static_cast<std::ptrdiff_t>(clique_followers));
   clique.push_back(leader);
-  KeptLinks kept(cut.nodes);
+  KeptLinks kept(shape.nodes);
   kept.connect_all(clique);
-  for (std::size_t i = core; i < followers.size(); ++i) {
-    kept.connect((i - core) % 2 == 0 ? followers.front() : leader, followers[i]);
+  for (std::size_t i = clique_followers; i < followers.size(); ++i) {
+    kept.connect((i - clique_followers) % 2 == 0 ? followers.front() : leader, followers[i]);
   }
   return kept.take();
 }
 
 template <class Action>
 std::optional<FaultAction> explicit_fault(const Action& action, const SelectorContext&, Stream&) {
-  static_assert(!Action::properties.is_shape, "a shape has an overload of explicit_fault()");
+  static_assert(!Action::properties.is_partition_shape,
+                "a shape has an overload of explicit_fault()");
   return action;
 }
 
 }  // namespace
 
-bool resolve_shape(FaultAction& action, const SelectorContext& context, Stream& random) {
+bool resolve_partition_shape(FaultAction& action, const SelectorContext& context, Stream& random) {
   std::optional<FaultAction> explicit_form =
-      action.visit([&](const auto& held) { return explicit_fault(held, context, random); });
+      action.visit([&](const auto& concrete) { return explicit_fault(concrete, context, random); });
   if (!explicit_form) return false;
   action = std::move(*explicit_form);
   return true;

@@ -13,13 +13,13 @@ FactSet RoleTracker::all_role_facts() {
   return all;
 }
 
-RoleTracker::State& RoleTracker::state_of(NodeId node) {
+RoleTracker::NodeState& RoleTracker::mutable_state(NodeId node) {
   if (node.value >= states_.size()) states_.resize(node.value + 1);
   return states_[node.value];
 }
 
 // Updates the log length and commit index from a node's report. Returns false for other reports.
-bool RoleTracker::follow_log(const Fact& fact, State& state) {
+bool RoleTracker::update_log_position(const Fact& fact, NodeState& state) {
   if (const auto* appended = fact.get_if<Appended>()) {
     state.log_length = appended->index.value;
   } else if (const auto* truncated = fact.get_if<Truncated>()) {
@@ -42,13 +42,13 @@ bool RoleTracker::follow_log(const Fact& fact, State& state) {
 }
 
 void RoleTracker::hear(const StatedFact& heard) {
-  State& state = state_of(heard.node);
-  if (follow_log(*heard.fact, state)) return;
-  ++changes_;
+  NodeState& state = mutable_state(heard.node);
+  if (update_log_position(*heard.fact, state)) return;
+  ++change_count_;
   leaders_.hear(heard);
   if (heard.fact->is<Elected>()) {
-    states_roles_ = states_roles_ || is_member(heard.node);
-    if (states_roles_) inferred_leader_ = {};
+    reports_roles_ = reports_roles_ || is_member(heard.node);
+    if (reports_roles_) inferred_leader_ = {};
     state.candidate_term = {};
   } else if (heard.fact->is<SteppedDown>()) {
     state.candidate_term = {};
@@ -57,16 +57,16 @@ void RoleTracker::hear(const StatedFact& heard) {
   } else if (heard.fact->is<PolicySet>()) {
     state.is_balancer = true;
     // A group of balancers has no leader to infer.
-    states_roles_ = states_roles_ || is_member(heard.node);
+    reports_roles_ = reports_roles_ || is_member(heard.node);
   } else if (const auto* granted = heard.fact->get_if<LockGranted>()) {
-    ++state_of(granted->holder).locks_held;
+    ++mutable_state(granted->holder).locks_held;
   } else if (const auto* released = heard.fact->get_if<LockReleased>()) {
-    State& holder = state_of(released->holder);
+    NodeState& holder = mutable_state(released->holder);
     if (holder.locks_held > 0) --holder.locks_held;
   }
 }
 
-void RoleTracker::sent(const Occurrence& seen, const World& world, bool to_client) {
+void RoleTracker::count_sent_message(const Occurrence& seen, const World& world, bool to_client) {
   // Followers send messages too, but usually only the leader answers clients with success. So such
   // an answer counts as several messages.
   constexpr std::uint64_t answer_weight = 4;
@@ -79,48 +79,48 @@ void RoleTracker::sent(const Occurrence& seen, const World& world, bool to_clien
   const bool serves_client =
       is_answer ? world.pools().answers()[seen.payload.slot].response.outcome == Outcome::ok
                 : to_client;
-  state_of(seen.node).traffic += serves_client ? answer_weight : is_answer ? 0 : 1;
-  const bool is_first_answer = serves_client && !std::exchange(has_answered_, true);
+  mutable_state(seen.node).traffic_score += serves_client ? answer_weight : is_answer ? 0 : 1;
+  const bool is_first_answer = serves_client && !std::exchange(has_answered_client_, true);
   if (++messages_since_decay_ < decay_messages_per_member * members_.size() && !is_first_answer)
     return;
   messages_since_decay_ = 0;
   infer_leader(world);
-  for (const NodeId member : members_) state_of(member).traffic /= 2;
+  for (const NodeId member : members_) mutable_state(member).traffic_score /= 2;
 }
 
 void RoleTracker::infer_leader(const World& world) {
-  if (states_roles_ || !has_answered_) return;
+  if (reports_roles_ || !has_answered_client_) return;
   NodeId best;
   // A node whose state shows that it leads outranks all others. Traffic breaks ties.
-  std::pair<bool, std::uint64_t> highest;
+  std::pair<bool, std::uint64_t> best_rank;
   for (const NodeId member : members_) {
     if (!world.is_up(member)) continue;
-    const std::pair rank{leaders_.tenure_of(member) != nullptr, state(member).traffic};
-    if (rank <= highest) continue;
-    highest = rank;
+    const std::pair rank{leaders_.tenure_of(member) != nullptr, state(member).traffic_score};
+    if (rank <= best_rank) continue;
+    best_rank = rank;
     best = member;
   }
   // Once any node's state has shown it as leader, traffic alone no longer makes a leader. If no
   // state shows one now, a failover is under way.
-  has_shown_leader_ = has_shown_leader_ || highest.first;
-  if (has_shown_leader_ && !highest.first) best = {};
-  changes_ += std::exchange(inferred_leader_, best) != best;
+  has_shown_leader_ = has_shown_leader_ || best_rank.first;
+  if (has_shown_leader_ && !best_rank.first) best = {};
+  change_count_ += std::exchange(inferred_leader_, best) != best;
 }
 
 // A crash keeps the log's length: the log is durable, and a restarted node reports only changes.
 void RoleTracker::crashed(NodeId node, Time at) {
   leaders_.crashed(node, at);
-  State& state = state_of(node);
+  NodeState& state = mutable_state(node);
   state.candidate_term = {};
   state.locks_held = 0;
-  state.traffic = 0;
+  state.traffic_score = 0;
   if (inferred_leader_ == node) inferred_leader_ = {};
-  ++changes_;
+  ++change_count_;
 }
 
 void RoleTracker::booted(NodeId node, Time at) {
-  state_of(node).booted = at;
-  ++changes_;
+  mutable_state(node).booted_at = at;
+  ++change_count_;
 }
 
 bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& among) const {
@@ -156,9 +156,9 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
   return true;
 }
 
-Ballot RoleTracker::stated_term(NodeId node) const {
+Ballot RoleTracker::reported_term(NodeId node) const {
   const Tenure* tenure = leaders_.tenure_of(node);
-  return tenure != nullptr && tenure->is_stated ? tenure->term : Ballot{};
+  return tenure != nullptr && tenure->is_reported ? tenure->term : Ballot{};
 }
 
 NodeId RoleTracker::leader(const std::vector<NodeId>& among) const {
@@ -167,7 +167,7 @@ NodeId RoleTracker::leader(const std::vector<NodeId>& among) const {
   NodeId best;
   Ballot term;
   for (const NodeId node : among) {
-    const Ballot leading = stated_term(node);
+    const Ballot leading = reported_term(node);
     if (leading > term) {
       term = leading;
       best = node;

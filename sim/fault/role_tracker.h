@@ -33,16 +33,16 @@ class RoleTracker {
   void booted(NodeId node, Time at);
 
   // Whether the leader need not be inferred: a member has reported an election, or has shown that
-  // it is a balancer, which has no leader. From then on, sent() need not be called.
-  bool states_roles() const { return states_roles_; }
+  // it is a balancer, which has no leader. From then on, count_sent_message() need not be called.
+  bool reports_roles() const { return reports_roles_; }
   // Counts a message towards its sender's traffic, from which the leader is inferred.
-  void sent(const Occurrence& seen, const World& world, bool to_client);
+  void count_sent_message(const Occurrence& seen, const World& world, bool to_client);
   // Guesses the leader from the nodes' state and traffic. Does nothing until a member has answered
   // a request, because a group that reports its elections has reported one by then.
   void infer_leader(const World& world);
 
   // Counts the changes of all roles but "shortest_log", which changes with every entry of a log.
-  std::uint64_t changes() const { return changes_; }
+  std::uint64_t change_count() const { return change_count_; }
 
   // Whether the node has the role or, for a randomly chosen role, is eligible for it.
   bool has_role(Role role, NodeId node, const std::vector<NodeId>& among) const;
@@ -50,31 +50,32 @@ class RoleTracker {
   // The node in office with the highest term among these nodes, if any. It may be frozen or
   // isolated, so that a schedule can first isolate the leader and then crash it.
   NodeId leader(const std::vector<NodeId>& among) const;
-  bool leads(NodeId node) const { return stated_term(node) != Ballot{}; }
+  bool leads(NodeId node) const { return reported_term(node) != Ballot{}; }
   // Whether the node has started an election and has neither won nor stepped down.
   bool is_candidate(NodeId node) const { return state(node).candidate_term != Term{}; }
   std::uint64_t log_length(NodeId node) const { return state(node).log_length; }
   std::uint64_t commit_index(NodeId node) const { return state(node).commit_index; }
   bool is_balancer(NodeId node) const { return state(node).is_balancer; }
   bool holds_lock(NodeId node) const { return state(node).locks_held > 0; }
-  Time booted_at(NodeId node) const { return state(node).booted; }
+  Time booted_at(NodeId node) const { return state(node).booted_at; }
 
  private:
-  struct State {
+  struct NodeState {
     Term candidate_term;  // This is zero unless the node is a candidate.
     std::uint64_t log_length = 0;
     std::uint64_t commit_index = 0;
     bool is_balancer = false;
     std::uint32_t locks_held = 0;
-    Time booted;
-    std::uint64_t traffic = 0;  // Scores the node's recent messages and answers; see sent().
+    Time booted_at;
+    // Scores the node's recent messages and answers; see count_sent_message().
+    std::uint64_t traffic_score = 0;
   };
-  static bool follow_log(const Fact& fact, State& state);
+  static bool update_log_position(const Fact& fact, NodeState& state);
   // Returns the term that the node has reported winning, or zero unless it is still in office.
-  Ballot stated_term(NodeId node) const;
-  State& state_of(NodeId node);
-  State state(NodeId node) const {
-    return node.value < states_.size() ? states_[node.value] : State{};
+  Ballot reported_term(NodeId node) const;
+  NodeState& mutable_state(NodeId node);
+  NodeState state(NodeId node) const {
+    return node.value < states_.size() ? states_[node.value] : NodeState{};
   }
 
   bool is_member(NodeId node) const {
@@ -82,14 +83,14 @@ class RoleTracker {
   }
 
   LeaderTimeline leaders_;
-  std::vector<State> states_;  // The index is the node's number.
+  std::vector<NodeState> states_;  // The index is the node's number.
   std::vector<NodeId> members_;
-  bool states_roles_ = false;
+  bool reports_roles_ = false;
   bool has_shown_leader_ = false;  // Some member's state has shown the role of a leader.
-  bool has_answered_ = false;
+  bool has_answered_client_ = false;
   std::uint64_t messages_since_decay_ = 0;
   NodeId inferred_leader_;
-  std::uint64_t changes_ = 0;
+  std::uint64_t change_count_ = 0;
 };
 
 }  // namespace ballast

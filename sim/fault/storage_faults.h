@@ -75,7 +75,7 @@ struct DiskFull {
 
 struct LyingDisk {
   Selector nodes;
-  bool bounded = true;
+  bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "lying_disk";
   static constexpr FaultProperties properties{.ability = Ability::disk};
   static constexpr std::string_view doc =
@@ -86,14 +86,14 @@ struct LyingDisk {
       Fields{field("nodes", &LyingDisk::nodes, "The affected nodes.").needed(),
              field("bounded", &LyingDisk::bounded,
                    "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return true; }
+  bool is_outside_fault_model() const { return true; }
 };
 
 struct BitRot {
   Selector nodes;
   Finding on_recovery = Finding::refuse;
   std::vector<std::uint64_t> records{};
-  bool bounded = true;
+  bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "bit_rot";
   static constexpr FaultProperties properties{
       .needs = FaultNeeds::durable_record, .ability = Ability::disk, .instant = true};
@@ -111,15 +111,15 @@ struct BitRot {
             "by default."),
       field("bounded", &BitRot::bounded,
             "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return on_recovery != Finding::refuse || !bounded; }
+  bool is_outside_fault_model() const { return on_recovery != Finding::refuse || !bounded; }
 };
 
 struct MisdirectedWrite {
   Selector nodes;
   Finding on_recovery = Finding::refuse;
   std::vector<std::uint64_t> records{};
-  std::vector<std::uint64_t> onto{};
-  bool bounded = true;
+  std::vector<std::uint64_t> onto{};  // These are the indices of the overwritten records.
+  bool bounded = true;                // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "misdirected_write";
   static constexpr FaultProperties properties{
       .needs = FaultNeeds::durable_record, .ability = Ability::disk, .instant = true};
@@ -141,7 +141,7 @@ struct MisdirectedWrite {
                    "The index of the overwritten record on each node. Random by default."),
              field("bounded", &MisdirectedWrite::bounded,
                    "Whether to spare nodes so that a run damages at most a minority.")};
-  bool leaves_model() const { return on_recovery != Finding::refuse || !bounded; }
+  bool is_outside_fault_model() const { return on_recovery != Finding::refuse || !bounded; }
 };
 
 }  // namespace ballast

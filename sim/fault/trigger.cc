@@ -62,22 +62,22 @@ FactSet Trigger::facts() const {
 
 bool Trigger::see(const Occurrence& seen, const World& world, const std::vector<Group>& groups,
                   const RoleTracker& roles) {
-  if (seen.at < from_ || (wanted_ & mask_of(seen.what)) == 0) return false;
+  if (seen.at < armed_from_ || (watched_occurrences_ & mask_of(seen.what)) == 0) return false;
   if (awaits_event()) {
-    if (!when_.of.empty() && subject(seen, world) != when_.of) return false;
+    if (!when_.of.empty() && subject_name(seen, world) != when_.of) return false;
     if (when_.node && !selects(*when_.node, seen.node, groups, roles)) return false;
   } else {
     const bool held_before = state_held_;
     state_held_ = state_holds(groups.front().nodes, roles);
     if (held_before || !state_held_) return false;
   }
-  ++matches_;
-  return when_.repeated ? matches_ % when_.nth == 0 : matches_ == when_.nth;
+  ++match_count_;
+  return when_.repeated ? match_count_ % when_.nth == 0 : match_count_ == when_.nth;
 }
 
 bool Trigger::state_holds(const std::vector<NodeId>& members, const RoleTracker& roles) const {
   const NodeId leader = roles.leader(members);
-  const auto how_many = [&](auto&& is) {
+  const auto count_members = [&](auto&& is) {
     return std::count_if(members.begin(), members.end(), is);
   };
   switch (when_.what) {
@@ -86,9 +86,9 @@ bool Trigger::state_holds(const std::vector<NodeId>& members, const RoleTracker&
     case TriggerEvent::leaderless:
       return !leader;
     case TriggerEvent::two_leaders:
-      return how_many([&](NodeId node) { return roles.leads(node); }) >= 2;
+      return count_members([&](NodeId node) { return roles.leads(node); }) >= 2;
     case TriggerEvent::candidates:
-      return how_many([&](NodeId node) { return roles.is_candidate(node); }) >= 2;
+      return count_members([&](NodeId node) { return roles.is_candidate(node); }) >= 2;
     case TriggerEvent::booted:
     case TriggerEvent::received:
     case TriggerEvent::fired:
@@ -105,7 +105,7 @@ bool Trigger::state_holds(const std::vector<NodeId>& members, const RoleTracker&
 }
 
 // The name of the event's message, timer, record or fact, for comparison with `of`.
-std::string_view Trigger::subject(const Occurrence& seen, const World& world) const {
+std::string_view Trigger::subject_name(const Occurrence& seen, const World& world) const {
   switch (when_.what) {
     case TriggerEvent::received:
     case TriggerEvent::sent:

@@ -64,12 +64,12 @@ struct Until {
   When as_when() const { return {what, of, node, nth}; }
 };
 
-// The two ends of a fault that another one may follow.
-BALLAST_ENUM(FaultEnd, end, start);
+// A fault with `after` follows either the end or the start of another fault.
+BALLAST_ENUM(FaultBoundary, end, start);
 
 struct After {
   std::string fault;
-  FaultEnd point = FaultEnd::end;
+  FaultBoundary point = FaultBoundary::end;
   static constexpr std::string_view name = "after";
   static constexpr std::string_view doc = "Fires after each firing of another fault.";
   static constexpr auto fields = Fields{
@@ -86,11 +86,11 @@ bool selects(const Selector& selector, NodeId node, const std::vector<Group>& gr
 // Counts the occurrences that one fault waits for.
 class Trigger {
  public:
-  Trigger(When when, Time from) : when_(std::move(when)), from_(from) {}
+  Trigger(When when, Time from) : when_(std::move(when)), armed_from_(from) {}
 
-  Time from() const { return from_; }
+  Time armed_from() const { return armed_from_; }
   // Whether the trigger has fired and cannot fire again.
-  bool is_spent() const { return !when_.repeated && matches_ >= when_.nth; }
+  bool is_spent() const { return !when_.repeated && match_count_ >= when_.nth; }
   bool asks_for_leader() const {
     return when_.what == TriggerEvent::leaderless || (when_.node && when_.node->asks_for_leader());
   }
@@ -106,12 +106,12 @@ class Trigger {
  private:
   bool awaits_event() const { return when_.what < TriggerEvent::uncommitted; }
   bool state_holds(const std::vector<NodeId>& members, const RoleTracker& roles) const;
-  std::string_view subject(const Occurrence& seen, const World& world) const;
+  std::string_view subject_name(const Occurrence& seen, const World& world) const;
 
   When when_;
-  Time from_;
-  OccurrenceMask wanted_ = occurrences();
-  std::uint64_t matches_ = 0;
+  Time armed_from_;
+  OccurrenceMask watched_occurrences_ = occurrences();
+  std::uint64_t match_count_ = 0;
   // Whether the awaited state held at the last check. A state counts only when it becomes true.
   bool state_held_ = false;
 };

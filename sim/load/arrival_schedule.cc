@@ -5,15 +5,16 @@
 
 namespace ballast {
 
-ArrivalSchedule::ArrivalSchedule(const Workload& workload, std::uint32_t client) : client_(client) {
+ArrivalSchedule::ArrivalSchedule(const Workload& workload, std::uint32_t client)
+    : client_index_(client) {
   if (workload.script) return;
   if (const auto* poisson = std::get_if<Poisson>(&workload.arrivals)) {
-    pauses_ = Distribution::exponential(poisson->rate.time_of(workload.clients));
+    gap_distribution_ = Distribution::exponential(poisson->rate.time_of(workload.clients));
   } else if (const auto* periodic = std::get_if<Periodic>(&workload.arrivals)) {
-    pauses_ = Distribution::constant(periodic->rate.time_of(workload.clients));
+    gap_distribution_ = Distribution::constant(periodic->rate.time_of(workload.clients));
     periodic_offset_ = periodic->rate.time_of(client + std::uint64_t{1});
   } else if (const auto* closed_loop = std::get_if<Closed>(&workload.arrivals)) {
-    pauses_ = closed_loop->think;
+    gap_distribution_ = closed_loop->think;
   } else {
     const auto make_pacer = [&](const auto& process) {
       if constexpr (std::is_constructible_v<Pacer, decltype(process), std::uint32_t>) {
@@ -26,26 +27,26 @@ ArrivalSchedule::ArrivalSchedule(const Workload& workload, std::uint32_t client)
 
 void ArrivalSchedule::reseed(std::uint64_t seed) {
   if (pacer_) pacer_->reseed(seed);
-  stream_ = Stream(seed, Purpose::arrival, client_);
+  stream_ = Stream(seed, Purpose::arrival, client_index_);
 }
 
-std::optional<Duration> ArrivalSchedule::first_delay(Duration elapsed, const Ratio& pace) {
-  if (pacer_) return next_delay(elapsed, pace);
+std::optional<Duration> ArrivalSchedule::first_delay(Duration elapsed, const Ratio& rate_factor) {
+  if (pacer_) return next_delay(elapsed, rate_factor);
   const Duration until_start = std::max(-elapsed, Duration{});
-  const Duration gap = pauses_.at(stream_.next());
+  const Duration gap = gap_distribution_.at(stream_.next());
   return until_start + periodic_offset_.value_or(gap);
 }
 
-// A pause lasts at least 1 ns. Otherwise an open loop could keep time from advancing, and two
+// A gap lasts at least 1 ns. Otherwise an open loop could keep time from advancing, and two
 // consecutive operations of a session would count as concurrent in the history.
-Duration ArrivalSchedule::draw_pause(const Ratio& pace) {
-  Duration pause = pauses_.at(stream_.next());
-  if (pace != Ratio{1, 1}) {
-    const Wide ns =
-        static_cast<Wide>(static_cast<std::uint64_t>(pause.ns)) * pace.denominator / pace.numerator;
-    pause = {static_cast<std::int64_t>(std::min(ns, static_cast<Wide>(Duration::max().ns)))};
+Duration ArrivalSchedule::draw_gap(const Ratio& rate_factor) {
+  Duration gap = gap_distribution_.at(stream_.next());
+  if (rate_factor != Ratio{1, 1}) {
+    const Wide ns = static_cast<Wide>(static_cast<std::uint64_t>(gap.ns)) *
+                    rate_factor.denominator / rate_factor.numerator;
+    gap = {static_cast<std::int64_t>(std::min(ns, static_cast<Wide>(Duration::max().ns)))};
   }
-  return std::max(pause, 1_ns);
+  return std::max(gap, 1_ns);
 }
 
 }  // namespace ballast

@@ -24,34 +24,34 @@ bool has_stopped(const Workload& workload, Time now) {
 
 Client::Client(ClientSettings settings)
     : workload_(effective_workload(std::move(settings.workload))),
-      number_(settings.number),
-      leaves_after_errors_(settings.leaves_after_errors),
-      servers_(workload_, number_, std::move(settings.targets), settings.servers),
-      arrivals_(workload_, number_),
-      commands_(workload_, number_),
+      client_index_(settings.number),
+      switches_server_on_error_(settings.switches_server_on_error),
+      server_chooser_(workload_, client_index_, std::move(settings.targets), settings.servers),
+      arrivals_(workload_, client_index_),
+      command_generator_(workload_, client_index_),
       jobs_(std::move(settings.jobs)),
-      read_backs_(servers_.target_count()),
-      final_reads_(workload_.final_reads, servers_.target_count()),
+      read_backs_(server_chooser_.target_count()),
+      final_reads_(workload_.final_reads, server_chooser_.target_count()),
       retry_limiter_(workload_.retry_budget) {
   reseed(settings.seed);
   if (workload_.script) {
-    source_ = Source::script;
-    script_ = ScriptPlayer(*workload_.script, number_);
+    request_source_ = RequestSource::script;
+    script_ = ScriptPlayer(*workload_.script, client_index_);
     workload_.script->clear();  // A clone need not copy the operations of all other clients.
   } else if (const auto* closed_loop = std::get_if<Closed>(&workload_.arrivals)) {
-    source_ = Source::closed_loop;
-    sessions_ = SessionTable(closed_loop->sessions_of(number_, workload_.clients));
+    request_source_ = RequestSource::closed_loop;
+    sessions_ = SessionTable(closed_loop->sessions_of(client_index_, workload_.clients));
   } else if (const auto* replay = std::get_if<Replay>(&workload_.arrivals)) {
-    source_ = Source::recording;
+    request_source_ = RequestSource::recording;
     if (!settings.service_times) settings.service_times = replay->service_times();
-    recording_ = RecordingPlayer(number_, *settings.service_times);
+    recording_ = RecordingPlayer(client_index_, *settings.service_times);
   }
 }
 
 void Client::reseed(std::uint64_t seed) {
   arrivals_.reseed(seed);
-  commands_.reseed(seed);
-  duplicate_stream_ = Stream(seed, Purpose::submit, number_);
+  command_generator_.reseed(seed);
+  duplicate_stream_ = Stream(seed, Purpose::submit, client_index_);
 }
 
 std::uint32_t Client::timer_count() const { return first_think_timer + sessions_.reserved_count(); }
@@ -76,23 +76,24 @@ void Client::start(StepContext& context) {
   begin_extra_reads(context);
   if (jobs_) jobs_->start(Time{} + workload_.start, workload_.timeout, context);
   const Duration elapsed = since_start(workload_, context.local_now);
-  switch (source_) {
-    case Source::open_loop:
-      if (const auto delay = arrivals_.first_delay(elapsed, load_.pace)) {
+  switch (request_source_) {
+    case RequestSource::open_loop:
+      if (const auto delay = arrivals_.first_delay(elapsed, load_faults_.pace)) {
         set_timer(arrival_timer, *delay, context);
       }
       break;
-    case Source::closed_loop:
+    case RequestSource::closed_loop:
       for (std::uint32_t i = 0; i < sessions_.reserved_count(); ++i) {
         const Duration until_start = std::max(-elapsed, Duration{});
-        set_timer(first_think_timer + i, until_start + arrivals_.think_time(load_.pace), context);
+        set_timer(first_think_timer + i, until_start + arrivals_.think_time(load_faults_.pace),
+                  context);
       }
       break;
-    case Source::script:
+    case RequestSource::script:
       script_.seek(context.local_now);
       play_script(context);
       break;
-    case Source::recording:
+    case RequestSource::recording:
       recording_.seek(workload_, elapsed);
       if (const auto delay = recording_.next_delay(workload_, elapsed)) {
         set_timer(arrival_timer, *delay, context);
@@ -107,26 +108,27 @@ void Client::crash(std::uint64_t) {
   sessions_.reset_after_crash();
   read_backs_.clear();
   final_reads_.forget_outstanding();
-  timeouts_.clear();
-  retries_.clear();
-  next_wake_ = Time::max();
+  timeout_deadlines_.clear();
+  retry_deadlines_.clear();
+  deadline_timer_due_ = Time::max();
 }
 
 void Client::fire(std::uint32_t timer, StepContext& context) {
   if (timer == deadline_timer) {
-    next_wake_ = Time::max();
+    deadline_timer_due_ = Time::max();
     handle_deadlines(context);
     begin_extra_reads(context);
-    if (is_partly_open()) begin_ready_turns(context);
+    if (is_partly_open_loop()) begin_due_follow_ups(context);
     return;
   }
-  if (source_ == Source::script) return play_script(context);
+  if (request_source_ == RequestSource::script) return play_script(context);
   if (has_stopped(workload_, context.local_now)) return;
-  if (const Duration pause = final_reads_.pause_left(context.local_now); pause > Duration{}) {
+  if (const Duration pause = final_reads_.workload_pause_left(context.local_now);
+      pause > Duration{}) {
     set_timer(timer, pause, context);
   } else if (timer >= first_think_timer) {
-    begin(timer - first_think_timer, commands_.next(), context);
-  } else if (source_ == Source::recording) {
+    begin_request(timer - first_think_timer, command_generator_.next(), context);
+  } else if (request_source_ == RequestSource::recording) {
     play_recording(context);
   } else {
     begin_arrival(context);
@@ -135,7 +137,8 @@ void Client::fire(std::uint32_t timer, StepContext& context) {
 
 void Client::play_script(StepContext& context) {
   while (const ScriptedOperation* due = script_.take_due(context.local_now)) {
-    begin(sessions_.acquire(), due->command(), context, servers_.index_of(due->server));
+    begin_request(sessions_.acquire(), due->command(), context,
+                  server_chooser_.index_of(due->server));
   }
   if (const auto delay = script_.next_delay(context.local_now)) {
     set_timer(arrival_timer, *delay, context);
@@ -145,8 +148,8 @@ void Client::play_script(StepContext& context) {
 void Client::play_recording(StepContext& context) {
   const Duration elapsed = since_start(workload_, context.local_now);
   while (recording_.is_due(workload_, elapsed)) {
-    const Command command = recording_.take(workload_, commands_.next());
-    begin(sessions_.acquire(), command, context);
+    const Command command = recording_.take(workload_, command_generator_.next());
+    begin_request(sessions_.acquire(), command, context);
   }
   if (const auto delay = recording_.next_delay(workload_, elapsed)) {
     set_timer(arrival_timer, *delay, context);
@@ -155,42 +158,42 @@ void Client::play_recording(StepContext& context) {
 
 void Client::begin_arrival(StepContext& context) {
   const Duration elapsed = since_start(workload_, context.local_now);
-  if (const auto delay = arrivals_.next_delay(elapsed, load_.pace)) {
+  if (const auto delay = arrivals_.next_delay(elapsed, load_faults_.pace)) {
     set_timer(arrival_timer, *delay, context);
   }
-  const Command command = commands_.next();
+  const Command command = command_generator_.next();
   if (jobs_) {
     if (!jobs_->opens_session(command)) return;
-    // begin() would send an earlier user's follow-up request, if one is due, in place of this new
-    // command. So the follow-ups that are due go first.
-    begin_ready_turns(context);
+    // begin_request() would send an earlier user's follow-up request, if one is due, in place of
+    // this new command. So the follow-ups that are due go first.
+    begin_due_follow_ups(context);
   }
-  begin(sessions_.acquire(), command, context);
+  begin_request(sessions_.acquire(), command, context);
 }
 
 // Sends the follow-up request of each user whose think time is over. The command is left empty,
-// because begin() gets it from `jobs_`.
-void Client::begin_ready_turns(StepContext& context) {
+// because begin_request() gets it from `jobs_`.
+void Client::begin_due_follow_ups(StepContext& context) {
   if (has_stopped(workload_, context.local_now)) return;
-  while (jobs_->next_ready() <= context.local_now) begin(sessions_.acquire(), {}, context);
-  wake_by(jobs_->next_ready(), context);
+  while (jobs_->next_ready() <= context.local_now) begin_request(sessions_.acquire(), {}, context);
+  arm_deadline_timer(jobs_->next_ready(), context);
 }
 
 void Client::begin_extra_reads(StepContext& context) {
   const auto begin_read = [&](const PlannedRead& planned, RequestOrigin origin) {
-    const std::uint32_t index = sessions_.acquire();
-    begin(index, planned.command(), context, planned.target);
-    sessions_[index].origin = origin;
+    const std::uint32_t session_index = sessions_.acquire();
+    begin_request(session_index, planned.command(), context, planned.target);
+    sessions_[session_index].origin = origin;
   };
   while (const auto planned = read_backs_.take()) begin_read(*planned, RequestOrigin::read_back);
   if (!workload_.final_reads) return;
-  wake_by(final_reads_.queue_due_turns(context.local_now), context);
+  arm_deadline_timer(final_reads_.queue_due_turns(context.local_now), context);
   while (const auto planned = final_reads_.take()) begin_read(*planned, RequestOrigin::final_read);
 }
 
-void Client::wake_by(Time at, StepContext& context) {
-  if (next_wake_ <= at) return;
-  next_wake_ = at;
+void Client::arm_deadline_timer(Time at, StepContext& context) {
+  if (deadline_timer_due_ <= at) return;
+  deadline_timer_due_ = at;
   set_timer(deadline_timer, at - context.local_now, context);
 }
 

@@ -33,7 +33,7 @@ struct ClientSettings {
   std::optional<SharedList<Duration>> service_times = {};
   // Makes the client turn to the next server after any answer but a success. Real servers need
   // this, because their errors name no leader.
-  bool leaves_after_errors = false;
+  bool switches_server_on_error = false;
 };
 
 // Reports Invoked to the history when an operation begins, and Returned when it is over. An
@@ -55,7 +55,7 @@ class Client final : public Process {
   void reseed(std::uint64_t seed) override;
   std::uint64_t journal_size() const override { return 0; }
   bool awaits_value(const RequestId& request) const override;
-  void set_load(const Load& load) override { load_ = load; }
+  void set_load(const Load& load) override { load_faults_ = load; }
 
   std::string_view algorithm() const override { return "client"; }
   std::uint32_t timer_count() const override;
@@ -66,7 +66,7 @@ class Client final : public Process {
   void write_record(std::uint64_t, JsonWriter&) const override {}
 
  private:
-  enum class Source : std::uint8_t { open_loop, closed_loop, script, recording };
+  enum class RequestSource : std::uint8_t { open_loop, closed_loop, script, recording };
 
   // A request times out or is retried at this time, unless it has ended by then.
   struct Deadline {
@@ -77,7 +77,8 @@ class Client final : public Process {
 
   // The arrival timer begins the next request of an open loop, a script or a recording.
   static constexpr std::uint32_t arrival_timer = 0;
-  // Timeouts, retries, extra reads and users' follow-up requests share one timer; see wake_by().
+  // Timeouts, retries, extra reads and users' follow-up requests share one timer; see
+  // arm_deadline_timer().
   static constexpr std::uint32_t deadline_timer = 1;
   // Session i of a closed loop has the timer first_think_timer + i.
   static constexpr std::uint32_t first_think_timer = 2;
@@ -86,25 +87,24 @@ class Client final : public Process {
   void play_script(StepContext& context);
   void play_recording(StepContext& context);
   void begin_arrival(StepContext& context);
-  void begin_ready_turns(StepContext& context);
+  void begin_due_follow_ups(StepContext& context);
   void begin_extra_reads(StepContext& context);
   // In a partly open loop (Schroeder, Wierman and Harchol-Balter, NSDI 2006), users arrive whatever
-  // the latency, but each later request of a user, a "turn", waits for the previous answer.
-  bool is_partly_open() const { return jobs_ && source_ == Source::open_loop; }
+  // the latency, but each later request of a user, a follow-up, waits for the previous answer.
+  bool is_partly_open_loop() const { return jobs_ && request_source_ == RequestSource::open_loop; }
 
   // These functions, in client_requests.cc, follow a request from its first attempt to its end.
-  // `index` identifies its session.
-  void begin(std::uint32_t index, const Command& asked, StepContext& context,
-             std::optional<std::uint32_t> dictated_target = {});
-  void set_deadlines(std::uint32_t index, StepContext& context);
-  void send(std::uint32_t index, StepContext& context);
-  void retry_within_budget(std::uint32_t index, StepContext& context);
-  void handle_reply_begun(PayloadRef payload, StepContext& context);
+  void begin_request(std::uint32_t session_index, const Command& requested, StepContext& context,
+                     std::optional<std::uint32_t> forced_target = {});
+  void set_deadlines(std::uint32_t session_index, StepContext& context);
+  void send_attempt(std::uint32_t session_index, StepContext& context);
+  void retry_within_budget(std::uint32_t session_index, StepContext& context);
+  void handle_start_of_streamed_reply(PayloadRef payload, StepContext& context);
   void handle_connection_error(const ConnectionError& error, StepContext& context);
-  void handle_overload(std::uint32_t index, StepContext& context);
+  void handle_overload(std::uint32_t session_index, StepContext& context);
   void handle_deadlines(StepContext& context);
-  void end(std::uint32_t index, Completion outcome, std::int64_t value, StepContext& context,
-           Duration min_think_time = {});
+  void end_request(std::uint32_t session_index, Completion outcome, std::int64_t value,
+                   StepContext& context, Duration min_think_time = {});
   bool is_obsolete(const Deadline& deadline) const {
     const ClientSession& session = sessions_[deadline.session];
     return !session.is_busy || session.sequence != deadline.sequence;
@@ -112,18 +112,18 @@ class Client final : public Process {
 
   // Makes the deadline timer fire no later than `at`; Time::max() has no effect. Only the earliest
   // time is kept, so each user of the timer must ask again whenever it has fired.
-  void wake_by(Time at, StepContext& context);
+  void arm_deadline_timer(Time at, StepContext& context);
   static void set_timer(std::uint32_t timer, Duration after, StepContext& context);
 
   Workload workload_;
-  std::uint32_t number_;
-  bool leaves_after_errors_;
-  Load load_;
-  ServerChooser servers_;
+  std::uint32_t client_index_;
+  bool switches_server_on_error_;
+  Load load_faults_;
+  ServerChooser server_chooser_;
 
-  Source source_ = Source::open_loop;
+  RequestSource request_source_ = RequestSource::open_loop;
   ArrivalSchedule arrivals_;
-  CommandGenerator commands_;
+  CommandGenerator command_generator_;
   ScriptPlayer script_;
   RecordingPlayer recording_;
   ClonePtr<JobSource> jobs_;
@@ -133,9 +133,9 @@ class Client final : public Process {
   SessionTable sessions_;
   // All entries of a queue have the same delay, so appending keeps it in time order as long as the
   // clock does not jump back. The entries of ended requests are dropped when they reach the front.
-  Ring<Deadline> timeouts_;
-  Ring<Deadline> retries_;
-  Time next_wake_ = Time::max();
+  Ring<Deadline> timeout_deadlines_;
+  Ring<Deadline> retry_deadlines_;
+  Time deadline_timer_due_ = Time::max();
   RetryLimiter retry_limiter_;
   Stream duplicate_stream_;  // Decides which requests are sent twice; see Load::twice.
   std::optional<Time> last_success_;

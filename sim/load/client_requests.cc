@@ -25,20 +25,21 @@ Completion outcome_of_refusal(Operation operation) {
 
 }  // namespace
 
-void Client::begin(std::uint32_t index, const Command& asked, StepContext& context,
-                   std::optional<std::uint32_t> dictated_target) {
-  ClientSession& session = sessions_[index];
+void Client::begin_request(std::uint32_t session_index, const Command& requested,
+                           StepContext& context, std::optional<std::uint32_t> forced_target) {
+  ClientSession& session = sessions_[session_index];
   Command& command = session.command;
-  command = asked;
+  command = requested;
   if (jobs_) {
-    command = jobs_->ask(index, asked, context.local_now);
+    command = jobs_->ask(session_index, requested, context.local_now);
     session.has_reply_begun = false;
   }
-  if (const auto& change = workload_.substitution; change && change->key == asked.key) {
-    if (asked.value == change->value) command.value = change->replacement;
-    if (asked.expected == change->value) command.expected = change->replacement;
+  if (const auto& substitution = workload_.substitution;
+      substitution && substitution->key == requested.key) {
+    if (requested.value == substitution->value) command.value = substitution->replacement;
+    if (requested.expected == substitution->value) command.expected = substitution->replacement;
   }
-  final_reads_.note_command(asked);
+  final_reads_.note_command(requested);
   retry_limiter_.note_operation();
 
   const bool is_job = command.operation == Operation::work;
@@ -51,67 +52,71 @@ void Client::begin(std::uint32_t index, const Command& asked, StepContext& conte
   session.parts.reset(is_job ? workload_.fan_out : 1);
   session.job_attempts = 1;
   session.immediate_resends = 0;
-  const std::uint32_t rotation = index + static_cast<std::uint32_t>(session.sequence);
-  session.route = servers_.first_route(command.operation, rotation, dictated_target);
+  const std::uint32_t round_robin_index =
+      session_index + static_cast<std::uint32_t>(session.sequence);
+  session.route = server_chooser_.first_route(command.operation, round_robin_index, forced_target);
 
   append(context.effects->facts,
-         Invoked{sessions_.request_id(context.self, index), command.operation, command.key,
+         Invoked{sessions_.request_id(context.self, session_index), command.operation, command.key,
                  command.value, command.expected});
-  set_deadlines(index, context);
-  send(index, context);
+  set_deadlines(session_index, context);
+  send_attempt(session_index, context);
 }
 
-[[gnu::always_inline]] inline void Client::set_deadlines(std::uint32_t index,
+[[gnu::always_inline]] inline void Client::set_deadlines(std::uint32_t session_index,
                                                          StepContext& context) {
-  const ClientSession& session = sessions_[index];
+  const ClientSession& session = sessions_[session_index];
   const Time now = context.local_now;
   const Time timeout = saturating_add(now, workload_.timeout);
   // Dropping obsolete timeouts now keeps the queue short. The timer needs no change, because it is
   // still early enough for the remaining ones.
-  while (!timeouts_.empty() && timeouts_.front().at <= timeout && is_obsolete(timeouts_.front())) {
-    timeouts_.pop();
+  while (!timeout_deadlines_.empty() && timeout_deadlines_.front().at <= timeout &&
+         is_obsolete(timeout_deadlines_.front())) {
+    timeout_deadlines_.pop();
   }
-  timeouts_.push({timeout, index, session.sequence});
-  Time earliest = timeouts_.front().at;
+  timeout_deadlines_.push({timeout, session_index, session.sequence});
+  Time earliest = timeout_deadlines_.front().at;
   if (session.is_retriable) {
-    retries_.push({saturating_add(now, *workload_.retry_after), index, session.sequence});
-    earliest = std::min(earliest, retries_.front().at);
+    retry_deadlines_.push(
+        {saturating_add(now, *workload_.retry_after), session_index, session.sequence});
+    earliest = std::min(earliest, retry_deadlines_.front().at);
   }
-  wake_by(earliest, context);
+  arm_deadline_timer(earliest, context);
 }
 
 // Sends each unanswered part of the request to the current server of its route.
-void Client::send(std::uint32_t index, StepContext& context) {
-  ClientSession& session = sessions_[index];
+void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
+  ClientSession& session = sessions_[session_index];
   for (std::uint32_t part = 0; part < session.parts.count(); ++part) {
     if (!session.parts.needs_answer(part)) continue;
     Command command = session.command;
     // The size of a part derives from that of the job, so a retry repeats the same size.
     if (part > 0) command.work = draw(session.command.work, part);
-    const RequestId id = sessions_.request_id(context.self, index, part);
+    const RequestId id = sessions_.request_id(context.self, session_index, part);
     const PayloadRef payload{Pools::request_type,
                              context.pools->requests().put(Request{id, command}, 1)};
-    session.connections.send(servers_.destination(session.route), payload, context);
-    if (!load_.twice.is_zero() && load_.twice.happens(duplicate_stream_.next())) {
+    session.connections.send(server_chooser_.destination(session.route), payload, context);
+    if (!load_faults_.twice.is_zero() && load_faults_.twice.happens(duplicate_stream_.next())) {
       context.pools->requests().retain(payload.slot, 1);
-      const NodeId server = servers_.duplicate_destination(session.route, load_.elsewhere);
+      const NodeId server =
+          server_chooser_.duplicate_destination(session.route, load_faults_.elsewhere);
       session.connections.send(server, payload, context);
     }
   }
 }
 
-void Client::retry_within_budget(std::uint32_t index, StepContext& context) {
-  ClientSession& session = sessions_[index];
+void Client::retry_within_budget(std::uint32_t session_index, StepContext& context) {
+  ClientSession& session = sessions_[session_index];
   session.was_retry_due = true;
   if (!retry_limiter_.try_spend()) return;
-  servers_.move_to_next_target(session.route);
-  send(index, context);
+  server_chooser_.move_to_next_target(session.route);
+  send_attempt(session_index, context);
 }
 
 bool Client::awaits_value(const RequestId& request) const {
-  const std::uint32_t index = sessions_.index_of(request);
-  if (index >= sessions_.size()) return false;
-  const Operation operation = sessions_[index].command.operation;
+  const std::uint32_t session_index = sessions_.index_of(request);
+  if (session_index >= sessions_.size()) return false;
+  const Operation operation = sessions_[session_index].command.operation;
   return operation == Operation::read || operation == Operation::dequeue;
 }
 
@@ -119,53 +124,53 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
   if (const auto* error = context.pools->connection_error(payload)) {
     return handle_connection_error(*error, context);
   }
-  if (payload.type != Pools::answer_type) return handle_reply_begun(payload, context);
+  if (payload.type != Pools::answer_type) return handle_start_of_streamed_reply(payload, context);
   const Answer& answer = context.pools->answers()[payload.slot];
   const Outcome outcome = answer.response.outcome;
-  const std::uint32_t index = sessions_.index_of(answer.request);
-  if (index >= sessions_.size()) return;  // The request is from before a crash.
-  ClientSession& session = sessions_[index];
+  const std::uint32_t session_index = sessions_.index_of(answer.request);
+  if (session_index >= sessions_.size()) return;  // The request is from before a crash.
+  ClientSession& session = sessions_[session_index];
   if (!session.awaits(answer.request)) {  // The answer is late, or a duplicate.
     const bool is_late = answer.request.sequence == session.abandoned_sequence;
-    if (is_late && outcome == Outcome::ok) servers_.note_late_success(from);
+    if (is_late && outcome == Outcome::ok) server_chooser_.note_late_success(from);
     return;
   }
   session.connections.note_answer(from);
-  const bool leaves_server = leaves_after_errors_ && outcome != Outcome::ok;
-  const Duration min_think_time = leaves_server ? reconnect_pause : Duration{};
-  if (leaves_server) servers_.note_failure(session.route);
+  const bool switches_server = switches_server_on_error_ && outcome != Outcome::ok;
+  const Duration min_think_time = switches_server ? reconnect_pause : Duration{};
+  if (switches_server) server_chooser_.note_failure(session.route);
   switch (outcome) {
     case Outcome::ok:
       last_success_ = context.local_now;
-      servers_.note_success(session.route, from);
+      server_chooser_.note_success(session.route, from);
       if (!session.parts.mark_answered(answer.request.sequence - session.sequence)) return;
-      return end(index, Completion::ok, answer.response.value, context);
+      return end_request(session_index, Completion::ok, answer.response.value, context);
     case Outcome::failed:
-      return end(index, Completion::fail, 0, context, min_think_time);
+      return end_request(session_index, Completion::fail, 0, context, min_think_time);
     case Outcome::unknown:
       if (session.is_retriable) return;  // A retry may still get a definite answer.
       session.abandoned_sequence = session.sequence;
-      return end(index, Completion::info, 0, context, min_think_time);
+      return end_request(session_index, Completion::info, 0, context, min_think_time);
     case Outcome::overloaded:
-      return handle_overload(index, context);
+      return handle_overload(session_index, context);
     case Outcome::redirect:
       // If the server knows no leader, the request waits for its retry at the next server.
-      if (!servers_.follow_redirect(session.route, from, answer.response.leader)) return;
-      if (session.immediate_resends++ < max_immediate_resends) send(index, context);
+      if (!server_chooser_.follow_redirect(session.route, from, answer.response.leader)) return;
+      if (session.immediate_resends++ < max_immediate_resends) send_attempt(session_index, context);
       return;
   }
 }
 
-void Client::handle_reply_begun(PayloadRef payload, StepContext& context) {
+void Client::handle_start_of_streamed_reply(PayloadRef payload, StepContext& context) {
   if ((*context.pools)[payload].message_type() != typeid(ReplyBegun)) {  // The sender has a bug.
     context.effects->broken_rule = {
         .rule = {"message_to_client", "clients are sent nothing but answers"}};
     return;
   }
   const RequestId request = context.pools->typed<ReplyBegun>(payload.type)[payload.slot].request;
-  const std::uint32_t index = sessions_.index_of(request);
-  if (index >= sessions_.size()) return;
-  ClientSession& session = sessions_[index];
+  const std::uint32_t session_index = sessions_.index_of(request);
+  if (session_index >= sessions_.size()) return;
+  ClientSession& session = sessions_[session_index];
   if (!session.is_busy || session.has_reply_begun || session.sequence != request.sequence) return;
   session.has_reply_begun = true;
   if (jobs_) jobs_->reply_begun(request, context);
@@ -176,24 +181,25 @@ void Client::handle_reply_begun(PayloadRef payload, StepContext& context) {
 void Client::handle_connection_error(const ConnectionError& error, StepContext& context) {
   // Over TCP, an error concerns one connection. Over datagrams, a reset concerns every request to
   // that server, and any other error concerns one request.
-  const bool concerns_all = !error.connection && error.failure == ConnectionFailure::reset;
-  const bool concerns_one_request = !error.connection && !concerns_all;
-  const std::uint32_t first = concerns_all ? 0 : sessions_.index_of(error.request);
-  const std::size_t limit =
-      concerns_all ? sessions_.size() : std::min<std::size_t>(first + 1, sessions_.size());
-  for (std::uint32_t index = first; index < limit; ++index) {
-    ClientSession& session = sessions_[index];
+  const bool concerns_all_requests = !error.connection && error.failure == ConnectionFailure::reset;
+  const bool concerns_one_request = !error.connection && !concerns_all_requests;
+  const std::uint32_t first_index = concerns_all_requests ? 0 : sessions_.index_of(error.request);
+  const std::size_t end_index = concerns_all_requests
+                                    ? sessions_.size()
+                                    : std::min<std::size_t>(first_index + 1, sessions_.size());
+  for (std::uint32_t session_index = first_index; session_index < end_index; ++session_index) {
+    ClientSession& session = sessions_[session_index];
     if (error.connection && !session.connections.remove(error.connection)) continue;
-    if (!session.is_busy || servers_.destination(session.route) != error.peer) continue;
+    if (!session.is_busy || server_chooser_.destination(session.route) != error.peer) continue;
     if (concerns_one_request && !session.awaits(error.request)) continue;
-    servers_.note_failure(session.route);
+    server_chooser_.note_failure(session.route);
     const Operation operation = session.command.operation;
     if (!session.is_retriable || workload_.retry_after >= workload_.timeout) {
       session.abandoned_sequence = session.sequence;
-      end(index, outcome_of_refusal(operation), 0, context, reconnect_pause);
+      end_request(session_index, outcome_of_refusal(operation), 0, context, reconnect_pause);
     } else if (operation != Operation::work &&
                session.immediate_resends++ < max_immediate_resends) {
-      retry_within_budget(index, context);
+      retry_within_budget(session_index, context);
     }
   }
 }
@@ -202,82 +208,85 @@ void Client::handle_connection_error(const ConnectionError& error, StepContext& 
 // retriable request stays outstanding in two cases:
 // - Nothing has succeeded recently. The server may be a deposed leader, and another one may work.
 // - The refusal may be that of a retry, while the first attempt can still succeed.
-void Client::handle_overload(std::uint32_t index, StepContext& context) {
-  const ClientSession& session = sessions_[index];
+void Client::handle_overload(std::uint32_t session_index, StepContext& context) {
+  const ClientSession& session = sessions_[session_index];
   const Duration window = session.is_retriable ? *workload_.retry_after : workload_.timeout;
   const bool has_recent_success = last_success_ && context.local_now - *last_success_ < window;
   if (session.is_retriable && (session.was_retry_due || !has_recent_success)) return;
-  if (!has_recent_success) servers_.note_failure(session.route);
-  end(index, outcome_of_refusal(session.command.operation), 0, context);
+  if (!has_recent_success) server_chooser_.note_failure(session.route);
+  end_request(session_index, outcome_of_refusal(session.command.operation), 0, context);
 }
 
 // Timeouts come first, so that a request is not retried at the instant at which it times out.
 void Client::handle_deadlines(StepContext& context) {
   const Time now = context.local_now;
-  while (!timeouts_.empty() && (timeouts_.front().at <= now || is_obsolete(timeouts_.front()))) {
-    const Deadline due = timeouts_.front();
-    timeouts_.pop();
+  while (!timeout_deadlines_.empty() &&
+         (timeout_deadlines_.front().at <= now || is_obsolete(timeout_deadlines_.front()))) {
+    const Deadline due = timeout_deadlines_.front();
+    timeout_deadlines_.pop();
     if (is_obsolete(due)) continue;
     ClientSession& session = sessions_[due.session];
-    servers_.note_failure(session.route);
+    server_chooser_.note_failure(session.route);
     session.abandoned_sequence = due.sequence;
-    end(due.session, Completion::info, 0, context);
+    end_request(due.session, Completion::info, 0, context);
   }
-  while (!retries_.empty() && (retries_.front().at <= now || is_obsolete(retries_.front()))) {
-    const Deadline due = retries_.front();
-    retries_.pop();
+  while (!retry_deadlines_.empty() &&
+         (retry_deadlines_.front().at <= now || is_obsolete(retry_deadlines_.front()))) {
+    const Deadline due = retry_deadlines_.front();
+    retry_deadlines_.pop();
     if (is_obsolete(due)) continue;
     ClientSession& session = sessions_[due.session];
     const bool is_job = session.command.operation == Operation::work;
     if (!is_job || ++session.job_attempts < workload_.attempts) {
-      retries_.push({saturating_add(now, *workload_.retry_after), due.session, due.sequence});
+      retry_deadlines_.push(
+          {saturating_add(now, *workload_.retry_after), due.session, due.sequence});
     }
     session.immediate_resends = 0;
     retry_within_budget(due.session, context);
   }
   Time earliest = Time::max();
-  if (!timeouts_.empty()) earliest = std::min(earliest, timeouts_.front().at);
-  if (!retries_.empty()) earliest = std::min(earliest, retries_.front().at);
-  wake_by(earliest, context);
+  if (!timeout_deadlines_.empty()) earliest = std::min(earliest, timeout_deadlines_.front().at);
+  if (!retry_deadlines_.empty()) earliest = std::min(earliest, retry_deadlines_.front().at);
+  arm_deadline_timer(earliest, context);
 }
 
 // The reads that follow an operation begin 1 ns after its end. At the same instant, they would
 // count as concurrent with it, and would be allowed to return the old value.
-void Client::end(std::uint32_t index, Completion outcome, std::int64_t value, StepContext& context,
-                 Duration min_think_time) {
-  ClientSession& session = sessions_[index];
+void Client::end_request(std::uint32_t session_index, Completion outcome, std::int64_t value,
+                         StepContext& context, Duration min_think_time) {
+  ClientSession& session = sessions_[session_index];
   const Time now = context.local_now;
   session.is_busy = false;
   if (session.origin == RequestOrigin::final_read) {
     final_reads_.note_read_ended();
-    if (!final_reads_.empty()) wake_by(now + 1_ns, context);
+    if (!final_reads_.empty()) arm_deadline_timer(now + 1_ns, context);
   }
   // After a timeout or a retry, the client closes the connections that still owe an answer.
   if (context.sockets != nullptr && (outcome == Completion::info || session.was_retry_due)) {
     session.connections.close_unanswered(context);
   }
-  if (outcome == Completion::ok && commands_.tracks_values()) {
-    const bool is_new_value = commands_.track_value(session.command, value);
+  if (outcome == Completion::ok && command_generator_.tracks_values()) {
+    const bool is_new_value = command_generator_.track_value(session.command, value);
     if (is_new_value && workload_.read_back && session.origin == RequestOrigin::workload) {
       read_backs_.add(session.command.key);
-      wake_by(now + 1_ns, context);
+      arm_deadline_timer(now + 1_ns, context);
     }
   }
   if (outcome == Completion::ok && jobs_) {
     // The final answer may overtake the message that announces the start of a streamed reply.
     if (!session.has_reply_begun) {
-      jobs_->reply_begun(sessions_.request_id(context.self, index), context);
+      jobs_->reply_begun(sessions_.request_id(context.self, session_index), context);
     }
-    jobs_->answered(index, now);
-    if (is_partly_open()) wake_by(std::max(jobs_->next_ready(), now), context);
+    jobs_->answered(session_index, now);
+    if (is_partly_open_loop()) arm_deadline_timer(std::max(jobs_->next_ready(), now), context);
   }
   append(context.effects->facts,
-         Returned{sessions_.request_id(context.self, index), outcome, value});
-  if (index < sessions_.reserved_count()) {
-    const Duration think_time = std::max(arrivals_.think_time(load_.pace), min_think_time);
-    set_timer(first_think_timer + index, think_time, context);
+         Returned{sessions_.request_id(context.self, session_index), outcome, value});
+  if (session_index < sessions_.reserved_count()) {
+    const Duration think_time = std::max(arrivals_.think_time(load_faults_.pace), min_think_time);
+    set_timer(first_think_timer + session_index, think_time, context);
   } else {
-    sessions_.release(index);
+    sessions_.release(session_index);
   }
 }
 

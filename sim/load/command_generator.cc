@@ -6,7 +6,7 @@
 namespace ballast {
 
 CommandGenerator::CommandGenerator(const Workload& workload, std::uint32_t client)
-    : client_(client),
+    : client_index_(client),
       client_count_(workload.clients),
       has_fresh_keys_(workload.has_fresh_keys()),
       updates_per_fresh_key_(workload.write_once ? 1 : greatest_element),
@@ -18,9 +18,9 @@ CommandGenerator::CommandGenerator(const Workload& workload, std::uint32_t clien
 }
 
 void CommandGenerator::reseed(std::uint64_t seed) {
-  operation_stream_ = Stream(seed, Purpose::operation, client_);
-  key_stream_ = Stream(seed, Purpose::key, client_);
-  work_stream_ = Stream(seed, Purpose::work, client_);
+  operation_stream_ = Stream(seed, Purpose::operation, client_index_);
+  key_stream_ = Stream(seed, Purpose::key, client_index_);
+  job_size_stream_ = Stream(seed, Purpose::work, client_index_);
 }
 
 // Every operation draws a key and a job size, even if it needs neither. A change of the mix of
@@ -32,7 +32,7 @@ Command CommandGenerator::next() {
   while (pick >= weights_[kind]) pick -= weights_[kind++];
   command.operation = static_cast<Operation>(kind);
   const std::uint64_t key = key_picker_.pick(key_stream_.next());
-  const std::uint64_t work = work_stream_.next();
+  const std::uint64_t work = job_size_stream_.next();
   switch (command.operation) {
     case Operation::read:
     case Operation::delete_:
@@ -52,7 +52,7 @@ Command CommandGenerator::next() {
       [[fallthrough]];
     case Operation::propose:
       // Every written value is unique, so a read identifies the write that it saw.
-      command.value = values_generated_++ * client_count_ + client_ + 1;
+      command.value = values_generated_++ * client_count_ + client_index_ + 1;
       break;
     case Operation::work:
       command.key = key;
@@ -70,12 +70,14 @@ Command CommandGenerator::next() {
 // and so on. A read has no value. It goes back a log-uniform distance from this client's latest
 // value, and so prefers recent keys.
 void CommandGenerator::choose_fresh_key(Command& command) {
-  const auto count = static_cast<std::uint64_t>(values_generated_ * client_count_) + 1;
-  const auto update = command.value != 0
-                          ? command.value - 1
-                          : static_cast<std::int64_t>(count - log_uniform(key_stream_, 1, count));
-  command.key = static_cast<std::uint64_t>(update / updates_per_fresh_key_);
-  if (command.operation == Operation::append) command.value = update % updates_per_fresh_key_ + 1;
+  const auto value_count = static_cast<std::uint64_t>(values_generated_ * client_count_) + 1;
+  const auto update_number =
+      command.value != 0
+          ? command.value - 1
+          : static_cast<std::int64_t>(value_count - log_uniform(key_stream_, 1, value_count));
+  command.key = static_cast<std::uint64_t>(update_number / updates_per_fresh_key_);
+  if (command.operation == Operation::append)
+    command.value = update_number % updates_per_fresh_key_ + 1;
 }
 
 bool CommandGenerator::track_value(const Command& command, std::int64_t result) {

@@ -28,7 +28,7 @@ class CommandGenerator {
  private:
   void choose_fresh_key(Command& command);
 
-  std::uint32_t client_;
+  std::uint32_t client_index_;
   std::uint32_t client_count_;
   bool has_fresh_keys_;
   std::int64_t updates_per_fresh_key_;
@@ -37,7 +37,7 @@ class CommandGenerator {
   KeyPicker key_picker_;
   Stream operation_stream_;
   Stream key_stream_;
-  Stream work_stream_;
+  Stream job_size_stream_;
   std::int64_t values_generated_ = 0;
   std::vector<std::int64_t> last_seen_by_key_;
 };

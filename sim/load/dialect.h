@@ -22,6 +22,7 @@ struct ClientMessage {
   NodeId server = {};
 };
 
+// Describes clients that speak another protocol than Ballast's own, such as Maelstrom's or HTTP.
 class ClientDialect {
  public:
   // Returns the name by which a scenario selects this dialect.

@@ -24,13 +24,13 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     SIM_ASSERT(!session.open, "a session has one operation open at a time");
     // An operation with an unknown outcome may still be under way, and a Jepsen process has only
     // one operation at a time. So the session continues as a new process.
-    if (!session.has_process || session.current.outcome == Completion::info) {
-      session.current.process = next_process_++;
-      session.has_process = true;
+    if (!session.has_jepsen_process || session.current.outcome == Completion::info) {
+      session.current.process = next_jepsen_process_++;
+      session.has_jepsen_process = true;
     }
     session.open = true;
     session.relays.clear();
-    session.current.number = invoked_;
+    session.current.number = invoked_count_;
     session.current.client = begun->request.client;
     session.current.request = begun->request;
     session.current.operation = begun->operation;
@@ -42,11 +42,11 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
     session.current.invoked = heard.at;
     session.current.returned = Time::max();
     session.current.outcome = Completion::info;
-    ++invoked_;
+    ++invoked_count_;
     ++open_count_;
     if (keeps_operations_) {
-      session.kept_index = kept_.size();
-      kept_.push_back(session.current);
+      session.kept_index = kept_operations_.size();
+      kept_operations_.push_back(session.current);
     }
     return {.invocation = true, .operation = &session.current, .event = heard.event};
   }
@@ -56,19 +56,19 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   // Follow the answer back through the proxies. If the client has it from p1, p1 from p2, and p2
   // from n3, the server is n3. Each step searches only earlier relays, so a cycle cannot trap it.
   for (auto end = session.relays.end(); end != session.relays.begin();) {
-    const auto relay = std::find_if(session.relays.begin(), end, [&](const Relay& each) {
+    const auto relay = std::find_if(session.relays.begin(), end, [&](const RelayedAnswer& each) {
       return each.proxy == sender && each.value == returned.value;
     });
     if (relay == std::exchange(end, relay)) break;
     sender = relay->from;
   }
   if (returned.outcome == Completion::ok) session.current.server = sender;
-  end(session, returned.outcome, returned.value, heard.at);
+  end_operation(session, returned.outcome, returned.value, heard.at);
   return {.invocation = false, .operation = &session.current, .event = heard.event};
 }
 
-void HistoryRecorder::relayed(const RequestId& request, std::int64_t value, NodeId from,
-                              NodeId proxy) {
+void HistoryRecorder::note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from,
+                                          NodeId proxy) {
   const std::size_t client = request.client.value;
   if (client >= sessions_by_client_.size() || request.session >= sessions_by_client_[client].size())
     return;
@@ -77,7 +77,8 @@ void HistoryRecorder::relayed(const RequestId& request, std::int64_t value, Node
     session.relays.push_back({value, from, proxy});
 }
 
-void HistoryRecorder::end(Session& session, Completion outcome, std::int64_t value, Time at) {
+void HistoryRecorder::end_operation(Session& session, Completion outcome, std::int64_t value,
+                                    Time at) {
   session.open = false;
   session.current.outcome = outcome;
   session.current.result = value;
@@ -85,10 +86,11 @@ void HistoryRecorder::end(Session& session, Completion outcome, std::int64_t val
   --open_count_;
   ++ended_by_outcome_[static_cast<std::size_t>(outcome)];
   const Duration waited = at - session.current.invoked;
-  (outcome == Completion::ok ? latencies_ : failure_latencies_).record(counted(outcome, waited));
-  if (outcome == Completion::ok) last_ok_ = at;
+  (outcome == Completion::ok ? latencies_ : failure_latencies_)
+      .record(charged_latency(outcome, waited));
+  if (outcome == Completion::ok) last_success_at_ = at;
   if (!keeps_operations_) return;
-  ClientOperation& kept = kept_[session.kept_index];
+  ClientOperation& kept = kept_operations_[session.kept_index];
   const std::uint32_t slot = kept.slot;  // keep_only() may have set the slot.
   kept = session.current;
   kept.slot = slot;
@@ -99,7 +101,7 @@ std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
   if (client.value >= sessions_by_client_.size()) return cut_short;
   for (Session& session : sessions_by_client_[client.value]) {
     if (!session.open) continue;
-    end(session, Completion::info, 0, at);
+    end_operation(session, Completion::info, 0, at);
     cut_short.push_back(session.current);
   }
   return cut_short;
@@ -114,13 +116,13 @@ Wide HistoryRecorder::total_open_time(Time now) const {
 
 std::deque<ClientOperation> HistoryRecorder::take() {
   keeps_operations_ = false;
-  return std::exchange(kept_, {});
+  return std::exchange(kept_operations_, {});
 }
 
 void HistoryRecorder::keep_only(std::deque<ClientOperation> operations) {
-  kept_ = std::move(operations);
-  for (std::size_t i = 0; i < kept_.size(); ++i) {
-    if (kept_[i].is_open()) session_of(kept_[i].request).kept_index = i;
+  kept_operations_ = std::move(operations);
+  for (std::size_t i = 0; i < kept_operations_.size(); ++i) {
+    if (kept_operations_[i].is_open()) session_of(kept_operations_[i].request).kept_index = i;
   }
 }
 

@@ -42,20 +42,20 @@ class HistoryRecorder {
   HistoryLine hear(const StatedFact& heard, NodeId sender = {});
   // Notes that `proxy` has received a successful answer from `from`. If that answer reaches the
   // client, the history names the server behind the proxy as the one that answered.
-  void relayed(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
+  void note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
   // Ends the open operations of a crashed client as unknown, and returns them.
   std::vector<ClientOperation> crashed(NodeId client, Time at);
 
-  bool keeps() const { return keeps_operations_; }
-  std::uint64_t invoked() const { return invoked_; }
-  std::uint64_t ended(Completion outcome) const {
+  bool keeps_operations() const { return keeps_operations_; }
+  std::uint64_t invoked_count() const { return invoked_count_; }
+  std::uint64_t ended_count(Completion outcome) const {
     return ended_by_outcome_[static_cast<std::size_t>(outcome)];
   }
-  std::uint64_t open() const { return open_count_; }
+  std::uint64_t open_count() const { return open_count_; }
   // Returns the latencies of successful operations.
   const Histogram& latencies() const { return latencies_; }
   // Returns the latencies charged to failed operations; see measure/latency.h.
-  const Histogram& failures() const { return failure_latencies_; }
+  const Histogram& failure_latencies() const { return failure_latencies_; }
   // Calls `visit` with each open operation.
   void for_each_open(const auto& visit) const {
     for (const auto& sessions : sessions_by_client_) {
@@ -65,10 +65,10 @@ class HistoryRecorder {
     }
   }
   // Returns the latency charged to an operation. A failure costs at least the timeout.
-  Duration counted(Completion outcome, Duration waited) const {
+  Duration charged_latency(Completion outcome, Duration waited) const {
     return outcome == Completion::ok ? waited : std::max(waited, client_timeout_);
   }
-  Time last_ok() const { return last_ok_; }
+  Time last_success_at() const { return last_success_at_; }
   // Returns the sum of the times that the open operations have waited, in nanoseconds.
   Wide total_open_time(Time now) const;
 
@@ -76,7 +76,7 @@ class HistoryRecorder {
   // long run has no memory for a copy.
   std::deque<ClientOperation> take();
   // Returns the operations that are stored so far, and goes on keeping them.
-  const std::deque<ClientOperation>& kept() const { return kept_; }
+  const std::deque<ClientOperation>& kept_operations() const { return kept_operations_; }
   // Replaces the stored operations, so that a check can drop those that it has judged. An open
   // operation keeps the `slot` given here when it ends. REQUIRES that `operations` includes all
   // open operations.
@@ -86,35 +86,36 @@ class HistoryRecorder {
   std::uint64_t bytes_held() const {
     constexpr std::uint64_t bytes_per_operation = 96;
     constexpr std::uint64_t bytes_per_session = 112;
-    return kept_.size() * bytes_per_operation + session_count_ * bytes_per_session;
+    return kept_operations_.size() * bytes_per_operation + session_count_ * bytes_per_session;
   }
 
  private:
-  struct Relay {
+  // A successful answer that `proxy` has received from the node `from`.
+  struct RelayedAnswer {
     std::int64_t value;
     NodeId from;
     NodeId proxy;
   };
   struct Session {
     ClientOperation current;
-    std::vector<Relay> relays;  // These belong to `current`, and are in time order.
+    std::vector<RelayedAnswer> relays;  // These belong to `current`, and are in time order.
     std::size_t kept_index = 0;
     bool open = false;
-    bool has_process = false;  // The session has been given a Jepsen process number.
+    bool has_jepsen_process = false;  // The session has been given a Jepsen process number.
   };
   Session& session_of(const RequestId& request);
-  void end(Session& session, Completion outcome, std::int64_t value, Time at);
+  void end_operation(Session& session, Completion outcome, std::int64_t value, Time at);
 
   bool keeps_operations_;
   Duration client_timeout_;
-  std::uint64_t next_process_ = 0;
+  std::uint64_t next_jepsen_process_ = 0;
   std::vector<std::vector<Session>> sessions_by_client_;
   std::uint64_t session_count_ = 0;
-  std::deque<ClientOperation> kept_;
+  std::deque<ClientOperation> kept_operations_;
   Histogram latencies_;
   Histogram failure_latencies_;
-  Time last_ok_;
-  std::uint64_t invoked_ = 0;
+  Time last_success_at_;
+  std::uint64_t invoked_count_ = 0;
   std::uint64_t open_count_ = 0;
   std::array<std::uint64_t, 3> ended_by_outcome_{};
 };

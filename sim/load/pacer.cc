@@ -9,7 +9,7 @@
 namespace ballast {
 namespace {
 
-constexpr std::uint64_t max_word = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t max_rate = std::numeric_limits<std::uint64_t>::max();
 
 // All clients draw the rate changes from the same streams, whose ids lie above any client's number.
 constexpr std::uint64_t shared_stream_id = std::uint64_t{1} << 32;
@@ -18,7 +18,7 @@ constexpr std::uint64_t shared_stream_id = std::uint64_t{1} << 32;
 // just below one arrival per nanosecond.
 std::uint64_t rate_per_client(const Rate& rate, std::uint32_t clients) {
   const Wide per = static_cast<Wide>(static_cast<std::uint64_t>(rate.per.ns)) * clients;
-  if (rate.count >= per) return max_word;
+  if (rate.count >= per) return max_rate;
   return static_cast<std::uint64_t>((static_cast<Wide>(rate.count) << 64) / per);
 }
 
@@ -57,16 +57,16 @@ Wide Segment::expected_arrivals(Duration from, Duration to) const {
   return (static_cast<Wide>(rate_at(from)) + rate_at(to)) / 2 * width;
 }
 
-Duration Segment::time_to_reach(Duration from, Wide wanted) const {
+Duration Segment::time_to_reach(Duration from, Wide arrivals) const {
   if (start_rate == end_rate) {
-    const Wide steps = (wanted + start_rate - 1) / start_rate;
+    const Wide steps = (arrivals + start_rate - 1) / start_rate;
     return from + Duration{std::max<std::int64_t>(1, static_cast<std::int64_t>(steps))};
   }
   Duration low = from + Duration{1};
   Duration high = length;
   while (low < high) {
     const Duration middle = low + (high - low) / 2;
-    if (expected_arrivals(from, middle) >= wanted) {
+    if (expected_arrivals(from, middle) >= arrivals) {
       high = middle;
     } else {
       low = middle + Duration{1};
@@ -78,27 +78,27 @@ Duration Segment::time_to_reach(Duration from, Wide wanted) const {
 }  // namespace pacing
 
 using pacing::Curve;
-using pacing::RandomStates;
+using pacing::RandomRateStates;
 using pacing::Segment;
 
 // --- Arrival processes ---------------------------------------------------------------------------
 
 Pacer::Pacer(const Bursts& process, std::uint32_t clients)
-    : rates_(RandomStates{
+    : rate_schedule_(RandomRateStates{
           {rate_per_client(process.rate, clients), rate_per_client(process.base_rate, clients)},
           {process.on, process.off}}) {}
 
 Pacer::Pacer(const Mmpp& process, std::uint32_t clients) {
-  RandomStates states;
+  RandomRateStates states;
   for (const MmppState& state : process.states) {
     states.rates.push_back(rate_per_client(state.rate, clients));
     states.holding_times.push_back(Distribution::exponential(state.holding_time));
   }
-  rates_ = std::move(states);
+  rate_schedule_ = std::move(states);
 }
 
 Pacer::Pacer(const RateCurve& process, std::uint32_t clients)
-    : rates_(curve_through(process.points, process.repeat, clients)) {}
+    : rate_schedule_(curve_through(process.points, process.repeat, clients)) {}
 
 Pacer::Pacer(const Diurnal& process, std::uint32_t clients) {
   constexpr std::size_t points = 96;  // This must match the resolution of cosine().
@@ -106,13 +106,14 @@ Pacer::Pacer(const Diurnal& process, std::uint32_t clients) {
   const Rate mean = process.mean;
   // Returns the rate at n / 96 of a period after the peak.
   const auto rate_at = [&](std::size_t n) {
-    const std::uint64_t middle = rate_per_client(mean, clients);
-    const std::int64_t height = cosine(n % points);
-    const auto size = static_cast<std::uint64_t>(height < 0 ? -height : height);
-    const auto swing =
-        static_cast<std::uint64_t>(static_cast<Wide>(process.amplitude.of(middle)) * size >> 20);
-    return height < 0 ? middle - std::min(swing, middle)
-                      : middle + std::min(swing, max_word - middle);
+    const std::uint64_t mean_rate = rate_per_client(mean, clients);
+    const std::int64_t scaled_cosine = cosine(n % points);
+    const auto magnitude =
+        static_cast<std::uint64_t>(scaled_cosine < 0 ? -scaled_cosine : scaled_cosine);
+    const auto deviation = static_cast<std::uint64_t>(
+        static_cast<Wide>(process.amplitude.of(mean_rate)) * magnitude >> 20);
+    return scaled_cosine < 0 ? mean_rate - std::min(deviation, mean_rate)
+                             : mean_rate + std::min(deviation, max_rate - mean_rate);
   };
   const auto offset = [&](std::size_t n) {
     return Duration{static_cast<std::int64_t>(static_cast<Wide>(period) * n / points)};
@@ -125,15 +126,18 @@ Pacer::Pacer(const Diurnal& process, std::uint32_t clients) {
   // The table begins at the peak. Rotate it to begin at the start of the workload, and split the
   // segment that contains the start.
   const auto peak = static_cast<std::uint64_t>(process.peak.ns) % period;
-  Duration skip{static_cast<std::int64_t>((period - peak) % period)};
-  std::size_t cut = 0;
-  while (skip >= day.segments[cut].length) skip = skip - day.segments[cut++].length;
-  const Segment whole = day.segments[cut];
-  std::rotate(day.segments.begin(), day.segments.begin() + static_cast<std::ptrdiff_t>(cut),
+  Duration start_offset{static_cast<std::int64_t>((period - peak) % period)};
+  std::size_t start_segment = 0;
+  while (start_offset >= day.segments[start_segment].length)
+    start_offset = start_offset - day.segments[start_segment++].length;
+  const Segment whole = day.segments[start_segment];
+  std::rotate(day.segments.begin(),
+              day.segments.begin() + static_cast<std::ptrdiff_t>(start_segment),
               day.segments.end());
-  day.segments.front() = {whole.length - skip, whole.rate_at(skip), whole.end_rate};
-  if (skip > Duration{}) day.segments.push_back({skip, whole.start_rate, whole.rate_at(skip)});
-  rates_ = std::move(day);
+  day.segments.front() = {whole.length - start_offset, whole.rate_at(start_offset), whole.end_rate};
+  if (start_offset > Duration{})
+    day.segments.push_back({start_offset, whole.start_rate, whole.rate_at(start_offset)});
+  rate_schedule_ = std::move(day);
 }
 
 Curve Pacer::curve_through(const std::vector<RatePoint>& points, bool repeat,
@@ -162,11 +166,11 @@ void Pacer::reseed(std::uint64_t seed) {
 }
 
 void Pacer::load_segment() {
-  if (const auto* curve = std::get_if<Curve>(&rates_)) {
+  if (const auto* curve = std::get_if<Curve>(&rate_schedule_)) {
     segment_ = curve->segments[segment_number_ % curve->segments.size()];
     return;
   }
-  const auto& states = std::get<RandomStates>(rates_);
+  const auto& states = std::get<RandomRateStates>(rate_schedule_);
   const Duration holding_time =
       states.holding_times[states.state].at(draw(holding_time_seed_, segment_number_));
   segment_ = {std::max(holding_time, min_holding_time), states.rates[states.state],
@@ -174,10 +178,10 @@ void Pacer::load_segment() {
 }
 
 bool Pacer::advance_segment() {
-  if (const auto* curve = std::get_if<Curve>(&rates_)) {
+  if (const auto* curve = std::get_if<Curve>(&rate_schedule_)) {
     if (!curve->repeat && segment_number_ + 1 == curve->segments.size()) return false;
   } else {
-    auto& states = std::get<RandomStates>(rates_);
+    auto& states = std::get<RandomRateStates>(rate_schedule_);
     // Every state but the current one is equally likely to come next.
     const std::uint64_t jump =
         scale(draw(next_rate_seed_, segment_number_), states.rates.size() - 1);
@@ -189,12 +193,14 @@ bool Pacer::advance_segment() {
   return segment_start_ < Duration::max();
 }
 
-std::optional<Duration> Pacer::next(Duration from, std::uint64_t word, const Ratio& pace) {
-  if (pace.is_zero()) return std::nullopt;
+std::optional<Duration> Pacer::next(Duration from, std::uint64_t random_word,
+                                    const Ratio& rate_factor) {
+  if (rate_factor.is_zero()) return std::nullopt;
   // -ln(u) of a uniform u is exponential with mean 1. The next request arrives when the expected
   // arrivals since `from` add up to that number, which `remaining` holds in Q64.
-  const Wide halvings = fixed::minus_log2_of_uniform(~word);
-  Wide remaining = (halvings * fixed::ln_2 >> 56) / pace.numerator * pace.denominator;
+  const Wide minus_log2_u = fixed::minus_log2_of_uniform(~random_word);
+  Wide remaining =
+      (minus_log2_u * fixed::ln_2 >> 56) / rate_factor.numerator * rate_factor.denominator;
   while (true) {
     if (from - segment_start_ < segment_.length) {
       const Wide rest = segment_.expected_arrivals(from - segment_start_, segment_.length);

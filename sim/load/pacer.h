@@ -25,9 +25,9 @@ struct Segment {
   std::uint64_t rate_at(Duration offset) const;
   // Returns the integral of the rate, in Q64.
   Wide expected_arrivals(Duration from, Duration to) const;
-  // Returns the first time after `from` at which expected_arrivals() reaches `wanted`. REQUIRES
+  // Returns the first time after `from` at which expected_arrivals() reaches `arrivals`. REQUIRES
   // that this time lies in the segment.
-  Duration time_to_reach(Duration from, Wide wanted) const;
+  Duration time_to_reach(Duration from, Wide arrivals) const;
 };
 
 // The segments of a RateCurve or a Diurnal are known in advance.
@@ -38,7 +38,7 @@ struct Curve {
 
 // Bursts and Mmpp move between states. Each visit to a state is a segment with a constant rate and
 // a random length. Both vectors have an entry for each state.
-struct RandomStates {
+struct RandomRateStates {
   std::vector<std::uint64_t> rates;
   std::vector<Distribution> holding_times;
   std::size_t state = 0;
@@ -61,8 +61,8 @@ class Pacer {
   // Uses this seed for all segments that have not begun yet. Call it before the first next().
   void reseed(std::uint64_t seed);
   // Returns the first arrival after `from` for a uniform random word, or nothing if no more arrive.
-  // `pace` multiplies the rate. REQUIRES that `from` never decreases.
-  std::optional<Duration> next(Duration from, std::uint64_t word, const Ratio& pace);
+  // `rate_factor` multiplies the rate. REQUIRES that `from` never decreases.
+  std::optional<Duration> next(Duration from, std::uint64_t random_word, const Ratio& rate_factor);
 
  private:
   static pacing::Curve curve_through(const std::vector<RatePoint>& points, bool repeat,
@@ -70,7 +70,7 @@ class Pacer {
   void load_segment();
   bool advance_segment();  // Returns false if there is no further segment.
 
-  std::variant<pacing::Curve, pacing::RandomStates> rates_;
+  std::variant<pacing::Curve, pacing::RandomRateStates> rate_schedule_;
   // These two seed the random draws of how long a rate lasts, and of which rate comes next.
   std::uint64_t holding_time_seed_ = 0;
   std::uint64_t next_rate_seed_ = 0;

@@ -26,7 +26,7 @@ class ScriptPlayer {
 
  private:
   std::vector<ScriptedOperation> operations_;
-  std::size_t next_ = 0;
+  std::size_t next_index_ = 0;
 };
 
 // Yields one client's requests of a recording: of n clients, each takes every nth request. The
@@ -41,7 +41,7 @@ class RecordingPlayer {
   // Moves to the first request at or after `elapsed`.
   void seek(const Workload& workload, Duration elapsed);
   bool is_due(const Workload& workload, Duration elapsed) const {
-    return next_ < workload.recorded_count() && workload.recorded_at(next_) <= elapsed;
+    return next_index_ < workload.recorded_count() && workload.recorded_at(next_index_) <= elapsed;
   }
   // Returns the next request and moves past it. The random command `drawn` supplies whatever was
   // not recorded. REQUIRES is_due().
@@ -50,8 +50,8 @@ class RecordingPlayer {
   std::optional<Duration> next_delay(const Workload& workload, Duration elapsed) const;
 
  private:
-  std::uint32_t client_ = 0;
-  std::size_t next_ = 0;
+  std::uint32_t client_index_ = 0;
+  std::size_t next_index_ = 0;
   SharedList<Duration> sorted_service_times_;
 };
 

@@ -11,8 +11,8 @@ namespace ballast {
 KeyPicker::KeyPicker(const Popularity& popularity, std::uint64_t keys) : key_count_(keys) {
   if (const auto* hot = std::get_if<HotKeys>(&popularity)) {
     hot_key_count_ = std::min(hot->count, keys);
-    const Wide words = (static_cast<Wide>(hot->share.numerator) << 64) / hot->share.denominator;
-    hot_threshold_ = static_cast<std::uint64_t>(std::min<Wide>(words, ~std::uint64_t{0}));
+    const Wide hot_words = (static_cast<Wide>(hot->share.numerator) << 64) / hot->share.denominator;
+    hot_threshold_ = static_cast<std::uint64_t>(std::min<Wide>(hot_words, ~std::uint64_t{0}));
     if (hot_key_count_ == keys)
       hot_threshold_ = 0;  // If all keys are hot, they are equally likely.
     return;
@@ -37,23 +37,23 @@ KeyPicker::KeyPicker(const Popularity& popularity, std::uint64_t keys) : key_cou
   cumulative_weights_ = std::make_shared<const std::vector<std::uint64_t>>(std::move(sums));
 }
 
-std::uint64_t KeyPicker::pick(std::uint64_t word) const {
+std::uint64_t KeyPicker::pick(std::uint64_t random_word) const {
   if (cumulative_weights_ != nullptr) {
-    const std::uint64_t place = scale(word, cumulative_weights_->back());
+    const std::uint64_t place = scale(random_word, cumulative_weights_->back());
     const auto key =
         std::upper_bound(cumulative_weights_->begin(), cumulative_weights_->end(), place);
     return static_cast<std::uint64_t>(key - cumulative_weights_->begin());
   }
-  if (hot_threshold_ == 0 && hot_key_count_ == 0) return scale(word, key_count_);
+  if (hot_threshold_ == 0 && hot_key_count_ == 0) return scale(random_word, key_count_);
   // Scales x from [0, range) to [0, keys). A range of 0 stands for 2^64.
   const auto rescale = [](std::uint64_t x, std::uint64_t range, std::uint64_t keys) {
     return range == 0 ? scale(x, keys)
                       : static_cast<std::uint64_t>(static_cast<Wide>(x) * keys / range);
   };
-  if (word < hot_threshold_) return rescale(word, hot_threshold_, hot_key_count_);
-  if (hot_key_count_ == key_count_) return scale(word, key_count_);
+  if (random_word < hot_threshold_) return rescale(random_word, hot_threshold_, hot_key_count_);
+  if (hot_key_count_ == key_count_) return scale(random_word, key_count_);
   return hot_key_count_ +
-         rescale(word - hot_threshold_, 0 - hot_threshold_, key_count_ - hot_key_count_);
+         rescale(random_word - hot_threshold_, 0 - hot_threshold_, key_count_ - hot_key_count_);
 }
 
 }  // namespace ballast

@@ -50,7 +50,7 @@ class KeyPicker {
   KeyPicker() = default;
   KeyPicker(const Popularity& popularity, std::uint64_t keys);
   // Returns a key from 0 to keys - 1.
-  std::uint64_t pick(std::uint64_t word) const;
+  std::uint64_t pick(std::uint64_t random_word) const;
 
  private:
   std::uint64_t key_count_ = 1;

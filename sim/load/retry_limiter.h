@@ -11,6 +11,7 @@
 
 namespace ballast {
 
+// Keeps a client's retries within a share of its operations.
 class RetryLimiter {
  public:
   // Without a budget, every retry is allowed.

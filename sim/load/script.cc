@@ -5,63 +5,64 @@
 namespace ballast {
 
 ScriptedOperation ScriptedOperation::of(Time at, std::uint32_t client, const Command& command) {
-  ScriptedOperation made{at, client, {}};
+  ScriptedOperation operation{at, client, {}};
   switch (command.operation) {
     case Operation::read:
-      made.action = scripted::Read{command.key};
+      operation.action = scripted::Read{command.key};
       break;
     case Operation::write:
-      made.action = scripted::Write{command.value, command.key};
+      operation.action = scripted::Write{command.value, command.key};
       break;
     case Operation::cas:
-      made.action = scripted::Cas{command.value, command.expected, command.key};
+      operation.action = scripted::Cas{command.value, command.expected, command.key};
       break;
     case Operation::propose:
-      made.action = scripted::Propose{command.value};
+      operation.action = scripted::Propose{command.value};
       break;
     case Operation::work:
-      made.action = scripted::Work{command.work, command.key};
+      operation.action = scripted::Work{command.work, command.key};
       break;
     case Operation::delete_:
-      made.action = scripted::Delete{command.key};
+      operation.action = scripted::Delete{command.key};
       break;
     case Operation::add:
-      made.action = scripted::Add{command.value, command.key};
+      operation.action = scripted::Add{command.value, command.key};
       break;
     case Operation::enqueue:
-      made.action = scripted::Enqueue{command.value, command.key};
+      operation.action = scripted::Enqueue{command.value, command.key};
       break;
     case Operation::append:
-      made.action = scripted::Append{command.value, command.key};
+      operation.action = scripted::Append{command.value, command.key};
       break;
     case Operation::dequeue:
-      made.action = scripted::Dequeue{command.key};
+      operation.action = scripted::Dequeue{command.key};
       break;
     case Operation::acquire:
-      made.action = scripted::Acquire{command.key};
+      operation.action = scripted::Acquire{command.key};
       break;
     case Operation::release:
-      made.action = scripted::Release{command.key};
+      operation.action = scripted::Release{command.key};
       break;
     case Operation::administer:
-      made.action = scripted::Administer{static_cast<Administration>(command.key), command.value};
+      operation.action =
+          scripted::Administer{static_cast<Administration>(command.key), command.value};
       break;
   }
-  return made;
+  return operation;
 }
 
 Command ScriptedOperation::command() const {
-  Command made;
-  made.operation = static_cast<Operation>(action.index());
+  Command result;
+  result.operation = static_cast<Operation>(action.index());
   const auto copy_members = [&](const auto& body) {
-    if constexpr (requires { body.key; }) made.key = body.key;
-    if constexpr (requires { body.command; }) made.key = static_cast<std::uint64_t>(body.command);
-    if constexpr (requires { body.value; }) made.value = body.value;
-    if constexpr (requires { body.expected; }) made.expected = body.expected;
-    if constexpr (requires { body.work; }) made.work = body.work;
+    if constexpr (requires { body.key; }) result.key = body.key;
+    if constexpr (requires { body.command; }) result.key = static_cast<std::uint64_t>(body.command);
+    if constexpr (requires { body.value; }) result.value = body.value;
+    if constexpr (requires { body.expected; }) result.expected = body.expected;
+    if constexpr (requires { body.work; }) result.work = body.work;
   };
   std::visit(copy_members, action);
-  return made;
+  return result;
 }
 
 namespace {

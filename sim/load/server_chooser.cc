@@ -10,12 +10,12 @@ namespace ballast {
 ServerChooser::ServerChooser(const Workload& workload, std::uint32_t client,
                              std::vector<NodeId> targets, std::uint32_t server_count)
     : targets_(std::move(targets)),
-      client_(client),
+      client_index_(client),
       server_count_(server_count),
       is_sticky_(workload.sticky),
       spreads_reads_(workload.spread_reads) {
   SIM_ASSERT(!targets_.empty(), "a client has at least one target");
-  preferred_ = client % target_count();
+  preferred_target_ = client % target_count();
 }
 
 std::optional<std::uint32_t> ServerChooser::index_of(NodeId node) const {
@@ -26,7 +26,7 @@ std::optional<std::uint32_t> ServerChooser::index_of(NodeId node) const {
 
 bool ServerChooser::follow_redirect(RequestRoute& route, NodeId from, NodeId leader) {
   if (const std::optional<std::uint32_t> target = index_of(leader)) {
-    if (is_sticky_ && from == targets_[preferred_]) preferred_ = *target;
+    if (is_sticky_ && from == targets_[preferred_target_]) preferred_target_ = *target;
     route.current_target = *target;
     route.node_behind_proxy = {};
     return true;

@@ -17,9 +17,9 @@ struct RequestRoute {
   // A target that is a proxy may redirect the client to a node behind it. That node then takes the
   // place of `current_target` until the next retry.
   NodeId node_behind_proxy = {};
-  // A script, spread_reads or a PlannedRead has dictated the first target. Neither the timely
+  // A script, spread_reads or a PlannedRead has forced the first target. Neither the timely
   // success nor the failure of such a request changes the preferred target.
-  bool is_dictated = false;
+  bool has_forced_target = false;
 };
 
 // New requests go to the preferred target, which is normally the server that answered last. A
@@ -35,22 +35,24 @@ class ServerChooser {
   // Returns nothing for a node that is not a target.
   std::optional<std::uint32_t> index_of(NodeId node) const;
 
-  // Routes a new request, to the `dictated` target if there is one. With spread_reads, consecutive
-  // values of `rotation` send reads to consecutive targets.
-  RequestRoute first_route(Operation operation, std::uint32_t rotation,
-                           std::optional<std::uint32_t> dictated) const {
-    if (!dictated && spreads_reads_ && operation == Operation::read) {
-      dictated = (rotation + client_) % target_count();
+  // Routes a new request, to `forced_target` if there is one. With spread_reads, consecutive
+  // values of `round_robin_index` send reads to consecutive targets.
+  RequestRoute first_route(Operation operation, std::uint32_t round_robin_index,
+                           std::optional<std::uint32_t> forced_target) const {
+    if (!forced_target && spreads_reads_ && operation == Operation::read) {
+      forced_target = (round_robin_index + client_index_) % target_count();
     }
-    const std::uint32_t target = dictated.value_or(preferred_);
-    return {.first_target = target, .current_target = target, .is_dictated = dictated.has_value()};
+    const std::uint32_t target = forced_target.value_or(preferred_target_);
+    return {.first_target = target,
+            .current_target = target,
+            .has_forced_target = forced_target.has_value()};
   }
   NodeId destination(const RequestRoute& route) const {
     return route.node_behind_proxy ? route.node_behind_proxy : targets_[route.current_target];
   }
   // Returns the server that gets the second copy of a request that a fault submits twice.
-  NodeId duplicate_destination(const RequestRoute& route, bool elsewhere) const {
-    return targets_[elsewhere ? target_after(route.current_target) : route.current_target];
+  NodeId duplicate_destination(const RequestRoute& route, bool to_next_server) const {
+    return targets_[to_next_server ? target_after(route.current_target) : route.current_target];
   }
   // Call this only for a retry that is really sent. Otherwise note_failure() would skip a server
   // that was never asked.
@@ -64,8 +66,8 @@ class ServerChooser {
 
   // `from` differs from the current target if, for example, it answers an earlier attempt.
   void note_success(const RequestRoute& route, NodeId from) {
-    if (route.is_dictated || is_sticky_) return;
-    preferred_ = route.current_target;
+    if (route.has_forced_target || is_sticky_) return;
+    preferred_target_ = route.current_target;
     prefer(from);
   }
   // A success counts even after the client has given up. Otherwise a server that answers just after
@@ -77,23 +79,24 @@ class ServerChooser {
   // meantime. If a request has tried n1 and n2, the next one begins with n3. Otherwise a client
   // that gives up before it has tried all servers would always try the same ones.
   void note_failure(const RequestRoute& route) {
-    if (route.first_target == preferred_ && !route.is_dictated) {
-      preferred_ = target_after(route.current_target);
+    if (route.first_target == preferred_target_ && !route.has_forced_target) {
+      preferred_target_ = target_after(route.current_target);
     }
   }
 
  private:
   std::uint32_t target_after(std::uint32_t target) const { return (target + 1) % target_count(); }
   void prefer(NodeId node) {
-    if (targets_[preferred_] != node) preferred_ = index_of(node).value_or(preferred_);
+    if (targets_[preferred_target_] != node)
+      preferred_target_ = index_of(node).value_or(preferred_target_);
   }
 
   std::vector<NodeId> targets_;
-  std::uint32_t client_;
+  std::uint32_t client_index_;
   std::uint32_t server_count_;
   bool is_sticky_;
   bool spreads_reads_;
-  std::uint32_t preferred_ = 0;
+  std::uint32_t preferred_target_ = 0;
 };
 
 }  // namespace ballast

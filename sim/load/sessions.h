@@ -20,22 +20,24 @@ class SessionConnections {
   void send(NodeId server, PayloadRef request, StepContext& context) {
     append(context.effects->sends, server, request);
     if (context.sockets == nullptr) return;
-    auto found = std::ranges::find(open_, server, &Connection::server);
-    if (found == open_.end()) found = open_.insert(found, {server, context.connect(server)});
+    auto found = std::ranges::find(open_connections_, server, &Connection::server);
+    if (found == open_connections_.end())
+      found = open_connections_.insert(found, {server, context.connect(server)});
     found->awaits_answer = true;
     context.effects->sends.back().connection = found->id;
   }
   void note_answer(NodeId server) {
-    for (Connection& each : open_) {
+    for (Connection& each : open_connections_) {
       if (each.server == server) each.awaits_answer = false;
     }
   }
   // Forgets a connection that has failed. Returns whether it belonged to this session.
   bool remove(ConnectionId id) {
-    return std::erase_if(open_, [&](const Connection& each) { return each.id == id; }) > 0;
+    return std::erase_if(open_connections_, [&](const Connection& each) { return each.id == id; }) >
+           0;
   }
   void close_unanswered(StepContext& context) {
-    std::erase_if(open_, [&](const Connection& each) {
+    std::erase_if(open_connections_, [&](const Connection& each) {
       if (each.awaits_answer) context.close(each.id);
       return each.awaits_answer;
     });
@@ -47,7 +49,7 @@ class SessionConnections {
     ConnectionId id;
     bool awaits_answer = false;
   };
-  std::vector<Connection> open_;
+  std::vector<Connection> open_connections_;
 };
 
 // Tracks which parts of a request are answered. A job has Workload::fan_out parts, which travel as
@@ -77,9 +79,10 @@ class RequestParts {
 
 enum class RequestOrigin : std::uint8_t { workload, read_back, final_read };
 
+// Holds one request of a client at a time, from its first attempt to its end.
 struct ClientSession {
   bool is_busy = false;
-  bool has_reply_begun = false;
+  bool has_reply_begun = false;  // The server has begun to stream its reply.
   bool is_retriable = false;
   // A retry has been due. The retry budget may have kept the client from sending it.
   bool was_retry_due = false;
@@ -112,44 +115,45 @@ struct ClientSession {
 // 3 afterwards. Servers thus see a new client, and no old answer matches a new request.
 class SessionTable {
  public:
-  explicit SessionTable(std::uint32_t reserved = 0) : sessions_(reserved), reserved_(reserved) {}
+  explicit SessionTable(std::uint32_t reserved = 0)
+      : sessions_(reserved), reserved_count_(reserved) {}
 
   ClientSession& operator[](std::uint32_t index) { return sessions_[index]; }
   const ClientSession& operator[](std::uint32_t index) const { return sessions_[index]; }
   std::size_t size() const { return sessions_.size(); }
-  std::uint32_t reserved_count() const { return reserved_; }
-  std::size_t free_count() const { return free_.size(); }
+  std::uint32_t reserved_count() const { return reserved_count_; }
+  std::size_t free_count() const { return free_indices_.size(); }
 
   RequestId request_id(NodeId client, std::uint32_t index, std::uint32_t part = 0) const {
-    return {client, first_number_ + index, sessions_[index].sequence + part};
+    return {client, first_session_number_ + index, sessions_[index].sequence + part};
   }
   // For a request from before a crash, the subtraction wraps around, and yields size() or more.
-  std::uint32_t index_of(const RequestId& id) const { return id.session - first_number_; }
+  std::uint32_t index_of(const RequestId& id) const { return id.session - first_session_number_; }
 
   // Returns the index of a free session. The table may grow, which invalidates references into it.
   std::uint32_t acquire() {
-    if (free_.empty()) {
-      free_.push_back(static_cast<std::uint32_t>(sessions_.size()));
+    if (free_indices_.empty()) {
+      free_indices_.push_back(static_cast<std::uint32_t>(sessions_.size()));
       sessions_.emplace_back();
     }
-    const std::uint32_t index = free_.back();
-    free_.pop_back();
+    const std::uint32_t index = free_indices_.back();
+    free_indices_.pop_back();
     return index;
   }
   // REQUIRES an index from acquire().
-  void release(std::uint32_t index) { free_.push_back(index); }
+  void release(std::uint32_t index) { free_indices_.push_back(index); }
 
   void reset_after_crash() {
-    first_number_ += static_cast<std::uint32_t>(sessions_.size());
-    sessions_.assign(reserved_, {});
-    free_.clear();
+    first_session_number_ += static_cast<std::uint32_t>(sessions_.size());
+    sessions_.assign(reserved_count_, {});
+    free_indices_.clear();
   }
 
  private:
   std::vector<ClientSession> sessions_;
-  std::vector<std::uint32_t> free_;
-  std::uint32_t reserved_;
-  std::uint32_t first_number_ = 0;
+  std::vector<std::uint32_t> free_indices_;
+  std::uint32_t reserved_count_;
+  std::uint32_t first_session_number_ = 0;
 };
 
 }  // namespace ballast

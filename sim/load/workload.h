@@ -132,6 +132,7 @@ struct ChosenJobModel {
   std::size_t recorded_count() const { return info == nullptr ? 0 : (*this)->recorded_count(); }
 };
 
+// Says when the clients read all keys that they have tried to change, from each server in turn.
 struct FinalReads {
   Time at;
   Duration interval = 1_s;
@@ -159,20 +160,20 @@ struct Substitution {
 
 struct Workload {
   std::uint32_t clients = 1;
-  std::string target;
+  std::string target;  // The group with this name receives the requests.
   Arrivals arrivals;
-  std::optional<Ratio> load;
+  std::optional<Ratio> load;  // Sets the rate as a share of the endpoints' capacity.
   OperationMix operations;
   std::optional<std::vector<ScriptedOperation>> script;
-  bool spread_reads = false;
-  bool sticky = false;
-  bool read_back = false;
-  bool write_once = false;
+  bool spread_reads = false;  // Reads go to all servers round-robin.
+  bool sticky = false;        // A client keeps its server until a redirect or a failure.
+  bool read_back = false;     // A client rereads each new value from several servers.
+  bool write_once = false;    // Each write goes to a new key.
   std::optional<FinalReads> final_reads;
   std::uint64_t keys = 1;
   Popularity popularity;
   std::uint64_t value_size = 0;
-  std::uint32_t fan_out = 1;
+  std::uint32_t fan_out = 1;  // A job consists of this many parallel requests.
   Duration timeout = 5_s;
   std::optional<Duration> latency_limit;
   std::optional<Duration> retry_after = 250_ms;

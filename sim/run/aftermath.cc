@@ -27,7 +27,7 @@ Aftermath without_open_requests(const RunContext& run) {
   const AvailabilityTally& tally = run.observer.metrics().availability();
   Aftermath aftermath;
   aftermath.latencies = run.observer.history().latencies();
-  aftermath.failure_latencies = run.observer.history().failures();
+  aftermath.failure_latencies = run.observer.history().failure_latencies();
   aftermath.open_requests = {tally.latency_limit, tally.think_time};
   return aftermath;
 }
@@ -206,7 +206,8 @@ class Continuation final : public Observer {
     if (how == RequestEvent::succeeded) {
       found_.latencies.record(waited);
     } else {
-      found_.failure_latencies.record(run_.observer.history().counted(Completion::info, waited));
+      found_.failure_latencies.record(
+          run_.observer.history().charged_latency(Completion::info, waited));
       found_.clients_of_open_failures.insert(request.client);
     }
     if (how != RequestEvent::abandoned)
@@ -234,7 +235,7 @@ class Continuation final : public Observer {
     if (metric != "failover_time") return std::nullopt;
     FinalPeriod period{"failover_time"};
     for (const Failover& each : injector_.roles().leaders().failovers(world_.now())) {
-      if (each.from > end_ || !service_.has_node(each.lost)) continue;
+      if (each.from > end_ || !service_.has_node(each.old_leader)) continue;
       period.length = std::max(period.length, each.length());
       period.has_ended &= each.is_complete;
     }
@@ -286,7 +287,7 @@ Aftermath presume_aftermath(const RunContext& run, bool was_stopped) {
       presumed.open_requests.add(false, waited, waited);
     // A request that a violation or a budget cut short does not count as failed.
     if (waited > slowest_success && !was_stopped) {
-      presumed.failure_latencies.record(history.counted(Completion::info, waited));
+      presumed.failure_latencies.record(history.charged_latency(Completion::info, waited));
       presumed.clients_of_open_failures.insert(op.client);
     }
   });
@@ -309,7 +310,7 @@ bool are_open_requests_negligible(const RunContext& run) {
     longest_wait = std::max(longest_wait, waited);
   });
   return longest_wait <= history.latencies().max() &&
-         !is_backlog(history.open(), history.invoked()) &&
+         !is_backlog(history.open_count(), history.invoked_count()) &&
          !is_backlog(open.all, open.all + ended.all);
 }
 
@@ -318,7 +319,7 @@ bool are_open_requests_negligible(const RunContext& run) {
 bool is_copy_worthwhile(const RunContext& run) {
   if (run.scenario.has_random_faults) return false;
   if (has_bounds(run.scenario)) return true;
-  if (run.observer.history().open() == 0 || !run.options.follows_open_requests) return false;
+  if (run.observer.history().open_count() == 0 || !run.options.follows_open_requests) return false;
   if (!run.scenario.all_have(Ability::cheap_experiments)) return !are_open_requests_negligible(run);
   const std::uint64_t bytes_of_world = run.world.bytes_held() + run.world.bytes_of_nodes();
   return (2 * bytes_of_world + run.observer.bytes_held()) >> 20 < run.scenario.budget.megabytes;

@@ -120,8 +120,8 @@ class LinearizableCheck final : public RunCheck {
 
   void poll() override {
     HistoryRecorder& history = run_.observer.history();
-    if (history.kept().size() < next_part_size_) return;
-    Operations operations = history.kept();
+    if (history.kept_operations().size() < next_part_size_) return;
+    Operations operations = history.kept_operations();
     const LinearizabilityResult result = judge(stores_.front(), operations);
     next_part_size_ = never;
     if (result.answer == Linearizability::no)
@@ -132,10 +132,10 @@ class LinearizableCheck final : public RunCheck {
     run_.observer.log().forget();
     run_.observer.deliveries().forget();
     history.keep_only(open_operations(operations, model_, run_.world.now()));
-    forgotten_successes_ += result.succeeded - succeeded_among(history.kept());
+    forgotten_successes_ += result.succeeded - succeeded_among(history.kept_operations());
     has_forgotten_ = true;
     // If little could be forgotten, doubling avoids checking the same operations at every poll.
-    next_part_size_ = std::max(min_part_operations, 2 * history.kept().size());
+    next_part_size_ = std::max(min_part_operations, 2 * history.kept_operations().size());
   }
 
   void finish() override {

@@ -24,7 +24,7 @@ class QuorumLivenessCheck final : public RunCheck {
       waiting_since_ = std::min(waiting_since_, op.invoked);
     } else if (op.succeeded()) {
       answers_ += quorum_.exists();
-      waiting_since_ = run_.observer.history().open() > 0 ? op.returned : Time::max();
+      waiting_since_ = run_.observer.history().open_count() > 0 ? op.returned : Time::max();
     }
   }
 
@@ -32,7 +32,7 @@ class QuorumLivenessCheck final : public RunCheck {
 
   void after_event() override {
     if (!quorum_.update(run_) || !quorum_.has_requests()) return;
-    const Time since = std::max(quorum_.since(), run_.observer.history().last_ok());
+    const Time since = std::max(quorum_.since(), run_.observer.history().last_success_at());
     const Time now = run_.world.now();
     if (now - since <= limit_) return;
     // A gap between answers proves nothing if the clients were idle for most of it.
@@ -51,7 +51,7 @@ class QuorumLivenessCheck final : public RunCheck {
   // violation in a longer run.
   void finish() override {
     const Time since =
-        std::max({quorum_.since(), run_.observer.history().last_ok(), waiting_since_});
+        std::max({quorum_.since(), run_.observer.history().last_success_at(), waiting_since_});
     const Duration max_final_wait = limit_ / 10;
     if (quorum_.exists() && since < run_.world.now() - max_final_wait) {
       answers_ = 0;

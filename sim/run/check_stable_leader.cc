@@ -49,7 +49,8 @@ class StableLeaderCheck final : public RunCheck {
 
  private:
   bool is_leaderless() const {
-    return run_.observer.elections() == 0 && run_.observer.history().ended(Completion::ok) > 0;
+    return run_.observer.elections() == 0 &&
+           run_.observer.history().ended_count(Completion::ok) > 0;
   }
 
   Duration tenure_;

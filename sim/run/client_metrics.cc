@@ -38,7 +38,7 @@ void ClientMetrics::record(const HistoryLine& line) {
   const Duration waited = op.returned - op.invoked;
   if (!line.is_abandoned) availability_.add(op.succeeded(), waited, waited);
   occupancy_.leave(op.returned, waited);
-  if (sampled_) interval_latencies_.record(history_.counted(op.outcome, waited));
+  if (sampled_) interval_latencies_.record(history_.charged_latency(op.outcome, waited));
 }
 
 void ClientMetrics::note_idle_period(const HistoryLine& line) {
@@ -47,7 +47,7 @@ void ClientMetrics::note_idle_period(const HistoryLine& line) {
 }
 
 bool ClientMetrics::was_idle(Period period) const {
-  if (history_.open() == 0 && last_return_ <= period.from) return true;
+  if (history_.open_count() == 0 && last_return_ <= period.from) return true;
   const auto idle = std::ranges::lower_bound(idle_periods_, period.to, {}, &Period::to);
   return idle != idle_periods_.end() && idle->from <= period.from;
 }
@@ -58,7 +58,7 @@ void ClientMetrics::update_steady_state(const HistoryLine& line) {
     steady_->began(op.invoked, occupancy_.there());
   } else {
     steady_->ended(op.number, op.outcome == Completion::ok,
-                   history_.counted(op.outcome, op.returned - op.invoked));
+                   history_.charged_latency(op.outcome, op.returned - op.invoked));
   }
 }
 
@@ -67,18 +67,20 @@ Throughput ClientMetrics::throughput(Time now) const {
   if (!workload_) return {};
   const Time from = workload_->script ? first_invocation_ : Time{} + workload_->start;
   Time to = now;
-  if (workload_->is_finite() && history_.open() == 0) {
+  if (workload_->is_finite() && history_.open_count() == 0) {
     const Time stop = workload_->stop && !workload_->script ? Time{} + *workload_->stop : Time{};
     to = std::min(now, std::max(stop, last_return_));
   }
   if (to <= from) return {};
-  return {history_.ended(Completion::ok), static_cast<std::uint64_t>((to - from).ns)};
+  return {history_.ended_count(Completion::ok), static_cast<std::uint64_t>((to - from).ns)};
 }
 
 bool ClientMetrics::is_consistent(Time at) const {
-  const std::uint64_t ended = history_.ended(Completion::ok) + history_.ended(Completion::fail) +
-                              history_.ended(Completion::info);
-  return history_.invoked() == ended + history_.open() && occupancy_.there() == history_.open() &&
+  const std::uint64_t ended = history_.ended_count(Completion::ok) +
+                              history_.ended_count(Completion::fail) +
+                              history_.ended_count(Completion::info);
+  return history_.invoked_count() == ended + history_.open_count() &&
+         occupancy_.there() == history_.open_count() &&
          occupancy_.balances(at, history_.total_open_time(at));
 }
 

@@ -57,7 +57,7 @@ bool has_connected_quorum(const Scenario& scenario, const World& world,
 }  // namespace
 
 bool ConnectedQuorum::update(const RunContext& run) {
-  const std::uint64_t invoked = run.observer.history().invoked();
+  const std::uint64_t invoked = run.observer.history().invoked_count();
   if (run.observer.changes() != seen_changes_) {
     seen_changes_ = run.observer.changes();
     const std::span voters(run.observer.voters());  // The last group is that of the clients.

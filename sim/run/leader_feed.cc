@@ -20,7 +20,7 @@ void LeaderFeed::elected(NodeId node, const World& world) {
   const std::size_t group = group_of_[node.value];
   std::vector<NodeId> followers = voters_[group].members();
   std::erase_if(followers, [&](NodeId each) { return each == node || !world.is_up(each); });
-  timeline_.announce(node, std::move(followers));
+  timeline_.await_followers(node, std::move(followers));
   stop_watching(group);
   reach_may_have_changed();
 }
@@ -77,7 +77,7 @@ bool LeaderFeed::is_isolated(NodeId leader, const World& world) const {
   const Voters& voters = voters_[group];
   const bool needs_quorum =
       timeline_.has_campaigned(leader) ||
-      (timeline_.states_elections(group) && voters.fewest() < voters.members().size());
+      (timeline_.reports_elections(group) && voters.fewest() < voters.members().size());
   if (needs_quorum) {
     std::vector<NodeId> reached = voters.members();
     const std::size_t missing = std::erase_if(reached, [&](NodeId other) {

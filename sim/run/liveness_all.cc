@@ -89,9 +89,9 @@ class AllLiveness final : public RunCheck {
         saturating_add(std::max(healed, run_.world.tcp().resumes_at(with_reserves(core))), period);
     const Time to = saturating_add(from, period);
     if (!run_until(from, extension)) return;
-    const std::uint64_t before = run_.observer.history().ended(Completion::ok);
+    const std::uint64_t before = run_.observer.history().ended_count(Completion::ok);
     if (!run_until(to, extension)) return;
-    const std::uint64_t answered = run_.observer.history().ended(Completion::ok) - before;
+    const std::uint64_t answered = run_.observer.history().ended_count(Completion::ok) - before;
     const std::uint64_t baseline = answered_without_faults(scenario, from, to);
     if (baseline == 0) {
       return undecided(

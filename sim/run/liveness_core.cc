@@ -327,7 +327,8 @@ class CoreLiveness final : public RunCheck {
         awaited.open.insert(op.request);
     });
     // A client that still waits for an earlier answer may begin no new operation.
-    const bool is_retried = history.open() > 0 && asks_until_answered(*run_.scenario.workload);
+    const bool is_retried =
+        history.open_count() > 0 && asks_until_answered(*run_.scenario.workload);
     const std::uint64_t contests =
         run_.observer.stated(contest_facts_) - contests_at_last_progress_;
     return {
@@ -367,7 +368,8 @@ class CoreLiveness final : public RunCheck {
               : Sentence(
                     "the core {} was healed at {} with all clients; of {} operations {}, {} were "
                     "answered, and none for {}; {}",
-                    servers, healed_, requests_ > 0 ? requests_ : run_.observer.history().open(),
+                    servers, healed_,
+                    requests_ > 0 ? requests_ : run_.observer.history().open_count(),
                     requests_ > 0 ? "begun since" : "under way", answers_,
                     deadline.time_without_answer(), livelock_.verdict());
     raise(stuck ? "class_unanswered" : "no_answer", sentence, deadline.deadline(),

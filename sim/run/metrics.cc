@@ -29,9 +29,10 @@ bool is_down_at_end(const RunContext& run) {
   const Outage last = *outages.ongoing(now);
   if (run.scenario.workload->may_be_over(now) && last.to < now)
     return false;  // The workload has ended, so the service may have recovered unnoticed.
-  const std::uint64_t asked = history.invoked();
+  const std::uint64_t asked = history.invoked_count();
   return outages.longest(now)->is_final ||
-         is_streak_significant(last.requests, asked - history.ended(Completion::ok), asked, asked);
+         is_streak_significant(last.requests, asked - history.ended_count(Completion::ok), asked,
+                               asked);
 }
 
 void measure_requests(const RunContext& run, const Aftermath& aftermath, MetricValues& values) {
@@ -145,7 +146,8 @@ bool final_reads_missed_keys(const RunContext& run) {
   const Scenario& scenario = run.scenario;
   return scenario.workload && scenario.workload->final_reads && !scenario.has_random_faults &&
          run.observer.violations().empty() &&
-         has_unread_write(run.observer.history().kept(), scenario.workload->final_reads->at);
+         has_unread_write(run.observer.history().kept_operations(),
+                          scenario.workload->final_reads->at);
 }
 
 }  // namespace
@@ -160,7 +162,8 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   measure_requests(run, aftermath, values);
   outcome.latencies = std::move(aftermath.latencies);
   outcome.failures = std::move(aftermath.failure_latencies);
-  outcome.open_failures = outcome.failures.count() - run.observer.history().failures().count();
+  outcome.open_failures =
+      outcome.failures.count() - run.observer.history().failure_latencies().count();
   outcome.clients_of_open_failures = std::move(aftermath.clients_of_open_failures);
   outcome.are_open_failures_presumed = aftermath.is_presumed;
   outcome.final_periods = std::move(aftermath.final_periods);
@@ -182,7 +185,7 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
     if (values.find(info.name) == nullptr) values.set(info, value, scale_of(info.unit));
   }
   const HistoryRecorder& history = run.observer.history();
-  if (!history.keeps()) return;
+  if (!history.keeps_operations()) return;
   const auto has = [&](Operation operation) {
     return run.observer.metrics().operations()[static_cast<std::size_t>(operation)].ok > 0;
   };
@@ -191,7 +194,8 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
   const bool would_notice_loss =
       (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
       (has(Operation::read) && !has(Operation::add));
-  const std::uint64_t lost = has(Operation::read) ? count_lost_writes(history.kept()) : 0;
+  const std::uint64_t lost =
+      has(Operation::read) ? count_lost_writes(history.kept_operations()) : 0;
   if (final_reads_missed_keys(run)) {
     run.outcome.has_incomplete_final_reads = true;
     run.outcome.notes.push_back(incomplete_final_reads_note());

@@ -310,7 +310,7 @@ void report_failing_clients(const RunContext& run) {
 // The note would be noise for a script, which places its few requests around the faults on purpose,
 // and for random faults, of which some often miss the requests.
 void note_idle_faults(const RunContext& run) {
-  if (run.observer.history().invoked() == 0 || run.scenario.workload->script ||
+  if (run.observer.history().invoked_count() == 0 || run.scenario.workload->script ||
       run.scenario.has_random_faults || !run.observer.violations().empty())
     return;
   std::vector<std::string> idle;

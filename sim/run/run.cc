@@ -218,7 +218,7 @@ class Runner final : public RunExtension {
       constexpr std::uint64_t min_recount_events = 8192;
       constexpr std::uint64_t recount_events_per_node = 32;
       cached_bytes_ = world_.bytes_of_nodes() + observer_.bytes_held() +
-                      observer_.history().kept().size() * bytes_to_check_operation +
+                      observer_.history().kept_operations().size() * bytes_to_check_operation +
                       injector_.history().size() * bytes_per_fault;
       next_recount_event_ =
           events + min_recount_events + recount_events_per_node * world_.node_count();

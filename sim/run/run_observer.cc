@@ -82,14 +82,15 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
   group_of_.push_back(0);  // Nodes are numbered from 1.
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     group_of_.insert(group_of_.end(), scenario.groups[g].count, g);
-    if (history_.keeps() && scenario.groups[g].name == scenario.workload->target) target_group_ = g;
+    if (history_.keeps_operations() && scenario.groups[g].name == scenario.workload->target)
+      target_group_ = g;
   }
   group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
   executed_by_node_.resize(group_of_.size());
 }
 
 OccurrenceMask RunObserver::wants() const {
-  sees_messages_ = leaders().awaits_followers();
+  sees_messages_ = leaders().has_unaware_followers();
   injector_occurrences_ = injector_.occurrences();
   const OccurrenceMask own =
       mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
@@ -178,12 +179,12 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.reach_may_have_changed();
   if (seen.what == OccurrenceKind::received) {
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
-    if (history_.keeps()) deliveries_.see(seen, world);
-    if (history_.keeps() && seen.payload.type == Pools::answer_type &&
+    if (history_.keeps_operations()) deliveries_.see(seen, world);
+    if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
         group_of_[seen.node.value] != client_group_) {
       const auto& [request, response] = world.pools().answers()[seen.payload.slot];
       if (response.outcome == Outcome::ok)
-        history_.relayed(request, response.value, seen.peer, seen.node);
+        history_.note_relayed_answer(request, response.value, seen.peer, seen.node);
     }
   } else if (seen.what == OccurrenceKind::crashed) {
     crashed(seen);
@@ -211,7 +212,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
 // Verifies that a node's actual state matches what it has reported to the checks. Skips a node that
 // is down or whose reports wait for a flush, and all nodes once a disk may have lost durable data.
 [[gnu::always_inline]] inline void RunObserver::compare_account(NodeId node, const World& world) {
-  if (!checks_.violations().empty() || injector_.has_left_model()) return;
+  if (!checks_.violations().empty() || injector_.has_left_fault_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
   if (check == nullptr || !world.is_up(node) || !world.machine(node).is_settled()) return;
   if (!check->confirm(world.process(node), node, world.incarnation(node)))
@@ -241,7 +242,7 @@ void RunObserver::compare_accounts(const World& world) {
 void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
   metrics_.record(line);
-  injector_.leaders().set_unserved_since(
+  injector_.leaders().set_client_outage_start(
       std::min(metrics_.outages().down_since(), metrics_.write_outages().down_since()));
   for (OperationListener* listener : listeners_) listener->on_operation(line);
 }
@@ -249,7 +250,7 @@ void RunObserver::record(const HistoryLine& line) {
 void RunObserver::crashed(const Occurrence& seen) {
   injector_.crashed(seen.node, seen.at);
   executed_by_node_[seen.node.value] = 0;
-  if (history_.keeps()) {
+  if (history_.keeps_operations()) {
     open_downtimes_[seen.node] = downtimes_.size();
     downtimes_.push_back({seen.node, seen.at});
   }
@@ -310,12 +311,12 @@ void RunObserver::report(RunOutcome& outcome) const {
     }
   }
   outcome.operations = metrics_.operations();
-  outcome.invoked = history_.invoked();
-  outcome.ok = history_.ended(Completion::ok);
-  outcome.fail = history_.ended(Completion::fail);
-  outcome.info = history_.ended(Completion::info);
+  outcome.invoked = history_.invoked_count();
+  outcome.ok = history_.ended_count(Completion::ok);
+  outcome.fail = history_.ended_count(Completion::fail);
+  outcome.info = history_.ended_count(Completion::info);
   outcome.abandoned = abandoned_;
-  outcome.open = history_.open();
+  outcome.open = history_.open_count();
   outcome.elections = elections();
   outcome.leaders = leaders();
   outcome.candidacies = stated(facts<Campaigned>());

@@ -34,7 +34,7 @@ class RunObserver final : public Observer {
   RunObserver(const RunObserver&) = delete;
 
   OccurrenceMask wants() const override;
-  bool wants_requests() const override { return history_.keeps(); }
+  bool wants_requests() const override { return history_.keeps_operations(); }
   bool wants_states() const override { return recorder_ != nullptr && recorder_->wants_states(); }
   bool wants_next_state() const override { return recorder_->wants_next_state(); }
   void write_state(NodeId node, const Process& process, std::string& state) const override {
@@ -44,7 +44,7 @@ class RunObserver final : public Observer {
   // Whether the world must query wants() again. The observer needs messages only while followers
   // have yet to hear from a new leader, and while faults infer the leader from the traffic.
   bool wants_changed() const {
-    return leaders().awaits_followers() != sees_messages_ ||
+    return leaders().has_unaware_followers() != sees_messages_ ||
            injector_.occurrences() != injector_occurrences_;
   }
 

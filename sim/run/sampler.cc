@@ -48,10 +48,10 @@ void Sampler::take() {
 Sample Sampler::totals() const {
   Sample sample;
   sample.to = run_.world.now();
-  sample.invoked = run_.observer.history().invoked();
-  sample.ok = run_.observer.history().ended(Completion::ok);
-  sample.fail = run_.observer.history().ended(Completion::fail);
-  sample.info = run_.observer.history().ended(Completion::info);
+  sample.invoked = run_.observer.history().invoked_count();
+  sample.ok = run_.observer.history().ended_count(Completion::ok);
+  sample.fail = run_.observer.history().ended_count(Completion::fail);
+  sample.info = run_.observer.history().ended_count(Completion::info);
   sample.sent = run_.world.counters().sent;
   sample.received = run_.world.counters().received;
   sample.dropped = run_.world.counters().all_dropped();

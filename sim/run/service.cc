@@ -18,7 +18,7 @@ Service::Service(const RunContext& run)
   }
   gets_requests_ = is_in_service_;
   if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0) add_partners(run.world);
-  std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.lost); });
+  std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.old_leader); });
 }
 
 // Adds each group that has exchanged a message with the service, until no more are found.

@@ -219,8 +219,8 @@ NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
   context.clients = s.client_count();
   context.inactivity_timeout = inactivity_timeout_of(s);
   context.duration = s.length();
-  context.forgets = first.algorithm->forgets;
-  context.all_groups = has_connected_groups(s);
+  context.is_diskless = first.algorithm->forgets;
+  context.targets_all_groups = has_connected_groups(s);
   context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
   context.may_count_ticks = !first.abilities.has(Ability::timeout_timers);
   context.has_threads = first.abilities.has(Ability::threads);
@@ -234,7 +234,7 @@ NemesisContext context_of(const Scenario& s, const NodeGroup& first) {
 
 // A real server refuses connections while it starts, and its clients do not retry.
 Duration restart_time(const Scenario& s) {
-  return !s.all_have(Ability::instant_start) ? inactivity_timeout_of(s) : Fault::least_gap;
+  return !s.all_have(Ability::instant_start) ? inactivity_timeout_of(s) : Fault::min_firing_gap;
 }
 
 // A follower sends its readers to the leader, so its own data shows only once it leads. The data on
@@ -247,7 +247,7 @@ void expose_each_replica(Scenario& s, const Profile& profile, std::size_t store,
     Fault& fault = s.faults.emplace_back();
     fault.at = at;
     fault.optional = true;
-    if (has_duration(action)) fault.lasts = Fault::least_gap;
+    if (has_duration(action)) fault.lasts = Fault::min_firing_gap;
     fault.action = std::move(action);
   };
   if (nodes.size() == 1 || WriteOnceOdds::restarts_all.happens(random.next())) {
@@ -292,14 +292,15 @@ void speed_up_clients(Scenario& s, const DenseRunParams& params, Duration latenc
   Workload& workload = *s.workload;
   workload.start = params.start - Time{};
   if (!asks_until_answered(workload) || workload.retry_after != Workload{}.retry_after) {
-    workload.arrivals = Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), params.trip}};
+    workload.arrivals =
+        Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), params.trip_time}};
     return;
   }
-  const Duration usual = std::max(params.trip, latency);
+  const Duration usual = std::max(params.trip_time, latency);
   const Duration soon =
       log_uniform_time(random, usual, usual * DenseRunOdds::max_latencies_before_retry);
   workload.retry_after = std::min(*workload.retry_after, soon);
-  const Duration think = scale_time(params.trip, DenseRunOdds::think_time_in_trips);
+  const Duration think = scale_time(params.trip_time, DenseRunOdds::think_time_in_trips);
   const auto sessions = static_cast<std::uint32_t>(DenseRunOdds::sessions.draw(random));
   workload.arrivals = Closed{.think = Distribution::constant(think), .total = sessions};
 }
@@ -326,17 +327,18 @@ void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baselin
     params.start = baseline.first_answer;
   // round_trip() estimates a slow exchange, and a request takes about two exchanges, so both are
   // halved. The measured latency matters for code that replicates only with its heartbeats.
-  params.trip = std::max({round_trip(s) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
+  params.trip_time =
+      std::max({round_trip(s) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
   speed_up_clients(s, params, baseline.median_latency, random);
   DenseSchedule drawn = dense_faults(profile, context_of(s, store), params, s.seed);
   s.duration = drawn.end - Time{};
   add_faults(s, std::move(drawn.faults), random);
   end_faults(s, 0);
-  s.duration += params.trip * DenseRunOdds::trips_after_last_election;
+  s.duration += params.trip_time * DenseRunOdds::trips_after_last_election;
   if (baseline.takes_fresh_keys && profile.write_once_share.happens(random.next())) {
     const Duration turn =
         scale_time(s.duration, DenseRunOdds::turn_share_of_run) / s.client_count() +
-        params.trip * DenseRunOdds::extra_trips_per_turn;
+        params.trip_time * DenseRunOdds::extra_trips_per_turn;
     write_keys_once(s, profile, baseline, turn, random);
   }
 }
@@ -345,12 +347,12 @@ void draw_dense_run(Scenario& s, const Profile& profile, const Baseline& baselin
 std::vector<Fault> wide_faults(const Scenario& s, const Profile& profile) {
   NemesisContext context = context_of(s, s.groups.front());
   if (s.all_have(Ability::instant_start) || !s.workload || s.workload->start >= context.duration)
-    return nemesis(profile, context, s.seed);
+    return draw_fault_schedule(profile, context, s.seed);
   Stream random = swarm_stream(s.seed, SwarmStream::server_startup);
   const bool is_early = StartupOdds::early_faults.happens(random.next());
   const Duration ready = is_early ? Duration{} : s.workload->start;
   context.duration -= ready;
-  std::vector<Fault> faults = nemesis(profile, context, s.seed);
+  std::vector<Fault> faults = draw_fault_schedule(profile, context, s.seed);
   for (Fault& fault : faults) fault.at += ready;
   if (is_early && std::ranges::count(profile.families, Family::crash) > 0) {
     const Duration sync = mean_of(s.disk_of(s.groups.front()).flush);
@@ -389,7 +391,8 @@ void draw_wide_run(Scenario& s, const Profile& profile, const Baseline& baseline
   add_faults(s, wide_faults(s, profile), delivery);
   const Ratio kept_share{static_cast<std::uint64_t>(s.duration.ns), full_duration_ns};
   // The family `combined` hunts stale reads, which need keys that are read all the time.
-  const bool is_combined = std::ranges::count(swarm(profile, seed), Family::combined) > 0;
+  const bool is_combined =
+      std::ranges::count(enabled_families(profile, seed), Family::combined) > 0;
   if (baseline.takes_fresh_keys && !is_combined &&
       kept_share.of(baseline.requests) <= WriteOnceOdds::max_requests &&
       profile.write_once_share.happens(style.next())) {

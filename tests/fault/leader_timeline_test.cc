@@ -23,7 +23,7 @@ struct LedGroup : LeaderTimeline {
   }
   void elected(Term term, NodeId node, Time when, EventId event, std::vector<NodeId> followers) {
     state(Elected{term}, node, when, event);
-    announce(node, std::move(followers));
+    await_followers(node, std::move(followers));
   }
   void stepped_down(Term term, NodeId node, Time when) { state(SteppedDown{term}, node, when); }
 
@@ -51,7 +51,7 @@ TEST_CASE("leaders: the first leader_change counts from the start of the run") {
   CHECK(group.longest_change()->elected == 10_ms);
   CHECK(group.longest_change()->followed == 12_ms);
   CHECK(group.longest_change()->term == Term{1});
-  CHECK_FALSE(group.awaits_followers());
+  CHECK_FALSE(group.has_unaware_followers());
 }
 
 TEST_CASE("leaders: after a crash it counts from the crash") {
@@ -59,7 +59,7 @@ TEST_CASE("leaders: after a crash it counts from the crash") {
   group.crashed(leader_a, at(100));
   CHECK(group.in_office_since() == Time::max());
   group.elected(Term{2}, leader_b, at(250), EventId{200}, {third});
-  CHECK(group.awaits_followers());
+  CHECK(group.has_unaware_followers());
   group.received(third, leader_b, EventId{200}, at(253));
   CHECK(group.longest_change()->elected == 150_ms);
   CHECK(group.longest_change()->followed == 153_ms);
@@ -72,7 +72,7 @@ TEST_CASE("leaders: messages sent before the election do not announce the leader
   group.elected(Term{2}, leader_b, at(250), EventId{200}, {third});
   group.received(third, leader_b, EventId{199}, at(251));
   group.received(third, leader_a, EventId{201}, at(252));
-  CHECK(group.awaits_followers());
+  CHECK(group.has_unaware_followers());
 }
 
 TEST_CASE("leaders: a leader that is deposed before all follow it completes no leader_change") {
@@ -80,7 +80,7 @@ TEST_CASE("leaders: a leader that is deposed before all follow it completes no l
   group.crashed(leader_a, at(100));
   group.elected(Term{2}, leader_b, at(250), EventId{200}, {third});
   group.stepped_down(Term{2}, leader_b, at(251));
-  CHECK_FALSE(group.awaits_followers());
+  CHECK_FALSE(group.has_unaware_followers());
   group.elected(Term{3}, third, at(400), EventId{300}, {leader_b});
   group.received(leader_b, third, EventId{300}, at(402));
   CHECK(group.longest_change()->elected == 300_ms);
@@ -108,7 +108,7 @@ TEST_CASE("leaders: replacing a leader that is still in office is not measured")
   LedGroup group = led_by_the_first();
   group.elected(Term{2}, leader_b, at(250), EventId{200}, {third});
   CHECK(group.in_office_since() == at(250));
-  CHECK_FALSE(group.awaits_followers());
+  CHECK_FALSE(group.has_unaware_followers());
   group.stepped_down(Term{1}, leader_a, at(300));
   CHECK(group.in_office_since() == at(250));
   CHECK(group.longest_change()->term == Term{1});

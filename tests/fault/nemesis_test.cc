@@ -60,10 +60,11 @@ TEST_CASE("every built-in profile can be read, and the default profile omits no 
 
 TEST_CASE("a seed always draws the same schedule, and another seed another") {
   const Profile profile = *find_profile("default");
-  CHECK(text(nemesis(profile, context(), 7)) == text(nemesis(profile, context(), 7)));
+  CHECK(text(draw_fault_schedule(profile, context(), 7)) ==
+        text(draw_fault_schedule(profile, context(), 7)));
   std::set<std::string> schedules;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    schedules.insert(text(nemesis(profile, context(), seed)));
+    schedules.insert(text(draw_fault_schedule(profile, context(), seed)));
   }
   CHECK(schedules.size() > 40);
 }
@@ -76,7 +77,7 @@ TEST_CASE("in each run whole families are off, and each is on in some") {
   std::size_t fewest = 99;
   std::size_t most = 0;
   for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
-    const std::vector<Family> families = swarm(profile, seed);
+    const std::vector<Family> families = enabled_families(profile, seed);
     for (const Family family : families) ++on[family];
     fewest = std::min(fewest, families.size());
     most = std::max(most, families.size());
@@ -99,7 +100,7 @@ TEST_CASE("event-driven and combined faults have a third of the runs each, and l
   const Profile profile = *find_profile("default");
   std::map<Family, int> on;
   for (std::uint64_t seed = 1; seed <= 900; ++seed) {
-    const std::vector<Family> families = swarm(profile, seed);
+    const std::vector<Family> families = enabled_families(profile, seed);
     if (families.empty() || families.back() < Family::event_driven) continue;
     ++on[families.back()];
     CHECK(families.size() <= 2);
@@ -117,7 +118,7 @@ TEST_CASE("the operator and bursts of timers come only where the algorithm needs
     bool commands = false;
     bool bursts = false;
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-      for (const Fault& fault : nemesis(*find_profile("default"), with, seed)) {
+      for (const Fault& fault : draw_fault_schedule(*find_profile("default"), with, seed)) {
         commands = commands || fault.action.is<Administer>();
         const auto* fire = fault.action.get_if<FireTimer>();
         bursts = bursts || (fire != nullptr && fire->times > 1);
@@ -133,8 +134,8 @@ TEST_CASE("removing one family leaves the other families' faults unchanged") {
   all.family_probability = {1, 1};
   Profile fewer = all;
   std::erase(fewer.families, Family::crash);
-  const std::vector<Fault> with = nemesis(all, context(), 3);
-  const std::vector<Fault> without = nemesis(fewer, context(), 3);
+  const std::vector<Fault> with = draw_fault_schedule(all, context(), 3);
+  const std::vector<Fault> without = draw_fault_schedule(fewer, context(), 3);
   REQUIRE(without.size() < with.size());
   std::size_t place = 0;
   for (const Fault& fault : without) {
@@ -148,11 +149,11 @@ TEST_CASE("faults stay within the run, last, and leave the model only if the pro
     const Profile profile = *find_profile(each.name);
     bool left = false;
     for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-      for (const Fault& fault : nemesis(profile, context(), seed)) {
+      for (const Fault& fault : draw_fault_schedule(profile, context(), seed)) {
         CHECK(fault.at < Time{} + 10_s);
         CHECK(fault.optional);
         if (fault.lasts) CHECK(*fault.lasts > Duration{});
-        left = left || leaves_model(fault.action);
+        left = left || is_outside_fault_model(fault.action);
       }
     }
     CAPTURE(each.name);

@@ -136,7 +136,7 @@ TEST_CASE("a fault can target the node of its triggering event") {
   triggered.delay = 30_ms;
   triggered.id = "blow";
   Fault next;
-  next.after = After{"blow", FaultEnd::end};
+  next.after = After{"blow", FaultBoundary::end};
   next.lasts = 10_ms;
   next.action = Pause{by_role({Role::trigger})};
   FaultFixture fixture({triggered, next});
@@ -170,12 +170,12 @@ TEST_CASE("a fault follows another one's end, or its start, after a delay") {
   Fault first = fault(1_s, Pause{only({n1})}, 100_ms);
   first.id = "first";
   Fault second;
-  second.after = After{"first", FaultEnd::end};
+  second.after = After{"first", FaultBoundary::end};
   second.delay = 50_ms;
   second.lasts = 1_ms;
   second.action = Pause{only({n2})};
   Fault third = second;
-  third.after->point = FaultEnd::start;
+  third.after->point = FaultBoundary::start;
   third.action = Pause{only({n3})};
   FaultFixture fixture({first, second, third});
   fixture.run_until(3_s);

@@ -130,8 +130,8 @@ TEST_CASE("the open operations of a crashed client end unknown, and only they") 
   CHECK(cut_short[1].value == 3);
   CHECK(cut_short[1].outcome == Completion::info);
   CHECK(cut_short[1].returned == story.at);
-  CHECK(story.history.open() == 1);
-  CHECK(story.history.ended(Completion::info) == 2);
+  CHECK(story.history.open_count() == 1);
+  CHECK(story.history.ended_count(Completion::info) == 2);
   CHECK(story.history.crashed(NodeId{3}, story.at).empty());  // not a client
   CHECK(story.history.crashed(NodeId{300}, story.at).empty());
 }
@@ -144,20 +144,20 @@ TEST_CASE("operations are counted, and those that were answered ok are timed") {
   story.end({c1, 1, 1}, Completion::fail);
   story.invoke({c1, 0, 2}, Operation::read);
   const HistoryRecorder& history = story.history;
-  CHECK(history.invoked() == 3);
-  CHECK(history.open() == 1);
-  CHECK(history.ended(Completion::ok) == 1);
-  CHECK(history.ended(Completion::fail) == 1);
+  CHECK(history.invoked_count() == 3);
+  CHECK(history.open_count() == 1);
+  CHECK(history.ended_count(Completion::ok) == 1);
+  CHECK(history.ended_count(Completion::fail) == 1);
   CHECK(history.latencies().count() == 1);
   CHECK(history.latencies().max() == 2_ms);
-  CHECK(history.last_ok() == Time{} + 3_ms);
+  CHECK(history.last_success_at() == Time{} + 3_ms);
 }
 
 TEST_CASE("an operation without an answer counts as at least its timeout") {
   Story story(false);
   story.history = HistoryRecorder(false, 5_ms);
   const auto counted = [&] {
-    const Histogram failures = story.history.failures();
+    const Histogram failures = story.history.failure_latencies();
     return std::pair{failures.count(), failures.max()};
   };
   story.invoke({c1, 0, 1}, Operation::read);
@@ -190,7 +190,7 @@ TEST_CASE("the operations that were kept come in the order of invocation, open o
   story.end({c2, 0, 1}, Completion::ok);
   story.invoke({c2, 0, 2}, Operation::write, 1, 11);
   CHECK(story.history.take().empty());
-  CHECK(story.history.invoked() == 4);
+  CHECK(story.history.invoked_count() == 4);
 }
 
 }  // namespace history_test

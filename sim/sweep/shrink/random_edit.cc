@@ -74,10 +74,11 @@ void shift(Scenario& scenario, Time from, Duration offset) {
   };
   for (Fault& fault : scenario.faults) {
     if (fault.lasts)
-      fault.lasts = std::max(moved(fault.at + *fault.lasts) - moved(fault.at), Fault::least_gap);
+      fault.lasts =
+          std::max(moved(fault.at + *fault.lasts) - moved(fault.at), Fault::min_firing_gap);
     fault.at = moved(fault.at);
   }
-  scenario.duration = std::max(moved(Time{} + scenario.duration) - Time{}, Fault::least_gap);
+  scenario.duration = std::max(moved(Time{} + scenario.duration) - Time{}, Fault::min_firing_gap);
   if (!scenario.workload) return;
   Workload& workload = *scenario.workload;
   if (offset < Duration{}) workload.start = moved(Time{} + workload.start) - Time{};

@@ -69,7 +69,8 @@ TEST_CASE("`triggered_share` of the seeds enable triggered faults") {
         options_of<Profile>(R"("name": "test", "families": ["crash", "triggered"], )" + option);
     double count = 0;
     for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
-      count += static_cast<double>(std::ranges::count(swarm(profile, seed), Family::triggered));
+      count += static_cast<double>(
+          std::ranges::count(enabled_families(profile, seed), Family::triggered));
     }
     return count;
   };

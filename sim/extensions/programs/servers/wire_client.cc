@@ -306,7 +306,7 @@ class WireClient final : public DivertedClient {
 
 std::unique_ptr<Process> make_wire_client(const Settings& servers, ClientSettings settings) {
   const ClientSpec& spec = *servers.program->server()->client;
-  settings.leaves_after_errors = true;
+  settings.switches_server_on_error = true;
   if (spec.program.empty()) return std::make_unique<WireClient>(servers, settings);
   Settings own = servers;
   own.program = &Program::of(client_launch(servers.program->launch(), spec));
