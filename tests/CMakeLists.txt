@@ -27,7 +27,7 @@ target_link_libraries(ballast_doctest INTERFACE ballast_flags doctest::doctest)
 target_compile_definitions(ballast_doctest INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS
   BALLAST_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
-add_library(ballast_test_main OBJECT support/main.cc)
+add_library(ballast_test_main OBJECT support/main.cc support/golden.cc)
 target_link_libraries(ballast_test_main PUBLIC ballast_doctest)
 target_compile_options(ballast_test_main PRIVATE -O0)
 

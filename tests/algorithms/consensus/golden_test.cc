@@ -1,9 +1,10 @@
 // Golden scripts: the text files beside this one say what to do to a group, and what it then does.
 // README.md is the manual.
+#include "tests/support/golden.h"
+
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -148,36 +149,11 @@ std::vector<fs::path> all_scripts() {
   return found;
 }
 
-// Shows the first difference between two texts, with three lines of context.
-std::string difference(const std::string& before, const std::string& after) {
-  const auto lines_of = [](const std::string& text) {
-    std::istringstream in(text);
-    std::vector<std::string> lines;
-    for (std::string line; std::getline(in, line);) lines.push_back(line);
-    return lines;
-  };
-  std::vector<std::string> a = lines_of(before);
-  std::vector<std::string> b = lines_of(after);
-  while (!a.empty() && !b.empty() && a.back() == b.back()) {
-    a.pop_back();
-    b.pop_back();
-  }
-  std::size_t same = 0;
-  while (same < a.size() && same < b.size() && a[same] == b[same]) ++same;
-  std::string out = "line " + std::to_string(same + 1) + ":\n";
-  const std::size_t most = 20;
-  for (std::size_t i = same < 3 ? 0 : same - 3; i < same; ++i) out += "  " + a[i] + "\n";
-  for (std::size_t i = same; i < std::min(a.size(), same + most); ++i) out += "- " + a[i] + "\n";
-  for (std::size_t i = same; i < std::min(b.size(), same + most); ++i) out += "+ " + b[i] + "\n";
-  return out;
-}
-
 bool is_of_a_mistake(const std::string& script) { return script.find("\"bug\"") < script.size(); }
 
 }  // namespace
 
 TEST_CASE("golden scripts: each command produces its expected trace") {
-  const char* update = std::getenv("BALLAST_UPDATE_SCRIPTS");
   for (const fs::path& path : all_scripts()) {
     CAPTURE(path.string());
     const std::string before = read_file(path);
@@ -188,14 +164,7 @@ TEST_CASE("golden scripts: each command produces its expected trace") {
       FAIL_CHECK(path.string() << ", " << std::string(mistake.what()));
       continue;
     }
-    if (before == after) continue;
-    if (update != nullptr && std::string(update) == "1") {
-      std::ofstream(path) << after;
-      MESSAGE("written: " << path.string());
-    } else {
-      FAIL_CHECK(path.string() << ", " << difference(before, after)
-                               << "If this is as it should be: scripts/update golden");
-    }
+    check_golden_file(path.string(), after);
   }
 }
 
@@ -225,7 +194,7 @@ TEST_CASE("golden scripts: an update rewrites only the traces that differ") {
         "n1 role=follower timers: election\n"
         "> quietly status n2\n");
   CHECK(replay(played) == played);
-  CHECK(difference("a\nb\nc\nd\n", "a\nb\nx\nd\n") == "line 3:\n  a\n  b\n- c\n+ x\n");
+  CHECK(first_difference("a\nb\nc\nd\n", "a\nb\nx\nd\n") == "line 3:\n  a\n  b\n- c\n+ x\n");
 }
 
 TEST_CASE("golden scripts: an error in a script is reported with its line") {
