@@ -43,7 +43,7 @@ bool Breaker::admit(Time now) {
   return true;
 }
 
-void Breaker::ended(bool good, Time now) {
+void Breaker::record_outcome(bool succeeded, Time now) {
   switch (state_) {
     // A request that ends while the breaker is open was admitted earlier, and does not count.
     case State::open:
@@ -52,7 +52,7 @@ void Breaker::ended(bool good, Time now) {
       if (trials_in_flight_ == 0) return;
       --trials_in_flight_;
       ++trials_ended_;
-      trials_failed_ += good ? 0 : 1;
+      trials_failed_ += succeeded ? 0 : 1;
       if (trials_ended_ < options_.half_open_calls) return;
       if (!(Ratio{trials_failed_, trials_ended_} < options_.failure_rate)) return open(now);
       state_ = State::closed;
@@ -60,30 +60,31 @@ void Breaker::ended(bool good, Time now) {
     case State::closed:
       break;
   }
-  consecutive_failures_ = good ? 0 : consecutive_failures_ + 1;
-  if (window_.size() < options_.window) {
-    window_.push_back(!good);
+  consecutive_failures_ = succeeded ? 0 : consecutive_failures_ + 1;
+  if (recent_outcomes_.size() < options_.window) {
+    recent_outcomes_.push_back(!succeeded);
   } else {
-    failures_in_window_ -= window_[oldest_index_] ? 1 : 0;
-    window_[oldest_index_] = !good;
-    oldest_index_ = (oldest_index_ + 1) % window_.size();
+    failures_in_window_ -= recent_outcomes_[oldest_index_] ? 1 : 0;
+    recent_outcomes_[oldest_index_] = !succeeded;
+    oldest_index_ = (oldest_index_ + 1) % recent_outcomes_.size();
   }
-  failures_in_window_ += good ? 0 : 1;
+  failures_in_window_ += succeeded ? 0 : 1;
   if (too_many_failures()) open(now);
 }
 
 bool Breaker::too_many_failures() const {
   if (options_.consecutive_failures > 0 && consecutive_failures_ >= options_.consecutive_failures)
     return true;
-  if (window_.size() < std::min<std::size_t>(options_.min_calls, options_.window)) return false;
+  if (recent_outcomes_.size() < std::min<std::size_t>(options_.min_calls, options_.window))
+    return false;
   return failures_in_window_ > 0 &&
-         !(Ratio{failures_in_window_, window_.size()} < options_.failure_rate);
+         !(Ratio{failures_in_window_, recent_outcomes_.size()} < options_.failure_rate);
 }
 
 void Breaker::open(Time now) {
   state_ = State::open;
   open_until_ = saturating_add(now, options_.open);
-  window_.clear();
+  recent_outcomes_.clear();
   oldest_index_ = 0;
   failures_in_window_ = consecutive_failures_ = 0;
 }
@@ -91,9 +92,9 @@ void Breaker::open(Time now) {
 // --- Adaptive throttling ------------------------------------------------------------------------
 
 void Throttle::advance_to(Time now) {
-  const std::int64_t width =
+  const std::int64_t slice_ns =
       std::max<std::int64_t>(options_.window.ns / static_cast<std::int64_t>(slice_count), 1);
-  const std::int64_t current_slice = now.ns / width;
+  const std::int64_t current_slice = now.ns / slice_ns;
   if (current_slice - newest_slice_ >= static_cast<std::int64_t>(slice_count)) {
     slices_.assign(slice_count, {});
     requests_ = accepts_ = 0;
@@ -108,7 +109,7 @@ void Throttle::advance_to(Time now) {
   }
 }
 
-std::uint64_t Throttle::rejections(std::uint64_t range, Time now) {
+std::uint64_t Throttle::rejection_threshold(std::uint64_t range, Time now) {
   advance_to(now);
   const Wide requests = static_cast<Wide>(requests_) * options_.k.denominator;
   const Wide accepted = static_cast<Wide>(accepts_) * options_.k.numerator;
@@ -119,7 +120,7 @@ std::uint64_t Throttle::rejections(std::uint64_t range, Time now) {
   return static_cast<std::uint64_t>(excess * range / total);
 }
 
-void Throttle::accepted(Time now) {
+void Throttle::record_accept(Time now) {
   advance_to(now);
   ++accepts_;
   ++slices_[static_cast<std::uint64_t>(newest_slice_) % slice_count].accepts;
@@ -128,7 +129,7 @@ void Throttle::accepted(Time now) {
 // --- Limits of concurrency ----------------------------------------------------------------------
 
 namespace {
-constexpr std::uint64_t limit_unit = std::uint64_t{1} << Limiter::fraction_bits;
+constexpr std::uint64_t limit_unit = std::uint64_t{1} << ConcurrencyLimiter::fraction_bits;
 
 // While less than half of the limit is in use, a fast answer does not show that a higher limit
 // would be safe. `limit` is in fixed point, and `in_flight` is a plain count.
@@ -138,27 +139,27 @@ bool is_underused(std::uint64_t limit, std::uint64_t in_flight) {
 
 // Returns log10 of a limit, rounded down but at least 1, as in Netflix/concurrency-limits.
 std::uint64_t log10_of(std::uint64_t limit) {
-  std::uint64_t log = 0;
-  for (; limit >= 10; limit /= 10) ++log;
-  return std::max<std::uint64_t>(log, 1);
+  std::uint64_t log_limit = 0;
+  for (; limit >= 10; limit /= 10) ++log_limit;
+  return std::max<std::uint64_t>(log_limit, 1);
 }
 }  // namespace
 
-Limiter::Limiter(const LimiterOptions& options) : options_(options) {
+ConcurrencyLimiter::ConcurrencyLimiter(const LimiterOptions& options) : options_(options) {
   limit_ =
       std::visit([](const auto& o) { return std::uint64_t{o.initial}; }, options_) * limit_unit;
 }
 
-void Limiter::ended(const Result& result) {
-  if (const auto* a = std::get_if<limit::Aimd>(&options_)) aimd(*a, result);
-  if (const auto* v = std::get_if<limit::Vegas>(&options_)) vegas(*v, result);
-  if (const auto* g = std::get_if<limit::Gradient>(&options_)) gradient(*g, result);
+void ConcurrencyLimiter::record_outcome(const RequestOutcome& outcome) {
+  if (const auto* a = std::get_if<limit::Aimd>(&options_)) adjust_by_aimd(*a, outcome);
+  if (const auto* v = std::get_if<limit::Vegas>(&options_)) adjust_by_vegas(*v, outcome);
+  if (const auto* g = std::get_if<limit::Gradient>(&options_)) adjust_by_gradient(*g, outcome);
 }
 
-void Limiter::aimd(const limit::Aimd& options, const Result& result) {
-  if (!result.good || result.latency > options.timeout) {
+void ConcurrencyLimiter::adjust_by_aimd(const limit::Aimd& options, const RequestOutcome& outcome) {
+  if (!outcome.succeeded || outcome.latency > options.timeout) {
     limit_ = options.backoff.of(limit_ / limit_unit) * limit_unit;
-  } else if (!is_underused(limit_, result.in_flight)) {
+  } else if (!is_underused(limit_, outcome.in_flight)) {
     limit_ += limit_unit;
   }
   limit_ =
@@ -169,18 +170,19 @@ void Limiter::aimd(const limit::Aimd& options, const Result& result) {
 // the queue between alpha and beta. For example, at a limit of 100, log10 is 2, alpha is 6 and beta
 // is 12. A queue of up to 2 then raises the limit by 12, one below 6 raises it by 2, and one above
 // 12 lowers it by 2.
-void Limiter::vegas(const limit::Vegas& options, const Result& result) {
-  const std::int64_t latency = std::max<std::int64_t>(result.latency.ns, 1);
-  if (min_latency_ns_ == 0 || (result.good && latency < min_latency_ns_)) {
+void ConcurrencyLimiter::adjust_by_vegas(const limit::Vegas& options,
+                                         const RequestOutcome& outcome) {
+  const std::int64_t latency = std::max<std::int64_t>(outcome.latency.ns, 1);
+  if (min_latency_ns_ == 0 || (outcome.succeeded && latency < min_latency_ns_)) {
     min_latency_ns_ = latency;
     return;
   }
-  const std::uint64_t log = log10_of(limit_ / limit_unit) * limit_unit;
-  if (!result.good) {
-    limit_ -= std::min(limit_ - limit_unit, log);
+  const std::uint64_t log_limit = log10_of(limit_ / limit_unit) * limit_unit;
+  if (!outcome.succeeded) {
+    limit_ -= std::min(limit_ - limit_unit, log_limit);
     return;
   }
-  if (is_underused(limit_, result.in_flight)) return;
+  if (is_underused(limit_, outcome.in_flight)) return;
   const auto excess =
       static_cast<std::uint64_t>(std::max<std::int64_t>(latency - min_latency_ns_, 0));
   const auto latency_ns = static_cast<std::uint64_t>(latency);
@@ -188,20 +190,21 @@ void Limiter::vegas(const limit::Vegas& options, const Result& result) {
   const auto queue = static_cast<std::uint64_t>(
                          (static_cast<Wide>(limit) * excess + latency_ns - 1) / latency_ns) *
                      limit_unit;
-  const std::uint64_t alpha = 3 * log;
-  const std::uint64_t beta = 6 * log;
-  if (queue <= log) {
+  const std::uint64_t alpha = 3 * log_limit;
+  const std::uint64_t beta = 6 * log_limit;
+  if (queue <= log_limit) {
     limit_ += beta;
   } else if (queue < alpha) {
-    limit_ += log;
+    limit_ += log_limit;
   } else if (queue > beta) {
-    limit_ -= std::min(limit_ - limit_unit, log);
+    limit_ -= std::min(limit_ - limit_unit, log_limit);
   }
   limit_ = std::clamp(limit_, limit_unit, options.max * limit_unit);
 }
 
-void Limiter::gradient(const limit::Gradient& options, const Result& result) {
-  const std::int64_t latency = std::max<std::int64_t>(result.latency.ns, 1);
+void ConcurrencyLimiter::adjust_by_gradient(const limit::Gradient& options,
+                                            const RequestOutcome& outcome) {
+  const std::int64_t latency = std::max<std::int64_t>(outcome.latency.ns, 1);
   // The constants are those of Netflix's Gradient2Limit. The average starts as the plain mean of
   // the first samples. Each later sample has the weight 2 / (long_window + 1).
   constexpr std::uint32_t warm_up_samples = 10;
@@ -212,7 +215,7 @@ void Limiter::gradient(const limit::Gradient& options, const Result& result) {
   // After an overload, the average would stay high for long. So it loses 5 % with each sample that
   // is less than half of it.
   if (average_latency_ns_ > 2 * latency) average_latency_ns_ -= average_latency_ns_ / 20;
-  if (is_underused(limit_, result.in_flight)) return;
+  if (is_underused(limit_, outcome.in_flight)) return;
   const Wide tolerated = static_cast<Wide>(static_cast<std::uint64_t>(average_latency_ns_)) *
                          options.tolerance.numerator / options.tolerance.denominator;
   const Wide ratio = tolerated * limit_unit / static_cast<std::uint64_t>(latency);

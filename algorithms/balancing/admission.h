@@ -12,9 +12,8 @@
 namespace ballast::balancing {
 
 // The outcome of an admitted request, from which a limiter learns.
-struct Result {
-  // A request is good if it was completed.
-  bool good = false;
+struct RequestOutcome {
+  bool succeeded = false;
   Duration latency;
   // The count includes the request that ends.
   std::uint64_t in_flight = 0;
@@ -41,7 +40,7 @@ class Breaker {
   enum class State : std::uint8_t { closed, open, half_open };
   explicit Breaker(const BreakerOptions& options) : options_(options) {}
   bool admit(Time now);
-  void ended(bool good, Time now);
+  void record_outcome(bool succeeded, Time now);
   State state() const { return state_; }
 
  private:
@@ -51,7 +50,7 @@ class Breaker {
   BreakerOptions options_;
   State state_ = State::closed;
   // This ring buffer holds the latest outcomes, with true for a failure.
-  std::vector<bool> window_;
+  std::vector<bool> recent_outcomes_;
   std::size_t oldest_index_ = 0;
   std::uint64_t failures_in_window_ = 0;
   std::uint32_t consecutive_failures_ = 0;
@@ -67,8 +66,8 @@ class Throttle {
   explicit Throttle(const ThrottleOptions& options) : options_(options) {}
   // Counts a request. The caller rejects it if a uniform draw below `range` is less than the
   // result.
-  std::uint64_t rejections(std::uint64_t range, Time now);
-  void accepted(Time now);
+  std::uint64_t rejection_threshold(std::uint64_t range, Time now);
+  void record_accept(Time now);
 
  private:
   // The window slides in steps of one slice, which is 10 s by default. More slices would forget old
@@ -89,18 +88,18 @@ class Throttle {
 
 // Adaptive concurrency limits with the names and defaults of Netflix/concurrency-limits. Limits are
 // kept in units of 2^-16.
-class Limiter {
+class ConcurrencyLimiter {
  public:
   static constexpr int fraction_bits = 16;
 
-  explicit Limiter(const LimiterOptions& options);
+  explicit ConcurrencyLimiter(const LimiterOptions& options);
   std::uint64_t limit() const { return limit_ >> fraction_bits; }
-  void ended(const Result& result);
+  void record_outcome(const RequestOutcome& outcome);
 
  private:
-  void aimd(const limit::Aimd& options, const Result& result);
-  void vegas(const limit::Vegas& options, const Result& result);
-  void gradient(const limit::Gradient& options, const Result& result);
+  void adjust_by_aimd(const limit::Aimd& options, const RequestOutcome& outcome);
+  void adjust_by_vegas(const limit::Vegas& options, const RequestOutcome& outcome);
+  void adjust_by_gradient(const limit::Gradient& options, const RequestOutcome& outcome);
 
   LimiterOptions options_;
   std::uint64_t limit_ = 0;

@@ -16,9 +16,10 @@ class Autoscaler {
   Autoscaler(const AutoscaleOptions& options, std::size_t endpoints, Time now);
 
   // Integrates the number of requests in flight. Call this before that number changes.
-  void measure(std::uint64_t in_flight, Time now);
-  // Updates in_use(). `down` says how many of the endpoints in use are down. Call measure() first.
-  void scale(std::uint64_t down, Time now);
+  void integrate_load(std::uint64_t in_flight, Time now);
+  // Updates in_use(). `down_endpoints` says how many of the endpoints in use are down. Call
+  // integrate_load() first.
+  void rescale(std::uint64_t down_endpoints, Time now);
 
   std::uint64_t in_use() const { return in_use_; }
   // Whether an endpoint is in use, and has had the time to start.
@@ -32,7 +33,7 @@ class Autoscaler {
     std::uint64_t count = 0;
   };
 
-  std::uint64_t recommend(std::uint64_t down, Time now);
+  std::uint64_t recommended_count(std::uint64_t down_endpoints, Time now);
 
   AutoscaleOptions options_;
   std::uint64_t in_use_;

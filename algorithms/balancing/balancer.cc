@@ -21,7 +21,7 @@ namespace {
 // follows longer chains of hints, but wastes more round trips on a cycle.
 constexpr std::uint32_t max_redirects = 4;
 
-// Returns the index of a failure in the arrays of Balancer::Counts.
+// Returns the index of a failure in the arrays of Balancer::AttemptCounts.
 std::size_t failure_counter_index(RetryOn failure) {
   return static_cast<std::size_t>(failure > RetryOn::status ? RetryOn::connect : failure);
 }
@@ -47,9 +47,9 @@ Balancer::Balancer(const std::shared_ptr<const Config>& config)
 void Balancer::on_message(NodeId from, const Message& message, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (const auto* reply = std::get_if<ProbeReply>(&message)) {
-    health_.answered(index_of(from), reply->round, /*draining=*/false, step);
+    health_.probe_answered(index_of(from), reply->round, /*draining=*/false, step);
   } else if (const auto* draining = std::get_if<Draining>(&message)) {
-    health_.answered(index_of(from), draining->round, /*draining=*/true, step);
+    health_.probe_answered(index_of(from), draining->round, /*draining=*/true, step);
   } else if (const auto* failed = std::get_if<balancing::ProbeFailed>(&message)) {
     health_.probe_failed(index_of(from), failed->round, step);
   } else if (const auto* report = std::get_if<LoadReport>(&message)) {
@@ -69,20 +69,21 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
   now_ = step.monotonic();
   if (find_member(error.peer) == nullptr) return;
   const std::uint32_t endpoint = index_of(error.peer);
-  PendingRequest* pending = find(error.ticket, error.request);
-  Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, error.peer);
+  PendingRequest* pending = find_pending(error.ticket, error.request);
+  Attempt* attempt = pending == nullptr ? nullptr : outstanding_attempt_at(*pending, error.peer);
   if (attempt != nullptr && attempt->connection != error.connection) attempt = nullptr;
   const bool is_reset = error.failure == ConnectionFailure::reset;
   if (is_reset || error.connection) forget_failed_connection(endpoint, error.connection, step);
   if (is_reset && !error.connection) {
-    lose_requests(endpoint, step);
+    lose_attempts_of_all_requests(endpoint, step);
   } else if (is_reset) {
     while (const ConnectionUsers* users = connection_users_.find(error.connection))
-      lose_attempts(pending_[users->attempts.front().value - first_ticket_.value], endpoint,
-                    error.connection, step);
+      lose_attempts_of(pending_[users->attempts.front().value - first_ticket_.value], endpoint,
+                       error.connection, step);
   } else if (attempt != nullptr) {
     const bool is_refused = error.failure == ConnectionFailure::refused;
-    fail(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout, step);
+    fail_attempt(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout,
+                 step);
   }
   if (!error.request.client) health_.connection_failed(endpoint, error.connection, step);
   finish_step(step);
@@ -91,7 +92,7 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
 // Handles the messages of a balancer that has this one as a member. While none of its own endpoints
 // is up, this one answers probes with Draining, so that it gets no new requests.
 void Balancer::answer_front_balancer(NodeId from, const Message& message, Step<Balancer>& step) {
-  if (const auto probe = probe_in(message)) {
+  if (const auto probe = as_probe(message)) {
     if (candidates_.empty() && probe->type != balancing::ProbeType::connect)
       return step.send(from, Draining{probe->round}, step.connection());
     step.send(from, ProbeReply{probe->round}, step.connection());
@@ -103,7 +104,7 @@ void Balancer::answer_front_balancer(NodeId from, const Message& message, Step<B
     for (std::size_t i = 0; i < pending_.size(); ++i) {
       PendingRequest& pending = pending_[i];
       if (pending.ended || pending.path != ReturnPath{from, cancel->ticket}) continue;
-      if (pending.request.id == cancel->request) end(pending, Ending::cancelled, step);
+      if (pending.request.id == cancel->request) end_request(pending, Ending::cancelled, step);
     }
   }
 }
@@ -113,7 +114,7 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
   const auto endpoint = static_cast<std::uint32_t>(step.timer_key() - 1);
   switch (timer) {
     case Timer::probe:
-      probe(step);
+      on_probe_timer(step);
       break;
     case Timer::timeout:
       expire_requests(step);
@@ -122,7 +123,7 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       expire_attempt(attempts_[static_cast<std::uint32_t>(step.timer_key() - 1)], step);
       break;
     case Timer::retry:
-      retry(pending_[step.timer_key() - first_ticket_.value], step);
+      resume_waiting_request(pending_[step.timer_key() - first_ticket_.value], step);
       break;
     case Timer::hedge:
       if (PendingRequest& pending = pending_[step.timer_key() - first_ticket_.value];
@@ -131,7 +132,7 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       }
       break;
     case Timer::sweep:
-      health_.sweep(step);
+      health_.sweep_outliers(step);
       break;
     case Timer::scale:
       autoscale(step);
@@ -143,7 +144,7 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
       poll_inference_servers(step);
       break;
     case Timer::check:
-      health_.check(endpoint, step);
+      health_.send_or_expire_probe(endpoint, step);
       break;
     case Timer::skip:
       health_.update_skipped(endpoint, step);
@@ -157,40 +158,40 @@ void Balancer::on_timer(Timer timer, Step<Balancer>& step) {
 void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   now_ = step.monotonic();
   if (request.command.operation == Operation::administer && execute_command(request, step)) return;
-  if (autoscaler_) autoscaler_->measure(in_flight_, now_);
+  if (autoscaler_) autoscaler_->integrate_load(in_flight_, now_);
   const Ticket ticket{first_ticket_.value + pending_.size()};
   PendingRequest& pending = pending_.push();
   pending.ticket = ticket;
   pending.request = request;
   pending.path = step.return_path();
-  pending.begun = now_;
+  pending.arrived_at = now_;
   ++in_flight_;
   const bool is_direct = config_.mode == balancing::Mode::direct;
   step.observe(Admitted{ticket, request.id, is_direct ? Duration{} : config_.timeout});
   const bool all_down = candidates_.empty();
   if (all_down) step.reach(Goal::nobody_up);
-  if (all_down || !admit(step)) {
+  if (all_down || !passes_admission(step)) {
     pending.is_rejected_on_arrival = true;
-    end(pending, Ending::rejected, step);
+    end_request(pending, Ending::rejected, step);
   } else if (is_direct || !request.id.client) {
     // A request without a client comes from the operator, who waits for no answer.
-    forward(pending, step);
+    forward_directly(pending, step);
   } else {
-    retries_.budget().requested(now_);
+    retries_.budget().record_request(now_);
     route(pending, step);
   }
-  drop_ended();
-  set_timeout(step);
+  pop_ended_requests();
+  set_timeout_timer(step);
 }
 
-bool Balancer::admit(Step<Balancer>& step) {
+bool Balancer::passes_admission(Step<Balancer>& step) {
   if (config_.max_in_flight > 0 && in_flight_ > config_.max_in_flight) return false;
   if (concurrency_limiter_ && in_flight_ > concurrency_limiter_->limit()) return false;
   if (rate_limit_ && !rate_limit_->take(now_)) return false;
   if (throttle_) {
     constexpr std::uint64_t range = std::uint64_t{1} << 32;
-    const std::uint64_t rejections = throttle_->rejections(range, now_);
-    if (rejections > 0 && step.choose(range) < rejections) return false;
+    const std::uint64_t threshold = throttle_->rejection_threshold(range, now_);
+    if (threshold > 0 && step.choose(range) < threshold) return false;
   }
   return !breaker_ || breaker_->admit(now_);
 }
@@ -199,9 +200,9 @@ bool Balancer::admit(Step<Balancer>& step) {
 // asked stands for the latest attempt.
 void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step) {
   now_ = step.monotonic();
-  PendingRequest* pending = find(step.return_path().ticket, answer.request);
+  PendingRequest* pending = find_pending(step.return_path().ticket, answer.request);
   if (pending == nullptr) return step.reach(Goal::late_answer_ignored);
-  Attempt* attempt = attempt_at(*pending, from);
+  Attempt* attempt = outstanding_attempt_at(*pending, from);
   const auto went_to_sender = [&](const Attempt& each) {
     return members_[each.endpoint].node == from;
   };
@@ -222,17 +223,17 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
   if (succeeds) {
     if (attempt != nullptr) {
       ++members_[attempt->endpoint].counts.successes;
-      if (config_.observe) health_.observe(attempt->endpoint, {}, step);
+      if (config_.observe) health_.count_for_observe(attempt->endpoint, {}, step);
       finish_attempt(*attempt, AttemptEnd::succeeded, step);
     }
-    retries_.budget().succeeded();
+    retries_.budget().record_success();
     pending->response = response;
-    end(*pending, Ending::completed, step);
+    end_request(*pending, Ending::completed, step);
   } else if (response.outcome == Outcome::redirect) {
     follow_redirect(*pending, *attempt, from, response.leader, step);
   } else {
     pending->response.outcome = response.outcome;
-    fail(*pending, *attempt, RetryOn::status, step);
+    fail_attempt(*pending, *attempt, RetryOn::status, step);
   }
   finish_step(step);
 }
@@ -251,9 +252,9 @@ void Balancer::follow_redirect(PendingRequest& pending, Attempt& attempt, NodeId
   ++pending.redirects;
   const NodeId member = members_[target->endpoint].node;
   // A hedged copy may be at that member already.
-  if (attempt_at(pending, member) != nullptr) return;
+  if (outstanding_attempt_at(pending, member) != nullptr) return;
   step.observe(Routed{pending.ticket, pending.request.id, member, /*redirected=*/true});
-  send(pending, pending.request, target->endpoint, target->server, step);
+  send_attempt(pending, pending.request, target->endpoint, target->server, step);
 }
 
 // Returns where a request goes after `from` has redirected its attempt at the endpoint `asked`, or
@@ -281,34 +282,35 @@ std::optional<Balancer::RedirectTarget> Balancer::redirect_target(const PendingR
 }
 
 void Balancer::relay_first_token(NodeId from, const FirstToken& message, Step<Balancer>& step) {
-  PendingRequest* pending = find(message.ticket, message.request);
-  Attempt* attempt = pending == nullptr ? nullptr : attempt_at(*pending, from);
+  PendingRequest* pending = find_pending(message.ticket, message.request);
+  Attempt* attempt = pending == nullptr ? nullptr : outstanding_attempt_at(*pending, from);
   if (attempt == nullptr || std::exchange(attempt->has_first_token, true)) return;
   balancing::begin_reply(message.request, pending->path, step);
 }
 
 // The timer is set for the oldest request. If that request ends in time, the timer still fires and
 // is then set for the next one.
-void Balancer::set_timeout(Step<Balancer>& step) {
-  if (timeout_is_set_ || pending_.empty()) return;
-  timeout_is_set_ = true;
-  step.set_timer(Timer::timeout, config_.timeout - (now_ - pending_.front().begun));
+void Balancer::set_timeout_timer(Step<Balancer>& step) {
+  if (is_timeout_timer_set_ || pending_.empty()) return;
+  is_timeout_timer_set_ = true;
+  step.set_timer(Timer::timeout, config_.timeout - (now_ - pending_.front().arrived_at));
 }
 
 void Balancer::expire_requests(Step<Balancer>& step) {
-  timeout_is_set_ = false;
-  for (std::size_t i = 0; i < pending_.size() && now_ - pending_[i].begun >= config_.timeout; ++i) {
+  is_timeout_timer_set_ = false;
+  for (std::size_t i = 0; i < pending_.size() && now_ - pending_[i].arrived_at >= config_.timeout;
+       ++i) {
     if (pending_[i].ended) continue;
     step.reach(Goal::request_timed_out);
-    end(pending_[i], Ending::timed_out, step);
+    end_request(pending_[i], Ending::timed_out, step);
   }
-  drop_ended();
-  set_timeout(step);
+  pop_ended_requests();
+  set_timeout_timer(step);
 }
 
 // Returns the request that an answer refers to, or null if it has ended. Tickets repeat after a
 // crash, so the request id must match too.
-Balancer::PendingRequest* Balancer::find(Ticket ticket, RequestId request) {
+Balancer::PendingRequest* Balancer::find_pending(Ticket ticket, RequestId request) {
   // For a ticket that has left the ring, the difference wraps around and is out of range.
   const std::uint64_t index = ticket.value - first_ticket_.value;
   if (index >= pending_.size()) return nullptr;
@@ -316,22 +318,24 @@ Balancer::PendingRequest* Balancer::find(Ticket ticket, RequestId request) {
   return pending.ended || pending.request.id != request ? nullptr : &pending;
 }
 
-void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
+void Balancer::end_request(PendingRequest& pending, Ending ending, Step<Balancer>& step) {
   SIM_ASSERT(!pending.ended && in_flight_ > 0, "a request ends once");
   cancel_attempts(pending, ending, step);
-  if (autoscaler_) autoscaler_->measure(in_flight_, now_);
+  if (autoscaler_) autoscaler_->integrate_load(in_flight_, now_);
   const bool good = ending == Ending::completed;
   if (!pending.is_rejected_on_arrival) {
-    if (concurrency_limiter_) concurrency_limiter_->ended({good, now_ - pending.begun, in_flight_});
+    if (concurrency_limiter_)
+      concurrency_limiter_->record_outcome({good, now_ - pending.arrived_at, in_flight_});
     if (breaker_)
-      breaker_->ended(good || ending == Ending::cancelled || ending == Ending::redirected, now_);
-    if (throttle_ && good) throttle_->accepted(now_);
+      breaker_->record_outcome(good || ending == Ending::cancelled || ending == Ending::redirected,
+                               now_);
+    if (throttle_ && good) throttle_->record_accept(now_);
   }
-  retries_.ended(pending);
-  release(pending, step);
+  retries_.record_request_end(pending);
+  release_request(pending, step);
   step.observe(Ended{pending.ticket, pending.request.id, ending});
   if (ending == Ending::forwarded || ending == Ending::cancelled) return;
-  step.reply(pending.request.id, good ? pending.response : failure_of(pending, ending),
+  step.reply(pending.request.id, good ? pending.response : failure_response(pending, ending),
              pending.path);
 }
 
@@ -339,7 +343,7 @@ void Balancer::end(PendingRequest& pending, Ending ending, Step<Balancer>& step)
 // store, the balancer passes on the member's failure or redirect, but never the leader's id,
 // because the client cannot reach the leader. A write that was tried more than once has an unknown
 // outcome: an earlier attempt, or a hedged copy, may still take effect.
-Response Balancer::failure_of(const PendingRequest& pending, Ending ending) {
+Response Balancer::failure_response(const PendingRequest& pending, Ending ending) {
   const Operation operation = pending.request.command.operation;
   if (operation == Operation::work) return {Outcome::failed, 0, {}};
   const bool is_answered = ending == Ending::rejected || ending == Ending::redirected;
@@ -348,7 +352,7 @@ Response Balancer::failure_of(const PendingRequest& pending, Ending ending) {
 }
 
 // Frees the attempts and the timers of a request.
-void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
+void Balancer::release_request(PendingRequest& pending, Step<Balancer>& step) {
   pending.ended = true;
   --in_flight_;
   for (std::uint32_t slot = pending.last_attempt_slot; slot != no_attempt;
@@ -358,7 +362,7 @@ void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
   }
   pending.last_attempt_slot = no_attempt;
   if (config_.hedge) step.cancel_timer({Timer::hedge, pending.ticket.value});
-  if (config_.backoff || pending.is_queued || pending.bound_to != no_endpoint) {
+  if (config_.backoff || pending.is_queued || pending.bound_endpoint != no_endpoint) {
     step.cancel_timer({Timer::retry, pending.ticket.value});
     stop_waiting(pending);
   }
@@ -368,12 +372,12 @@ void Balancer::release(PendingRequest& pending, Step<Balancer>& step) {
 // that no request stays queued while its endpoint has room.
 void Balancer::finish_step(Step<Balancer>& step) {
   apply_health_changes(step);
-  while (health_.take_marked_down()) lose_requests(no_endpoint, step);
+  while (health_.take_marked_down_flag()) lose_attempts_of_all_requests(no_endpoint, step);
   if (!queue_.empty()) serve_queue(step);
-  drop_ended();
+  pop_ended_requests();
 }
 
-void Balancer::drop_ended() {
+void Balancer::pop_ended_requests() {
   while (!pending_.empty() && pending_.front().ended) {
     pending_.pop();
     first_ticket_ = first_ticket_.next();
@@ -384,7 +388,7 @@ void Balancer::drop_ended() {
 // --- Attempts ------------------------------------------------------------------------------------
 
 // Returns the request's outstanding attempt at this endpoint, or null.
-Balancer::Attempt* Balancer::attempt_at(PendingRequest& pending, NodeId endpoint) {
+Balancer::Attempt* Balancer::outstanding_attempt_at(PendingRequest& pending, NodeId endpoint) {
   return find_attempt(pending, [&](const Attempt& attempt) {
     return attempt.is_outstanding() && members_[attempt.endpoint].node == endpoint;
   });
@@ -396,16 +400,16 @@ bool Balancer::has_outstanding_attempt(PendingRequest& pending) {
 }
 
 // Direct routing: the endpoint answers the client, and the balancer never learns the outcome.
-void Balancer::forward(PendingRequest& pending, Step<Balancer>& step) {
+void Balancer::forward_directly(PendingRequest& pending, Step<Balancer>& step) {
   excluded_.clear();
   if (config_.falls_back_to_backups()) compute_exclusions(pending, FullEndpoints::allowed);
-  const std::uint32_t picked = pick(pending, pending.request, step);
+  const std::uint32_t picked = pick_endpoint(pending, pending.request, step);
   step.observe(Routed{pending.ticket, pending.request.id, members_[picked].node});
   step.forward(members_[picked].node, pending.request);
-  send_load_probes(step);
+  ask_for_load_reports(step);
   policy_->finished(
       {.endpoint = picked, .now = now_, .latency = {}, .good = false, .cancelled = true});
-  end(pending, Ending::forwarded, step);
+  end_request(pending, Ending::forwarded, step);
 }
 
 Request Balancer::copy_for_attempt(const PendingRequest& pending) const {
@@ -417,15 +421,15 @@ Request Balancer::copy_for_attempt(const PendingRequest& pending) const {
   return request;
 }
 
-void Balancer::send(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
-                    NodeId server, Step<Balancer>& step) {
+void Balancer::send_attempt(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
+                            NodeId server, Step<Balancer>& step) {
   if (!config_.connections) ++load_of(endpoint);
   ++outstanding_attempts_;
   members_[endpoint].queue_at_last_attempt = {members_[endpoint].queued, now_};
   const std::uint32_t slot = attempts_.acquire();
   Attempt& attempt =
       attempts_[slot] = {.ticket = pending.ticket,
-                         .sent = now_,
+                         .sent_at = now_,
                          .slot = slot,
                          .previous_slot = std::exchange(pending.last_attempt_slot, slot),
                          .endpoint = endpoint,
@@ -439,28 +443,28 @@ void Balancer::send(PendingRequest& pending, const Request& request, std::uint32
 
 void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
   if (attempt.opens_connection && config_.connect_timeout > Duration{}) {
-    const Duration left =
-        balancing::time_left(config_.per_try_timeout, attempt.connection, attempt.sent, step);
+    const Duration left = balancing::time_left_after_handshake(
+        config_.per_try_timeout, attempt.connection, attempt.sent_at, step);
     if (left > Duration{}) return step.set_timer({Timer::per_try, attempt.slot + 1}, left);
   }
   PendingRequest& pending = pending_[attempt.ticket.value - first_ticket_.value];
   if (config_.cancel) {
     step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
   }
-  fail(pending, attempt, RetryOn::timeout, step);
+  fail_attempt(pending, attempt, RetryOn::timeout, step);
 }
 
 bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
   if (!config_.hedge || pending.picks >= config_.hedge->max_attempts) return false;
   if (candidates_.empty() || !retries_.is_idempotent(pending.request) ||
-      !retries_.charge(pending, now_, in_flight_))
+      !retries_.charge_budget(pending, now_, in_flight_))
     return false;
   route(pending, step);
   return true;
 }
 
-void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
-                    Step<Balancer>& step) {
+void Balancer::fail_attempt(PendingRequest& pending, Attempt& attempt, RetryOn failure,
+                            Step<Balancer>& step) {
   const bool is_status = failure == RetryOn::status;
   // nginx counts an error status towards max_fails only if it then tries the next endpoint.
   attempt.counts_for_max_fails =
@@ -471,9 +475,9 @@ void Balancer::fail(PendingRequest& pending, Attempt& attempt, RetryOn failure,
   if (config_.connections && !is_status)
     close_long_lived_connection_of(pending, attempt.endpoint, step);
   ++members_[attempt.endpoint].counts.failed_attempts[failure_counter_index(failure)];
-  if (config_.observe) health_.observe(attempt.endpoint, failure, step);
+  if (config_.observe) health_.count_for_observe(attempt.endpoint, failure, step);
   finish_attempt(attempt, AttemptEnd::failed, step);
-  retries_.budget().failed();
+  retries_.budget().record_failure();
   const Ending ending = is_status                     ? Ending::rejected
                         : failure == RetryOn::timeout ? Ending::timed_out
                                                       : Ending::lost;
@@ -496,33 +500,33 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
                             !retries_.allows(pending.request, pending, failure, now_) ||
                             (config_.retry_to == balancing::RetryTo::untried &&
                              !compute_exclusions(pending, FullEndpoints::allowed));
-  if (cannot_retry || !retries_.charge(pending, now_, in_flight_))
-    return end(pending, ending, step);
+  if (cannot_retry || !retries_.charge_budget(pending, now_, in_flight_))
+    return end_request(pending, ending, step);
   ++pending.retries;
   step.reach(Goal::request_retried);
   if (failure) ++members_[last.endpoint].counts.retried_attempts[failure_counter_index(*failure)];
-  pending.bound_to = keeps_endpoint ? last.endpoint : no_endpoint;
+  pending.bound_endpoint = keeps_endpoint ? last.endpoint : no_endpoint;
   if (!config_.backoff && !(keeps_endpoint && failure == RetryOn::refused))
-    return retry(pending, step);
+    return resume_waiting_request(pending, step);
   // As in HAProxy, the waiting request still counts as load. Otherwise a server that refuses
   // connections would look idle, and attract more requests.
   pending.counts_as_load = keeps_endpoint && !config_.connections;
-  if (pending.counts_as_load) ++load_of(pending.bound_to);
+  if (pending.counts_as_load) ++load_of(pending.bound_endpoint);
   step.set_timer({Timer::retry, pending.ticket.value},
                  config_.backoff ? retries_.backoff(pending.retries, step) : config_.turnaround);
 }
 
 // Sends a retry that is due. Rejects the request instead if it has reached queue_timeout, or if no
 // endpoint is left. Its outcome is then unknown, because an earlier attempt may have taken effect.
-void Balancer::retry(PendingRequest& pending, Step<Balancer>& step) {
-  const std::uint32_t bound_endpoint = pending.bound_to;
+void Balancer::resume_waiting_request(PendingRequest& pending, Step<Balancer>& step) {
+  const std::uint32_t bound_endpoint = pending.bound_endpoint;
   const bool was_queued = pending.is_queued;
   stop_waiting(pending);
   if (was_queued || (candidates_.empty() && bound_endpoint == no_endpoint)) {
     if (bound_endpoint != no_endpoint)
       ++members_[bound_endpoint].counts.failed_attempts[failure_counter_index(RetryOn::connect)];
     pending.response.outcome = Outcome::unknown;
-    end(pending, Ending::rejected, step);
+    end_request(pending, Ending::rejected, step);
   } else if (bound_endpoint == no_endpoint) {
     route(pending, step);
   } else if (is_full(bound_endpoint)) {
@@ -565,17 +569,17 @@ void Balancer::finish_attempt(Attempt& attempt, AttemptEnd result, Step<Balancer
     --active;
   }
   const std::uint32_t max_fails = cancelled || members_.size() == 1 ? 0 : config_.max_fails;
-  const bool is_fail = !good && attempt.counts_for_max_fails;
+  const bool counts_as_failure = !good && attempt.counts_for_max_fails;
   if (attempt.is_picked_by_policy) {
     policy_->finished({.endpoint = attempt.endpoint,
                        .now = now_,
-                       .latency = now_ - attempt.sent,
+                       .latency = now_ - attempt.sent_at,
                        .good = good,
                        .cancelled = cancelled,
-                       .max_fails = is_fail ? max_fails : 0});
+                       .max_fails = counts_as_failure ? max_fails : 0});
   }
-  if (max_fails > 0) health_.count_outcome(attempt.endpoint, is_fail, step);
-  if (!cancelled) health_.sample(attempt.endpoint, good, now_);
+  if (max_fails > 0) health_.count_for_max_fails(attempt.endpoint, counts_as_failure, step);
+  if (!cancelled) health_.count_for_outliers(attempt.endpoint, good, now_);
   apply_health_changes(step);
 }
 
@@ -588,7 +592,7 @@ Balancer::State Balancer::state() const {
   state.round = health_.round();
   for (const Member& member : members_) {
     const std::uint32_t active =
-        member.up ? candidates_[member.candidate_index].active : member.active;
+        member.up ? candidates_[member.candidate_index].active : member.load_while_down;
     state.endpoints.push_back({member.node, member.up, active});
   }
   state.policy_digest = policy_->digest();

@@ -9,9 +9,9 @@
 //      +--> rejected   no endpoint is up, or admission control refuses it (admission.h)
 //      +--> forwarded  in the mode `direct`: the endpoint answers the client itself
 //
-// A slow or unreachable endpoint may still be working on a request that has ended. failure_of()
-// decides what the client is then told. All attempts keep the client's request id, so a store that
-// removes duplicates executes a request once.
+// A slow or unreachable endpoint may still be working on a request that has ended.
+// failure_response() decides what the client is then told. All attempts keep the client's request
+// id, so a store that removes duplicates executes a request once.
 //
 // Every arriving request gets a ticket of its own, even if the network has duplicated it. A
 // balancer that crashes forgets its pending requests.
@@ -91,6 +91,7 @@ inline constexpr std::array<GoalInfo, 7> balancer_goals{{
 BALLAST_ENUM(BalancerTimer, probe, timeout, per_try, retry, hedge, sweep, scale, started, poll,
              check, skip);
 
+// One endpoint as it appears in BalancerState.
 struct EndpointView {
   NodeId node;
   bool up = true;
@@ -105,6 +106,7 @@ struct BalancerState {
   // Numbers the latest round of probes.
   std::uint64_t round = 0;
   std::vector<EndpointView> endpoints;
+  // The digest is a hash of the policy's own state.
   std::uint64_t policy_digest = 0;
   // Holds the adaptive concurrency limit, or 0 without a limiter.
   std::uint64_t limit = 0;
@@ -165,7 +167,7 @@ class Balancer : public WithMutants<Balancer> {
  protected:
   // Only metrics() reads these counters. The arrays are indexed by the first four values of
   // RetryOn; `refused` and `connect_timeout` both count as `connect`.
-  struct Counts {
+  struct AttemptCounts {
     std::uint64_t successes = 0;
     std::array<std::uint64_t, 4> failed_attempts = {};
     std::array<std::uint64_t, 4> retried_attempts = {};
@@ -174,6 +176,7 @@ class Balancer : public WithMutants<Balancer> {
     ConnectionId id;
     Time since;
   };
+  // An endpoint of this balancer, with its load, its queue and its idle connections.
   struct Member {
     NodeId node;
     // The policy may pick only members that are up. That differs from being healthy: an unused
@@ -183,9 +186,9 @@ class Balancer : public WithMutants<Balancer> {
     bool disabled = false;
     std::uint64_t weight = 1;
     // While the member is up, its load is in candidates_[candidate_index], where the policy reads
-    // it. Otherwise `active` holds the load. load_of() returns the right one.
+    // it. Otherwise `load_while_down` holds the load. load_of() returns the right one.
     std::size_t candidate_index = 0;
-    std::uint32_t active = 0;
+    std::uint32_t load_while_down = 0;
     Time up_since;
     // Counts the queued requests that wait for this particular endpoint.
     std::uint32_t queued = 0;
@@ -193,7 +196,7 @@ class Balancer : public WithMutants<Balancer> {
     std::vector<IdleConnection> idle_connections;
     // Records `queued` and the time whenever an attempt is sent here; see shortest_queue().
     std::pair<std::uint32_t, Time> queue_at_last_attempt;
-    Counts counts;
+    AttemptCounts counts;
   };
   static constexpr std::uint32_t no_endpoint = ~std::uint32_t{0};
   static constexpr std::uint32_t no_attempt = ~std::uint32_t{0};
@@ -201,7 +204,7 @@ class Balancer : public WithMutants<Balancer> {
   // so that a retry can avoid the endpoints that were tried.
   struct Attempt {
     Ticket ticket;
-    Time sent;
+    Time sent_at;
     // The call is empty once the balancer has stopped waiting for the answer.
     CallId call = {};
     ConnectionId connection = {};
@@ -221,7 +224,7 @@ class Balancer : public WithMutants<Balancer> {
     bool is_outstanding() const { return static_cast<bool>(call); }
   };
   // A request in flight. An ended request stays in the ring until all older ones have ended.
-  struct PendingRequest : balancing::Tries {
+  struct PendingRequest : balancing::AttemptHistory {
     Ticket ticket;
     Request request;
     // If another balancer has sent the request, the answer goes back through it.
@@ -232,7 +235,7 @@ class Balancer : public WithMutants<Balancer> {
     std::uint32_t redirects = 0;
     // A request that waits in the queue, or for a retry, is meant for this endpoint. With
     // no_endpoint, any endpoint will do.
-    std::uint32_t bound_to = no_endpoint;
+    std::uint32_t bound_endpoint = no_endpoint;
     // With the option `connections`, this selects one of the client's long-lived connections.
     std::uint32_t client_connection = 0;
     bool is_queued = false;
@@ -260,8 +263,9 @@ class Balancer : public WithMutants<Balancer> {
   }
 
   // --- Requests (balancer.cc) ---
+  // A front balancer is another balancer that has this one as an endpoint.
   void answer_front_balancer(NodeId from, const Message& message, Step<Balancer>& step);
-  bool admit(Step<Balancer>& step);
+  bool passes_admission(Step<Balancer>& step);
   // Says where a redirected request goes next. `server` receives it, and it counts as load at
   // `endpoint`. They differ if the endpoint is itself a balancer, and the server is behind it.
   struct RedirectTarget {
@@ -273,30 +277,32 @@ class Balancer : public WithMutants<Balancer> {
   std::optional<RedirectTarget> redirect_target(const PendingRequest& pending, std::uint32_t asked,
                                                 NodeId from, NodeId leader, Step<Balancer>& step);
   void relay_first_token(NodeId from, const balancing::FirstToken& message, Step<Balancer>& step);
-  void set_timeout(Step<Balancer>& step);
+  void set_timeout_timer(Step<Balancer>& step);
   void expire_requests(Step<Balancer>& step);
-  PendingRequest* find(Ticket ticket, RequestId request);
-  void end(PendingRequest& pending, Ending ending, Step<Balancer>& step);
-  static Response failure_of(const PendingRequest& pending, Ending ending);
-  void release(PendingRequest& pending, Step<Balancer>& step);
-  void drop_ended();
+  PendingRequest* find_pending(Ticket ticket, RequestId request);
+  void end_request(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  static Response failure_response(const PendingRequest& pending, Ending ending);
+  void release_request(PendingRequest& pending, Step<Balancer>& step);
+  void pop_ended_requests();
+  // Applies changes of health, and then sends the queued requests for which there is room.
   void finish_step(Step<Balancer>& step);
 
   // --- Attempts (balancer.cc) ---
-  Attempt* attempt_at(PendingRequest& pending, NodeId endpoint);
+  Attempt* outstanding_attempt_at(PendingRequest& pending, NodeId endpoint);
   bool has_outstanding_attempt(PendingRequest& pending);
-  void forward(PendingRequest& pending, Step<Balancer>& step);
+  void forward_directly(PendingRequest& pending, Step<Balancer>& step);
   Request copy_for_attempt(const PendingRequest& pending) const;
-  void send(PendingRequest& pending, const Request& request, std::uint32_t endpoint, NodeId server,
-            Step<Balancer>& step);
+  void send_attempt(PendingRequest& pending, const Request& request, std::uint32_t endpoint,
+                    NodeId server, Step<Balancer>& step);
   void expire_attempt(Attempt& attempt, Step<Balancer>& step);
   bool send_hedge(PendingRequest& pending, Step<Balancer>& step);
-  void fail(PendingRequest& pending, Attempt& attempt, balancing::RetryOn failure,
-            Step<Balancer>& step);
+  void fail_attempt(PendingRequest& pending, Attempt& attempt, balancing::RetryOn failure,
+                    Step<Balancer>& step);
   void retry_or_end(PendingRequest& pending, Ending ending,
                     std::optional<balancing::RetryOn> failure, Step<Balancer>& step);
-  void retry(PendingRequest& pending, Step<Balancer>& step);
+  void resume_waiting_request(PendingRequest& pending, Step<Balancer>& step);
   void cancel_attempts(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  // Stops waiting for the answer, and frees the connection. The attempt still counts as load.
   void hang_up(Attempt& attempt, Step<Balancer>& step);
   // A cancelled attempt says nothing about the health of its endpoint.
   enum class AttemptEnd : std::uint8_t { succeeded, failed, cancelled };
@@ -304,26 +310,28 @@ class Balancer : public WithMutants<Balancer> {
 
   // --- Picks, the queue and connections (balancer_routing.cc) ---
   // With the option `connections`, all requests on a client's connection go to the same endpoint.
-  struct Connection {
+  struct LongLivedConnection {
     std::uint32_t endpoint = 0;
-    Time opened;
+    Time opened_at;
     ConnectionId id;
   };
   // The key is the client and its PendingRequest::client_connection.
-  using Connections = std::map<std::pair<NodeId, std::uint32_t>, Connection>;
+  using LongLivedConnections = std::map<std::pair<NodeId, std::uint32_t>, LongLivedConnection>;
   // A TCP connection stays open while an attempt or a client's long-lived connection uses it.
   struct ConnectionUsers {
     std::vector<Ticket> attempts;
-    std::optional<Connections::key_type> client;
+    std::optional<LongLivedConnections::key_type> client;
   };
   std::uint32_t& load_of(std::uint32_t endpoint) {
     Member& member = members_[endpoint];
-    return member.up ? candidates_[member.candidate_index].active : member.active;
+    return member.up ? candidates_[member.candidate_index].active : member.load_while_down;
   }
+  // Sends the next attempt to the endpoint that the policy picks, or queues or rejects the request.
   void route(PendingRequest& pending, Step<Balancer>& step);
-  void send_load_probes(Step<Balancer>& step);
-  virtual std::uint32_t pick_endpoint(const balancing::Pick& pick);
-  std::uint32_t pick(PendingRequest& pending, const Request& request, Step<Balancer>& step);
+  void ask_for_load_reports(Step<Balancer>& step);
+  virtual std::uint32_t ask_policy(const balancing::Pick& pick);
+  std::uint32_t pick_endpoint(PendingRequest& pending, const Request& request,
+                              Step<Balancer>& step);
   bool is_full(std::uint32_t endpoint);
   bool has_tried(const PendingRequest& pending, std::uint32_t endpoint);
   enum class FullEndpoints : std::uint8_t { allowed, excluded };
@@ -338,7 +346,7 @@ class Balancer : public WithMutants<Balancer> {
   void open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint);
   void close_long_lived_connection_of(const PendingRequest& pending, std::uint32_t endpoint,
                                       Step<Balancer>& step);
-  void close_long_lived_connection(Connections::iterator connection, Step<Balancer>& step);
+  void close_long_lived_connection(LongLivedConnections::iterator connection, Step<Balancer>& step);
   void acquire_tcp_connection(const PendingRequest& pending, Attempt& attempt, NodeId server,
                               Step<Balancer>& step);
   void forget_failed_connection(std::uint32_t endpoint, ConnectionId failed, Step<Balancer>& step);
@@ -348,20 +356,22 @@ class Balancer : public WithMutants<Balancer> {
   // Returns null if the node is not an endpoint of this balancer.
   const Member* find_member(NodeId node) const;
   std::uint32_t index_of(NodeId node) const;
-  void probe(Step<Balancer>& step);
+  void on_probe_timer(Step<Balancer>& step);
   void poll_inference_servers(Step<Balancer>& step);
   void apply_health_changes(Step<Balancer>& step) {
-    if (health_.take_change()) refresh_members(step);
+    if (health_.take_changed_flag()) refresh_members(step);
   }
-  void lose_requests(std::uint32_t killed, Step<Balancer>& step);
-  void lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId connection,
-                     Step<Balancer>& step);
+  // A lost attempt fails without an answer, because its endpoint was killed or marked down.
+  void lose_attempts_of_all_requests(std::uint32_t killed_endpoint, Step<Balancer>& step);
+  void lose_attempts_of(PendingRequest& pending, std::uint32_t killed_endpoint,
+                        ConnectionId connection, Step<Balancer>& step);
   virtual void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step);
   bool is_available(std::size_t i) const;
+  // Counts the regular members, and the backups that may get requests now.
   std::size_t members_in_use() const;
   void refresh_members(Step<Balancer>& step);
-  void renew_candidates(Step<Balancer>& step);
-  std::uint64_t weight_of(Member& member);
+  void rebuild_candidates(Step<Balancer>& step);
+  std::uint64_t current_weight(Member& member);
   void autoscale(Step<Balancer>& step);
   bool execute_command(const Request& request, Step<Balancer>& step);
   // Whether member i is not disabled by the configuration or an operator, and the autoscaler, if
@@ -383,18 +393,18 @@ class Balancer : public WithMutants<Balancer> {
   Slab<Attempt> attempts_;
   Ticket first_ticket_{1};
   std::uint64_t in_flight_ = 0;
-  bool timeout_is_set_ = false;
+  bool is_timeout_timer_set_ = false;
   std::optional<balancing::TokenBucket> rate_limit_;
   std::optional<balancing::Breaker> breaker_;
   std::optional<balancing::Throttle> throttle_;
-  std::optional<balancing::Limiter> concurrency_limiter_;
+  std::optional<balancing::ConcurrencyLimiter> concurrency_limiter_;
 
   // A request that ends while it waits stays in queue_ until serve_queue() reaches it.
   // queued_requests_ counts only those that still wait.
   std::deque<Ticket> queue_;
   std::uint64_t queued_requests_ = 0;
   std::uint64_t outstanding_attempts_ = 0;
-  Connections connections_;
+  LongLivedConnections long_lived_connections_;
   // Idle connections have no entry here.
   HashMap<ConnectionId, ConnectionUsers> connection_users_;
   // Each client uses its long-lived connections in turn, by this count.
@@ -408,13 +418,14 @@ class Balancer : public WithMutants<Balancer> {
   std::vector<balancing::Host> hosts_;
   std::vector<balancing::Candidate> candidates_;
   // During a pick, the policy lists here the endpoints that it wants a LoadReport from.
-  std::vector<std::uint32_t> to_probe_;
+  std::vector<std::uint32_t> load_report_targets_;
   bool any_in_slow_start_ = false;
   std::optional<balancing::Autoscaler> autoscaler_;
 
   balancing::InferenceView inference_;
-  // The policy sets this through Change::poll(). At 0, the inference servers are not polled.
-  Duration poll_interval_;
+  // The policy sets this through Change::poll_engines_every(). At 0, the inference servers are not
+  // polled.
+  Duration engine_poll_interval_;
 };
 
 }  // namespace ballast

@@ -12,7 +12,7 @@ using Goal = balancing::BalancerGoal;
 namespace {
 // With slow start, all weights are scaled up so that fractions of a weight stay integers. A weight
 // of 1 then grows in steps of 1/256.
-constexpr std::uint64_t slow_start_scale = 256;
+constexpr std::uint64_t slow_start_weight_multiplier = 256;
 // Without rounds of probes, slow start updates the weights this often. A shorter interval gives a
 // smoother ramp, but each update rebuilds the candidates and notifies the policy.
 constexpr Duration slow_start_update_interval{balancing::second_ns};
@@ -35,12 +35,12 @@ void Balancer::on_start(Step<Balancer>& step) {
   // changes the weights, if reselection uses up a turn without a request, or if a request waits for
   // its retry at no endpoint. The same holds if the balancer bypasses the policy, or excludes some
   // endpoints from its pick.
-  const bool is_unchecked = config_.hedge || config_.slow_start || config_.limits_connections() ||
-                            config_.connections || config_.max_fails > 0 ||
-                            config_.falls_back_to_backups() ||
-                            (config_.retries > 0 && (config_.reselections > 0 || config_.backoff ||
-                                                     config_.retry_to != balancing::RetryTo::any));
-  step.observe(PolicySet{is_unchecked ? PickRule::nothing : policy_->rule()});
+  const bool is_rule_unverifiable =
+      config_.hedge || config_.slow_start || config_.limits_connections() || config_.connections ||
+      config_.max_fails > 0 || config_.falls_back_to_backups() ||
+      (config_.retries > 0 && (config_.reselections > 0 || config_.backoff ||
+                               config_.retry_to != balancing::RetryTo::any));
+  step.observe(PolicySet{is_rule_unverifiable ? PickRule::nothing : policy_->rule()});
   health_.start(nodes, step);
   for (Member& member : members_)
     member.disabled = std::ranges::count(config_.disabled, member.node) > 0;
@@ -52,27 +52,27 @@ void Balancer::on_start(Step<Balancer>& step) {
     step.observe(WeightSet{member.node, member.weight});
     step.observe(HealthSet{member.node, member.up});
     hosts_.push_back({member.node, member.weight, member.up});
-    const bool ramps = config_.slow_start && config_.slow_start->at_start;
-    // A negative time tells weight_of() that the member has its full weight from the start.
-    member.up_since = ramps ? now_ : Time{} - Duration::max();
-    any_in_slow_start_ = any_in_slow_start_ || ramps;
+    const bool starts_slowly = config_.slow_start && config_.slow_start->at_start;
+    // A negative time tells current_weight() that the member has its full weight from the start.
+    member.up_since = starts_slowly ? now_ : Time{} - Duration::max();
+    any_in_slow_start_ = any_in_slow_start_ || starts_slowly;
   }
   if (config_.outlier) {
     // Checks cannot verify the rule if a request has several attempts, because only its end is a
     // fact, or if panic keeps ejected endpoints up.
-    const bool is_checked =
+    const bool is_ejection_verifiable =
         config_.retries == 0 && !config_.hedge && config_.panic_threshold.is_zero();
-    if (is_checked && config_.outlier->consecutive > 0 && health_.may_eject()) {
+    if (is_ejection_verifiable && config_.outlier->consecutive > 0 && health_.may_eject()) {
       step.observe(EjectionRuleSet{config_.outlier->consecutive});
     }
   }
-  renew_candidates(step);
-  probe(step);
+  rebuild_candidates(step);
+  on_probe_timer(step);
   if (config_.probe_interval > Duration{} && !config_.probes_in_rounds())
-    health_.begin_checks(step);
+    health_.schedule_first_probes(step);
   if (!config_.prompts) return;
   inference_.engines.resize(members_.size());
-  if (poll_interval_.ns > 0) poll_inference_servers(step);
+  if (engine_poll_interval_.ns > 0) poll_inference_servers(step);
 }
 
 const Balancer::Member* Balancer::find_member(NodeId node) const {
@@ -90,18 +90,18 @@ std::uint32_t Balancer::index_of(NodeId node) const {
 // --- Probes --------------------------------------------------------------------------------------
 
 // Without rounds of probes, the timer only serves slow start.
-void Balancer::probe(Step<Balancer>& step) {
+void Balancer::on_probe_timer(Step<Balancer>& step) {
   if (!config_.probes_in_rounds()) {
-    if (any_in_slow_start_) renew_candidates(step);
+    if (any_in_slow_start_) rebuild_candidates(step);
     if (config_.slow_start) step.set_timer(Timer::probe, slow_start_update_interval);
     return;
   }
   health_.end_round(step);
-  if (health_.take_marked_down()) {
+  if (health_.take_marked_down_flag()) {
     apply_health_changes(step);
-    lose_requests(no_endpoint, step);
+    lose_attempts_of_all_requests(no_endpoint, step);
   } else if (any_in_slow_start_) {
-    renew_candidates(step);
+    rebuild_candidates(step);
   }
   step.broadcast(make_probe(health_.round(), config_.probe_type));
   step.set_timer(Timer::probe, config_.probe_interval);
@@ -109,41 +109,45 @@ void Balancer::probe(Step<Balancer>& step) {
 
 void Balancer::poll_inference_servers(Step<Balancer>& step) {
   step.broadcast(balancing::AskEngine{});
-  step.set_timer(Timer::poll, poll_interval_);
+  step.set_timer(Timer::poll, engine_poll_interval_);
 }
 
-// Ends the attempts at the endpoint `killed`, in a network without TCP. With no_endpoint, ends
+// Ends the attempts at `killed_endpoint`, in a network without TCP. With no_endpoint, ends
 // those at all endpoints that are marked down, if on_marked_down asks for that.
-void Balancer::lose_requests(std::uint32_t killed, Step<Balancer>& step) {
-  if (killed == no_endpoint && config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
+void Balancer::lose_attempts_of_all_requests(std::uint32_t killed_endpoint, Step<Balancer>& step) {
+  if (killed_endpoint == no_endpoint &&
+      config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
     return;
   for (std::size_t i = 0; i < pending_.size(); ++i) {
-    if (!pending_[i].ended) lose_attempts(pending_[i], killed, {}, step);
+    if (!pending_[i].ended) lose_attempts_of(pending_[i], killed_endpoint, {}, step);
   }
 }
 
-// Ends the attempts of one request that use `connection` to the endpoint `killed`. With
+// Ends the attempts of one request that use `connection` to `killed_endpoint`. With
 // no_endpoint, ends its attempts at all endpoints that are marked down.
-void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, ConnectionId connection,
-                             Step<Balancer>& step) {
+void Balancer::lose_attempts_of(PendingRequest& pending, std::uint32_t killed_endpoint,
+                                ConnectionId connection, Step<Balancer>& step) {
   using balancing::RetryTo;
-  if (killed == no_endpoint && pending.counts_as_load && health_.is_down(pending.bound_to))
-    return end(pending, Ending::lost, step);
+  if (killed_endpoint == no_endpoint && pending.counts_as_load &&
+      health_.is_down(pending.bound_endpoint))
+    return end_request(pending, Ending::lost, step);
   bool lost = false;
   each_attempt(pending, [&](Attempt& attempt) {
     Member& member = members_[attempt.endpoint];
-    const bool is_affected = killed == no_endpoint
-                                 ? health_.is_down(attempt.endpoint) && !member.up
-                                 : attempt.endpoint == killed && attempt.connection == connection;
+    const bool is_affected =
+        killed_endpoint == no_endpoint
+            ? health_.is_down(attempt.endpoint) && !member.up
+            : attempt.endpoint == killed_endpoint && attempt.connection == connection;
     if (!attempt.is_outstanding() || !is_affected) return;
     ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
     finish_attempt(attempt, AttemptEnd::failed, step);
-    if (config_.observe && killed != no_endpoint)
-      health_.observe(killed, balancing::RetryOn::reset, step);
+    if (config_.observe && killed_endpoint != no_endpoint)
+      health_.count_for_observe(killed_endpoint, balancing::RetryOn::reset, step);
     pending.extra_retries += attempt.reuses_idle_connection &&
                              config_.retry_to == RetryTo::untried && config_.retries > 0;
-    pending.is_shut_down = killed == no_endpoint && (config_.retry_to == RetryTo::same ||
-                                                     config_.retry_to == RetryTo::redispatch);
+    pending.is_ended_by_mark_down =
+        killed_endpoint == no_endpoint &&
+        (config_.retry_to == RetryTo::same || config_.retry_to == RetryTo::redispatch);
     lost = true;
   });
   if (lost) on_attempt_lost(pending, step);
@@ -152,7 +156,7 @@ void Balancer::lose_attempts(PendingRequest& pending, std::uint32_t killed, Conn
 // Every admitted request ends: one that has lost its last attempt is retried or reported as lost.
 void Balancer::on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) {
   step.reach(Goal::request_lost);
-  retries_.budget().failed();
+  retries_.budget().record_failure();
   if (!has_outstanding_attempt(pending))
     retry_or_end(pending, Ending::lost, balancing::RetryOn::reset, step);
 }
@@ -168,11 +172,11 @@ bool Balancer::is_available(std::size_t i) const {
 // count only while no regular member is available. If requests fall back to the backups one by one,
 // all members count, and compute_exclusions() decides.
 std::size_t Balancer::members_in_use() const {
-  const std::size_t regular = members_.size() - config_.backups;
+  const std::size_t regular_members = members_.size() - config_.backups;
   if (config_.backups == 0 || config_.falls_back_to_backups()) return members_.size();
   std::size_t first = 0;
   while (first < members_.size() && !is_available(first)) ++first;
-  if (first < regular || first == members_.size()) return regular;
+  if (first < regular_members || first == members_.size()) return regular_members;
   return config_.all_backups ? members_.size() : first + 1;
 }
 
@@ -191,7 +195,7 @@ void Balancer::refresh_members(Step<Balancer>& step) {
     changed = true;
     // The endpoint keeps its load. candidate_index still refers to the old candidates.
     if (!up) {
-      member.active = candidates_[member.candidate_index].active;
+      member.load_while_down = candidates_[member.candidate_index].active;
     } else if (config_.slow_start) {
       member.up_since = now_;
       any_in_slow_start_ = true;
@@ -199,10 +203,10 @@ void Balancer::refresh_members(Step<Balancer>& step) {
     member.up = hosts_[i].up = up;
     step.observe(HealthSet{member.node, up});
   }
-  if (changed) renew_candidates(step);
+  if (changed) rebuild_candidates(step);
 }
 
-void Balancer::renew_candidates(Step<Balancer>& step) {
+void Balancer::rebuild_candidates(Step<Balancer>& step) {
   std::vector<balancing::Candidate> renewed;
   any_in_slow_start_ = false;
   for (std::size_t i = 0; i < members_.size(); ++i) {
@@ -211,9 +215,9 @@ void Balancer::renew_candidates(Step<Balancer>& step) {
     const bool was_candidate = member.candidate_index < candidates_.size() &&
                                candidates_[member.candidate_index].endpoint == i;
     const std::uint32_t active =
-        was_candidate ? candidates_[member.candidate_index].active : member.active;
+        was_candidate ? candidates_[member.candidate_index].active : member.load_while_down;
     member.candidate_index = renewed.size();
-    renewed.push_back({static_cast<std::uint32_t>(i), active, weight_of(member)});
+    renewed.push_back({static_cast<std::uint32_t>(i), active, current_weight(member)});
   }
   candidates_ = std::move(renewed);
   // The addresses are views. A copy of the balancer must point them into its own config_.
@@ -221,34 +225,35 @@ void Balancer::renew_candidates(Step<Balancer>& step) {
     hosts_[i].address = config_.addresses[i];
   balancing::Change change(hosts_, candidates_, step.self(), step);
   change.now = now_;
-  change.scale = config_.slow_start ? slow_start_scale : 1;
-  change.poll_interval = &poll_interval_;
+  change.weight_multiplier = config_.slow_start ? slow_start_weight_multiplier : 1;
+  change.engine_poll_interval = &engine_poll_interval_;
   policy_->changed(change);
 }
 
 // Returns the weight that the policy sees. With slow start, a member that has been up for the time
-// t has slow_start_scale * weight * max(min_weight, (t / window)^(1 / aggression)).
-std::uint64_t Balancer::weight_of(Member& member) {
+// t has slow_start_weight_multiplier * weight * max(min_weight, (t / window)^(1 / aggression)).
+std::uint64_t Balancer::current_weight(Member& member) {
   if (!config_.slow_start) return member.weight;
   const balancing::SlowStartOptions& options = *config_.slow_start;
-  const Duration up = member.up_since.ns < 0 ? options.window : now_ - member.up_since;
-  const std::uint64_t full = member.weight * slow_start_scale;
-  if (up >= options.window) return full;
+  const Duration uptime = member.up_since.ns < 0 ? options.window : now_ - member.up_since;
+  const std::uint64_t full_weight = member.weight * slow_start_weight_multiplier;
+  if (uptime >= options.window) return full_weight;
   any_in_slow_start_ = true;
   // As in Envoy, t is at least one second.
   const std::int64_t min_ramp_ns = std::min(balancing::second_ns, options.window.ns);
-  const auto ramp_ns = static_cast<std::uint64_t>(std::max(up.ns, min_ramp_ns));
+  const auto ramp_ns = static_cast<std::uint64_t>(std::max(uptime.ns, min_ramp_ns));
   // The power is computed as 2^(log2(t / window) / aggression). `share` has 63 fraction bits, so
   // that it can hold 1. minus_log2() assumes 64, so its result is too large by 1. Logarithms have
   // 56 fraction bits.
   const auto share = static_cast<std::uint64_t>((static_cast<Wide>(ramp_ns) << 63) /
                                                 static_cast<std::uint64_t>(options.window.ns));
-  const Wide bits = static_cast<Wide>(fixed::minus_log2(share) - (std::uint64_t{1} << 56)) *
-                    options.aggression.denominator / options.aggression.numerator;
-  const auto exponent = static_cast<std::int64_t>(std::min<Wide>(bits, Wide{63} << 56));
-  const auto ramp = static_cast<std::uint64_t>(
-      fixed::times_power_of_two(static_cast<std::int64_t>(full), -exponent));
-  return std::max({ramp, options.min_weight.of(full), std::uint64_t{1}});
+  const Wide minus_exponent =
+      static_cast<Wide>(fixed::minus_log2(share) - (std::uint64_t{1} << 56)) *
+      options.aggression.denominator / options.aggression.numerator;
+  const auto exponent = static_cast<std::int64_t>(std::min<Wide>(minus_exponent, Wide{63} << 56));
+  const auto ramped_weight = static_cast<std::uint64_t>(
+      fixed::times_power_of_two(static_cast<std::int64_t>(full_weight), -exponent));
+  return std::max({ramped_weight, options.min_weight.of(full_weight), std::uint64_t{1}});
 }
 
 // --- Autoscaling ---------------------------------------------------------------------------------
@@ -257,8 +262,8 @@ void Balancer::autoscale(Step<Balancer>& step) {
   const std::uint64_t before = autoscaler_->in_use();
   std::uint64_t down = 0;
   for (std::size_t i = 0; i < before; ++i) down += health_.is_down(i);
-  autoscaler_->measure(in_flight_, now_);
-  autoscaler_->scale(down, now_);
+  autoscaler_->integrate_load(in_flight_, now_);
+  autoscaler_->rescale(down, now_);
   for (std::uint64_t i = before; i < autoscaler_->in_use(); ++i) {
     step.set_timer({Timer::started, i + 1}, config_.autoscale->startup_time);
   }

@@ -25,7 +25,7 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   if (has_limits || config_.falls_back_to_backups() ||
       (pending.picks > 0 && config_.retry_to != RetryTo::any)) {
     if (!compute_exclusions(pending, FullEndpoints::allowed))
-      return end(pending, Ending::rejected, step);
+      return end_request(pending, Ending::rejected, step);
     const bool waits_for_hashed_endpoint = policy_->hashes() && config_.queue_timeout != Duration{};
     if (has_limits && !waits_for_hashed_endpoint &&
         !compute_exclusions(pending, FullEndpoints::excluded)) {
@@ -33,7 +33,7 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
     }
   }
   const Request request = copy_for_attempt(pending);
-  const std::uint32_t picked = pick(pending, request, step);
+  const std::uint32_t picked = pick_endpoint(pending, request, step);
   if (has_limits && is_full(picked)) {
     --pending.picks;
     policy_->finished(
@@ -41,32 +41,32 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
     return enqueue(pending, picked, step);
   }
   step.observe(Routed{pending.ticket, request.id, members_[picked].node});
-  send(pending, request, picked, members_[picked].node, step);
+  send_attempt(pending, request, picked, members_[picked].node, step);
   if (config_.connections) open_long_lived_connection(pending, picked);
-  if (config_.max_fails > 0) health_.note_trial(picked, step);
+  if (config_.max_fails > 0) health_.begin_trial_if_due(picked, step);
   apply_health_changes(step);
-  send_load_probes(step);
+  ask_for_load_reports(step);
   if (config_.hedge && pending.picks < config_.hedge->max_attempts) {
     step.set_timer({Timer::hedge, pending.ticket.value}, config_.hedge->delay);
   }
 }
 
-void Balancer::send_load_probes(Step<Balancer>& step) {
-  for (const std::uint32_t endpoint : to_probe_)
+void Balancer::ask_for_load_reports(Step<Balancer>& step) {
+  for (const std::uint32_t endpoint : load_report_targets_)
     step.send(members_[endpoint].node, balancing::AskLoad{});
 }
 
 // The policy sees every outstanding attempt as load, from the moment it was sent.
-std::uint32_t Balancer::pick_endpoint(const balancing::Pick& pick) {
+std::uint32_t Balancer::ask_policy(const balancing::Pick& pick) {
   return policy_->pick(pick).endpoint;
 }
 
 // Lets the policy pick the endpoint for `request`, a copy of the pending one.
-std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
-                             Step<Balancer>& step) {
+std::uint32_t Balancer::pick_endpoint(PendingRequest& pending, const Request& request,
+                                      Step<Balancer>& step) {
   SIM_ASSERT(!candidates_.empty(), "a pick needs an endpoint that is up");
-  to_probe_.clear();
-  balancing::Pick pick(candidates_, step, &to_probe_);
+  load_report_targets_.clear();
+  balancing::Pick pick(candidates_, step, &load_report_targets_);
   pick.now = now_;
   const bool by_client = config_.hash_on == balancing::HashOn::client;
   pick.key = by_client ? request.id.client.value : request.command.key;
@@ -82,7 +82,7 @@ std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
     config_.prompts->read(inference_.prompt, inference_.text);
     pick.inference = &inference_;
   }
-  std::uint32_t picked = pick_endpoint(pick);
+  std::uint32_t picked = ask_policy(pick);
   if (config_.reselections > 0 && excluded_.empty() && has_tried(pending, picked)) {
     std::vector<std::uint8_t> tried(members_.size());
     each_attempt(pending, [&](const Attempt& each) { tried[each.endpoint] = 1; });
@@ -90,13 +90,13 @@ std::uint32_t Balancer::pick(PendingRequest& pending, const Request& request,
     balancing::Pick again = pick;
     if (std::ranges::any_of(candidates_, is_new)) again.excluded = tried;
     for (std::uint32_t i = 0; i < config_.reselections && has_tried(pending, picked); ++i) {
-      picked = pick_endpoint(again);
+      picked = ask_policy(again);
     }
   }
   // Not every policy knows of exclusions.
   for (std::size_t i = 0; picked < excluded_.size() && excluded_[picked]; ++i) {
     ++pick.attempt;
-    picked = i < max_repicks ? pick_endpoint(pick) : candidates_[i - max_repicks].endpoint;
+    picked = i < max_repicks ? ask_policy(pick) : candidates_[i - max_repicks].endpoint;
   }
   ensure(picked < members_.size() && members_[picked].up, "a policy picks one of the candidates");
   if (config_.prompts) ++inference_.engines[picked].sent_since;
@@ -126,19 +126,20 @@ bool Balancer::compute_exclusions(const PendingRequest& pending, FullEndpoints f
   excluded_.assign(members_.size(), 0);
   const bool avoids_last = config_.retry_to == RetryTo::redispatch && candidates_.size() > 1 &&
                            pending.last_attempt_slot != no_attempt;
-  const std::size_t regular =
+  const std::size_t regular_members =
       members_.size() - (config_.falls_back_to_backups() ? config_.backups : 0);
   const bool may_repeat = members_.size() == 1 && pending.picks <= pending.extra_retries;
   bool any_left = false;
   bool any_regular = false;
   for (const balancing::Candidate& each : candidates_) {
     const bool is_excluded =
-        (each.endpoint >= regular && any_regular) || (avoids_full && is_full(each.endpoint)) ||
+        (each.endpoint >= regular_members && any_regular) ||
+        (avoids_full && is_full(each.endpoint)) ||
         (avoids_last && attempts_[pending.last_attempt_slot].endpoint == each.endpoint) ||
         (config_.retry_to == RetryTo::untried && !may_repeat && has_tried(pending, each.endpoint));
     excluded_[each.endpoint] = is_excluded;
     any_left |= !is_excluded;
-    any_regular |= !is_excluded && each.endpoint < regular;
+    any_regular |= !is_excluded && each.endpoint < regular_members;
   }
   return any_left;
 }
@@ -150,7 +151,7 @@ void Balancer::send_without_pick(PendingRequest& pending, std::uint32_t endpoint
   ++pending.picks;
   if (!members_[endpoint].up) step.observe(StayedBound{pending.ticket});
   step.observe(Routed{pending.ticket, request.id, members_[endpoint].node});
-  send(pending, request, endpoint, members_[endpoint].node, step);
+  send_attempt(pending, request, endpoint, members_[endpoint].node, step);
   attempts_[pending.last_attempt_slot].is_picked_by_policy = false;
 }
 
@@ -176,27 +177,27 @@ void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Bal
   if (config_.queue_timeout == Duration{} ||
       (config_.max_pending && queued_requests_ >= *config_.max_pending) ||
       (has_endpoint && config_.max_queue > 0 && members_[endpoint].queued >= config_.max_queue))
-    return end(pending, Ending::rejected, step);
+    return end_request(pending, Ending::rejected, step);
   ++queued_requests_;
   if (has_endpoint) ++members_[endpoint].queued;
   pending.is_queued = true;
-  pending.bound_to = endpoint;
+  pending.bound_endpoint = endpoint;
   queue_.push_back(pending.ticket);
   if (config_.queue_timeout)
     step.set_timer({Timer::retry, pending.ticket.value}, *config_.queue_timeout);
 }
 
 void Balancer::stop_waiting(PendingRequest& pending) {
-  if (std::exchange(pending.counts_as_load, false)) --load_of(pending.bound_to);
+  if (std::exchange(pending.counts_as_load, false)) --load_of(pending.bound_endpoint);
   if (!std::exchange(pending.is_queued, false)) return;
   --queued_requests_;
-  if (pending.bound_to != no_endpoint) --members_[pending.bound_to].queued;
+  if (pending.bound_endpoint != no_endpoint) --members_[pending.bound_endpoint].queued;
 }
 
 // Without redispatch, HAProxy leaves a request in the queue of a server that has gone down.
 bool Balancer::is_bound_to_endpoint(const PendingRequest& pending) const {
-  return pending.bound_to != no_endpoint &&
-         (members_[pending.bound_to].up || config_.retry_to == RetryTo::same);
+  return pending.bound_endpoint != no_endpoint &&
+         (members_[pending.bound_endpoint].up || config_.retry_to == RetryTo::same);
 }
 
 // An endpoint with room takes the oldest request that is not bound to another one.
@@ -213,7 +214,7 @@ void Balancer::serve_queue(Step<Balancer>& step) {
     }
     if (with_room == candidates_.end() && !has_queue_at_down_endpoint) return;
     PendingRequest& pending = pending_[index];
-    if (is_bound_to_endpoint(pending) ? is_full(pending.bound_to)
+    if (is_bound_to_endpoint(pending) ? is_full(pending.bound_endpoint)
                                       : with_room == candidates_.end()) {
       ++at;
       continue;
@@ -222,7 +223,8 @@ void Balancer::serve_queue(Step<Balancer>& step) {
     stop_waiting(pending);
     step.cancel_timer({Timer::retry, pending.ticket.value});
     send_without_pick(pending,
-                      is_bound_to_endpoint(pending) ? pending.bound_to : with_room->endpoint, step);
+                      is_bound_to_endpoint(pending) ? pending.bound_endpoint : with_room->endpoint,
+                      step);
     with_room = std::ranges::find_if(candidates_, has_room);
   }
 }
@@ -234,7 +236,8 @@ void Balancer::serve_queue(Step<Balancer>& step) {
 void Balancer::acquire_tcp_connection(const PendingRequest& pending, Attempt& attempt,
                                       NodeId server, Step<Balancer>& step) {
   Member& member = members_[attempt.endpoint];
-  const auto long_lived = connections_.find({pending.request.id.client, pending.client_connection});
+  const auto long_lived =
+      long_lived_connections_.find({pending.request.id.client, pending.client_connection});
   while (config_.keepalive_timeout && !member.idle_connections.empty() &&
          now_ - member.idle_connections.front().since >= *config_.keepalive_timeout) {
     step.close(member.idle_connections.front().id);
@@ -242,7 +245,8 @@ void Balancer::acquire_tcp_connection(const PendingRequest& pending, Attempt& at
   }
   if (server != member.node) {
     attempt.connection = step.connect(server);
-  } else if (long_lived != connections_.end() && long_lived->second.endpoint == attempt.endpoint) {
+  } else if (long_lived != long_lived_connections_.end() &&
+             long_lived->second.endpoint == attempt.endpoint) {
     attempt.connection = long_lived->second.id;
   } else if (!member.idle_connections.empty()) {
     attempt.connection = member.idle_connections.back().id;
@@ -274,8 +278,8 @@ void Balancer::forget_failed_connection(std::uint32_t endpoint, ConnectionId fai
                 [&](const auto& each) { return each.id == failed; });
   if (const ConnectionUsers* users = connection_users_.find(failed);
       users != nullptr && users->client)
-    close_long_lived_connection(connections_.find(*users->client), step);
-  for (auto at = connections_.begin(); !failed && at != connections_.end();) {
+    close_long_lived_connection(long_lived_connections_.find(*users->client), step);
+  for (auto at = long_lived_connections_.begin(); !failed && at != long_lived_connections_.end();) {
     if (const auto each = at++; each->second.endpoint == endpoint)
       close_long_lived_connection(each, step);
   }
@@ -289,11 +293,11 @@ bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>
   if (pending.picks == 0) {
     pending.client_connection = requests_by_client_[client]++ % config_.connections->per_client;
   }
-  const auto found = connections_.find({client, pending.client_connection});
-  if (found == connections_.end()) return false;
-  const auto [endpoint, opened, id] = found->second;
+  const auto found = long_lived_connections_.find({client, pending.client_connection});
+  if (found == long_lived_connections_.end()) return false;
+  const auto [endpoint, opened_at, id] = found->second;
   const std::optional<Duration>& max_age = config_.connections->max_age;
-  if (members_[endpoint].up && (!max_age || now_ - opened < *max_age)) {
+  if (members_[endpoint].up && (!max_age || now_ - opened_at < *max_age)) {
     send_without_pick(pending, endpoint, step);
     return true;
   }
@@ -304,30 +308,33 @@ bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>
 // The policy sees connections as load, and not the requests on them.
 void Balancer::open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint) {
   const ConnectionId id = attempts_[pending.last_attempt_slot].connection;
-  connections_[{pending.request.id.client, pending.client_connection}] = {endpoint, now_, id};
+  long_lived_connections_[{pending.request.id.client, pending.client_connection}] = {endpoint, now_,
+                                                                                     id};
   if (id) connection_users_[id].client = {pending.request.id.client, pending.client_connection};
   ++load_of(endpoint);
 }
 
 void Balancer::close_long_lived_connection_of(const PendingRequest& pending, std::uint32_t endpoint,
                                               Step<Balancer>& step) {
-  const auto found = connections_.find({pending.request.id.client, pending.client_connection});
-  if (found != connections_.end() && found->second.endpoint == endpoint)
+  const auto found =
+      long_lived_connections_.find({pending.request.id.client, pending.client_connection});
+  if (found != long_lived_connections_.end() && found->second.endpoint == endpoint)
     close_long_lived_connection(found, step);
 }
 
-void Balancer::close_long_lived_connection(Connections::iterator connection, Step<Balancer>& step) {
-  const auto [endpoint, opened, id] = connection->second;
+void Balancer::close_long_lived_connection(LongLivedConnections::iterator connection,
+                                           Step<Balancer>& step) {
+  const auto [endpoint, opened_at, id] = connection->second;
   connection_users_[id].client.reset();
   if (connection_users_[id].attempts.empty()) {
     connection_users_.take(id);
     step.close(id);
   }
-  connections_.erase(connection);
+  long_lived_connections_.erase(connection);
   --load_of(endpoint);
   policy_->finished({.endpoint = endpoint,
                      .now = now_,
-                     .latency = now_ - opened,
+                     .latency = now_ - opened_at,
                      .good = false,
                      .cancelled = true});
 }

@@ -23,7 +23,7 @@ std::int64_t RetryBudget::to_token_units(const Ratio& ratio) {
       (static_cast<Wide>(one_token) * ratio.numerator + ratio.denominator - 1) / ratio.denominator);
 }
 
-void RetryBudget::requested(Time now) {
+void RetryBudget::record_request(Time now) {
   if (!options_) return;
   if (const auto* tokens = std::get_if<budget::Tokens>(&*options_)) {
     tokens_ = std::min(tokens_ + to_token_units(tokens->per_request), tokens->cap * one_token);
@@ -33,7 +33,7 @@ void RetryBudget::requested(Time now) {
   }
 }
 
-void RetryBudget::succeeded() {
+void RetryBudget::record_success() {
   if (!options_) return;
   if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
     tokens_ =
@@ -41,13 +41,13 @@ void RetryBudget::succeeded() {
   }
 }
 
-void RetryBudget::failed() {
+void RetryBudget::record_failure() {
   if (!options_) return;
   if (std::holds_alternative<budget::Throttle>(*options_))
     tokens_ = std::max(tokens_ - one_token, std::int64_t{0});
 }
 
-bool RetryBudget::take(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight) {
+bool RetryBudget::try_spend(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight) {
   if (!options_) return true;
   if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
     return 2 * tokens_ > throttle->max_tokens * one_token;

@@ -15,11 +15,11 @@ class RetryBudget {
   explicit RetryBudget(const std::optional<BudgetOptions>& options);
 
   // The balancer calls these when a request arrives, when it succeeds, and when an attempt fails.
-  void requested(Time now);
-  void succeeded();
-  void failed();
+  void record_request(Time now);
+  void record_success();
+  void record_failure();
   // Returns whether the budget allows one more retry now, and if so charges for it.
-  bool take(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight);
+  bool try_spend(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight);
 
   // Returns the balance in whole tokens.
   std::uint64_t tokens() const { return static_cast<std::uint64_t>(tokens_) >> 32; }

@@ -18,7 +18,7 @@ struct Candidate {
   std::uint64_t weight = 1;
 };
 
-// A view of candidates in endpoint order: a whole list, or the positions that `places` names.
+// A view of candidates in endpoint order: a whole list, or the positions that `indexes` names.
 class Candidates {
  public:
   class Iterator {
@@ -51,26 +51,26 @@ class Candidates {
 
   Candidates() = default;
   // The arguments must outlive the view.
-  Candidates(const std::vector<Candidate>& all) : all_(all.data()), size_(all.size()) {}
-  Candidates(const Candidates& parent, const std::vector<std::uint32_t>& places)
-      : all_(parent.all_), places_(places.data()), size_(places.size()) {}
+  Candidates(const std::vector<Candidate>& all) : underlying_(all.data()), size_(all.size()) {}
+  Candidates(const Candidates& parent, const std::vector<std::uint32_t>& indexes)
+      : underlying_(parent.underlying_), indexes_(indexes.data()), size_(indexes.size()) {}
 
   std::size_t size() const { return size_; }
   bool empty() const { return size_ == 0; }
   const Candidate& operator[](std::size_t i) const {
-    return places_ == nullptr ? all_[i] : all_[places_[i]];
+    return indexes_ == nullptr ? underlying_[i] : underlying_[indexes_[i]];
   }
   const Candidate& front() const { return (*this)[0]; }
   const Candidate& back() const { return (*this)[size_ - 1]; }
   Iterator begin() const { return {this, 0}; }
   Iterator end() const { return {this, size_}; }
   // The position of candidate i in the underlying list.
-  std::uint32_t place(std::size_t i) const {
-    return places_ == nullptr ? static_cast<std::uint32_t>(i) : places_[i];
+  std::uint32_t underlying_index(std::size_t i) const {
+    return indexes_ == nullptr ? static_cast<std::uint32_t>(i) : indexes_[i];
   }
 
   // The position of the first candidate at or above this endpoint; size() if there is none.
-  std::size_t from(std::uint32_t endpoint) const {
+  std::size_t lower_bound(std::uint32_t endpoint) const {
     if (endpoint < size_ && (*this)[endpoint].endpoint == endpoint) return endpoint;
     std::size_t low = 0;
     std::size_t high = size_;
@@ -86,13 +86,14 @@ class Candidates {
   }
   // The candidate with this number; null if it is not among them.
   const Candidate* find(std::uint32_t endpoint) const {
-    const std::size_t index = from(endpoint);
+    const std::size_t index = lower_bound(endpoint);
     return index < size_ && (*this)[index].endpoint == endpoint ? &(*this)[index] : nullptr;
   }
 
  private:
-  const Candidate* all_ = nullptr;
-  const std::uint32_t* places_ = nullptr;
+  const Candidate* underlying_ = nullptr;
+  // Null means that the view covers the whole underlying list.
+  const std::uint32_t* indexes_ = nullptr;
   std::size_t size_ = 0;
 };
 

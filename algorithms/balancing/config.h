@@ -26,10 +26,14 @@ namespace ballast::balancing {
 // Selects one of the mutants in mutants.cc.
 using BalancerBug = MutantOption<struct BalancerBugTag>;
 
+// Says whether an answer passes through the balancer, or goes straight to the client.
 BALLAST_ENUM(Mode, proxy, direct);
+// These two select what a hash policy reads from a request, and how that is turned into bytes.
 BALLAST_ENUM(HashOn, key, client);
 BALLAST_ENUM(KeyForm, binary, text, path, address);
+// Probes begin with the run, or at a random moment of the first interval.
 BALLAST_ENUM(ProbePhase, fixed, random);
+// Endpoints are probed all at once, or each an interval after its last probe has ended.
 BALLAST_ENUM(ProbeSchedule, rounds, after_each);
 BALLAST_ENUM(OnMarkedDown, leave_requests, end_requests);
 
@@ -51,8 +55,11 @@ struct BalancerConfig : AlgorithmConfig {
   Duration per_try_timeout;
   std::optional<BudgetOptions> retry_budget;
   std::optional<HedgeOptions> hedge;
+  // Whether the balancer sends a Cancel for an attempt that has timed out.
   bool cancel = false;
+  // Whether each attempt of a request draws a service time of its own.
   bool independent_attempts = false;
+  // The policy may pick again this often if it picks an endpoint that the request has tried.
   std::uint32_t reselections = 0;
   std::uint32_t max_in_flight = 0;
   std::optional<RateLimitOptions> rate_limit;
@@ -61,6 +68,7 @@ struct BalancerConfig : AlgorithmConfig {
   std::optional<LimiterOptions> concurrency_limiter;
   std::optional<OutlierOptions> outlier;
   std::optional<SlowStartOptions> slow_start;
+  // While less than this share of the endpoints is available, their health is ignored.
   Ratio panic_threshold;
   std::optional<AutoscaleOptions> autoscale;
   Mode mode = Mode::proxy;
@@ -70,6 +78,7 @@ struct BalancerConfig : AlgorithmConfig {
   std::vector<std::string> addresses;
   KeyForm key_form = KeyForm::binary;
   std::uint32_t backups = 0;
+  // Whether all backups take over together, or only the first that is up.
   bool all_backups = false;
   std::vector<NodeId> disabled;
   std::uint64_t probe_successes = 1;
@@ -86,16 +95,21 @@ struct BalancerConfig : AlgorithmConfig {
   std::vector<RetryOn> retry_on{RetryOn::connect, RetryOn::reset, RetryOn::timeout,
                                 RetryOn::status};
   RetryTo retry_to = RetryTo::any;
+  // After a refused connection, a retry at the same endpoint waits this long.
   Duration turnaround;
   std::vector<std::uint32_t> max_connections;
   std::optional<Duration> queue_timeout;
   std::optional<ConnectionOptions> connections;
+  // Up to this many idle connections to each endpoint stay open.
   std::uint32_t keepalive = 0;
   std::optional<Duration> keepalive_timeout;
   ProbeType probe_type = ProbeType::status;
+  // With this option, failed requests count against an endpoint's probes.
   std::optional<ObserveOptions> observe;
   std::optional<Duration> retry_timeout;
   Ratio non_idempotent;
+  // These three limit the requests that wait for one endpoint, those in progress at all endpoints
+  // together, and all that wait in the balancer.
   std::uint32_t max_queue = 0;
   std::uint32_t total_connections = 0;
   std::optional<std::uint32_t> max_pending;

@@ -19,13 +19,13 @@ using balancing::ReportWhen;
 namespace {
 
 // Service times are capped at ten years, so that they fit into 64 bits even in virtual time.
-constexpr Duration longest_job{std::int64_t{10} * 365 * 86'400 * 1'000'000'000};
+constexpr Duration max_service_time{std::int64_t{10} * 365 * 86'400 * 1'000'000'000};
 
 // Returns how long a job takes at this speed, if it takes `service` at speed 1.
-Duration at_speed(Duration service, const Ratio& speed, std::uint32_t slowdown) {
-  if (slowdown == 1 && speed == Ratio{1, 1}) return std::min(service, longest_job);
+Duration service_time_at_speed(Duration service, const Ratio& speed, std::uint32_t slowdown) {
+  if (slowdown == 1 && speed == Ratio{1, 1}) return std::min(service, max_service_time);
   const Wide ns = static_cast<Wide>(service.ns) * speed.denominator / speed.numerator * slowdown;
-  return {static_cast<std::int64_t>(std::min<Wide>(ns, static_cast<Wide>(longest_job.ns)))};
+  return {static_cast<std::int64_t>(std::min<Wide>(ns, static_cast<Wide>(max_service_time.ns)))};
 }
 
 bool is_during(Time now, Duration from, Duration lasts) {
@@ -57,31 +57,31 @@ std::uint64_t balancing::EndpointConfig::capacity() const {
   if (!kinds.empty()) {
     Wide sum = 0;
     std::uint64_t shares = 0;
-    for (const KindOptions& kind : kinds) {
+    for (const RequestKindOptions& kind : kinds) {
       sum += static_cast<Wide>(mean_of(kind.service).ns) * kind.share;
       shares += kind.share;
     }
     service_mean = {static_cast<std::int64_t>(sum / shares)};
   }
-  const auto per_second = [](std::uint32_t servers, Duration mean) {
+  const auto milli_jobs_per_second = [](std::uint32_t servers, Duration mean) {
     const auto ns = static_cast<std::uint64_t>(std::max<std::int64_t>(mean.ns, 1));
-    constexpr std::uint64_t milli = std::uint64_t{1'000} * 1'000'000'000;
-    return static_cast<std::uint64_t>(static_cast<Wide>(milli) * servers / ns);
+    constexpr std::uint64_t per_ns_to_milli_per_second = std::uint64_t{1'000} * 1'000'000'000;
+    return static_cast<std::uint64_t>(static_cast<Wide>(per_ns_to_milli_per_second) * servers / ns);
   };
-  const Duration mean = at_speed(service_mean, speed, 1);
-  if (!shared_resource) return per_second(concurrency, mean);
-  const Duration held = std::min(mean_of(shared_resource->hold_time), longest_job);
-  return std::min(per_second(concurrency, mean + held),
-                  per_second(shared_resource->concurrency, held));
+  const Duration mean = service_time_at_speed(service_mean, speed, 1);
+  if (!shared_resource) return milli_jobs_per_second(concurrency, mean);
+  const Duration mean_hold_time = std::min(mean_of(shared_resource->hold_time), max_service_time);
+  return std::min(milli_jobs_per_second(concurrency, mean + mean_hold_time),
+                  milli_jobs_per_second(shared_resource->concurrency, mean_hold_time));
 }
 
 // `work` selects the kind of the request first, and then a quantile within that kind.
-Duration balancing::EndpointConfig::service_of(std::uint64_t work) const {
+Duration balancing::EndpointConfig::service_time_of(std::uint64_t work) const {
   if (kinds.empty()) return service.at(work);
   std::uint64_t shares = 0;
-  for (const KindOptions& kind : kinds) shares += kind.share;
+  for (const RequestKindOptions& kind : kinds) shares += kind.share;
   Wide place = static_cast<Wide>(work) * shares;
-  for (const KindOptions& kind : kinds) {
+  for (const RequestKindOptions& kind : kinds) {
     const Wide width = Wide{kind.share} << 64;
     if (place < width) return kind.service.at(static_cast<std::uint64_t>(place / kind.share));
     place -= width;
@@ -92,7 +92,7 @@ Duration balancing::EndpointConfig::service_of(std::uint64_t work) const {
 Endpoint::Endpoint(Config config) : config_(std::move(config)) {
   const balancing::ReportOptions defaults;
   meter_ = {config_.reports ? config_.reports->window : defaults.window, config_.concurrency};
-  metered_ = config_.reports.has_value();
+  is_load_metered_ = config_.reports.has_value();
 }
 
 void Endpoint::on_start(Step<Endpoint>& step) {
@@ -103,7 +103,7 @@ void Endpoint::on_start(Step<Endpoint>& step) {
 
 void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& step) {
   now_ = step.monotonic();
-  if (const auto probe = probe_in(message)) {
+  if (const auto probe = as_probe(message)) {
     if (config_.reports) remember_balancer(from);
     if (probe->type == balancing::ProbeType::connect)
       return step.send(from, ProbeReply{probe->round}, step.connection());
@@ -115,7 +115,7 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
   } else if (const auto* cancellation = std::get_if<Cancel>(&message)) {
     cancel(from, *cancellation, step);
   } else if (std::holds_alternative<AskLoad>(message)) {
-    metered_ = true;
+    is_load_metered_ = true;
     report_to(from, step);
   }
 }
@@ -129,7 +129,7 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   job.work = request.command.work;
   job.connection = step.connection();
   if (config_.keepalive_timeout && job.connection && request.command.operation == Operation::work &&
-      open_requests_[job.connection]++ == 0)
+      open_requests_by_connection_[job.connection]++ == 0)
     step.cancel_timer({Timer::idle, job.connection.value});
   request.command.operation == Operation::read ? accept_probe(job, step) : accept_job(job, step);
 }
@@ -141,15 +141,15 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     step.set_timer(Timer::report, config_.reports->interval);
     return;
   }
-  if (timer == Timer::expire) return expire(step);
+  if (timer == Timer::expire) return expire_queued_jobs(step);
   if (timer == Timer::idle) return step.close({static_cast<std::uint32_t>(step.timer_key())});
   done_timer_at_ = Time::max();
-  while (!in_progress_.empty() && in_progress_.front().end <= service_clock()) {
-    std::pop_heap(in_progress_.begin(), in_progress_.end());
-    const Job job = in_progress_.back().job;
-    in_progress_.pop_back();
+  while (!running_tasks_.empty() && running_tasks_.front().end <= advance_service_clock()) {
+    std::pop_heap(running_tasks_.begin(), running_tasks_.end());
+    const Job job = running_tasks_.back().job;
+    running_tasks_.pop_back();
     if (begin_next_stage(job)) continue;
-    finish(job, step);
+    finish_job(job, step);
     begin_next_job();
   }
   set_done_timer(step);
@@ -159,19 +159,19 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
 
 void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
   step.reach(Goal::job_arrived);
-  if (metered_) {
+  if (is_load_metered_) {
     job.arrived = now_;
     job.in_flight_at_arrival = static_cast<std::uint32_t>(in_flight() + 1);
     if (job.path.proxy) remember_balancer(job.path.proxy);
   }
   if (!config_.gray_failures.empty()) {
     apply_gray_failure(job, step);
-    if (job.will_fail && job.slowdown == 0) return answer(job, /*good=*/false, step);
+    if (job.will_fail && job.slowdown == 0) return report_and_reply(job, /*succeeded=*/false, step);
   }
   const bool has_free_server = jobs_in_service() < config_.concurrency;
-  if (has_free_server ||
-      (is_processor_sharing() && in_progress_.size() < config_.concurrency + config_.queue_limit)) {
-    begin(job);
+  if (has_free_server || (is_processor_sharing() &&
+                          running_tasks_.size() < config_.concurrency + config_.queue_limit)) {
+    begin_job(job);
     set_done_timer(step);
   } else if (!is_processor_sharing() && waiting_count() < config_.queue_limit) {
     enqueue(job, step);
@@ -181,7 +181,7 @@ void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
 }
 
 void Endpoint::enqueue(Job& job, Step<Endpoint>& step) {
-  if (config_.max_wait) job.expires = saturating_add(now_, *config_.max_wait);
+  if (config_.max_wait) job.expires_at = saturating_add(now_, *config_.max_wait);
   push_to_queue(job);
   if (config_.max_wait && !is_expire_timer_set_) {
     is_expire_timer_set_ = true;
@@ -202,11 +202,11 @@ void Endpoint::answer_probe(const Job& probe, Step<Endpoint>& step) const {
         return each.kind == GrayFailure::unavailable && gray_failure_applies(each, now_, step);
       });
   if (probe.request.client)
-    return step.reply(probe.request, {fails || draining() ? Outcome::failed : Outcome::ok, 0, {}},
-                      probe.path);
+    return step.reply(probe.request,
+                      {fails || is_draining() ? Outcome::failed : Outcome::ok, 0, {}}, probe.path);
   if (fails)
     return step.send(probe.path.proxy, balancing::ProbeFailed{probe.work}, probe.connection);
-  if (draining()) return step.send(probe.path.proxy, Draining{probe.work}, probe.connection);
+  if (is_draining()) return step.send(probe.path.proxy, Draining{probe.work}, probe.connection);
   step.send(probe.path.proxy, ProbeReply{probe.work}, probe.connection);
 }
 
@@ -253,7 +253,7 @@ void Endpoint::push_to_queue(const Job& job) {
 void Endpoint::begin_next_job() {
   while (!fifo_queue_.empty()) {
     const bool cancelled = fifo_queue_.front().cancelled;
-    if (!cancelled) begin(fifo_queue_.front());
+    if (!cancelled) begin_job(fifo_queue_.front());
     fifo_queue_.pop();
     if (!cancelled) return;
     --cancelled_in_queue_;
@@ -262,16 +262,16 @@ void Endpoint::begin_next_job() {
     std::pop_heap(ranked_heap_.begin(), ranked_heap_.end());
     const Job job = ranked_heap_.back().job;
     ranked_heap_.pop_back();
-    if (!job.cancelled) return begin(job);
+    if (!job.cancelled) return begin_job(job);
     --cancelled_in_queue_;
   }
 }
 
 // Refuses the jobs that have waited too long, and sets the timer for the next expiry.
-void Endpoint::expire(Step<Endpoint>& step) {
+void Endpoint::expire_queued_jobs(Step<Endpoint>& step) {
   Time next_expiry = Time::max();
   while (!fifo_queue_.empty() &&
-         (fifo_queue_.front().cancelled || fifo_queue_.front().expires <= now_)) {
+         (fifo_queue_.front().cancelled || fifo_queue_.front().expires_at <= now_)) {
     if (fifo_queue_.front().cancelled) {
       --cancelled_in_queue_;
     } else {
@@ -279,15 +279,15 @@ void Endpoint::expire(Step<Endpoint>& step) {
     }
     fifo_queue_.pop();
   }
-  if (!fifo_queue_.empty()) next_expiry = fifo_queue_.front().expires;
+  if (!fifo_queue_.empty()) next_expiry = fifo_queue_.front().expires_at;
   for (RankedJob& each : ranked_heap_) {
     if (each.job.cancelled) continue;
-    if (each.job.expires <= now_) {
+    if (each.job.expires_at <= now_) {
       refuse(each.job, step);
       each.job.cancelled = true;
       ++cancelled_in_queue_;
     } else {
-      next_expiry = std::min(next_expiry, each.job.expires);
+      next_expiry = std::min(next_expiry, each.job.expires_at);
     }
   }
   is_expire_timer_set_ = next_expiry != Time::max();
@@ -295,7 +295,7 @@ void Endpoint::expire(Step<Endpoint>& step) {
 }
 
 void Endpoint::refuse(const Job& job, Step<Endpoint>& step) {
-  if (!job.is_probe) reply(job, /*good=*/false, step);
+  if (!job.is_probe) reply(job, /*succeeded=*/false, step);
 }
 
 // A queued job is only marked, and skipped later. A job in service frees its server at once.
@@ -304,23 +304,25 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
     return job.path == ReturnPath{balancer, message.ticket} && job.request == message.request &&
            !job.cancelled;
   };
-  for (std::size_t i = 0; i < in_progress_.size(); ++i) {
-    if (!is_target(in_progress_[i].job)) continue;
-    service_clock();
+  for (std::size_t i = 0; i < running_tasks_.size(); ++i) {
+    if (!is_target(running_tasks_[i].job)) continue;
+    advance_service_clock();
     // Restore the heap by sorting it. The order is total, so the result is deterministic.
-    const bool was_shared_resource = in_progress_[i].job.stage == Stage::shared_resource;
-    in_progress_.erase(in_progress_.begin() + static_cast<std::ptrdiff_t>(i));
-    std::sort(in_progress_.begin(), in_progress_.end());
-    std::reverse(in_progress_.begin(), in_progress_.end());
+    const bool was_shared_resource = running_tasks_[i].job.stage == Stage::shared_resource;
+    running_tasks_.erase(running_tasks_.begin() + static_cast<std::ptrdiff_t>(i));
+    std::sort(running_tasks_.begin(), running_tasks_.end());
+    std::reverse(running_tasks_.begin(), running_tasks_.end());
     if (was_shared_resource) leave_shared_resource();
-    if (metered_) meter_.busy(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
+    if (is_load_metered_)
+      meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
     begin_next_job();
     // If the timer was set for the cancelled job, it fires early and is set again.
     return set_done_timer(step);
   }
-  const auto blocked = std::find_if(blocked_.begin(), blocked_.end(), is_target);
-  if (blocked != blocked_.end()) {
-    blocked_.erase(blocked);
+  const auto blocked =
+      std::find_if(waiting_for_resource_.begin(), waiting_for_resource_.end(), is_target);
+  if (blocked != waiting_for_resource_.end()) {
+    waiting_for_resource_.erase(blocked);
     begin_next_job();
     return set_done_timer(step);
   }
@@ -338,46 +340,46 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   }
 }
 
-void Endpoint::begin(const Job& job) {
-  if (job.is_probe) return work_on(job, {});
-  const Duration service =
-      at_speed(config_.service_of(job.work), config_.speed, std::max(job.slowdown, 1u));
-  if (!config_.shared_resource) return work_on(job, service);
+void Endpoint::begin_job(const Job& job) {
+  if (job.is_probe) return begin_task(job, {});
+  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed,
+                                                 std::max(job.slowdown, 1u));
+  if (!config_.shared_resource) return begin_task(job, service);
   Job half = job;
-  half.stage = Stage::before;
-  work_on(half, service / 2);
+  half.stage = Stage::first_half;
+  begin_task(half, service / 2);
 }
 
-void Endpoint::work_on(const Job& job, Duration service) {
+void Endpoint::begin_task(const Job& job, Duration service) {
   const Duration units =
       is_processor_sharing() ? service * (1 << virtual_time_fraction_bits) : service;
-  const Time end = saturating_add(service_clock(), units);
-  Task& task = in_progress_.emplace_back();
+  const Time end = saturating_add(advance_service_clock(), units);
+  Task& task = running_tasks_.emplace_back();
   task.end = end;
   task.sequence = tasks_begun_++;
   task.job = job;
-  if (in_progress_.size() > 1) std::push_heap(in_progress_.begin(), in_progress_.end());
-  if (metered_) {
-    meter_.busy(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
+  if (running_tasks_.size() > 1) std::push_heap(running_tasks_.begin(), running_tasks_.end());
+  if (is_load_metered_) {
+    meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
   }
 }
 
 // Moves a job on after one of its stages has ended. Returns false after the last stage.
 bool Endpoint::begin_next_stage(Job job) {
-  if (job.stage == Stage::before) {
+  if (job.stage == Stage::first_half) {
     if (resource_holders_ < config_.shared_resource->concurrency) {
       enter_shared_resource(job);
     } else {
-      blocked_.push_back(job);
+      waiting_for_resource_.push_back(job);
     }
     return true;
   }
   if (job.stage != Stage::shared_resource) return false;
   leave_shared_resource();
-  job.stage = Stage::after;
-  const Duration service =
-      at_speed(config_.service_of(job.work), config_.speed, std::max(job.slowdown, 1u));
-  work_on(job, service - service / 2);
+  job.stage = Stage::second_half;
+  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed,
+                                                 std::max(job.slowdown, 1u));
+  begin_task(job, service - service / 2);
   return true;
 }
 
@@ -385,29 +387,29 @@ bool Endpoint::begin_next_stage(Job job) {
 void Endpoint::enter_shared_resource(Job job) {
   ++resource_holders_;
   job.stage = Stage::shared_resource;
-  work_on(job, std::min(config_.shared_resource->hold_time.at(mix(job.work)), longest_job));
+  begin_task(job, std::min(config_.shared_resource->hold_time.at(mix(job.work)), max_service_time));
 }
 
 void Endpoint::leave_shared_resource() {
   SIM_ASSERT(resource_holders_ > 0, "only a holder leaves the shared resource");
   --resource_holders_;
-  if (blocked_.empty()) return;
-  const Job job = blocked_.front();
-  blocked_.erase(blocked_.begin());
+  if (waiting_for_resource_.empty()) return;
+  const Job job = waiting_for_resource_.front();
+  waiting_for_resource_.erase(waiting_for_resource_.begin());
   enter_shared_resource(job);
 }
 
-void Endpoint::finish(const Job& job, Step<Endpoint>& step) {
-  if (metered_) {
-    meter_.busy(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
+void Endpoint::finish_job(const Job& job, Step<Endpoint>& step) {
+  if (is_load_metered_) {
+    meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
   }
   if (job.is_probe) return answer_probe(job, step);
-  answer(job, !job.will_fail, step);
+  report_and_reply(job, !job.will_fail, step);
 }
 
-void Endpoint::answer(const Job& job, bool good, Step<Endpoint>& step) {
+void Endpoint::report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
   if (job.in_flight_at_arrival > 0)
-    meter_.ended(good, now_ - job.arrived, job.in_flight_at_arrival, now_);
+    meter_.record_outcome(succeeded, now_ - job.arrived, job.in_flight_at_arrival, now_);
   if (config_.reports) {
     const ReportWhen when = config_.reports->when;
     if (when == ReportWhen::with_answers && job.path.proxy) report_to(job.path.proxy, step);
@@ -415,21 +417,23 @@ void Endpoint::answer(const Job& job, bool good, Step<Endpoint>& step) {
       report_to(balancers_[step.choose(balancers_.size())], step);
     }
   }
-  reply(job, good, step);
+  reply(job, succeeded, step);
 }
 
-void Endpoint::reply(const Job& job, bool good, Step<Endpoint>& step) {
-  step.reply(job.request, {good ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
-  if (!config_.keepalive_timeout || !job.connection || --open_requests_[job.connection] > 0) return;
-  open_requests_.erase(job.connection);
+void Endpoint::reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
+  step.reply(job.request, {succeeded ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
+  if (!config_.keepalive_timeout || !job.connection ||
+      --open_requests_by_connection_[job.connection] > 0)
+    return;
+  open_requests_by_connection_.erase(job.connection);
   step.set_timer({Timer::idle, job.connection.value}, *config_.keepalive_timeout);
 }
 
 // Advances and returns the clock that Task::end refers to. Under processor sharing this is virtual
 // time, which advances at the rate min(1, servers / jobs). Otherwise it is the monotonic clock.
-Time Endpoint::service_clock() {
+Time Endpoint::advance_service_clock() {
   if (!is_processor_sharing()) return now_;
-  const auto jobs = static_cast<std::int64_t>(in_progress_.size());
+  const auto jobs = static_cast<std::int64_t>(running_tasks_.size());
   const auto servers = static_cast<std::int64_t>(config_.concurrency);
   const Duration elapsed = (now_ - virtual_time_updated_at_) * (1 << virtual_time_fraction_bits);
   virtual_time_updated_at_ = now_;
@@ -446,11 +450,11 @@ Time Endpoint::service_clock() {
 // A single timer is set for the earliest end. It moves if a new task ends sooner, or if the rate of
 // processor sharing changes.
 void Endpoint::set_done_timer(Step<Endpoint>& step) {
-  if (in_progress_.empty()) return;
-  Time end = in_progress_.front().end;
+  if (running_tasks_.empty()) return;
+  Time end = running_tasks_.front().end;
   if (is_processor_sharing()) {
-    const Duration left = end - service_clock();
-    const auto jobs = std::max<Wide>(in_progress_.size(), config_.concurrency);
+    const Duration left = end - advance_service_clock();
+    const auto jobs = std::max<Wide>(running_tasks_.size(), config_.concurrency);
     const Wide unit = Wide{config_.concurrency} << virtual_time_fraction_bits;
     const Wide wait =
         (static_cast<Wide>(static_cast<std::uint64_t>(std::max<std::int64_t>(left.ns, 0))) * jobs +
@@ -476,7 +480,7 @@ void Endpoint::remember_balancer(NodeId balancer) {
   if (place == balancers_.end() || *place != balancer) balancers_.insert(place, balancer);
 }
 
-bool Endpoint::draining() const {
+bool Endpoint::is_draining() const {
   return config_.drain && is_during(now_, config_.drain->from, config_.drain->lasts);
 }
 

@@ -92,17 +92,17 @@ struct ReportOptions {
                  .at_least(1'000)};
 };
 
-struct KindOptions {
+struct RequestKindOptions {
   std::uint32_t share = 1;
   Distribution service;
   static constexpr std::string_view name = "kind";
-  static constexpr auto fields =
-      Fields{field("share", &KindOptions::share,
-                   "How many of the requests are of this kind, in proportion to the others.")
-                 .at_least(1)
-                 .at_most(1'000'000),
-             field("service", &KindOptions::service, "How long such a request takes at speed 1.")
-                 .needed()};
+  static constexpr auto fields = Fields{
+      field("share", &RequestKindOptions::share,
+            "How many of the requests are of this kind, in proportion to the others.")
+          .at_least(1)
+          .at_most(1'000'000),
+      field("service", &RequestKindOptions::service, "How long such a request takes at speed 1.")
+          .needed()};
 };
 
 struct SharedResourceOptions {
@@ -129,7 +129,7 @@ struct EndpointConfig : AlgorithmConfig {
   std::vector<GrayFailureOptions> gray_failures;
   std::optional<DrainOptions> drain;
   std::optional<ReportOptions> reports;
-  std::vector<KindOptions> kinds;
+  std::vector<RequestKindOptions> kinds;
   std::optional<Duration> max_wait;
   std::optional<SharedResourceOptions> shared_resource;
   std::uint32_t priority_levels = 1;
@@ -141,7 +141,7 @@ struct EndpointConfig : AlgorithmConfig {
   // Returns the highest throughput of the endpoint, in thousandths of a job per second.
   std::uint64_t capacity() const override;
   // Returns the service time at speed 1 of a request with this Command::work.
-  Duration service_of(std::uint64_t work) const;
+  Duration service_time_of(std::uint64_t work) const;
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "endpoint";
@@ -244,10 +244,12 @@ class Endpoint : public Algorithm {
  private:
   // With the option shared_resource, a job has three stages: half of its service, the use of the
   // resource, and the other half. Without the option, it is served as a whole.
-  enum class Stage : std::uint8_t { whole, before, shared_resource, after };
+  enum class Stage : std::uint8_t { whole, first_half, shared_resource, second_half };
+  // A job is a request or a probe that has arrived and is not answered yet.
   struct Job {
     ReturnPath path;
     RequestId request;
+    // The size of a request is a quantile of the service times, as a fraction of 2^64.
     std::uint64_t work = 0;
     std::uint64_t priority = 0;
     // These two are set only while the load is metered. The count includes this job.
@@ -263,7 +265,7 @@ class Endpoint : public Algorithm {
     std::uint32_t slowdown = 1;
     Stage stage = Stage::whole;
     // The job is refused if it is still queued at this time.
-    Time expires = Time::max();
+    Time expires_at = Time::max();
   };
   // The LIFO and priority queues serve the lowest rank first, and equal ranks in order of arrival.
   struct RankedJob {
@@ -277,7 +279,8 @@ class Endpoint : public Algorithm {
   };
   // A task is a stage of a job that is in service.
   struct Task {
-    // The end is a time of service_clock(). Among equal ends, the task that began first ends first.
+    // The end is a time of advance_service_clock(). Among equal ends, the task that began first
+    // ends first.
     Time end;
     std::uint64_t sequence = 0;
     Job job;
@@ -296,24 +299,26 @@ class Endpoint : public Algorithm {
   void apply_gray_failure(Job& job, Step<Endpoint>& step) const;
   void push_to_queue(const Job& job);
   void begin_next_job();
-  void begin(const Job& job);
-  void work_on(const Job& job, Duration service);
+  void begin_job(const Job& job);
+  void begin_task(const Job& job, Duration service);
   bool begin_next_stage(Job job);
   void enter_shared_resource(Job job);
   void leave_shared_resource();
-  void expire(Step<Endpoint>& step);
-  void finish(const Job& job, Step<Endpoint>& step);
-  void answer(const Job& job, bool good, Step<Endpoint>& step);
-  void reply(const Job& job, bool good, Step<Endpoint>& step);
+  void expire_queued_jobs(Step<Endpoint>& step);
+  void finish_job(const Job& job, Step<Endpoint>& step);
+  void report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step);
+  void reply(const Job& job, bool succeeded, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
   void set_done_timer(Step<Endpoint>& step);
-  Time service_clock();
+  Time advance_service_clock();
   void remember_balancer(NodeId balancer);
-  bool draining() const;
+  bool is_draining() const;
   std::size_t waiting_count() const {
     return fifo_queue_.size() + ranked_heap_.size() - cancelled_in_queue_;
   }
-  std::size_t jobs_in_service() const { return in_progress_.size() + blocked_.size(); }
+  std::size_t jobs_in_service() const {
+    return running_tasks_.size() + waiting_for_resource_.size();
+  }
   std::size_t in_flight() const { return waiting_count() + jobs_in_service(); }
   bool is_processor_sharing() const {
     return config_.discipline == balancing::Discipline::processor_sharing;
@@ -326,10 +331,10 @@ class Endpoint : public Algorithm {
   std::size_t cancelled_in_queue_ = 0;
   std::uint64_t jobs_ranked_ = 0;
   // This heap has the task that ends first on top.
-  std::vector<Task> in_progress_;
+  std::vector<Task> running_tasks_;
   std::uint64_t tasks_begun_ = 0;
   // These jobs wait for the shared resource, and keep their servers meanwhile.
-  std::vector<Job> blocked_;
+  std::vector<Job> waiting_for_resource_;
   std::uint32_t resource_holders_ = 0;
   bool is_expire_timer_set_ = false;
   // This is Time::max() while the timer `done` is not set.
@@ -347,10 +352,10 @@ class Endpoint : public Algorithm {
   // list is sorted.
   std::vector<NodeId> balancers_;
   // With keepalive_timeout, a connection becomes idle when its count reaches 0.
-  std::map<ConnectionId, std::uint32_t> open_requests_;
+  std::map<ConnectionId, std::uint32_t> open_requests_by_connection_;
   balancing::LoadMeter meter_;
   // The load is measured only if reports are configured, or once a balancer has asked for one.
-  bool metered_ = false;
+  bool is_load_metered_ = false;
 };
 
 }  // namespace ballast

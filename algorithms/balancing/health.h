@@ -20,9 +20,11 @@ class Balancer;
 
 namespace balancing {
 
-// Returns what is left of a timeout that starts when the handshake of `connection` ends. `begun` is
-// the start of the handshake. Until the handshake ends, the whole timeout is left.
-Duration time_left(Duration timeout, ConnectionId connection, Time begun, Step<Balancer>& step);
+// Returns what is left of a timeout that starts when the handshake of `connection` ends.
+// `handshake_start` is the start of the handshake. Until the handshake ends, the whole timeout is
+// left.
+Duration time_left_after_handshake(Duration timeout, ConnectionId connection, Time handshake_start,
+                                   Step<Balancer>& step);
 
 // Owns the balancer's timers `check`, `skip` and `sweep`. An endpoint is its index in start().
 class Health {
@@ -36,44 +38,49 @@ class Health {
   // Returns whether the endpoint is neither down, draining, skipped nor ejected.
   bool is_healthy(std::size_t endpoint) const;
   // Returns whether is_healthy() may have changed for some endpoint since the last call.
-  bool take_change() { return std::exchange(has_changed_, false); }
+  bool take_changed_flag() { return std::exchange(has_changed_, false); }
   // Returns whether an endpoint was marked down since the last call.
-  bool take_marked_down() { return std::exchange(has_marked_down_, false); }
+  bool take_marked_down_flag() { return std::exchange(has_marked_down_, false); }
 
   // --- Probes ---
   // Under the schedule `rounds`, marks down the endpoints that have missed too many probes. The
   // caller then sends the probes of round().
   void end_round(Step<Balancer>& step);
   std::uint64_t round() const { return round_; }
-  // Under the schedule `after_each`, sets a timer for each endpoint, which calls check().
-  void begin_checks(Step<Balancer>& step);
-  void check(std::uint32_t endpoint, Step<Balancer>& step);
+  // Under the schedule `after_each`, sets a timer for each endpoint, which calls
+  // send_or_expire_probe().
+  void schedule_first_probes(Step<Balancer>& step);
+  void send_or_expire_probe(std::uint32_t endpoint, Step<Balancer>& step);
   void connection_failed(std::uint32_t endpoint, ConnectionId connection, Step<Balancer>& step);
   void probe_failed(std::uint32_t endpoint, std::uint64_t round, Step<Balancer>& step);
-  void answered(std::uint32_t endpoint, std::uint64_t round, bool draining, Step<Balancer>& step);
+  void probe_answered(std::uint32_t endpoint, std::uint64_t round, bool draining,
+                      Step<Balancer>& step);
 
   // --- Requests ---
   // Counts an attempt for the option observe, which must be set. `failure` is empty for a success.
-  void observe(std::uint32_t endpoint, std::optional<RetryOn> failure, Step<Balancer>& step);
+  void count_for_observe(std::uint32_t endpoint, std::optional<RetryOn> failure,
+                         Step<Balancer>& step);
   // These three implement max_fails. The balancer calls them when it has picked the endpoint, when
   // an attempt ends, and when the timer `skip` fires.
-  void note_trial(std::uint32_t endpoint, Step<Balancer>& step);
-  void count_outcome(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
+  void begin_trial_if_due(std::uint32_t endpoint, Step<Balancer>& step);
+  void count_for_max_fails(std::uint32_t endpoint, bool failed, Step<Balancer>& step);
   void update_skipped(std::uint32_t endpoint, Step<Balancer>& step);
   // Passes the outcome of an attempt to the outlier detector, if there is one.
-  void sample(std::uint32_t endpoint, bool good, Time now) {
-    if (outlier_) has_changed_ |= outlier_->ended(endpoint, good, now);
+  void count_for_outliers(std::uint32_t endpoint, bool succeeded, Time now) {
+    if (outlier_) has_changed_ |= outlier_->record_outcome(endpoint, succeeded, now);
   }
-  void sweep(Step<Balancer>& step);
+  void sweep_outliers(Step<Balancer>& step);
 
   // These counters serve the metrics. Missed probes count only while the endpoint is not down.
   std::uint64_t missed_probes(std::size_t endpoint) const {
     return records_[endpoint].missed_probes;
   }
-  std::uint64_t times_down(std::size_t endpoint) const { return records_[endpoint].times_down; }
+  std::uint64_t times_marked_down(std::size_t endpoint) const {
+    return records_[endpoint].times_marked_down;
+  }
 
  private:
-  struct Record {
+  struct EndpointRecord {
     NodeId node;
     // An endpoint is down if it has missed its probes, and draining if it has asked for
     // no new requests.
@@ -83,12 +90,12 @@ class Health {
     std::uint64_t marked_down_round = 0;
     // Counts the probes in a row that contradict `down`: failures while the endpoint is up, and
     // successes while it is down. The schedule `rounds` counts only the successes here.
-    std::uint64_t streak = 0;
+    std::uint64_t contrary_probes = 0;
     // Under after_each, each probe has a round of its own. This is 0 while no probe is under way.
     std::uint64_t awaited_round = 0;
     Time probe_sent_at;
     ConnectionId connection;
-    Time next_probe;
+    Time next_probe_at;
     // Counts failed requests for the option observe. Under the schedule `rounds`, it counts the
     // probes that were answered with an error instead.
     std::uint32_t consecutive_errors = 0;
@@ -100,18 +107,18 @@ class Health {
     Time last_failure;
     Time last_failure_or_trial;
     std::uint64_t missed_probes = 0;
-    std::uint64_t times_down = 0;
+    std::uint64_t times_marked_down = 0;
   };
 
-  void end_check(std::uint32_t endpoint, bool passed, Step<Balancer>& step,
+  void end_probe(std::uint32_t endpoint, bool passed, Step<Balancer>& step,
                  Duration noticed_after = {});
-  void count_check(Record& record, bool passed, Step<Balancer>& step);
-  void schedule_check(std::uint32_t endpoint, Duration wait, Step<Balancer>& step);
-  void toggle_down(Record& record, Step<Balancer>& step);
+  void count_probe(EndpointRecord& record, bool passed, Step<Balancer>& step);
+  void schedule_probe(std::uint32_t endpoint, Duration wait, Step<Balancer>& step);
+  void toggle_down(EndpointRecord& record, Step<Balancer>& step);
   Time fail_timeout_clock(Time now) const;
 
   std::shared_ptr<const BalancerConfig> config_;
-  std::vector<Record> records_;
+  std::vector<EndpointRecord> records_;
   std::optional<OutlierDetector> outlier_;
   std::uint64_t round_ = 0;
   bool has_changed_ = false;

@@ -14,12 +14,13 @@ using namespace literals;
 class LoadMeter {
  public:
   LoadMeter() = default;
-  LoadMeter(Duration window, std::uint32_t capacity) : window_(window), capacity_(capacity) {}
+  LoadMeter(Duration window, std::uint32_t server_count)
+      : window_length_(window), server_count_(server_count) {}
 
   // Records the number of busy servers from now on.
-  void busy(std::uint64_t servers, Time now);
+  void set_busy_servers(std::uint64_t servers, Time now);
   // Records an ended request. `in_flight` is the number at its arrival, including itself.
-  void ended(bool good, Duration latency, std::uint32_t in_flight, Time now);
+  void record_outcome(bool succeeded, Duration latency, std::uint32_t in_flight, Time now);
   // Utilization and rates cover the last complete window, or the first one so far.
   LoadReport report(std::uint64_t in_flight, Time now);
 
@@ -32,8 +33,8 @@ class LoadMeter {
     // The length is 0 until the window is complete.
     Duration length;
     // Integrates the number of busy servers over time, in nanoseconds.
-    Wide busy = 0;
-    std::uint64_t good = 0;
+    Wide busy_server_ns = 0;
+    std::uint64_t succeeded = 0;
     std::uint64_t failed = 0;
   };
   struct Sample {
@@ -42,15 +43,15 @@ class LoadMeter {
   };
 
   void advance_to(Time now);
-  Duration latency_at(std::uint64_t in_flight) const;
+  Duration median_latency_at_load(std::uint64_t in_flight) const;
 
-  Duration window_ = 1_s;
-  std::uint32_t capacity_ = 1;
+  Duration window_length_ = 1_s;
+  std::uint32_t server_count_ = 1;
   std::uint64_t busy_servers_ = 0;
   Time window_start_;
   Time updated_at_;
-  Window current_;
-  Window last_;
+  Window current_window_;
+  Window last_complete_window_;
   std::array<Sample, max_samples> samples_{};
   std::uint64_t samples_seen_ = 0;
 };

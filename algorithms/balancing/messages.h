@@ -98,7 +98,7 @@ using Message = std::variant<Probe, ProbeReply, Cancel, Draining, AskLoad, LoadR
 inline Message make_probe(std::uint64_t round, ProbeType type) {
   return type == ProbeType::status ? Message{Probe{round}} : TypedProbe{round, type};
 }
-inline std::optional<TypedProbe> probe_in(const Message& message) {
+inline std::optional<TypedProbe> as_probe(const Message& message) {
   if (const auto* plain = std::get_if<Probe>(&message)) return TypedProbe{plain->round};
   const auto* typed = std::get_if<TypedProbe>(&message);
   return typed == nullptr ? std::nullopt : std::optional(*typed);

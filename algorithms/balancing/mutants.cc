@@ -13,7 +13,7 @@ namespace {
 struct CrashedRequestsVanish final : Mutant<CrashedRequestsVanish, Balancer> {
   using Mutant::Mutant;
   void on_attempt_lost(PendingRequest& pending, Step<Balancer>& step) override {
-    if (!has_outstanding_attempt(pending)) release(pending, step);
+    if (!has_outstanding_attempt(pending)) release_request(pending, step);
   }
 };
 const RegisterMutant<CrashedRequestsVanish> crashed_requests_vanish("crashed_requests_vanish");
@@ -33,7 +33,7 @@ const RegisterMutant<NeverCountsCompletions> never_counts_completions("never_cou
 // looks idle, and so does every endpoint that answers with a single message.
 struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
   using Mutant::Mutant;
-  std::uint32_t pick_endpoint(const Pick& pick) override {
+  std::uint32_t ask_policy(const Pick& pick) override {
     std::vector<Candidate> seen = candidates_;
     for (Candidate& candidate : seen) candidate.active = 0;
     for (std::size_t i = 0; i < pending_.size(); ++i) {
@@ -43,7 +43,7 @@ struct LoadCountedOnAnswer final : Mutant<LoadCountedOnAnswer, Balancer> {
           ++seen[member.candidate_index].active;
       });
     }
-    return Balancer::pick_endpoint(Pick(pick, Candidates(seen)));
+    return Balancer::ask_policy(Pick(pick, Candidates(seen)));
   }
 };
 const RegisterMutant<LoadCountedOnAnswer> load_counted_on_answer("load_counted_on_answer");

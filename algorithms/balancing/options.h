@@ -120,9 +120,11 @@ struct HedgeOptions {
 BALLAST_ENUM(RetryOn, connect, reset, timeout, status, refused, connect_timeout);
 // Returns whether the endpoint may have received the request, so that a retry could
 // execute it twice.
-constexpr bool was_sent(RetryOn failure) {
+constexpr bool may_have_reached_endpoint(RetryOn failure) {
   return failure >= RetryOn::reset && failure <= RetryOn::status;
 }
+// A retry goes to any endpoint, to the same one, usually to another than the last (redispatch), or
+// to one that the request has not tried.
 BALLAST_ENUM(RetryTo, any, same, redispatch, untried);
 
 // --- Connections --------------------------------------------------------------------------------
@@ -184,6 +186,7 @@ struct BreakerOptions {
           .at_least(1)};
 };
 
+// The throttle begins to reject once the requests exceed k times those that have succeeded.
 struct ThrottleOptions {
   Ratio k{2, 1};
   Duration window = 120_s;
@@ -198,6 +201,7 @@ struct ThrottleOptions {
 };
 
 namespace limit {
+// AIMD stands for additive increase, multiplicative decrease.
 struct Aimd {
   std::uint32_t initial = 20;
   std::uint32_t min = 20;
@@ -263,6 +267,9 @@ using LimiterOptions = std::variant<limit::Aimd, limit::Vegas, limit::Gradient>;
 
 // --- Endpoints ----------------------------------------------------------------------------------
 
+// These types follow HAProxy's `observe`, under which failed requests count against an endpoint's
+// probes. At layer 4 only failures to connect count. After error_limit of them in a row, OnError
+// probes sooner, counts a missed probe, leaves one more probe to miss, or marks the endpoint down.
 BALLAST_ENUM(ObservedLayer, layer4, layer7);
 BALLAST_ENUM(OnError, fast_interval, fail_check, sudden_death, mark_down);
 struct ObserveOptions {
@@ -290,6 +297,9 @@ struct ObserveOptions {
 //                 since 1.31
 BALLAST_ENUM(EjectionRule, below_share, within_share, one_at_least);
 
+// An endpoint is ejected for a while after `consecutive` failures in a row, or if its success rate
+// is more than `deviations` standard deviations below the mean, or if it fails `failure_share` of
+// its requests. `max_share` limits the share of the endpoints that are out.
 struct OutlierOptions {
   std::uint32_t consecutive = 5;
   Duration interval = 10_s;

@@ -6,10 +6,10 @@
 
 namespace ballast::balancing {
 
-bool OutlierDetector::ended(std::uint32_t endpoint, bool good, Time now) {
+bool OutlierDetector::record_outcome(std::uint32_t endpoint, bool succeeded, Time now) {
   HostState& host = hosts_[endpoint];
   ++host.requests;
-  if (good) {
+  if (succeeded) {
     host.consecutive_failures = 0;
     return false;
   }
@@ -21,14 +21,14 @@ bool OutlierDetector::ended(std::uint32_t endpoint, bool good, Time now) {
 }
 
 bool OutlierDetector::may_eject() const {
-  const bool within = !(options_.max_share < Ratio{ejected_count_ + 1, hosts_.size()});
+  const bool stays_within_share = !(options_.max_share < Ratio{ejected_count_ + 1, hosts_.size()});
   switch (options_.rule) {
     case EjectionRule::below_share:
       return Ratio{ejected_count_, hosts_.size()} < options_.max_share;
     case EjectionRule::within_share:
-      return within;
+      return stays_within_share;
     case EjectionRule::one_at_least:
-      return within || ejected_count_ == 0;
+      return stays_within_share || ejected_count_ == 0;
   }
   return false;
 }

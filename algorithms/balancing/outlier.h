@@ -16,7 +16,7 @@ class OutlierDetector {
       : options_(options), hosts_(endpoints) {}
 
   // Records the end of an attempt. Returns true if that ejects the endpoint.
-  bool ended(std::uint32_t endpoint, bool good, Time now);
+  bool record_outcome(std::uint32_t endpoint, bool succeeded, Time now);
   // Runs every interval: ends expired ejections and compares success rates. Returns true if any
   // endpoint was ejected or returned.
   bool sweep(Time now);

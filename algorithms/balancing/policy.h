@@ -41,11 +41,11 @@
 namespace ballast::balancing {
 
 // A policy's only source of randomness. Forwards to Step::choose.
-class Chance {
+class RandomSource {
  public:
   template <class Step>
-    requires(!std::derived_from<Step, Chance>)
-  explicit Chance(Step& step)
+    requires(!std::derived_from<Step, RandomSource>)
+  explicit RandomSource(Step& step)
       : step_(&step),
         choose_([](void* s, std::uint64_t n) { return static_cast<Step*>(s)->choose(n); }) {}
   // Returns a random number from 0 to n - 1. REQUIRES n > 0.
@@ -58,9 +58,10 @@ class Chance {
 
 // Holds what a policy knows in addition if the workload sends prompts to inference servers.
 struct InferenceView {
+  // An engine is one inference server.
   struct Engine {
-    // The latest report may be stale (see Change::poll()), so `sent_since` counts the requests that
-    // the balancer has sent since it arrived.
+    // The latest report may be stale (see Change::poll_engines_every()), so `sent_since` counts the
+    // requests that the balancer has sent since it arrived.
     EngineReport report;
     std::uint32_t sent_since = 0;
   };
@@ -71,11 +72,11 @@ struct InferenceView {
 };
 
 // The input of one pick.
-struct Pick : Chance {
+struct Pick : RandomSource {
   // REQUIRES a candidate; `step`, and what `offered` views, outlive the pick.
   template <class Step>
-  Pick(Candidates offered, Step& step, std::vector<std::uint32_t>* to_probe = nullptr)
-      : Chance(step), candidates(offered), probes(to_probe) {}
+  Pick(Candidates offered, Step& step, std::vector<std::uint32_t>* report_targets = nullptr)
+      : RandomSource(step), candidates(offered), load_report_targets(report_targets) {}
   // The same pick, restricted to some of the candidates.
   Pick(const Pick& whole, Candidates part) : Pick(whole) { candidates = part; }
 
@@ -95,7 +96,7 @@ struct Pick : Chance {
   // request. The span may be empty, and always allows at least one candidate. A policy may ignore
   // it; the balancer then asks again, and finally picks by itself.
   std::span<const std::uint8_t> excluded;
-  std::vector<std::uint32_t>* probes = nullptr;
+  std::vector<std::uint32_t>* load_report_targets = nullptr;
   // This is null unless the workload sends prompts.
   const InferenceView* inference = nullptr;
 
@@ -108,8 +109,8 @@ struct Pick : Chance {
   }
 
   // Asks this endpoint for a LoadReport, which arrives later through reported().
-  void probe(std::uint32_t endpoint) const {
-    if (probes != nullptr) probes->push_back(endpoint);
+  void ask_for_load_report(std::uint32_t endpoint) const {
+    if (load_report_targets != nullptr) load_report_targets->push_back(endpoint);
   }
 };
 
@@ -125,10 +126,10 @@ struct Host {
 
 // The current endpoints. A policy receives this before its first pick, and again whenever health or
 // weights change.
-struct Change : Chance {
+struct Change : RandomSource {
   template <class Step>
   Change(std::span<const Host> all, Candidates up, NodeId balancer, Step& step)
-      : Chance(step), hosts(all), candidates(up), self(balancer) {}
+      : RandomSource(step), hosts(all), candidates(up), self(balancer) {}
   // The same change, restricted to some of the endpoints; the others count as down.
   Change(const Change& whole, std::span<const Host> all, Candidates part) : Change(whole) {
     hosts = all;
@@ -142,12 +143,12 @@ struct Change : Chance {
   NodeId self;
   Time now;
   // A candidate's weight is the configured weight times this, or less during slow start.
-  std::uint64_t scale = 1;
-  Duration* poll_interval = nullptr;
+  std::uint64_t weight_multiplier = 1;
+  Duration* engine_poll_interval = nullptr;
 
   // Makes the balancer ask all inference servers for an EngineReport this often.
-  void poll(Duration interval) const {
-    if (poll_interval != nullptr) *poll_interval = interval;
+  void poll_engines_every(Duration interval) const {
+    if (engine_poll_interval != nullptr) *engine_poll_interval = interval;
   }
 };
 
@@ -244,6 +245,7 @@ void note_policy(const PolicyChoice& choice, const Notes& notes);
 // The names of all policies, sorted.
 std::vector<std::string_view> policy_names();
 
+// A registered policy. `source` cites the paper or the program that it follows.
 struct PolicyEntry {
   std::string_view name;
   std::string_view summary;

@@ -94,14 +94,15 @@ void derive_defaults(Product product, const Value& given, BalancerConfig& config
   if (!is_unset("timeout")) return;
   // An hour stands for a wait without a limit, and keeps the timeout from overflowing.
   constexpr Duration max_wait = 3'600_s;
-  const Duration answer = config.per_try_timeout > Duration{} ? config.per_try_timeout : max_wait;
-  const Duration queue =
+  const Duration answer_wait =
+      config.per_try_timeout > Duration{} ? config.per_try_timeout : max_wait;
+  const Duration queue_wait =
       !config.limits_connections() ? Duration{} : config.queue_timeout.value_or(max_wait);
-  Duration attempt;
-  for (const Duration part : {answer, queue, config.connect_timeout, config.turnaround}) {
-    attempt += std::min(part, max_wait);
+  Duration longest_attempt;
+  for (const Duration part : {answer_wait, queue_wait, config.connect_timeout, config.turnaround}) {
+    longest_attempt += std::min(part, max_wait);
   }
-  config.timeout = attempt * (config.retries + 1);
+  config.timeout = longest_attempt * (config.retries + 1);
 }
 
 // Calls visit(name, member, reason) for each option that `like` can set and that has no effect

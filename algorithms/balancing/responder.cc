@@ -9,6 +9,7 @@
 namespace ballast::balancing {
 namespace {
 
+// Answers a balancer's probes and AskLoad on behalf of the node's main process.
 class Responder : public Algorithm {
  public:
   static constexpr std::string_view name = "responder";
@@ -24,7 +25,7 @@ class Responder : public Algorithm {
 
   // The main process cannot cancel a request, so a Cancel is dropped.
   void on_message(NodeId from, const Message& message, Step<Responder>& step) {
-    if (const auto probe = probe_in(message)) {
+    if (const auto probe = as_probe(message)) {
       step.send(
           from,
           passes(probe->type, step) ? Message{ProbeReply{probe->round}} : ProbeFailed{probe->round},
@@ -47,8 +48,9 @@ class Responder : public Algorithm {
     main.each_answer([&](const Answer& answer) {
       const auto open = open_requests_.find(answer.request);
       if (open == open_requests_.end()) return;
-      meter_.ended(answer.response.outcome == Outcome::ok, main.monotonic - open->second.arrived,
-                   open->second.in_flight, main.monotonic);
+      meter_.record_outcome(answer.response.outcome == Outcome::ok,
+                            main.monotonic - open->second.arrived, open->second.in_flight,
+                            main.monotonic);
       open_requests_.erase(open);
     });
   }

@@ -6,13 +6,14 @@
 
 namespace ballast::balancing {
 
-bool Retries::allows(const Request& request, const Tries& tries, std::optional<RetryOn> failure,
-                     Time now) const {
-  if (tries.is_shut_down || tries.retries >= config_->retries + tries.extra_retries ||
-      (config_->retry_timeout && now - tries.begun >= *config_->retry_timeout))
+bool Retries::allows(const Request& request, const AttemptHistory& history,
+                     std::optional<RetryOn> failure, Time now) const {
+  if (history.is_ended_by_mark_down ||
+      history.retries >= config_->retries + history.extra_retries ||
+      (config_->retry_timeout && now - history.arrived_at >= *config_->retry_timeout))
     return false;
-  return !failure ||
-         (config_->retries_on(*failure) && (!was_sent(*failure) || is_idempotent(request)));
+  return !failure || (config_->retries_on(*failure) &&
+                      (!may_have_reached_endpoint(*failure) || is_idempotent(request)));
 }
 
 bool Retries::is_idempotent(const Request& request) const {
@@ -20,18 +21,18 @@ bool Retries::is_idempotent(const Request& request) const {
          !config_->non_idempotent.happens(mix(digest(request.id)));
 }
 
-bool Retries::charge(const Tries& tries, Time now, std::uint64_t in_flight) {
-  if (!budget_.take(now, in_flight, repeated_requests_)) return false;
-  repeated_requests_ += !tries.is_repeated();
+bool Retries::charge_budget(const AttemptHistory& history, Time now, std::uint64_t in_flight) {
+  if (!budget_.try_spend(now, in_flight, repeated_requests_)) return false;
+  repeated_requests_ += !history.is_repeated();
   return true;
 }
 
 // As in HAProxy's stream_choose_redispatch(), a hashed request keeps its server until
 // the last retry.
-bool Retries::keeps_endpoint(const Tries& tries, LastEndpoint last) const {
+bool Retries::keeps_endpoint(const AttemptHistory& history, LastEndpoint last) const {
   if (config_->retry_to != RetryTo::redispatch) return config_->retry_to == RetryTo::same;
   return last.is_up &&
-         (last.is_only_candidate || (last.is_hashed && tries.retries + 1 < config_->retries));
+         (last.is_only_candidate || (last.is_hashed && history.retries + 1 < config_->retries));
 }
 
 Duration Retries::backoff(std::uint32_t retry, Step<Balancer>& step) const {

@@ -15,18 +15,19 @@ class Balancer;
 namespace balancing {
 
 // The attempts of one request so far.
-struct Tries {
-  Time begun;
+struct AttemptHistory {
+  Time arrived_at;
   // Counts the first attempt, retries and hedged copies, but no attempt that follows a redirect.
   std::uint32_t picks = 0;
   std::uint32_t retries = 0;
   // nginx grants an extra retry each time that a reused idle connection turns out to be dead.
   std::uint32_t extra_retries = 0;
   // on_marked_down has ended an attempt. HAProxy does not retry after shutdown-sessions.
-  bool is_shut_down = false;
+  bool is_ended_by_mark_down = false;
   bool is_repeated() const { return picks > 1 || retries > 0; }
 };
 
+// Decides whether, where and when a request is sent again, and owns the retry budget.
 class Retries {
  public:
   explicit Retries(std::shared_ptr<const BalancerConfig> config)
@@ -34,14 +35,16 @@ class Retries {
 
   // Returns whether the options allow a retry after this failure. `failure` is empty
   // for a redirect.
-  bool allows(const Request& request, const Tries& tries, std::optional<RetryOn> failure,
+  bool allows(const Request& request, const AttemptHistory& history, std::optional<RetryOn> failure,
               Time now) const;
   // The answer follows from a hash of the request id, so it is the same for every attempt.
   bool is_idempotent(const Request& request) const;
   // Charges the budget for a retry or a hedged copy. Returns false if the budget does
   // not allow one.
-  bool charge(const Tries& tries, Time now, std::uint64_t in_flight);
-  void ended(const Tries& tries) { repeated_requests_ -= tries.is_repeated(); }
+  bool charge_budget(const AttemptHistory& history, Time now, std::uint64_t in_flight);
+  void record_request_end(const AttemptHistory& history) {
+    repeated_requests_ -= history.is_repeated();
+  }
   RetryBudget& budget() { return budget_; }
 
   // Describes the endpoint of the attempt that has failed.
@@ -51,7 +54,7 @@ class Retries {
     bool is_hashed = false;
   };
   // Returns whether the next retry goes to the same endpoint, without a new pick.
-  bool keeps_endpoint(const Tries& tries, LastEndpoint last) const;
+  bool keeps_endpoint(const AttemptHistory& history, LastEndpoint last) const;
   // Returns the wait before a retry; the first has the number 1. REQUIRES the option backoff.
   Duration backoff(std::uint32_t retry, Step<Balancer>& step) const;
 

@@ -10,7 +10,7 @@
 namespace ballast {
 namespace {
 
-Value& member_or_new(Value& object, std::string_view key, Value::Kind kind) {
+Value& find_or_add_member(Value& object, std::string_view key, Value::Kind kind) {
   if (Value* known = object.find(key)) return *known;
   Value added{kind};
   added.key = std::string(key);
@@ -23,11 +23,11 @@ Value& config_of(Value& scenario, std::string_view algorithm) {
   Value* nodes = scenario.find("nodes");
   SIM_ASSERT(nodes != nullptr && !nodes->children.empty(), "a scenario of the catalogue has nodes");
   for (Value& group : nodes->children) {
-    const Value* runs = group.find("algorithm");
-    if (runs == nullptr || runs->text != algorithm) continue;
-    return member_or_new(group, "config", Value::Kind::object);
+    const Value* group_algorithm = group.find("algorithm");
+    if (group_algorithm == nullptr || group_algorithm->text != algorithm) continue;
+    return find_or_add_member(group, "config", Value::Kind::object);
   }
-  return member_or_new(nodes->children.front(), "config", Value::Kind::object);
+  return find_or_add_member(nodes->children.front(), "config", Value::Kind::object);
 }
 
 }  // namespace
@@ -72,8 +72,8 @@ std::optional<Scenario> BugCatalogue::with_mutant(const MutantInfo& mutant,
   Value scenario = *found;
   const bool is_bug_option = mutant.option == "bug";
   const std::string algorithm = mutant.id.substr(0, mutant.id.find('.'));
-  Value& option = member_or_new(config_of(scenario, algorithm), mutant.option,
-                                is_bug_option ? Value::Kind::string : Value::Kind::boolean);
+  Value& option = find_or_add_member(config_of(scenario, algorithm), mutant.option,
+                                     is_bug_option ? Value::Kind::string : Value::Kind::boolean);
   if (is_bug_option) {
     option.text = mutant.bug_name();
   } else {

@@ -21,6 +21,8 @@ constexpr auto enumerators(Rarity) {
   return std::array<std::string_view, 5>{"1e3", "1e4", "1e5", "1e6", "1e7"};
 }
 
+// A mutant is an algorithm with one known bug. `source` cites the report of the bug, `property`
+// names what it violates, and `needs` lists the faults and options that expose it.
 struct MutantInfo {
   std::string id;
   std::string source;
@@ -28,8 +30,11 @@ struct MutantInfo {
   std::vector<std::string> needs;
   std::uint32_t min_nodes = 3;
   Rarity rarity = Rarity::e5;
+  // An equivalent mutant is harmless, so any violation is a false alarm.
   bool equivalent = false;
+  // The default sweep is known to miss a mutant that survives.
   bool survives = false;
+  // This option of the algorithm enables the mutant.
   std::string option = "bug";
   std::string scenario;
   std::string profile;

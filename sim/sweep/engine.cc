@@ -32,12 +32,13 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
   void run_all() {
     unsigned jobs = options_.jobs != 0 ? options_.jobs : std::thread::hardware_concurrency();
-    const std::uint64_t left = std::max<std::uint64_t>(1, total_rows_ - part_.rows);
-    jobs = std::max(1U, static_cast<unsigned>(std::min<std::uint64_t>(jobs, left)));
+    const std::uint64_t rows_left = std::max<std::uint64_t>(1, total_rows_ - part_.rows);
+    jobs = std::max(1U, static_cast<unsigned>(std::min<std::uint64_t>(jobs, rows_left)));
     active_workers_ = jobs;
     try {
       for (unsigned i = 0; i < jobs; ++i)
-        options_.abandoned->workers.emplace_back([self = shared_from_this()] { self->work(); });
+        options_.abandoned->workers.emplace_back(
+            [self = shared_from_this()] { self->run_worker(); });
       supervise();
     } catch (...) {
       stop_with_error(std::current_exception());
@@ -53,17 +54,18 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // are this far ahead of it. A higher limit keeps them busy for longer, but costs memory.
   static constexpr std::uint64_t max_pending_rows = 1024;
   // The supervisor polls for an interrupt, because a signal handler cannot notify it.
-  static constexpr std::chrono::milliseconds poll_interval{50};
+  static constexpr std::chrono::milliseconds interrupt_poll_interval{50};
   // A killed sweep loses the work since its last checkpoint, but no row is stored while one is
   // written. So the gap after a checkpoint is at least a second, and at least 20 times as long as
   // the checkpoint took, which keeps their cost below 5 %.
   static constexpr std::uint64_t min_checkpoint_gap_ms = 1'000;
   static constexpr std::uint64_t checkpoint_gap_factor = 20;
 
-  void work() {
+  void run_worker() {
     try {
       for (std::uint64_t row_number = 0, run = 0; claim_run(row_number, run);) {
-        if (std::optional<SweepRow> row = execute(run)) deliver(row_number, std::move(*row));
+        if (std::optional<SweepRow> row = execute_run(run))
+          store_in_order(row_number, std::move(*row));
       }
     } catch (...) {
       stop_with_error(std::current_exception());
@@ -111,7 +113,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   // Returns nothing if the run was abandoned.
-  std::optional<SweepRow> execute(std::uint64_t run) const {
+  std::optional<SweepRow> execute_run(std::uint64_t run) const {
     const std::uint64_t cell = runs_.cell(run);
     const std::string replay_command =
         run_command(loaded_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
@@ -136,14 +138,15 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
                                    .of(loaded_.scenarios[cell], *loaded_.profiles[cell])
                                    .why_no_fresh_keys;
       if (!why.empty())
-        row->undecided.push_back({"keys that are written once", 0, Note("no_fresh_keys", why)});
+        row->undecided_checks.push_back(
+            {"keys that are written once", 0, Note("no_fresh_keys", why)});
     }
     set_replay_command(nullptr);
     return row;
   }
 
   // Buffers the row, then stores all rows that are next in order.
-  void deliver(std::uint64_t row_number, SweepRow row) {
+  void store_in_order(std::uint64_t row_number, SweepRow row) {
     const std::scoped_lock lock(mutex_);
     if (has_returned_) return;
     start_times_.erase(row.run);
@@ -157,7 +160,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
       part_.totals.add(ready);
       part_.next_run = ready.run + 1;
       ++part_.rows;
-      events_ += ready.events;
+      new_events_ += ready.events;
       if (part_.plan.until_covered && covers_all_goals(part_.totals)) {
         part_.ended = SweepEnd::covered;
         stop_claiming_ = true;
@@ -176,7 +179,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     std::uint64_t next_checkpoint = begun + min_checkpoint_gap_ms;
     std::unique_lock lock(mutex_);
     while (active_workers_ > 0) {
-      worker_finished_.wait_for(lock, poll_interval, [this] { return active_workers_ == 0; });
+      worker_finished_.wait_for(lock, interrupt_poll_interval,
+                                [this] { return active_workers_ == 0; });
       if (is_interrupted() || time_is_over()) {
         abandon_runs_ = 1;
         stop_claiming_ = true;
@@ -199,14 +203,14 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     std::uint64_t violated = 0;
     for (const FailureKind& kind : part_.totals.kinds) violated += kind.runs;
     SweepProgress progress{.runs = part_.rows,
-                           .total = total_rows_,
+                           .planned_runs = total_rows_,
                            .violated = violated,
                            .new_runs = part_.rows - resumed_rows_,
-                           .events = events_,
+                           .events = new_events_,
                            .milliseconds = milliseconds};
     if (!start_times_.empty()) {
-      progress.oldest_seed = runs_.seed(start_times_.begin()->first);
-      progress.oldest_milliseconds = wall_milliseconds() - start_times_.begin()->second;
+      progress.oldest_run_seed = runs_.seed(start_times_.begin()->first);
+      progress.oldest_run_age_ms = wall_milliseconds() - start_times_.begin()->second;
     }
     return progress;
   }
@@ -232,7 +236,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
   const LoadedPlan& loaded_;
   const EngineOptions options_;
-  const SweepRuns runs_;
+  const RunNumbering runs_;
   const std::uint64_t total_rows_;
   const std::uint64_t resumed_rows_;
   // The runs under way poll this flag as their RunOptions::interrupted. It is never reset.
@@ -247,7 +251,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   RowSink& sink_;
   std::uint64_t next_run_;
   std::uint64_t claimed_rows_;
-  std::uint64_t events_ = 0;
+  std::uint64_t new_events_ = 0;
   unsigned active_workers_ = 0;
   bool stop_claiming_ = false;
   // Once run_all() has returned, part_ and sink_ may be gone, so a late worker must drop its row.

@@ -20,15 +20,15 @@ class RowSink {
 
 struct SweepProgress {
   std::uint64_t runs = 0;  // Counts the finished runs, including those before a resume.
-  std::uint64_t total = 0;
+  std::uint64_t planned_runs = 0;
   std::uint64_t violated = 0;
   // The remaining figures cover this process only.
   std::uint64_t new_runs = 0;
   std::uint64_t events = 0;
   std::uint64_t milliseconds = 0;
   // The run under way that began first, and its age.
-  std::uint64_t oldest_seed = 0;
-  std::uint64_t oldest_milliseconds = 0;
+  std::uint64_t oldest_run_seed = 0;
+  std::uint64_t oldest_run_age_ms = 0;
 };
 
 class ProgressDisplay {

@@ -13,15 +13,15 @@ constexpr std::uint64_t seeds_per_trial = 1'000'000;
 // overshoot the budget by more.
 constexpr std::size_t control_batch_runs_per_job = 8;
 
-void restrict_checks(SeenBy checks, Scenario& scenario) {
+void restrict_checks(CheckSelection checks, Scenario& scenario) {
   switch (checks) {
-    case SeenBy::all:
+    case CheckSelection::all:
       break;
-    case SeenBy::clients:
+    case CheckSelection::clients:
       scenario.check.safety = {"agreement", "validity", "election_safety", "state_machine_safety",
                                "conservation"};
       break;
-    case SeenBy::history:
+    case CheckSelection::history:
       scenario.check.safety = std::vector<std::string>{};
       break;
   }
@@ -59,11 +59,11 @@ std::uint64_t percentile(std::vector<std::uint64_t> values, std::size_t percent)
 }
 
 // Some trials may miss a rare mutant. With restricted checks, all trials may miss any mutant.
-bool is_as_expected(const MutantResult& result, SeenBy checks) {
+bool is_as_expected(const MutantResult& result, CheckSelection checks) {
   const MutantInfo& mutant = *result.mutant;
   if (!result.replayed) return false;
   if (mutant.equivalent) return result.killing_trials == 0;
-  if (checks != SeenBy::all) return true;
+  if (checks != CheckSelection::all) return true;
   // If most trials find a mutant that is marked as a survivor, the mark is out of date.
   if (mutant.survives) return !result.found_in_most_trials();
   if (mutant.rarity <= Rarity::e5) return result.killing_trials == result.trials.size();
@@ -100,12 +100,12 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   const MutationTrial& first = result.trials.front();
   if (first.found && options.shrink_milliseconds > 0) {
     const Scenario failing = with_random_faults(base, profile, first.failing_seed);
-    const Shrunk shrunk = shrink(failing, run(failing),
-                                 {.jobs = trials.jobs(),
-                                  .milliseconds = options.shrink_milliseconds,
-                                  .interrupted = trials.interrupted(),
-                                  .explain = false,
-                                  .written = &base});
+    const ShrinkResult shrunk = shrink(failing, run(failing),
+                                       {.jobs = trials.jobs(),
+                                        .milliseconds = options.shrink_milliseconds,
+                                        .interrupted = trials.interrupted(),
+                                        .explain = false,
+                                        .user_scenario = &base});
     result.shrunk = {shrunk.before, shrunk.after};
   }
   return result;
@@ -114,26 +114,26 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
 ControlResult run_control(Scenario base, std::uint64_t events, const MutationTestOptions& options,
                           Trials& trials) {
   restrict_checks(options.checks, base);
-  ControlResult all;
+  ControlResult control;
   const BaselineRuns baseline_runs;
   std::uint64_t seed = 0;
-  while (all.events < events && !trials.out_of_time()) {
+  while (control.events < events && !trials.out_of_time()) {
     std::vector<RunOutcome> outcomes(control_batch_runs_per_job * trials.jobs());
     trials.all(outcomes.size(), [&](std::size_t i) {
       outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, baseline_runs));
     });
     for (const RunOutcome& outcome : outcomes) {
       ++seed;
-      ++all.runs;
-      all.events += outcome.counters.events;
-      all.inconclusive += outcome.verdict == Verdict::inconclusive;
+      ++control.runs;
+      control.events += outcome.counters.events;
+      control.inconclusive += outcome.verdict == Verdict::inconclusive;
       if (outcome.violations.empty()) continue;
       const Violation& first = outcome.violations.front();
-      all.false_alarms.push_back("seed " + std::to_string(seed) + ": " + first.property + ": " +
-                                 first.sentence.text(base.server_count()));
+      control.false_alarms.push_back("seed " + std::to_string(seed) + ": " + first.property + ": " +
+                                     first.sentence.text(base.server_count()));
     }
   }
-  return all;
+  return control;
 }
 
 std::optional<Profile> ablated_profile(std::string_view name) {

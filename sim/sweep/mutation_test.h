@@ -17,11 +17,11 @@ namespace ballast {
 
 // Selects the checks: all of them, those of properties that clients can observe, or only the check
 // of the client history.
-BALLAST_ENUM(SeenBy, all, clients, history);
+BALLAST_ENUM(CheckSelection, all, clients, history);
 
 struct MutationTestOptions {
   Profile profile;
-  SeenBy checks = SeenBy::all;
+  CheckSelection checks = CheckSelection::all;
   std::uint64_t trials = 21;
   std::uint64_t events_per_trial = 10'000'000;
   // The failure of each mutant's first trial is shrunk for this long. Zero disables shrinking.
@@ -50,6 +50,7 @@ struct MutantResult {
   std::uint64_t milliseconds = 0;
   // Counts the killing trials by the first property that they violated.
   std::map<std::string, std::uint64_t> properties = {};
+  // Whether every failing seed gave the same run a second time.
   bool replayed = true;
   // Holds the sizes before and after shrinking.
   std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};
@@ -62,6 +63,7 @@ struct MutantResult {
 MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
                          const MutationTestOptions& options, Trials& trials);
 
+// A control sweeps the algorithm without its mutant, and should find no violation.
 struct ControlResult {
   std::uint64_t runs = 0;
   std::uint64_t events = 0;

@@ -20,7 +20,7 @@ bool is_folder_name(std::string_view text) {
 
 // Whether the words are options that change a scenario, each with its value. A command that Ballast
 // builds from an untrusted part.json must not allow programs or choose where to write; see also
-// printed_arguments().
+// replay_arguments().
 bool only_changes_scenario(const std::vector<std::string>& words) {
   constexpr std::array options{"--set", "--until", "--profile", "--recordings", "--program"};
   for (std::size_t i = 0; i < words.size(); i += 2) {
@@ -53,7 +53,7 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
     return refuse("its cells and its sums do not match");
   }
   for (const SweepCell& cell : part.plan.cells) {
-    if (cell.values.size() != part.plan.paths.size()) return refuse("a cell misses values");
+    if (cell.values.size() != part.plan.axis_paths.size()) return refuse("a cell misses values");
     if (!only_changes_scenario(cell.arguments)) return refuse("a cell has unknown arguments");
   }
   // The counts are untrusted, so add them in a type that cannot overflow.
@@ -94,9 +94,9 @@ std::string csv_header(const SweepPlan& plan) {
   std::string text;
   if (!plan.is_single_scenario()) {
     text = "file,";
-    for (const std::string& path : plan.paths) text += csv_field(path) + ",";
+    for (const std::string& path : plan.axis_paths) text += csv_field(path) + ",";
   }
-  return text + row_heading(plan);
+  return text + run_columns_header(plan);
 }
 
 std::string csv_prefix(const SweepPlan& plan, std::uint64_t cell) {

@@ -18,6 +18,8 @@ namespace ballast {
 // The reason why a sweep stopped.
 BALLAST_ENUM(SweepEnd, running, all_made, at_failure, time_over, interrupted, covered);
 
+// The progress and the totals of one shard, as part.json stores them. An unsharded sweep is a
+// single part.
 struct SweepPart {
   static constexpr std::uint64_t current_format = 3;
 
@@ -31,7 +33,7 @@ struct SweepPart {
   // killed process may have written more, which a resumed sweep discards.
   std::uint64_t rows = 0;
   std::uint64_t bytes = 0;
-  // A resumed sweep continues at this run number; see SweepRuns.
+  // A resumed sweep continues at this run number; see RunNumbering.
   std::uint64_t next_run = 0;
   std::vector<CorpusCase> corpus;  // Only the first shard replays the corpus.
   SweepTotals totals;

@@ -58,25 +58,25 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
 }
 
 Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
-  const auto place = static_cast<std::size_t>(cell);
-  if (profiles[place])
-    return with_random_faults(scenarios[place], *profiles[place], seed, baseline_runs[place]);
-  Scenario scenario = scenarios[place];
+  const auto index = static_cast<std::size_t>(cell);
+  if (profiles[index])
+    return with_random_faults(scenarios[index], *profiles[index], seed, baseline_runs[index]);
+  Scenario scenario = scenarios[index];
   scenario.seed = seed;
   return scenario;
 }
 
-std::string label(const SweepPlan& plan, const SweepCell& cell) {
-  bool names_file = plan.paths.empty();
+std::string cell_label(const SweepPlan& plan, const SweepCell& cell) {
+  bool names_file = plan.axis_paths.empty();
   for (const SweepCell& each : plan.cells) names_file = names_file || each.file != cell.file;
   std::string text = names_file ? cell.file : "";
-  for (std::size_t i = 0; i < plan.paths.size(); ++i) {
-    text += (text.empty() ? "" : " ") + plan.paths[i] + "=" + cell.values[i];
+  for (std::size_t i = 0; i < plan.axis_paths.size(); ++i) {
+    text += (text.empty() ? "" : " ") + plan.axis_paths[i] + "=" + cell.values[i];
   }
   return text;
 }
 
-std::string printed_arguments(const SweepCell& cell) {
+std::string replay_arguments(const SweepCell& cell) {
   std::string text;
   for (std::size_t i = 0; i + 1 < cell.arguments.size(); i += 2) {
     text += cell.arguments[i] == "--program" ? " --program \"${PROGRAM:?}\""
@@ -88,7 +88,7 @@ std::string printed_arguments(const SweepCell& cell) {
 std::string run_command(const SweepCell& cell, std::uint64_t seed) {
   const std::string file = cell.file.starts_with('-') ? "./" + cell.file : cell.file;
   return own_command("run") + shell_quoted(file) + " --seed " + std::to_string(seed) +
-         printed_arguments(cell);
+         replay_arguments(cell);
 }
 
 }  // namespace ballast

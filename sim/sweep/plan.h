@@ -21,7 +21,7 @@ namespace ballast {
 // network.loss=0,0.1,0.2` make six cells.
 struct SweepCell {
   std::string file;
-  // The cell has one value for each of SweepPlan::paths.
+  // The cell has one value for each of SweepPlan::axis_paths.
   std::vector<std::string> values;
   // The scenario gives itself this name.
   std::string name;
@@ -59,7 +59,7 @@ struct SweepPlan {
   std::string build;
   std::string seeds;
   // Each axis of the grid varies one setting, such as "network.loss".
-  std::vector<std::string> paths;
+  std::vector<std::string> axis_paths;
   std::vector<SweepCell> cells;
   std::vector<Metric> metrics;
   // The user has named these metrics in --metrics or in `expect`, so tables always show them.
@@ -80,7 +80,7 @@ struct SweepPlan {
       Fields{field("tool", &SweepPlan::tool).needed(),
              field("build", &SweepPlan::build).needed(),
              field("seeds", &SweepPlan::seeds).needed(),
-             field("paths", &SweepPlan::paths).needed(),
+             field("paths", &SweepPlan::axis_paths).needed(),
              field("cells", &SweepPlan::cells).needed(),
              field("metrics", &SweepPlan::metrics).needed(),
              field("asked_metrics", &SweepPlan::asked_metrics).needed(),
@@ -94,7 +94,7 @@ struct SweepPlan {
              field("trace_cap", &SweepPlan::trace_cap).needed()};
 
   // Whether the sweep has one file and no grid.
-  bool is_single_scenario() const { return cells.size() == 1 && paths.empty(); }
+  bool is_single_scenario() const { return cells.size() == 1 && axis_paths.empty(); }
 };
 
 // A shard is the share of a sweep that one process runs. The runs are dealt to the shards in turn,
@@ -117,13 +117,14 @@ struct Shard {
 
 // Orders the runs and their rows: all cells with the first seed, then all with the second, and so
 // on. A sweep that stops early has thus covered the cells evenly.
-class SweepRuns {
+class RunNumbering {
  public:
-  SweepRuns(std::uint64_t cells, SeedList seeds) : cells_(cells), seeds_(std::move(seeds)) {}
+  RunNumbering(std::uint64_t cells, SeedList seeds)
+      : cell_count_(cells), seeds_(std::move(seeds)) {}
 
-  std::uint64_t size() const { return cells_ * seeds_.size(); }
-  std::uint64_t cell(std::uint64_t run) const { return run % cells_; }
-  std::uint64_t seed(std::uint64_t run) const { return seeds_[run / cells_]; }
+  std::uint64_t size() const { return cell_count_ * seeds_.size(); }
+  std::uint64_t cell(std::uint64_t run) const { return run % cell_count_; }
+  std::uint64_t seed(std::uint64_t run) const { return seeds_[run / cell_count_]; }
   // Returns the shard, from 1 to `count`, to which a run belongs.
   std::uint64_t shard(std::uint64_t run, std::uint64_t count) const {
     return cell_major_index(run) % count + 1;
@@ -145,10 +146,10 @@ class SweepRuns {
   // Numbers the runs by cell first, and then by seed. If shards were dealt by run number, each of
   // two shards would get just one of two cells.
   std::uint64_t cell_major_index(std::uint64_t run) const {
-    return cell(run) * seeds_.size() + run / cells_;
+    return cell(run) * seeds_.size() + run / cell_count_;
   }
 
-  std::uint64_t cells_;
+  std::uint64_t cell_count_;
   SeedList seeds_;
 };
 
@@ -165,7 +166,7 @@ struct LoadedPlan {
   // that `seeds` is set.
   void add_cell(SweepCell cell, Scenario scenario, std::optional<Profile> profile);
 
-  SweepRuns runs() const { return {plan.cells.size(), seeds}; }
+  RunNumbering runs() const { return {plan.cells.size(), seeds}; }
   bool has_random_faults(std::uint64_t cell) const {
     return profiles[static_cast<std::size_t>(cell)].has_value();
   }
@@ -175,12 +176,12 @@ struct LoadedPlan {
 
 // Names a cell: "network.loss=5% nodes.server.count=3". The file comes first if there are several
 // files or no grid.
-std::string label(const SweepPlan& plan, const SweepCell& cell);
+std::string cell_label(const SweepPlan& plan, const SweepCell& cell);
 
 // Quotes the cell's arguments for a shell, each with a leading space. The value of --program is
 // replaced by the shell variable PROGRAM. That option allows a command to run, and the cell may
 // come from an untrusted part.json, so the user must supply the command.
-std::string printed_arguments(const SweepCell& cell);
+std::string replay_arguments(const SweepCell& cell);
 
 // Returns the command that repeats one run: "ballast run FILE --seed N ...".
 std::string run_command(const SweepCell& cell, std::uint64_t seed);

@@ -21,7 +21,8 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
 
 Verdict SweepResult::verdict() const {
   Verdict verdict = Verdict::held;
-  if (why_inconclusive() || sum_.judged() == 0 || has_too_few_runs() || lacks_goals()) {
+  if (inconclusive_example() || sum_.conclusive_runs() == 0 || has_too_few_runs() ||
+      misses_required_goals()) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {
@@ -31,17 +32,17 @@ Verdict SweepResult::verdict() const {
   return sum_.violated > 0 ? Verdict::violated : verdict;
 }
 
-std::optional<Example> SweepResult::why_inconclusive() const {
-  std::optional<Example> first;
+std::optional<ExampleRun> SweepResult::inconclusive_example() const {
+  std::optional<ExampleRun> first;
   for (const CellTotals& cell : totals().cells) {
-    if (cell.why_inconclusive() && (!first || cell.why_inconclusive()->run < first->run))
-      first = cell.why_inconclusive();
+    if (cell.inconclusive_example() && (!first || cell.inconclusive_example()->run < first->run))
+      first = cell.inconclusive_example();
   }
   return first;
 }
 
 SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
-  CellTotals all;
+  CellTotals file_totals;
   bool expects_violation = false;
   std::uint64_t expected_violations = 0;
   bool has_inconclusive_cell = false;
@@ -50,28 +51,29 @@ SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
     if (plan().cells[i].file != name) continue;
     const std::optional<Verdict>& expected = plan().cells[i].expect;
     const CellTotals& cell = part_.totals.cells[i];
-    all.held += cell.held;
-    all.violated += cell.violated;
-    all.inconclusive += cell.inconclusive;
-    all.missed += cell.missed;
+    file_totals.held += cell.held;
+    file_totals.violated += cell.violated;
+    file_totals.inconclusive += cell.inconclusive;
+    file_totals.runs_missing_bound += cell.runs_missing_bound;
     if (expected == Verdict::violated) expected_violations += cell.as_expected;
-    has_inconclusive_cell = has_inconclusive_cell || cell.why_inconclusive();
-    is_unexpectedly_inconclusive = is_unexpectedly_inconclusive ||
-                                   (cell.why_inconclusive() && expected != Verdict::inconclusive);
+    has_inconclusive_cell = has_inconclusive_cell || cell.inconclusive_example();
+    is_unexpectedly_inconclusive =
+        is_unexpectedly_inconclusive ||
+        (cell.inconclusive_example() && expected != Verdict::inconclusive);
     expects_violation = expects_violation || expected == Verdict::violated;
   }
   if (plan().expect_violation) {
-    if (all.violated > 0) return FileVerdict::as_expected;
-    return all.held > 0 && !has_inconclusive_cell ? FileVerdict::held_unexpectedly
-                                                  : FileVerdict::inconclusive;
+    if (file_totals.violated > 0) return FileVerdict::as_expected;
+    return file_totals.held > 0 && !has_inconclusive_cell ? FileVerdict::held_unexpectedly
+                                                          : FileVerdict::inconclusive;
   }
-  if (all.violated > expected_violations) return FileVerdict::violated;
-  if (all.missed > 0) return FileVerdict::missed_bound;
+  if (file_totals.violated > expected_violations) return FileVerdict::violated;
+  if (file_totals.runs_missing_bound > 0) return FileVerdict::missed_bound;
   // A bug need not show with every seed, so one expected violation is enough for the whole file.
   if (expected_violations > 0) return FileVerdict::as_expected;
-  if (expects_violation && all.held > 0) return FileVerdict::held_unexpectedly;
-  return all.runs() == 0 || is_unexpectedly_inconclusive ? FileVerdict::inconclusive
-                                                         : FileVerdict::as_expected;
+  if (expects_violation && file_totals.held > 0) return FileVerdict::held_unexpectedly;
+  return file_totals.runs() == 0 || is_unexpectedly_inconclusive ? FileVerdict::inconclusive
+                                                                 : FileVerdict::as_expected;
 }
 
 bool SweepResult::as_expected() const {
@@ -80,7 +82,7 @@ bool SweepResult::as_expected() const {
 }
 
 // A sweep of one run is exempt, because no single run reaches every goal.
-std::size_t SweepResult::missed_goals() const {
+std::size_t SweepResult::missed_goal_count() const {
   if (sum_.runs() <= 1) return 0;
   std::vector<GoalTotal> goals;
   for (std::size_t i = 0; i < plan().cells.size(); ++i) {

@@ -17,19 +17,21 @@ class SweepResult {
   const SweepPart& part() const { return part_; }
   const SweepPlan& plan() const { return part_.plan; }
   const SweepTotals& totals() const { return part_.totals; }
+  // Returns the totals of all cells together.
   const CellTotals& sum() const { return sum_; }
 
   // The sweep is violated if any run is, or if a fixed failure of the corpus is back. Otherwise it
   // is inconclusive if a cell is, if a corpus entry does not pass, or if it lacks runs or goals.
   // This verdict ignores what the scenarios expect; see FileVerdict for that.
   Verdict verdict() const;
-  // Returns the earliest run that makes its cell inconclusive; see CellTotals::why_inconclusive().
-  std::optional<Example> why_inconclusive() const;
+  // Returns the earliest run that makes its cell inconclusive; see
+  // CellTotals::inconclusive_example().
+  std::optional<ExampleRun> inconclusive_example() const;
   // Counts the demanded coverage goals that no run with random faults reached. Cells with only
   // hand-written faults are not expected to reach every goal.
-  std::size_t missed_goals() const;
+  std::size_t missed_goal_count() const;
   // Missed goals are advice, unless the user has asked for them with --until-covered.
-  bool lacks_goals() const { return plan().until_covered && missed_goals() > 0; }
+  bool misses_required_goals() const { return plan().until_covered && missed_goal_count() > 0; }
   bool has_too_few_runs() const { return sum_.runs() < plan().min_runs; }
 
   // Compares all cells of a file with the expectation: --expect violation, else the scenario's

@@ -14,12 +14,12 @@ namespace ballast {
 namespace {
 
 // Keeps the example with the lower run number.
-void keep_earliest(std::optional<Example>& kept, const std::optional<Example>& other) {
+void keep_earliest(std::optional<ExampleRun>& kept, const std::optional<ExampleRun>& other) {
   if (other && (!kept || other->run < kept->run)) kept = other;
 }
 
 // Lists the kinds of faults that fired, in order. Random faults are too many to list.
-std::string fired_faults(const RunOutcome& outcome, bool random_faults) {
+std::string fired_fault_kinds(const RunOutcome& outcome, bool random_faults) {
   if (random_faults) return "random faults";
   std::string fault_kinds;
   for (const FaultRecord& each : outcome.faults) {
@@ -48,13 +48,13 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
            {"info", outcome.info},
            {"open", outcome.open},
            {"sent", counters.sent},
-           {"dropped", row.dropped},
+           {"dropped", row.dropped_messages},
            {"duplicated", counters.duplicated},
            {"crashes", row.crashes},
            {"records_lost", counters.records_lost},
            {"decisions", outcome.decisions},
            {"routed", outcome.routed},
-           {"faults", row.faults},
+           {"faults", row.fired_fault_count},
            {"workload_ok", requests.throughput.ok},
            {"workload_ns", requests.throughput.ns}})
     add(key, count);
@@ -73,13 +73,15 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
   return all;
 }
 
-Example example_of(const SweepRow& row) {
+ExampleRun example_of(const SweepRow& row) {
   return {row.run, row.seed, row.sentence, row.failure, row.reason_code};
 }
 
 }  // namespace
 
-std::string row_heading(const SweepPlan& plan) { return csv_heading(run_columns(plan, {}, {})); }
+std::string run_columns_header(const SweepPlan& plan) {
+  return csv_heading(run_columns(plan, {}, {}));
+}
 
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults) {
@@ -91,7 +93,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   if (outcome.verdict == Verdict::violated) {
     const Violation& first = outcome.violations.front();
     row.property = first.property;
-    row.fault_kinds = fired_faults(outcome, random_faults);
+    row.fault_kinds = fired_fault_kinds(outcome, random_faults);
     row.failure = failure_id(cause_of(scenario, outcome));
     row.sentence = first.sentence.brief(scenario.server_count());
   } else if (outcome.verdict == Verdict::inconclusive) {
@@ -100,18 +102,18 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     row.starved = outcome.is_starved();
   }
   for (const CheckTally& check : outcome.checks) {
-    if (check.decided == 0 && check.why_undecided) row.undecided.push_back(check);
+    if (check.decided == 0 && check.why_undecided) row.undecided_checks.push_back(check);
   }
   row.events = outcome.counters.events;
   row.sim_ns = static_cast<std::uint64_t>(outcome.ended.ns);
-  row.invoked = outcome.invoked;
-  row.ok = outcome.ok;
-  row.open = outcome.open;
+  row.invoked_operations = outcome.invoked;
+  row.ok_operations = outcome.ok;
+  row.open_operations = outcome.open;
   row.elections = outcome.elections;
   row.decisions = outcome.decisions;
   row.crashes = outcome.counters.crashes;
-  row.dropped = outcome.counters.all_dropped();
-  for (const FaultRecord& fault : outcome.faults) row.faults += fault.fired;
+  row.dropped_messages = outcome.counters.all_dropped();
+  for (const FaultRecord& fault : outcome.faults) row.fired_fault_count += fault.fired;
   row.as_expected = outcome.as_expected;
   if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front().message;
   row.has_idle_faults = outcome.idle_faults > 0;
@@ -123,7 +125,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.recovery = outcome.recovery;
   row.goals = outcome.goals;
   row.warnings = outcome.warnings;
-  row.unused = outcome.unused;
+  row.unused_files_and_patterns = outcome.unused;
   row.csv = csv_line(run_columns(plan, row, outcome));
   return row;
 }
@@ -150,13 +152,13 @@ void CellTotals::add_program_notes(const std::vector<Note>& new_warnings,
     const auto place = std::ranges::lower_bound(warnings, warning);
     if (place == warnings.end() || *place != warning) warnings.insert(place, warning);
   }
-  if (runs() == 0) unused = new_unused;
-  std::erase_if(unused,
+  if (runs() == 0) unused_files_and_patterns = new_unused;
+  std::erase_if(unused_files_and_patterns,
                 [&](const std::string& each) { return std::ranges::count(new_unused, each) == 0; });
 }
 
 void CellTotals::add(const SweepRow& row) {
-  add_program_notes(row.warnings, row.unused);
+  add_program_notes(row.warnings, row.unused_files_and_patterns);
   switch (row.verdict) {
     case Verdict::held:
       ++held;
@@ -173,19 +175,19 @@ void CellTotals::add(const SweepRow& row) {
   }
   as_expected += row.as_expected;
   if (!row.missed_bound.empty()) {
-    ++missed;
-    keep_earliest(first_missed, Example{row.run, row.seed, row.missed_bound, {}});
+    ++runs_missing_bound;
+    keep_earliest(first_missed_bound, ExampleRun{row.run, row.seed, row.missed_bound, {}});
   }
   events += row.events;
   sim_ns += row.sim_ns;
-  invoked += row.invoked;
-  ok += row.ok;
-  open += row.open;
+  invoked_operations += row.invoked_operations;
+  ok_operations += row.ok_operations;
+  open_operations += row.open_operations;
   elections += row.elections;
   decisions += row.decisions;
   crashes += row.crashes;
-  dropped += row.dropped;
-  faults += row.faults;
+  dropped_messages += row.dropped_messages;
+  fired_fault_count += row.fired_fault_count;
   runs_with_idle_faults += row.has_idle_faults;
   metrics.add(row.metrics);
   failovers.add(row.failovers);
@@ -193,11 +195,11 @@ void CellTotals::add(const SweepRow& row) {
   if (row.longest_outage) {
     Histogram one;
     one.record(row.longest_outage->downtime());
-    add_outages(one, Example{row.run, row.seed, {}, {}});
+    add_outages(one, ExampleRun{row.run, row.seed, {}, {}});
     runs_ending_in_outage += row.ends_in_outage;
   }
   if (row.recovery) recoveries.record(*row.recovery);
-  for (const CheckTally& each : row.undecided) {
+  for (const CheckTally& each : row.undecided_checks) {
     const Note& why = *each.why_undecided;
     add_undecided({each.property, 1, {row.run, row.seed, why.message, {}, why.code}});
   }
@@ -216,7 +218,7 @@ void CellTotals::add(const SweepRow& row) {
   }
 }
 
-void CellTotals::add_outages(const Histogram& more, const std::optional<Example>& worst) {
+void CellTotals::add_outages(const Histogram& more, const std::optional<ExampleRun>& worst) {
   // Among equally long outages, the earliest run wins, so that the order of the parts does
   // not matter.
   if (more.max() > outages.max()) worst_outage.reset();
@@ -226,10 +228,10 @@ void CellTotals::add_outages(const Histogram& more, const std::optional<Example>
 
 void CellTotals::add_undecided(const UndecidedTotal& more) {
   const auto place =
-      std::find_if(undecided.begin(), undecided.end(),
+      std::find_if(undecided_checks.begin(), undecided_checks.end(),
                    [&](const UndecidedTotal& each) { return each.check >= more.check; });
-  if (place == undecided.end() || place->check != more.check) {
-    undecided.insert(place, more);
+  if (place == undecided_checks.end() || place->check != more.check) {
+    undecided_checks.insert(place, more);
     return;
   }
   place->runs += more.runs;
@@ -237,28 +239,28 @@ void CellTotals::add_undecided(const UndecidedTotal& more) {
 }
 
 void CellTotals::add(const CellTotals& other) {
-  if (other.runs() > 0) add_program_notes(other.warnings, other.unused);
+  if (other.runs() > 0) add_program_notes(other.warnings, other.unused_files_and_patterns);
   held += other.held;
   violated += other.violated;
   inconclusive += other.inconclusive;
   starved += other.starved;
   as_expected += other.as_expected;
-  missed += other.missed;
-  keep_earliest(first_missed, other.first_missed);
+  runs_missing_bound += other.runs_missing_bound;
+  keep_earliest(first_missed_bound, other.first_missed_bound);
   events += other.events;
   sim_ns += other.sim_ns;
-  invoked += other.invoked;
-  ok += other.ok;
-  open += other.open;
+  invoked_operations += other.invoked_operations;
+  ok_operations += other.ok_operations;
+  open_operations += other.open_operations;
   elections += other.elections;
   decisions += other.decisions;
   crashes += other.crashes;
-  dropped += other.dropped;
-  faults += other.faults;
+  dropped_messages += other.dropped_messages;
+  fired_fault_count += other.fired_fault_count;
   keep_earliest(first_violated, other.first_violated);
   keep_earliest(first_inconclusive, other.first_inconclusive);
   keep_earliest(first_starved, other.first_starved);
-  for (const UndecidedTotal& each : other.undecided) add_undecided(each);
+  for (const UndecidedTotal& each : other.undecided_checks) add_undecided(each);
   runs_with_idle_faults += other.runs_with_idle_faults;
   metrics.add(other.metrics);
   failovers.add(other.failovers);
@@ -310,7 +312,7 @@ void SweepTotals::add(const SweepTotals& other) {
   index_by_id_.clear();
 }
 
-void SweepTotals::note_divergence(const Example& example) {
+void SweepTotals::note_divergence(const ExampleRun& example) {
   ++diverged;
   keep_earliest(first_diverged, example);
 }
@@ -328,7 +330,7 @@ std::vector<GoalTotal> SweepTotals::goals() const {
 }
 
 void SweepTotals::join_kinds_by_signature() {
-  if (recorded_kinds() < kinds.size()) return;
+  if (recorded_kind_count() < kinds.size()) return;
   index_by_id_.clear();
   for (FailureKind& kind : std::exchange(kinds, {})) {
     const auto first = std::ranges::find(kinds, kind.signature, &FailureKind::signature);

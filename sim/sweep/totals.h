@@ -17,7 +17,7 @@ namespace ballast {
 
 // The summary of one run.
 struct SweepRow {
-  std::uint64_t run = 0;  // See SweepRuns.
+  std::uint64_t run = 0;  // See RunNumbering.
   std::uint64_t cell = 0;
   std::uint64_t seed = 0;
   Verdict verdict = Verdict::inconclusive;
@@ -35,22 +35,22 @@ struct SweepRow {
   std::string csv;
   // Whether the run has the verdict that its scenario expects.
   bool as_expected = true;
-  bool starved = false;  // See RunOutcome::is_starved().
+  bool starved = false;  // The run did too little work for a verdict.
   // Some runs are executed twice to check determinism. They have diverged if the two lines of
   // runs.csv differ.
   bool repeated = false;
   bool diverged = false;
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
-  std::uint64_t invoked = 0;
-  std::uint64_t ok = 0;
-  std::uint64_t open = 0;  // These operations had no outcome when their run ended.
+  std::uint64_t invoked_operations = 0;
+  std::uint64_t ok_operations = 0;
+  std::uint64_t open_operations = 0;  // These operations had no outcome when their run ended.
   std::uint64_t elections = 0;
   std::uint64_t decisions = 0;
   std::uint64_t crashes = 0;
-  std::uint64_t dropped = 0;
-  std::uint64_t faults = 0;
-  bool has_idle_faults = false;  // See RunOutcome::idle_faults.
+  std::uint64_t dropped_messages = 0;
+  std::uint64_t fired_fault_count = 0;
+  bool has_idle_faults = false;  // Some fault met no request.
   MetricTotals metrics;          // The order is that of SweepPlan::metrics.
   Histogram failovers;
   bool ends_in_failover = false;
@@ -59,29 +59,29 @@ struct SweepRow {
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
   // These checks have decided nothing in this run, and give a reason.
-  std::vector<CheckTally> undecided;
-  std::vector<Note> warnings;  // See RunOutcome for these two.
-  std::vector<std::string> unused;
+  std::vector<CheckTally> undecided_checks;
+  std::vector<Note> warnings;  // Programs and real servers report these two.
+  std::vector<std::string> unused_files_and_patterns;
 };
 // `random_faults` says whether the nemesis generated the faults.
 SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
                    const Scenario& scenario, const RunOutcome& outcome, bool random_faults);
 
 // The first line of runs.csv, from `seed` on.
-std::string row_heading(const SweepPlan& plan);
+std::string run_columns_header(const SweepPlan& plan);
 
 // The first run with some outcome, kept as an example.
-struct Example {
+struct ExampleRun {
   std::uint64_t run = 0;
   std::uint64_t seed = 0;
   std::string sentence;
   std::string failure;  // A violated run has its failure_id() here.
   // If the sentence says why a run is inconclusive or a check is undecided, this is its code.
   std::string reason_code = {};
-  static constexpr auto fields =
-      Fields{field("run", &Example::run).needed(), field("seed", &Example::seed).needed(),
-             field("sentence", &Example::sentence).needed(),
-             field("failure", &Example::failure).needed(), field("reason", &Example::reason_code)};
+  static constexpr auto fields = Fields{
+      field("run", &ExampleRun::run).needed(), field("seed", &ExampleRun::seed).needed(),
+      field("sentence", &ExampleRun::sentence).needed(),
+      field("failure", &ExampleRun::failure).needed(), field("reason", &Example::reason_code)};
 };
 
 // The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's
@@ -92,7 +92,7 @@ struct GoalTotal {
   std::uint64_t runs = 0;
   std::uint64_t count = 0;
   std::uint64_t reachable_runs = 0;
-  bool demanded = true;  // See GoalTally.
+  bool demanded = true;  // Some run of a large sweep is expected to reach the goal.
   bool is_missed() const { return count == 0 && reachable_runs > 0; }
   static constexpr auto fields = Fields{field("algorithm", &GoalTotal::algorithm).needed(),
                                         field("goal", &GoalTotal::goal).needed(),
@@ -108,7 +108,7 @@ void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more);
 struct UndecidedTotal {
   std::string check;
   std::uint64_t runs = 0;
-  Example first;
+  ExampleRun first;
   static constexpr auto fields = Fields{field("check", &UndecidedTotal::check).needed(),
                                         field("runs", &UndecidedTotal::runs).needed(),
                                         field("first", &UndecidedTotal::first).needed()};
@@ -118,47 +118,48 @@ struct UndecidedTotal {
 struct CellTotals {
   // The first six members count runs. Each run is held, violated or inconclusive. `starved` is a
   // part of `inconclusive`. `as_expected` counts the runs with the verdict that their scenario
-  // expects, and `missed` those that missed a bound of `expect`.
+  // expects, and `runs_missing_bound` those that missed a bound of `expect`.
   std::uint64_t held = 0;
   std::uint64_t violated = 0;
   std::uint64_t inconclusive = 0;
   std::uint64_t starved = 0;
   std::uint64_t as_expected = 0;
-  std::uint64_t missed = 0;
+  std::uint64_t runs_missing_bound = 0;
   std::uint64_t events = 0;
   std::uint64_t sim_ns = 0;
-  std::uint64_t invoked = 0;
-  std::uint64_t ok = 0;
-  std::uint64_t open = 0;  // These operations had no outcome when their run ended.
+  std::uint64_t invoked_operations = 0;
+  std::uint64_t ok_operations = 0;
+  std::uint64_t open_operations = 0;  // These operations had no outcome when their run ended.
   std::uint64_t elections = 0;
   std::uint64_t decisions = 0;
   std::uint64_t crashes = 0;
-  std::uint64_t dropped = 0;
-  std::uint64_t faults = 0;
-  std::optional<Example> first_violated;
-  std::optional<Example> first_missed;
-  std::optional<Example> first_inconclusive;  // It is never a starved run.
-  std::optional<Example> first_starved;
-  std::vector<UndecidedTotal> undecided;  // They are sorted by the name of the check.
+  std::uint64_t dropped_messages = 0;
+  std::uint64_t fired_fault_count = 0;
+  std::optional<ExampleRun> first_violated;
+  std::optional<ExampleRun> first_missed_bound;
+  std::optional<ExampleRun> first_inconclusive;  // It is never a starved run.
+  std::optional<ExampleRun> first_starved;
+  std::vector<UndecidedTotal> undecided_checks;  // They are sorted by the name of the check.
   std::uint64_t runs_with_idle_faults = 0;
   MetricTotals metrics;  // The order is that of SweepPlan::metrics.
   Histogram failovers;
   Histogram outages;  // Each run contributes its longest outage.
   std::uint64_t runs_ending_in_outage = 0;
   std::uint64_t runs_ending_in_failover = 0;
-  std::optional<Example> worst_outage;
-  Histogram recoveries;  // See RunOutcome::recovery.
+  std::optional<ExampleRun> worst_outage;
+  Histogram recoveries;  // Each is the time from healing to the first answer.
   std::vector<GoalTotal> goals;
   // Programs and real servers report these. A warning is kept, in sorted order, if any run has it.
   // A file or pattern counts as unused only if it was unused in every run.
   std::vector<Note> warnings;
-  std::vector<std::string> unused;
+  std::vector<std::string> unused_files_and_patterns;
 
   std::uint64_t runs() const { return held + violated + inconclusive; }
-  std::uint64_t judged() const { return held + violated; }
+  std::uint64_t conclusive_runs() const { return held + violated; }
   // Without a fault, a failed request or a failover, the outages are only the usual waits.
-  bool had_trouble() const {
-    return faults + metrics.requests.failed.count() + failovers.count() + runs_ending_in_failover >
+  bool had_faults_or_failures() const {
+    return fired_fault_count + metrics.requests.failed.count() + failovers.count() +
+               runs_ending_in_failover >
            0;
   }
   // Returns the first run that makes this cell inconclusive, if there is one.
@@ -166,8 +167,8 @@ struct CellTotals {
   // A starved run did too little work for a verdict, which random faults cause now and then. So a
   // cell with 99 held runs and a starved one holds, but a cell with only starved runs does not. A
   // single run that is inconclusive for any other reason is enough.
-  const std::optional<Example>& why_inconclusive() const {
-    return first_inconclusive || judged() > 0 ? first_inconclusive : first_starved;
+  const std::optional<ExampleRun>& inconclusive_example() const {
+    return first_inconclusive || conclusive_runs() > 0 ? first_inconclusive : first_starved;
   }
   void add(const SweepRow& row);
   void add(const CellTotals& other);
@@ -178,22 +179,22 @@ struct CellTotals {
              field("inconclusive", &CellTotals::inconclusive).needed(),
              field("starved", &CellTotals::starved).needed(),
              field("as_expected", &CellTotals::as_expected).needed(),
-             field("missed", &CellTotals::missed),
-             field("first_missed", &CellTotals::first_missed),
+             field("missed", &CellTotals::runs_missing_bound),
+             field("first_missed", &CellTotals::first_missed_bound),
              field("events", &CellTotals::events).needed(),
              field("sim_ns", &CellTotals::sim_ns).needed(),
-             field("invoked", &CellTotals::invoked).needed(),
-             field("ok", &CellTotals::ok).needed(),
-             field("open", &CellTotals::open).needed(),
+             field("invoked", &CellTotals::invoked_operations).needed(),
+             field("ok", &CellTotals::ok_operations).needed(),
+             field("open", &CellTotals::open_operations).needed(),
              field("elections", &CellTotals::elections).needed(),
              field("decisions", &CellTotals::decisions),
              field("crashes", &CellTotals::crashes).needed(),
-             field("dropped", &CellTotals::dropped).needed(),
-             field("faults", &CellTotals::faults).needed(),
+             field("dropped", &CellTotals::dropped_messages).needed(),
+             field("faults", &CellTotals::fired_fault_count).needed(),
              field("first_violated", &CellTotals::first_violated).needed(),
              field("first_inconclusive", &CellTotals::first_inconclusive).needed(),
              field("first_starved", &CellTotals::first_starved).needed(),
-             field("undecided", &CellTotals::undecided).needed(),
+             field("undecided", &CellTotals::undecided_checks).needed(),
              field("with_idle_faults", &CellTotals::runs_with_idle_faults).needed(),
              field("failovers", &CellTotals::failovers).needed(),
              field("outages", &CellTotals::outages).needed(),
@@ -203,11 +204,11 @@ struct CellTotals {
              field("recoveries", &CellTotals::recoveries).needed(),
              field("coverage", &CellTotals::goals).needed(),
              field("warnings", &CellTotals::warnings),
-             field("unused", &CellTotals::unused),
+             field("unused", &CellTotals::unused_files_and_patterns),
              field("metrics", &CellTotals::metrics).needed()};
 
  private:
-  void add_outages(const Histogram& more, const std::optional<Example>& worst);
+  void add_outages(const Histogram& more, const std::optional<ExampleRun>& worst);
   // REQUIRES that the new runs are not counted yet.
   void add_program_notes(const std::vector<Note>& new_warnings,
                          const std::vector<std::string>& new_unused);
@@ -222,9 +223,9 @@ struct FailureKind {
   std::string fault_kinds;
   std::uint64_t runs = 0;
   std::uint64_t cell = 0;
-  Example first;
+  ExampleRun first;
   // Describes the smallest schedule found. It is empty if the failure was not shrunk.
-  std::string shrunk;
+  std::string shrunk_schedule;
   // Holds the shrunk_signature(), if the run had random faults and shrinking has finished.
   std::string signature = {};
   // SweepTotals::join_kinds_by_signature() has merged these kinds into this one.
@@ -238,7 +239,7 @@ struct FailureKind {
                                         field("runs", &FailureKind::runs).needed(),
                                         field("cell", &FailureKind::cell).needed(),
                                         field("first", &FailureKind::first).needed(),
-                                        field("shrunk", &FailureKind::shrunk).needed(),
+                                        field("shrunk", &FailureKind::shrunk_schedule).needed(),
                                         field("signature", &FailureKind::signature),
                                         field("same", &FailureKind::joined_ids),
                                         field("story", &FailureKind::story)};
@@ -252,14 +253,15 @@ struct SweepTotals {
 
   std::vector<CellTotals> cells;
   std::vector<FailureKind> kinds;  // They are sorted by their first runs.
+  // Counts the runs that were executed twice to check determinism, and those of them that differed.
   std::uint64_t repeated = 0;
-  std::uint64_t diverged = 0;  // See SweepRow::diverged.
-  std::optional<Example> first_diverged;
+  std::uint64_t diverged = 0;
+  std::optional<ExampleRun> first_diverged;
 
   void add(const SweepRow& row);
   void add(const SweepTotals& other);  // REQUIRES the same number of cells.
   // Counts a run whose repetition had another outcome.
-  void note_divergence(const Example& example);
+  void note_divergence(const ExampleRun& example);
 
   // One bug may fail with several ids, whose runs then shrink to the same signature. This function
   // merges each kind into the first one with its signature. It does nothing if there are more than
@@ -272,7 +274,7 @@ struct SweepTotals {
   std::vector<GoalTotal> goals() const;
   // Returns the kind with this id, or null.
   FailureKind* find(const std::string& id);
-  std::size_t recorded_kinds() const {
+  std::size_t recorded_kind_count() const {
     return kinds.size() < max_recorded_kinds ? kinds.size() : max_recorded_kinds;
   }
 

@@ -57,7 +57,7 @@ TEST_CASE("a run is unchanged until the event at which its seed changes") {
 
 TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
   const Scenario scenario = shipped(lost_vote);
-  const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, true});
+  const ShrinkResult shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, true});
   const ShrunkFiles files = shrunk_files(shrunk, "here/shrunk");
   CHECK(run(scenario_of(files.scenario)).fingerprint == shrunk.outcome.fingerprint);
   Problems problems;
@@ -81,7 +81,7 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
 
 TEST_CASE("the ablation of a fault is put into words") {
   CHECK(to_text(Ablation{"x", Ablation::Answer::holds, "", {}}) == "holds");
-  CHECK(to_text(Ablation{"x", Ablation::Answer::another, "agreement", {}}) ==
+  CHECK(to_text(Ablation{"x", Ablation::Answer::other_cause, "agreement", {}}) ==
         "violates agreement instead");
   CHECK(to_text(Ablation{"x", Ablation::Answer::violated, "", {"y", "z"}}) ==
         "still violated, but not without y or z");

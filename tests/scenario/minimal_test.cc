@@ -77,8 +77,8 @@ TEST_CASE("minimal form: the explicit schedule of a run with random faults reads
       drawn.check.liveness.reset();  // these checks add operations after the end
       Scenario happened = as_it_happened(drawn, run(drawn));
       happened.network.messages =
-          fates_in(drawn, seed == 1 ? MessageDelays::record : MessageDelays::omit);
-      happened.workload->script = operations_in(drawn);
+          record_message_fates(drawn, seed == 1 ? MessageDelays::record : MessageDelays::omit);
+      happened.workload->script = record_operations(drawn);
       happened.workload->arrivals = Workload{}.arrivals;
       happened.workload->operations = {};
       happened.workload->start = {};
@@ -137,7 +137,7 @@ TEST_CASE("shrinking resets an option although another option is required") {
                   {R"(nodes.server={"algorithm": "sized", "config": {"size": 7, "spare": true}})"});
   const Scenario written =
       scenario_of(three_nodes, {R"(nodes.server={"algorithm": "sized", "config": {"size": 7}})"});
-  const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false, &written});
+  const ShrinkResult shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false, &written});
   CHECK(minimal_json(shrunk.scenario).find(R"("config": { "size": 7 })") != std::string::npos);
 }
 
@@ -147,7 +147,7 @@ TEST_CASE("shrinking removes statistics, alone or with the workload") {
                                 "workload={}", "statistics={}"});
   const Scenario with_clients = shipped("bugs/raft_read_without_quorum.json", {"statistics={}"});
   for (const Scenario& scenario : {without_clients, with_clients}) {
-    const Shrunk shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false});
+    const ShrinkResult shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false});
     CHECK(shrunk.scenario.workload.has_value() == (scenario.name == with_clients.name));
     CHECK_FALSE(shrunk.scenario.statistics);
   }

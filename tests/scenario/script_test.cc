@@ -116,7 +116,7 @@ TEST_CASE("a client skips the operations scheduled while it is down") {
 TEST_CASE("a random workload can be replayed as a script") {
   const Scenario random = scenario_of(small_raft);
   Scenario same = random;
-  same.workload->script = operations_in(random);
+  same.workload->script = record_operations(random);
   const std::vector<ClientOperation> before = watch(random).begun;
   const std::vector<ClientOperation> after = watch(same).begun;
   REQUIRE(before.size() == after.size());
@@ -131,7 +131,7 @@ TEST_CASE("a random workload can be replayed as a script") {
 TEST_CASE("scripted messages reproduce a run on a random network") {
   const Scenario lucky = scenario_of(small_raft, {"network.loss=10%", "network.duplicate=10%"});
   Scenario pinned = lucky;
-  pinned.network.messages = fates_in(lucky, MessageDelays::record);
+  pinned.network.messages = record_message_fates(lucky, MessageDelays::record);
   pinned.network.loss = {};
   pinned.network.duplicate = {};
   pinned.network.latency = Distribution::constant(3_ms);

@@ -17,7 +17,7 @@ SweepPart empty_part() {
   part.plan.tool = "ballast 0";
   part.plan.seeds = "1..40";
   part.plan.result_folder = "a/sweep-1..40";
-  part.plan.paths = {"network.loss"};
+  part.plan.axis_paths = {"network.loss"};
   for (const char* loss : {"0", "1%", "2%"}) {
     part.plan.cells.push_back({"a.json", {loss}, "a", {}, "", Verdict::held, ""});
   }
@@ -39,7 +39,7 @@ SweepRow row_of(std::uint64_t run) {
       row.verdict == Verdict::violated ? failure_id({"raft", row.property, row.fault_kinds}) : "";
   row.sentence = "run " + std::to_string(run);
   row.events = run * run;
-  row.ok = run;
+  row.ok_operations = run;
   row.sim_ns = 1'000'000'000;
   row.diverged = run == 77;
   for (std::uint64_t i = 0; i < run; ++i) {
@@ -52,7 +52,7 @@ SweepRow row_of(std::uint64_t run) {
 
 TEST_CASE("the sums of shards are the sums of one process") {
   SeedList seeds = SeedList::parse("1..40");
-  const SweepRuns runs(cells, seeds);
+  const RunNumbering runs(cells, seeds);
   SweepPart whole = empty_part();
   for (std::uint64_t run = 0; run < runs.size(); ++run) whole.totals.add(row_of(run));
   for (const std::uint64_t count : {1U, 2U, 3U, 7U, 120U, 200U}) {
@@ -82,7 +82,7 @@ TEST_CASE("the sums of shards are the sums of one process") {
 
 TEST_CASE("each shard has its share of each cell") {
   SeedList seeds = SeedList::parse("1..100");
-  const SweepRuns runs(8, seeds);
+  const RunNumbering runs(8, seeds);
   for (std::uint64_t index = 1; index <= 8; ++index) {
     std::vector<int> of_cell(8);
     for (std::uint64_t run = 0; run < runs.size(); ++run) {

@@ -23,7 +23,7 @@ namespace {
 
 constexpr ShrinkOptions no_bound{0, 0, nullptr, true};
 
-Shrunk shrink_all(const Scenario& scenario, const ShrinkOptions& options = no_bound) {
+ShrinkResult shrink_all(const Scenario& scenario, const ShrinkOptions& options = no_bound) {
   const RunOutcome outcome = run(scenario);
   REQUIRE(outcome.verdict == Verdict::violated);
   return shrink(scenario, outcome, options);
@@ -49,10 +49,10 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     CAPTURE(file);
     if (sanitized && ++number % 5 != 0) continue;
     const Scenario scenario = shipped("bugs/" + file);
-    const Shrunk shrunk = shrink_all(scenario);
+    const ShrinkResult shrunk = shrink_all(scenario);
     REQUIRE(shrunk.reproduced);
     CHECK(shrunk.outcome.violations.front().property == *scenario.expect->property);
-    const Scenario read = scenario_of(minimal_json(shrunk.scenario, remarks(shrunk)));
+    const Scenario read = scenario_of(minimal_json(shrunk.scenario, shrunk_file_comments(shrunk)));
     CHECK(run(read).fingerprint == shrunk.outcome.fingerprint);
     // Figure 8 needs three crashes and a partly replicated log. The EPaxos bug needs three
     // recoveries of one instance.
@@ -82,7 +82,7 @@ TEST_CASE("random faults shrink to a few lines, if necessary under another seed"
     drawn = with_random_faults(fault_free, profile, seed);
     outcome = run(drawn);
   }
-  const Shrunk shrunk = shrink(drawn, outcome, {0, 0, nullptr, false});
+  const ShrinkResult shrunk = shrink(drawn, outcome, {0, 0, nullptr, false});
   REQUIRE(shrunk.reproduced);
   CHECK(shrunk.outcome.violations.front().property == outcome.violations.front().property);
   CHECK(run(shrunk.scenario).fingerprint == shrunk.outcome.fingerprint);
@@ -90,7 +90,7 @@ TEST_CASE("random faults shrink to a few lines, if necessary under another seed"
 }
 
 TEST_CASE("shrinking removes irrelevant items") {
-  const Shrunk shrunk = shrink_all(noisy_vote());
+  const ShrinkResult shrunk = shrink_all(noisy_vote());
   CHECK(shrunk.before.faults == 6);
   CHECK(shrunk.after.faults == 2);
   CHECK(shrunk.after.operations == 0);
@@ -105,15 +105,15 @@ TEST_CASE("shrinking handles the longest possible durations") {
     "nodes": { "server": { "count": 3, "algorithm": "raft" } },
     "network": { "latency": "9223372036854775807ns" },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } }, "check": ["liveness"] })");
-  const Shrunk shrunk = shrink_all(silent);
+  const ShrinkResult shrunk = shrink_all(silent);
   CHECK(shrunk.outcome.verdict == Verdict::violated);
   CHECK(shrunk.scenario.network.latency.min() > 1'000'000_s);
 }
 
 TEST_CASE("the result does not depend on the number of jobs") {
   const Scenario scenario = shipped("bugs/raft_append_without_previous_check.json");
-  const Shrunk one = shrink_all(scenario, {1, 0, nullptr, true});
-  const Shrunk three = shrink_all(scenario, {3, 0, nullptr, true});
+  const ShrinkResult one = shrink_all(scenario, {1, 0, nullptr, true});
+  const ShrinkResult three = shrink_all(scenario, {3, 0, nullptr, true});
   CHECK(resolved_json(one.scenario) == resolved_json(three.scenario));
   CHECK(one.runs == three.runs);
   CHECK(one.ablation.size() == three.ablation.size());
@@ -123,7 +123,7 @@ TEST_CASE("a search that is interrupted says that it is not complete") {
   const volatile int interrupted = 1;
   const Scenario scenario = noisy_vote();
   const RunOutcome outcome = run(scenario);
-  const Shrunk shrunk = shrink(scenario, outcome, {1, 0, &interrupted, true});
+  const ShrinkResult shrunk = shrink(scenario, outcome, {1, 0, &interrupted, true});
   CHECK_FALSE(shrunk.complete);
 }
 
@@ -143,8 +143,8 @@ TEST_CASE("two redundant faults are reported as jointly necessary") {
   CHECK(needs[0].answer == Ablation::Answer::holds);
   for (const std::size_t i : {std::size_t{1}, std::size_t{2}}) {
     CHECK(needs[i].answer == Ablation::Answer::violated);
-    REQUIRE(needs[i].jointly.size() == 1);
-    CHECK(needs[i].jointly[0] == needs[3 - i].item);
+    REQUIRE(needs[i].redundant_with.size() == 1);
+    CHECK(needs[i].redundant_with[0] == needs[3 - i].item);
   }
 }
 
@@ -187,7 +187,7 @@ TEST_CASE("removing nodes updates every reference to a node") {
                 { "at": "1s", "partition": [[2], [3]] },
                 { "at": "1s", "crash": "c2" }, { "at": "1s", "crash": 2 } ] })");
   // Without n2 and c1.
-  const auto fewer = with_nodes(scenario, {true, false, true, true, true, false, true});
+  const auto fewer = with_only_nodes(scenario, {true, false, true, true, true, false, true});
   REQUIRE(fewer.has_value());
   CHECK(fewer->groups[0].count == 2);
   CHECK(fewer->groups[1].count == 2);
@@ -202,19 +202,19 @@ TEST_CASE("removing nodes updates every reference to a node") {
   CHECK(fewer->network.links.empty());
   REQUIRE(fewer->workload->script->size() == 1);
   CHECK(fewer->workload->script->front().client == 1);
-  CHECK_FALSE(with_nodes(scenario, {true, true, true, false, false, true, true}).has_value());
-  CHECK_FALSE(with_nodes(scenario, {true, true, true, true, true, false, false}).has_value());
+  CHECK_FALSE(with_only_nodes(scenario, {true, true, true, false, false, true, true}).has_value());
+  CHECK_FALSE(with_only_nodes(scenario, {true, true, true, true, true, false, false}).has_value());
 }
 
 TEST_CASE("a crash at a late write does not keep the writes before it") {
   for (const auto& [kind, words] : {std::pair("crash_at_write", "during its first disk write"),
                                     std::pair("write_error", "write_error n1, down")}) {
-    const Shrunk shrunk = shrink_all(scenario_of(replaced(R"({
+    const ShrinkResult shrunk = shrink_all(scenario_of(replaced(R"({
       "duration": "3s",
       "nodes": { "server": { "algorithm": "raft", "config": { "bug": "vote_not_persisted" } } },
       "workload": { "start": "1s", "arrivals": { "periodic": "50/s" } },
       "faults": [ { "at": "1s", "KIND": { "nodes": 1, "nth": 16, "down": "1ms" } } ] })",
-                                                          "KIND", kind)));
+                                                                "KIND", kind)));
     CHECK(schedule_text(shrunk.scenario).find(words) != std::string::npos);
     CHECK(shrunk.after.operations <= 2);
   }

@@ -21,7 +21,7 @@ void InferenceServer::on_start(Io& io) {
 
 void InferenceServer::on_message(NodeId from, const Message& message, Io& io) {
   advance(io.monotonic(), io);
-  if (const auto probe = probe_in(message)) {
+  if (const auto probe = as_probe(message)) {
     if (std::count(balancers_.begin(), balancers_.end(), from) == 0) balancers_.push_back(from);
     io.send(from, ProbeReply{probe->round}, io.connection());
   } else if (const auto* unwanted = std::get_if<Cancel>(&message)) {
@@ -94,7 +94,7 @@ void InferenceServer::advance(Time now, Io& io) {
 // Every handler ends by setting the timer for the next change.
 void InferenceServer::proceed(Io& io) {
   if (!busy_ && !waiting_.empty()) begin_step(now_, io);
-  meter_.busy(running(), now_);
+  meter_.set_busy_servers(running(), now_);
   Time next = std::min(next_transfer(), next_arrival());
   if (busy_) next = std::min(next, end_after(quiet_steps()));
   if (next >= timer_set_for_) return;
@@ -188,7 +188,7 @@ void InferenceServer::end_transfer(Io& io) {
 void InferenceServer::respond(JobId id, bool good, Io& io) {
   const Job& job = jobs_[id];
   jobs_.release(id);  // the job keeps its value
-  meter_.ended(good, now_ - job.arrived, job.in_flight, now_);
+  meter_.record_outcome(good, now_ - job.arrived, job.in_flight, now_);
   if (config_.reports && job.path.proxy) {
     const ReportWhen when = config_.reports->when;
     if (when == ReportWhen::with_answers) report_to(job.path.proxy, io);

@@ -114,7 +114,7 @@ struct BoundedLoad final : PolicyOf<BoundedLoad, Options> {
     const Candidates& all = p.candidates;
     const std::uint64_t hash = xx_hash(p.key_text);
     const std::size_t at = allowed_from(ring, ring.at_or_after(hash) + p.attempt, p);
-    const std::size_t owner = all.from(ring[at].endpoint);
+    const std::size_t owner = all.lower_bound(ring[at].endpoint);
     if (all[owner].active <= envoy_slots(all, owner)) return all[owner];
     order.resize(all.size());
     for (std::size_t i = 0; i < order.size(); ++i) order[i] = i;
@@ -147,11 +147,11 @@ struct BoundedLoad final : PolicyOf<BoundedLoad, Options> {
     const Candidates& all = p.candidates;
     const std::uint32_t hash = haproxy_hash(p.key_text, options.function, options.avalanche);
     std::size_t at = allowed_from(ring, ring.nearest(hash) + retry_offset(p), p);
-    std::size_t place = all.from(ring[at].endpoint);
+    std::size_t place = all.lower_bound(ring[at].endpoint);
     for (int tries = 0; tries < 1000; ++tries) {
       if (all[place].active < haproxy_slots(all, place)) break;
       at = allowed_from(ring, at + 1, p);
-      place = all.from(ring[at].endpoint);
+      place = all.lower_bound(ring[at].endpoint);
     }
     return all[place];
   }

@@ -111,7 +111,8 @@ struct HaproxyRoundRobin final : PolicyOf<HaproxyRoundRobin> {
     const Candidate* up = change.candidates.find(endpoint);
     if (up == nullptr) return 0;
     const std::uint64_t full = change.hosts[endpoint].weight;
-    const auto reached = static_cast<std::int64_t>(up->weight * steps / (full * change.scale));
+    const auto reached =
+        static_cast<std::int64_t>(up->weight * steps / (full * change.weight_multiplier));
     return static_cast<std::int64_t>(full) * std::min(reached + 1, steps);
   }
 

@@ -49,7 +49,7 @@ struct LlmD final : PolicyOf<LlmD, Options> {
 
   void changed(const Change& change) override {
     index.changed(change);
-    change.poll(options.refresh);
+    change.poll_engines_every(options.refresh);
   }
 
   Weighing weighing() const override { return Weighing::none; }

@@ -28,7 +28,8 @@ class Part {
     }
     places_.clear();
     for (std::size_t i = 0; i < change.candidates.size(); ++i) {
-      if (belongs(change.candidates[i].endpoint)) places_.push_back(change.candidates.place(i));
+      if (belongs(change.candidates[i].endpoint))
+        places_.push_back(change.candidates.underlying_index(i));
     }
     policy_->changed(Change(change, hosts_, Candidates(change.candidates, places_)));
   }

@@ -133,7 +133,7 @@ struct Prequal final : PolicyOf<Prequal, Options> {
   }
   void probe(const Pick& p) {
     sampler.draw(p, p.candidates.size(), due(probes_owed, options.probes_per_query), false,
-                 [&](std::uint64_t place) { p.probe(p.candidates[place].endpoint); });
+                 [&](std::uint64_t place) { p.ask_for_load_report(p.candidates[place].endpoint); });
   }
   // Drops stale answers, and gives new ones a reuse budget by randomised rounding.
   void prepare(const Pick& p) {

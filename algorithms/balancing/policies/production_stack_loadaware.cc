@@ -35,7 +35,7 @@ struct LoadAware final : PolicyOf<LoadAware, Options> {
   void changed(const Change& change) override {
     index.changed(change);
     by_session.changed(change, [](std::uint32_t) { return true; });
-    change.poll({1'000'000'000});  // only for the sizes of the caches
+    change.poll_engines_every({1'000'000'000});  // only for the sizes of the caches
   }
 
   Weighing weighing() const override { return Weighing::none; }

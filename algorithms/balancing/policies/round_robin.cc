@@ -37,7 +37,7 @@ struct RoundRobin final : PolicyOf<RoundRobin, Options> {
   const Candidate& pick(const Pick& p) override {
     if (next == undecided) next = p.candidates[p.choose(p.candidates.size())].endpoint;
     while (true) {
-      const std::size_t turn = p.candidates.from(next);
+      const std::size_t turn = p.candidates.lower_bound(next);
       const Candidate& picked = p.candidates[turn == p.candidates.size() ? 0 : turn];
       next = picked.endpoint + 1;
       if (p.allows(picked)) return picked;

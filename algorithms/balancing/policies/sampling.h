@@ -14,7 +14,7 @@ class Sampler {
  public:
   // Calls visit(place) for `count` uniform draws. Without replacement there are at most n.
   template <class Visit>
-  void draw(const Chance& chance, std::uint64_t n, std::uint64_t count, bool replacement,
+  void draw(const RandomSource& chance, std::uint64_t n, std::uint64_t count, bool replacement,
             Visit&& visit) {
     if (replacement) {
       for (std::uint64_t i = 0; i < count; ++i) visit(chance.choose(n));
@@ -44,7 +44,7 @@ class WeightedDraw {
     for (const Candidate& candidate : candidates) sums_.push_back(sum += candidate.weight);
   }
   // REQUIRES prepare() with these candidates.
-  std::size_t draw(const Chance& chance) const {
+  std::size_t draw(const RandomSource& chance) const {
     const std::uint64_t ticket = chance.choose(sums_.back());
     const auto holder = std::upper_bound(sums_.begin(), sums_.end(), ticket);
     return static_cast<std::size_t>(holder - sums_.begin());

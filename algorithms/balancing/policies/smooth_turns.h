@@ -58,7 +58,7 @@ struct EffectiveWeights {
   static constexpr auto fields = Fields{field("lowered", &EffectiveWeights::lowered)};
 
   void changed(const Change& change) {
-    scale = change.scale;
+    scale = change.weight_multiplier;
     configured.clear();
     for (const Host& host : change.hosts) configured.push_back(host.weight);
   }

@@ -49,7 +49,7 @@ struct TensorRtLlm final : PolicyOf<TensorRtLlm, Options> {
   void changed(const Change& change) override {
     servers.resize(change.hosts.size());
     index.changed(change);
-    change.poll({1'000'000'000});  // only for the sizes of the caches
+    change.poll_engines_every({1'000'000'000});  // only for the sizes of the caches
   }
   void finished(const Finish& f) override {
     Server& server = servers[f.endpoint];

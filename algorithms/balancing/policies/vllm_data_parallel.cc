@@ -25,7 +25,7 @@ struct VllmDataParallel final : PolicyOf<VllmDataParallel, Options> {
   std::uint64_t turn = 0;
   static constexpr auto fields = Fields{field("turn", &VllmDataParallel::turn)};
 
-  void changed(const Change& change) override { change.poll(options.refresh); }
+  void changed(const Change& change) override { change.poll_engines_every(options.refresh); }
 
   Weighing weighing() const override { return Weighing::none; }
 

@@ -61,8 +61,10 @@ export class Diagram {
     Object.assign(this, { view, strips, lanes, lanesTop });
     this.pen = new Pen(canvas, height, view.scale, captionsWidth);
     const maxArrows = (MAX_ARROWS_PER_PIXEL * this.pen.width) / view.layers.length;
+    // Each run has a layer. Its entry lists the records of the visible messages being sent, or is
+    // null if they are too many for arrows.
     this.sendings = view.layers.map((layer) => layer.messages.within(view.range, maxArrows));
-    this.dense = this.sendings.includes(null);
+    this.shadesMessages = this.sendings.includes(null);
   }
 
   // Call this once. The order matters twice: a later shape covers an earlier one, but an earlier
@@ -71,9 +73,9 @@ export class Diagram {
     const { view } = this;
     this.drawAxis();
     for (const strip of this.strips) strip.draw(this.pen, strip.top);
-    if (this.dense) view.layers.forEach((layer, side) => this.drawTraffic(layer, side));
+    if (this.shadesMessages) view.layers.forEach((layer, side) => this.shadeTraffic(layer, side));
     view.layers.forEach((layer, side) => this.drawLanes(layer, side));
-    if (!this.dense) this.drawMessages();
+    if (!this.shadesMessages) this.drawMessages();
     this.drawMarks();
     for (const label of this.minorLabels) this.pen.label(...label);
     if (view.playhead !== undefined) this.fadeFuture();
@@ -105,6 +107,7 @@ export class Diagram {
     pen.box(x, AXIS_HEIGHT, pen.right, pen.height, "paper", 0.85);
   }
 
+  // Captions fill the left margin. They name the strips, the lanes and the rows of state.
   drawCaptions() {
     const { pen } = this;
     const fits = (text) => pen.widthOf(text) <= pen.left - 2;
@@ -120,17 +123,17 @@ export class Diagram {
     }
   }
 
-  // Two runs share a lane: A has its upper half, and B its lower half.
+  // Two compared runs share a lane: A (`side` 0) has its upper half, and B (`side` 1) its lower.
   drawLanes(layer, side) {
     const { pen } = this;
-    const split = this.view.layers.length > 1;
+    const isShared = this.view.layers.length > 1;
     layer.lanes.forEach(({ node, facts }, i) => {
       if (!node) return;
       const lane = this.lanes[i];
-      const height = split ? Math.min(lane.height / 2, 15) : Math.min(lane.height - 4, 28);
-      const y = lane.y + (split ? (side - 0.5) * height : 0);
+      const height = isShared ? Math.min(lane.height / 2, 15) : Math.min(lane.height - 4, 28);
+      const y = lane.y + (isShared ? (side - 0.5) * height : 0);
       if (side === 0) pen.box(pen.left, lane.y, pen.width, 1, "line");
-      if (!lane.isClient && !split) {
+      if (!lane.isClient && !isShared) {
         const counts = histogram(facts, pen.range, Math.ceil(pen.width / 2));
         pen.shade(counts, y - 5, 11, "muted", () => 0.3);
       }
@@ -143,18 +146,18 @@ export class Diagram {
 
   // Calls `draw` for the visible spans, but only for one of those that fit into the same pixel.
   eachSpan(intervals, draw) {
-    let covered = -Infinity;
+    let coveredUpToX = -Infinity;
     for (const span of intervals.within(this.pen.range)) {
       const [x, width] = this.pen.extent(span);
-      if (width <= 1 && x < covered) continue;
-      covered = x + 1;
+      if (width <= 1 && x < coveredUpToX) continue;
+      coveredUpToX = x + 1;
       draw(span, x, width);
     }
   }
 
-  drawRoles(run, node, y, room) {
+  drawRoles(run, node, y, laneHeight) {
     this.eachSpan(run.roles[node], ({ role, term, record }, x, width) => {
-      const height = Math.min(ROLE_HEIGHTS[role], room - 1);
+      const height = Math.min(ROLE_HEIGHTS[role], laneHeight - 1);
       const top = Math.round(y - height / 2);
       this.pen.box(x, top, width, height, run.termColour(term));
       if (role === "candidate" && width > 4) this.pen.box(x + 2, top + 2, width - 4, 4, "paper");
@@ -225,12 +228,12 @@ export class Diagram {
     const tracks = Math.min(TRACKS, 1 + Math.max(0, ...operations.map((each) => each.track)));
     const trackHeight = Math.min(Math.floor(height / tracks), 14);
     const isTallEnoughForNames = trackHeight > OPERATION_NAME_SIZE.height;
-    const faint = isTallEnoughForNames || this.view.strong.length > 0;
+    const isFaint = isTallEnoughForNames || this.view.strong.length > 0;
     for (const operation of operations) {
       const { record, outcome, track } = operation;
       const [x, width] = pen.extent(operation);
       const middle = y + (track - (tracks - 1) / 2) * trackHeight;
-      const alpha = faint || outcome === "open" ? 0.35 : 0.8;
+      const alpha = isFaint || outcome === "open" ? 0.35 : 0.8;
       const top = Math.round(middle - trackHeight / 2);
       pen.box(x, top, width, trackHeight - 1, OUTCOME_COLOURS[outcome], alpha);
       if (outcome === "fail" || outcome === "info") {
@@ -255,6 +258,8 @@ export class Diagram {
     });
   }
 
+  // `differing` holds the sendings that the other run lacks. While records are highlighted
+  // (view.strong) or runs are compared, the ordinary arrows fade.
   drawArrows(layer, sendings, differing, side) {
     const { pen, view } = this;
     const crowded = sendings.length > pen.width / PIXELS_PER_ARROW_WITH_HEAD;
@@ -263,13 +268,13 @@ export class Diagram {
     const { trace } = layer.run;
     const { alone, besideStrongArrows } = PIXELS_PER_LABELLED_ARROW;
     const pixelsPerLabel = view.strong.length > 0 ? besideStrongArrows : alone;
-    const hasRoom = sendings.length <= pen.width / pixelsPerLabel;
+    const labelsFit = sendings.length <= pen.width / pixelsPerLabel;
     for (const sending of sendings) {
       const fates = trace.fates(sending);
       const style = differing.has(sending) ? { ...plain, alpha: 0.9, ...SIDE_STYLES[side] } : plain;
       for (const fate of fates.length > 0 ? fates : [-1]) {
         const ends = this.drawMessage(layer, sending, fate, style);
-        if (hasRoom) this.arrowsToLabel.push({ ends, trace, sending, colour: style.colour });
+        if (labelsFit) this.arrowsToLabel.push({ ends, trace, sending, colour: style.colour });
       }
     }
   }
@@ -285,12 +290,12 @@ export class Diagram {
     const stub = fate < 0 || (lost && trace.event[fate] === trace.event[sending]);
     const end = stub ? [x + 8, from + 18 * Math.sign(to - from)]
       : [this.pen.x(trace.time[fate]), to];
-    const about = { run, record: fate < 0 ? sending : fate };
+    const hitTarget = { run, record: fate < 0 ? sending : fate };
     const ballot = run.hasBallots && !this.view.divergence && trace.fields(sending).ballot;
     const ballotStyle = ballot && { colour: run.termColour(inWords(ballot, trace.nodes)),
       alpha: style.width ? 1 : 0.55, width: style.width && 2.5 };
     return this.pen.arrow(x, from === to ? from - 12 : from, ...end, { ...style, ...ballotStyle },
-      lost, about);
+      lost, hitTarget);
   }
 
   // Each arrow gets the longest label that has room on it, between two lanes and near its sender.
@@ -298,7 +303,7 @@ export class Diagram {
   labelArrows(arrows) {
     const labelled = new Set();
     const strong = arrows.filter(({ ends, colour }) => ends && colour === "ink").map((a) => a.ends);
-    const isOnStrong = ([x, y]) => strong.some(([[x0, y0], [x1, y1]]) =>
+    const isNearStrongArrow = ([x, y]) => strong.some(([[x0, y0], [x1, y1]]) =>
       (y - y0) * (y - y1) < 0 &&
       Math.abs(x0 + ((x1 - x0) * (y - y0)) / (y1 - y0) - x) < STRONG_ARROW_CLEARANCE);
     const clearanceBelow = ({ rows }) =>
@@ -313,7 +318,7 @@ export class Diagram {
       const places = ARROW_LABEL_SHARES
         .map((share) => [x0 + (x1 - x0) * share, y0 + (y1 - y0) * share])
         .filter(isBetweenLanes)
-        .filter((place) => colour === "ink" || !isOnStrong(place));
+        .filter((place) => colour === "ink" || !isNearStrongArrow(place));
       const fitting = texts.filter((text) =>
         text === texts.at(-1) || this.pen.widthOf(text) < this.pen.width / AXIS_TO_LABEL_RATIO);
       if (fitting.some((text) => places.some((place) => this.pen.label(text, ...place, colour)))) {
@@ -324,7 +329,7 @@ export class Diagram {
 
   // Shades the gap between two lanes by the number of messages that cross it. Going down the
   // lanes, a message joins the count at its upper end, and leaves it at its lower end.
-  drawTraffic(layer, side) {
+  shadeTraffic(layer, side) {
     const { pen, view } = this;
     const columns = Math.ceil(pen.width / 4);
     let crossing = new Float64Array(columns);
@@ -348,17 +353,17 @@ export class Diagram {
     const yOf = (record) => this.lanes[layer.laneOf[trace.node[record]]]?.y;
     const verticalLine = (time, style) =>
       pen.line([[pen.x(time), AXIS_HEIGHT - 4], [pen.x(time), pen.height]], style);
-    const flag = (time, text, colour) => {
+    const drawFlag = (time, text, colour) => {
       if (time < pen.range.from || time > pen.range.to) return;
       verticalLine(time, { colour, width: 3, dash: [4, 4] });
       pen.label(text, pen.x(time), this.lanesTop, "paper", colour);
     };
     verticalLine(view.time, { colour: "accent", width: 1.5 });
-    if (view.divergence) flag(view.divergenceTime, "the runs part", "ink");
+    if (view.divergence) drawFlag(view.divergenceTime, "the runs part", "ink");
     if (run.story && view.opening.frames.length === 0) {
-      flag(run.story.time, `${run.story.property} violated`, "bad");
+      drawFlag(run.story.time, `${run.story.property} violated`, "bad");
     }
-    this.drawFrames();
+    this.drawConflictFrames();
     const arrows = [];
     const strong = view.strong.slice(0, MAX_STRONG_RECORDS).filter((each) => layer.shows(each));
     for (const record of strong) {
@@ -378,13 +383,13 @@ export class Diagram {
       if (!y || x < pen.left || x > pen.right) continue;
       pen.label(text, x + pen.widthOf(text) / 2 + 4, y, "paper", "good");
     }
-    this.drawScenes();
+    this.drawScenePins();
     for (const text of this.bandTexts) pen.textWithin(...text);
     this.labelArrows([...arrows, ...this.arrowsToLabel]);
   }
 
   // A frame encloses a conflicting operation, from its client to the server that answered.
-  drawFrames() {
+  drawConflictFrames() {
     const { pen, view: { run, layer, opening } } = this;
     for (const { operation } of opening.frames) {
       const ys = [operation.record, run.answerTo(operation)]
@@ -402,8 +407,9 @@ export class Diagram {
 
   // A scene is a key event of the story. It gets a numbered pin in the nearest free place above or
   // below its lane. An injected fault has no node, so its pin stands above all lanes.
-  drawScenes() {
+  drawScenePins() {
     const { pen, view: { run, opening } } = this;
+    // A scene `clashes` if it is one of the conflicting events that make the violation.
     const scenes = [...opening.scenes].sort((a, b) => a.clashes - b.clashes);
     for (const { node, time, number, clashes, decides, record, text } of scenes) {
       const x = pen.x(time);

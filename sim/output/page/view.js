@@ -311,7 +311,8 @@ export class View {
     this.diagram = new Diagram(parts.diagram, this, layOutDiagram(this, parts.diagram.clientWidth));
     this.diagram.draw();
     const legend = [
-      this.diagram.dense ? "Shades are messages; zoom in for arrows." : "Arrows are messages.",
+      this.diagram.shadesMessages ? "Shades are messages; zoom in for arrows."
+        : "Arrows are messages.",
       this.divergence && "Faint arrows are the same in both runs.",
       this.strong.length > 0 &&
         `Strong arrows are ${this.strong === this.path ? "one request" : "the causes"}.`,

@@ -153,7 +153,7 @@ class BugsSession {
       if (!print_progress(mutant_line(result))) return ExitCode::io_error;
     }
     if (command_.control_events > 0) run_controls(chosen);
-    return finish();
+    return print_summary();
   }
 
  private:
@@ -175,41 +175,42 @@ class BugsSession {
 
   // Runs each scenario without its mutant, once however many mutants share it.
   void run_controls(const std::vector<const MutantInfo*>& chosen) {
-    std::vector<std::string> done;
+    std::vector<std::string> tested_scenarios;
     for (const MutantInfo* mutant : chosen) {
       const std::string name = mutant->scenario_name();
-      const bool is_done = std::find(done.begin(), done.end(), name) != done.end();
+      const bool is_done = std::find(tested_scenarios.begin(), tested_scenarios.end(), name) !=
+                           tested_scenarios.end();
       if (mutant->option != "bug" || is_done || *interrupted() != 0) continue;
-      done.push_back(name);
+      tested_scenarios.push_back(name);
       const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::correct);
-      const ControlResult all =
+      const ControlResult control =
           run_control(scenario, command_.control_events, options_for(*mutant), trials_);
-      all_as_expected_ = all_as_expected_ && all.false_alarms.empty();
+      all_as_expected_ = all_as_expected_ && control.false_alarms.empty();
       std::string text =
-          (all.false_alarms.empty() ? "passed " : "FAILED ") + pad_column(name, id_column_width) +
-          " correct: " + with_commas(all.events) + " events, " + with_commas(all.runs) + " runs, " +
-          with_commas(all.inconclusive) + " inconclusive, " + with_commas(all.false_alarms.size()) +
-          " false alarms\n";
-      for (const std::string& each : all.false_alarms) text += wrap("    ", each, 4);
+          (control.false_alarms.empty() ? "passed " : "FAILED ") +
+          pad_column(name, id_column_width) + " correct: " + with_commas(control.events) +
+          " events, " + with_commas(control.runs) + " runs, " + with_commas(control.inconclusive) +
+          " inconclusive, " + with_commas(control.false_alarms.size()) + " false alarms\n";
+      for (const std::string& each : control.false_alarms) text += wrap("    ", each, 4);
       control_rows_.push_back({{"scenario", name},
-                               {"events", all.events},
-                               {"runs", all.runs},
-                               {"false_alarms", std::uint64_t{all.false_alarms.size()}}});
+                               {"events", control.events},
+                               {"runs", control.runs},
+                               {"false_alarms", std::uint64_t{control.false_alarms.size()}}});
       print_progress(text);
     }
   }
 
-  ExitCode finish() {
-    const ResultRow all{{"version", tool_version()},
-                        {"profile", command_.profile},
-                        {"checks", name_of(command_.test_options.checks)},
-                        {"trials", command_.test_options.trials},
-                        {"budget", command_.test_options.events_per_trial},
-                        {"bugs", list_cell(mutant_rows_)},
-                        {"correct", list_cell(control_rows_)},
-                        {"killed", killed_mutants_},
-                        {"real", harmful_mutants_}};
-    if (!print(is_json() ? row_json(all)
+  ExitCode print_summary() {
+    const ResultRow summary{{"version", tool_version()},
+                            {"profile", command_.profile},
+                            {"checks", name_of(command_.test_options.checks)},
+                            {"trials", command_.test_options.trials},
+                            {"budget", command_.test_options.events_per_trial},
+                            {"bugs", list_cell(mutant_rows_)},
+                            {"correct", list_cell(control_rows_)},
+                            {"killed", killed_mutants_},
+                            {"real", harmful_mutants_}};
+    if (!print(is_json() ? row_json(summary)
                          : formatted("{} of {} mutants found in most trials\n", killed_mutants_,
                                      harmful_mutants_)))
       return ExitCode::io_error;
@@ -323,9 +324,10 @@ CommandSpec bugs_spec() {
        {"ID", "", "Ids of mutants, or prefixes such as raft.; default all", Occurs::any_number},
        {"--trials", "N", "Trials per mutant; default 21"},
        {"--budget", "N", "Events per trial; default 10000000"},
-       choice_option<SeenBy>("--checks",
-                             "all: every check (default); clients: only the checks of leaders, "
-                             "decisions and answers; history: only the client history"),
+       choice_option<CheckSelection>(
+           "--checks",
+           "all: every check (default); clients: only the checks of leaders, "
+           "decisions and answers; history: only the client history"),
        {"--profile", "NAME",
         "Profile of random faults, or the default profile without one technique; see below"},
        choice_option<Rarity>("--up-to", "Skip mutants that are rarer than this class"),

@@ -22,24 +22,24 @@ std::string annotation(const std::string& file, const std::string& title,
 
 std::string github_annotations(const SweepResult& result) {
   std::string text;
-  std::size_t written = 0;
+  std::size_t annotation_count = 0;
   for (const CorpusCase& each : result.part().corpus) {
-    if (is_passing(each.result) || written == max_annotations) continue;
+    if (is_passing(each.result) || annotation_count == max_annotations) continue;
     text += annotation(each.file, "corpus", to_text(each));
-    ++written;
+    ++annotation_count;
   }
   if (result.plan().expect_violation) return text;
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
     const SweepCell& cell = result.plan().cells[i];
-    const std::optional<Example>& missed = result.totals().cells[i].first_missed;
-    if (!missed || written++ >= max_annotations) continue;
+    const std::optional<ExampleRun>& missed = result.totals().cells[i].first_missed_bound;
+    if (!missed || annotation_count++ >= max_annotations) continue;
     text +=
         annotation(cell.file, "expect", missed->sentence + "\n" + run_command(cell, missed->seed));
   }
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
-    if (written++ >= max_annotations) break;
+    if (annotation_count++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,
                        kind.first.sentence + "\n" + failure_share_text(kind, result.sum()) + "\n" +
                            run_command(cell, kind.first.seed));

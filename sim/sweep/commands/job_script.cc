@@ -80,15 +80,16 @@ struct Placeholder {
 };
 
 // Makes one pass, so that a file named like a placeholder keeps its name.
-std::string fill_placeholders(std::string_view form, std::span<const Placeholder> placeholders) {
+std::string fill_placeholders(std::string_view script_template,
+                              std::span<const Placeholder> placeholders) {
   std::string text;
-  while (!form.empty()) {
+  while (!script_template.empty()) {
     const Placeholder* found = nullptr;
     for (const Placeholder& each : placeholders) {
-      if (form.starts_with(each.name)) found = &each;
+      if (script_template.starts_with(each.name)) found = &each;
     }
-    text += found != nullptr ? std::string_view(found->value) : form.substr(0, 1);
-    form.remove_prefix(found != nullptr ? found->name.size() : 1);
+    text += found != nullptr ? std::string_view(found->value) : script_template.substr(0, 1);
+    script_template.remove_prefix(found != nullptr ? found->name.size() : 1);
   }
   return text;
 }
@@ -104,7 +105,7 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
   const JobScheduler scheduler = *command.emit;
   const auto escaped = [&](const std::string& text) { return escaped_for(scheduler, text); };
   const std::string out = command.out.empty() ? "results/" + plan.result_folder : command.out;
-  const std::string parts = out + ".parts";
+  const std::string parts_folder = out + ".parts";
   std::string program = own_path();
   // A Makefile cannot quote control characters, so such a path is left to the search in PATH.
   if (program.empty() || visible(program) != program) program = "ballast";
@@ -123,12 +124,13 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
       {"@nightly_arguments@", escaped(sweep_arguments(command, nightly.text))},
       {"@seed_span@", std::to_string(nightly.span)},
       {"@out@", escaped(shell_quoted(out))},
-      {"@parts@", escaped(shell_quoted(parts))},
-      {"@merge@", formatted("merge {} --out {}", shell_quoted(parts), shell_quoted(out))},
-      {"@logs@", shell_quoted(replaced(parts, "%", "%%"))}};  // Slurm expands % in a log's name.
-  const std::string form = "sim/sweep/jobs/" + std::string(name_of(scheduler)) +
-                           (command.shards == 0 ? "_pull_request." : ".");
-  return fill_placeholders(embedded_files(form).front().text, placeholders);
+      {"@parts@", escaped(shell_quoted(parts_folder))},
+      {"@merge@", formatted("merge {} --out {}", shell_quoted(parts_folder), shell_quoted(out))},
+      {"@logs@",
+       shell_quoted(replaced(parts_folder, "%", "%%"))}};  // Slurm expands % in a log's name.
+  const std::string template_prefix = "sim/sweep/jobs/" + std::string(name_of(scheduler)) +
+                                      (command.shards == 0 ? "_pull_request." : ".");
+  return fill_placeholders(embedded_files(template_prefix).front().text, placeholders);
 }
 
 }  // namespace ballast

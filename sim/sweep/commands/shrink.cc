@@ -39,7 +39,7 @@ std::vector<OutputFile> output_files(const std::string& path_stem, const std::st
   const std::string repro = path_stem + ".repro.json";
   std::error_code ignored;
   // A story beside an earlier repro.json may be about any property.
-  const std::string story =
+  const std::string story_prefix =
       fs::exists(repro, ignored) ? "# " : "# " + markdown(property) + " is violated\n";
   return {{.path = repro,
            .text = files.repro,
@@ -49,7 +49,10 @@ std::vector<OutputFile> output_files(const std::string& path_stem, const std::st
            .text = files.scenario,
            .begins = "// Violates ",
            .named_by_user = path_stem + ".json" == out},
-          {.path = path_stem + ".md", .text = files.story, .begins = story, .named_by_user = false},
+          {.path = path_stem + ".md",
+           .text = files.story,
+           .begins = story_prefix,
+           .named_by_user = false},
           {.path = path_stem + ".html",
            .text = page,
            .begins = std::string(report_begins),
@@ -65,8 +68,8 @@ ResultCell size_cell(const ScheduleSize& size) {
                       {"duration_ns", size.duration}});
 }
 
-Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::string& path_stem,
-                     const std::string& consent) {
+Result shrink_result(const ShrinkResult& shrunk, const std::string& id,
+                     const std::string& path_stem, const std::string& consent_flags) {
   const std::string& property = shrunk.outcome.violations.front().property;
   const std::string repro = path_stem + ".repro.json";
   Result result{
@@ -81,20 +84,20 @@ Result shrink_result(const Shrunk& shrunk, const std::string& id, const std::str
   }
   result.next = {
       {"searched", formatted("{} runs, {} failed with another cause; {}", with_commas(shrunk.runs),
-                             with_commas(shrunk.diverged),
+                             with_commas(shrunk.other_cause_runs),
                              shrunk.complete ? "nothing more can be removed" : "time ran out")},
       {"failure id", id},
       {"scenario", path_stem + ".json"},
       {"story", path_stem + ".md"},
       {"page", path_stem + ".html"},
-      {"replay", own_command("replay") + shell_quoted(repro) + consent},
-      {"when fixed", shrunk.scenario.expect ? "" : fixed_command(repro) + consent}};
+      {"replay", own_command("replay") + shell_quoted(repro) + consent_flags},
+      {"when fixed", shrunk.scenario.expect ? "" : fixed_command(repro) + consent_flags}};
   result.data = {{"id", id},
                  {"property", property},
                  {"before", size_cell(shrunk.before)},
                  {"after", size_cell(shrunk.after)},
                  {"runs", shrunk.runs},
-                 {"diverged", shrunk.diverged},
+                 {"diverged", shrunk.other_cause_runs},
                  {"complete", shrunk.complete},
                  {"fingerprint", to_hex(shrunk.outcome.fingerprint)}};
   return result;
@@ -125,19 +128,19 @@ ExitCode execute_shrink(const Arguments& arguments) {
   }
   catch_interrupts();
   const std::uint64_t begun = wall_milliseconds();
-  const Shrunk shrunk = shrink(given.scenario, outcome,
-                               {.jobs = jobs,
-                                .milliseconds = whole_milliseconds(limit),
-                                .interrupted = interrupted(),
-                                .explain = true});
+  const ShrinkResult shrunk = shrink(given.scenario, outcome,
+                                     {.jobs = jobs,
+                                      .milliseconds = whole_milliseconds(limit),
+                                      .interrupted = interrupted(),
+                                      .explain = true});
   if (!shrunk.reproduced) {
     complain("ballast shrink: a replay with the recorded faults does not violate " +
              outcome.violations.front().property + "\n");
     return ExitCode::diverged;
   }
   const ShrunkFiles files = shrunk_files(shrunk, path_stem);
-  const PageRun full = page_run_of(given, path);
-  const std::string page = run_page({&full, &files.page}, invocation());
+  const PageRun full_run = page_run_of(given, path);
+  const std::string page = run_page({&full_run, &files.page}, invocation());
   try {
     write_files(output_files(path_stem, out, property, files, page), {path});
   } catch (const OutputError&) {

@@ -18,16 +18,16 @@ class SweepProgressLine final : public ProgressDisplay {
   void update(const SweepProgress& progress) override {
     if (!line_.is_due(progress.milliseconds)) return;
     std::string text = formatted("{} of {} runs, {}/s, {} events/s, {} violated",
-                                 with_commas(progress.runs), with_commas(progress.total),
+                                 with_commas(progress.runs), with_commas(progress.planned_runs),
                                  with_commas(progress.new_runs * 1000 / progress.milliseconds),
                                  with_commas(progress.events * 1000 / progress.milliseconds),
                                  with_commas(progress.violated));
-    if (progress.oldest_milliseconds >= slow_run_ms) {
-      text += formatted("; seed {} has run for {} s", progress.oldest_seed,
-                        with_commas(progress.oldest_milliseconds / 1000));
+    if (progress.oldest_run_age_ms >= slow_run_ms) {
+      text += formatted("; seed {} has run for {} s", progress.oldest_run_seed,
+                        with_commas(progress.oldest_run_age_ms / 1000));
     } else if (progress.new_runs > 0) {
       text += ", " +
-              with_commas((progress.total - progress.runs) * progress.milliseconds /
+              with_commas((progress.planned_runs - progress.runs) * progress.milliseconds /
                           progress.new_runs / 1000) +
               " s left";
     }
@@ -67,7 +67,7 @@ std::optional<SweepCheckpoint> resume_point(const SweepCommand& command, const L
 
 ExitCode finish_shard(const SweepPart& part, const std::string& path, const SweepCommand& command) {
   const std::string text =
-      command.format == Format::json ? part_json(part) : present_shard(part, path);
+      command.format == Format::json ? part_json(part) : shard_summary_text(part, path);
   if (!print(text)) return ExitCode::io_error;
   if (part.ended == SweepEnd::interrupted) return ExitCode::interrupted;
   return part.complete ? ExitCode::held : ExitCode::inconclusive;
@@ -116,9 +116,9 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   for (const SweepRow& row : abandoned.uncounted_failures) {
     complain(formatted("ballast sweep: a run after the counted ones has violated {}:\n  {}{}\n",
                        row.property, run_command(loaded.plan.cells[row.cell], row.seed),
-                       command.consent));
+                       command.consent_flags));
   }
-  if (const std::optional<Example>& first = part.totals.first_diverged;
+  if (const std::optional<ExampleRun>& first = part.totals.first_diverged;
       first && *interrupted() == 0) {
     complain(programs().why_not_deterministic(
         loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
@@ -127,7 +127,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
   if (command.shard) return finish_shard(part, directory.path(), command);
   if (command.out.empty()) point_at("results/latest", loaded.plan.result_folder);
   return show_sweep(SweepResult(part), directory.path(), command.format, command.quiet,
-                    Painter(command.color), command.consent, command.plot);
+                    Painter(command.color), command.consent_flags, command.plot);
 }
 
 }  // namespace ballast

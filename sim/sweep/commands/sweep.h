@@ -19,7 +19,8 @@ struct SweepCommand {
   std::vector<std::string> files;
   // These changes apply to every file. ScenarioOptions::file is unused.
   ScenarioOptions scenario;
-  std::string consent;  // See consent_arguments().
+  // Printed commands repeat the flags with which the user has allowed programs to run.
+  std::string consent_flags;
   std::vector<GridAxis> grid;
   SeedList seeds;
   std::uint32_t jobs = 0;  // 0 means one per CPU.
@@ -30,6 +31,7 @@ struct SweepCommand {
   // An empty string disables the corpus. Without a value, tests/corpus is used if it exists.
   std::optional<std::string> corpus;
   bool resume = false;
+  // If this is set, the command only prints a job script for that scheduler.
   std::optional<JobScheduler> emit;
   // The script of --emit runs this many shards. Zero selects GitHub's workflow for pull requests.
   std::uint64_t shards = 1;
@@ -39,6 +41,7 @@ struct SweepCommand {
   Format format = Format::text;
   bool expect_violation = false;
   bool fail_fast = false;
+  // The sweep stops once every coverage goal has been reached.
   bool until_covered = false;
   std::uint64_t shrink_milliseconds = 10'000;
   std::string metrics;

@@ -21,32 +21,32 @@ constexpr std::uint64_t default_shard_count = 8;
 constexpr std::uint64_t max_github_shards = 256;
 
 // A scheduler's environment variable for the task index, and the index of its first task.
-struct ArrayJob {
+struct TaskIndexVariable {
   const char* variable;
-  std::uint64_t first;
+  std::uint64_t first_index;
 };
-constexpr std::array<ArrayJob, 4> schedulers{{{"SLURM_ARRAY_TASK_ID", 1},
-                                              {"SGE_TASK_ID", 1},
-                                              {"JOB_COMPLETION_INDEX", 0},
-                                              {"OMPI_COMM_WORLD_RANK", 0}}};
+constexpr std::array<TaskIndexVariable, 4> schedulers{{{"SLURM_ARRAY_TASK_ID", 1},
+                                                       {"SGE_TASK_ID", 1},
+                                                       {"JOB_COMPLETION_INDEX", 0},
+                                                       {"OMPI_COMM_WORLD_RANK", 0}}};
 
-// Parses the number of a shard or of a task, counted from `first`. Returns it counted from 1.
-std::uint64_t shard_index(std::string_view what, const std::string& text, std::uint64_t first,
+// Parses the number of a shard or of a task, counted from `first_index`. Returns it counted from 1.
+std::uint64_t shard_index(std::string_view what, const std::string& text, std::uint64_t first_index,
                           std::uint64_t count) {
-  const std::uint64_t last = first + count - 1;
+  const std::uint64_t last = first_index + count - 1;
   const std::optional<std::uint64_t> number = parse_seed(text);
-  if (number && *number >= first && *number <= last) return *number - first + 1;
+  if (number && *number >= first_index && *number <= last) return *number - first_index + 1;
   throw UsageError{ErrorCode::wrong_value,
                    formatted("--shard: {} is {}; expected a number from {} to {}", what,
-                             in_quotes(text), first, last)};
+                             in_quotes(text), first_index, last)};
 }
 
 std::uint64_t index_from_environment(std::uint64_t count) {
   std::string names;
-  for (const ArrayJob& scheduler : schedulers) {
+  for (const TaskIndexVariable& scheduler : schedulers) {
     const char* text = std::getenv(scheduler.variable);
     if (text != nullptr && *text != '\0')
-      return shard_index(scheduler.variable, text, scheduler.first, count);
+      return shard_index(scheduler.variable, text, scheduler.first_index, count);
     names += (names.empty() ? "" : ", ") + std::string(scheduler.variable);
   }
   throw UsageError{
@@ -132,7 +132,7 @@ ExitCode execute_sweep(const Arguments& arguments) {
   }
   command.scenario = scenario_options(arguments, "");
   command.scenario.profile = arguments.text("--profile");
-  command.consent = consent_arguments(arguments);
+  command.consent_flags = consent_arguments(arguments);
   command.jobs = jobs_of(arguments);
   command.time_limit = arguments.duration("--for", Duration{1});
   command.min_runs =

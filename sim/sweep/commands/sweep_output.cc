@@ -21,7 +21,8 @@ namespace {
 // A longer table would flood the terminal. grid.csv has all cells.
 constexpr std::size_t max_cells_shown = 40;
 
-void add_corpus(const SweepPart& part, const std::string& consent, std::vector<ResultLine>& lines) {
+void add_corpus(const SweepPart& part, const std::string& consent_flags,
+                std::vector<ResultLine>& lines) {
   if (part.corpus.empty()) return;
   std::uint64_t repeated = 0;
   std::uint64_t passed = 0;
@@ -37,7 +38,7 @@ void add_corpus(const SweepPart& part, const std::string& consent, std::vector<R
     if (each.tests_nothing() || !is_passing(each.result))
       lines.push_back({"corpus", formatted("{}: {}", visible(each.file), to_text(each))});
     if (!is_passing(each.result))
-      lines.push_back({"corpus", each.command() + consent, /*is_verbatim=*/true});
+      lines.push_back({"corpus", each.command() + consent_flags, /*is_verbatim=*/true});
   }
 }
 
@@ -55,11 +56,11 @@ void add_coverage(const CellTotals& sum, std::vector<ResultLine>& lines) {
   if (!missed.empty()) lines.push_back({"coverage", "never reached: " + joined(missed)});
 }
 
-std::vector<ResultLine> sweep_details(const SweepResult& result, const std::string& consent) {
+std::vector<ResultLine> sweep_details(const SweepResult& result, const std::string& consent_flags) {
   const CellTotals& sum = result.sum();
   const SweepTotals& totals = result.totals();
   std::vector<ResultLine> lines;
-  add_corpus(result.part(), consent, lines);
+  add_corpus(result.part(), consent_flags, lines);
   lines.push_back({"runs", formatted("{}: {} held, {} violated, {} inconclusive",
                                      with_commas(sum.runs()), with_commas(sum.held),
                                      with_commas(sum.violated), with_commas(sum.inconclusive))});
@@ -87,56 +88,58 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
 std::string sweep_headline(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   return joined(
-      {formatted("{}  {}", verdict_word(result), claim(result)),
+      {formatted("{}  {}", verdict_word(result), headline_claim(result)),
        sum.violated > 0 && result.as_expected() ? "as expected" : "",
        result.part().ended == SweepEnd::interrupted ? "INCOMPLETE: it was interrupted" : "",
-       sum.missed > 0 && result.verdict() == Verdict::violated ? "NOT AS EXPECTED" : "",
+       sum.runs_missing_bound > 0 && result.verdict() == Verdict::violated ? "NOT AS EXPECTED" : "",
        result.has_too_few_runs()
            ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
            : "",
-       result.lacks_goals() ? counted(result.missed_goals(), "coverage goal") + " never reached"
-                            : ""});
+       result.misses_required_goals()
+           ? counted(result.missed_goal_count(), "coverage goal") + " never reached"
+           : ""});
 }
 
-std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& results,
-                                      const std::string& consent) {
+std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& result_path,
+                                      const std::string& consent_flags) {
   const SweepPlan& plan = result.plan();
   const SweepTotals& totals = result.totals();
   std::vector<ResultLine> lines;
-  const auto say = [&](const std::string& text) { lines.push_back({"", text}); };
-  const auto say_verbatim = [&](const std::string& text) {
+  const auto add_line = [&](const std::string& text) { lines.push_back({"", text}); };
+  const auto add_verbatim_line = [&](const std::string& text) {
     lines.push_back({.label = "", .text = text, .is_verbatim = true});
   };
   for (const SweepResult::File& file : result.files()) {
     if (file.verdict != SweepResult::FileVerdict::held_unexpectedly) continue;
-    say(formatted("NOT AS EXPECTED: no run of {} is violated, but the scenario expects it",
-                  visible(file.name)));
+    add_line(formatted("NOT AS EXPECTED: no run of {} is violated, but the scenario expects it",
+                       visible(file.name)));
   }
-  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kinds())) {
+  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
     const SweepCell& cell = plan.cells[static_cast<std::size_t>(kind.cell)];
-    say(formatted("{} after {}", kind.property, kind.fault_kinds));
-    say(formatted("  {}, first {}seed {}", failure_share_text(kind, result.sum()),
-                  plan.is_single_scenario() ? "" : visible(label(plan, cell)) + ", ",
-                  kind.first.seed));
-    say("  " + kind.first.sentence);
-    if (!kind.shrunk.empty()) say("  smallest schedule found: " + kind.shrunk);
+    add_line(formatted("{} after {}", kind.property, kind.fault_kinds));
+    add_line(formatted("  {}, first {}seed {}", failure_share_text(kind, result.sum()),
+                       plan.is_single_scenario() ? "" : visible(cell_label(plan, cell)) + ", ",
+                       kind.first.seed));
+    add_line("  " + kind.first.sentence);
+    if (!kind.shrunk_schedule.empty())
+      add_line("  smallest schedule found: " + kind.shrunk_schedule);
     // Unless the run was shrunk, its story begins with the sentence above.
-    for (std::size_t i = kind.shrunk.empty() ? 1 : 0; i < kind.story.size(); ++i)
-      say("    " + kind.story[i]);
-    const std::string folder = formatted("{}/{}", results, failure_folder(kind));
+    for (std::size_t i = kind.shrunk_schedule.empty() ? 1 : 0; i < kind.story.size(); ++i)
+      add_line("    " + kind.story[i]);
+    const std::string folder = formatted("{}/{}", result_path, failure_folder(kind));
     if (const std::string log = program_log_in(folder); !log.empty())
-      say_verbatim("log: " + visible(log));
-    say_verbatim(own_command("replay") + shell_quoted(folder) + consent);
+      add_verbatim_line("log: " + visible(log));
+    add_verbatim_line(own_command("replay") + shell_quoted(folder) + consent_flags);
     if (plan.expect_violation || cell.expect == Verdict::violated) continue;
-    say_verbatim(formatted("when fixed: {}{}",
-                           fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus),
-                           consent));
+    add_verbatim_line(formatted(
+        "when fixed: {}{}", fixed_command(folder, plan.corpus.empty() ? usual_corpus : plan.corpus),
+        consent_flags));
   }
-  if (totals.recorded_kinds() < totals.kinds.size()) {
-    say(formatted("and {} of failure, not recorded; runs.csv has their seeds",
-                  counted(totals.kinds.size() - totals.recorded_kinds(), "more kind")));
+  if (totals.recorded_kind_count() < totals.kinds.size()) {
+    add_line(formatted("and {} of failure, not recorded; runs.csv has their seeds",
+                       counted(totals.kinds.size() - totals.recorded_kind_count(), "more kind")));
   }
-  for (const Note& each : reservations(result)) say(visible(each.message));
+  for (const Note& each : reservations(result)) add_line(visible(each.message));
   return lines;
 }
 
@@ -152,24 +155,24 @@ std::string random_faults_text(const SweepPlan& plan) {
   return {};
 }
 
-Result sweep_result(const SweepResult& sweep, const std::string& results, bool quiet,
-                    const std::string& consent) {
+Result sweep_result(const SweepResult& sweep, const std::string& result_path, bool quiet,
+                    const std::string& consent_flags) {
   const SweepPlan& plan = sweep.plan();
   Result result{
       .headline = sweep_headline(sweep),
       .verdict = sweep.verdict(),
-      .explanation = failure_lines(sweep, results, consent),
-      .next = {{"results", visible(results)}, {"page", visible(results) + "/report.html"}}};
+      .explanation = failure_lines(sweep, result_path, consent_flags),
+      .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
   // Random faults are there to find bugs, and their outages say little about the system.
   const std::string profile = random_faults_text(plan);
-  const bool reports_outages = profile.empty() && sweep.sum().had_trouble();
+  const bool reports_outages = profile.empty() && sweep.sum().had_faults_or_failures();
   if (reports_outages) result.explanation.push_back({"", outage_sentence(sweep)});
   if (quiet) return result;
   result.title = plan.is_single_scenario() ? plan.cells[0].name
                                            : counted(plan.cells.size(), "cell") + " of a grid";
   result.method =
       joined({plan.is_single_scenario() ? plan.cells[0].file : "", "seeds " + plan.seeds, profile});
-  result.details = sweep_details(sweep, consent);
+  result.details = sweep_details(sweep, consent_flags);
   if (!plan.is_single_scenario()) result.tables.push_back(cell_table(sweep, max_cells_shown));
   result.tables.push_back(metric_table(sweep, max_cells_shown));
   if (!plan.is_single_scenario()) {
@@ -187,7 +190,7 @@ Result sweep_result(const SweepResult& sweep, const std::string& results, bool q
 ExitCode exit_code(const SweepResult& result) {
   if (result.part().ended == SweepEnd::interrupted) return ExitCode::interrupted;
   ExitCode code = result.part().totals.diverged > 0 ? ExitCode::diverged : ExitCode::held;
-  if (result.has_too_few_runs() || result.sum().runs() == 0 || result.lacks_goals())
+  if (result.has_too_few_runs() || result.sum().runs() == 0 || result.misses_required_goals())
     code = worse(code, ExitCode::inconclusive);
   for (const CorpusCase& each : result.part().corpus) {
     if (is_passing(each.result)) continue;
@@ -216,21 +219,21 @@ ExitCode exit_code(const SweepResult& result) {
   return code;
 }
 
-std::string present_shard(const SweepPart& part, const std::string& results) {
+std::string shard_summary_text(const SweepPart& part, const std::string& result_path) {
   const std::string early_stop = early_stop_text(part);
   return formatted("shard {} of {}: {}; ballast merge checks all shards together\n{}",
                    part.shard.index, part.shard.count,
                    early_stop.empty() ? counted(part.rows, "run") : early_stop,
-                   labelled("results", visible(results)));
+                   labelled("results", visible(result_path)));
 }
 
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,
-                    const Painter& paint, const std::string& consent, bool plot) {
-  Result shown = sweep_result(result, path, quiet, consent);
-  const bool has_outages =
-      result.plan().is_single_scenario() && result.sum().had_trouble() && result.sum().worst_outage;
+                    const Painter& paint, const std::string& consent_flags, bool plot) {
+  Result shown = sweep_result(result, path, quiet, consent_flags);
+  const bool has_outages = result.plan().is_single_scenario() &&
+                           result.sum().had_faults_or_failures() && result.sum().worst_outage;
   const ExitCode plot_code =
-      plot || result.sum().ok > 0
+      plot || result.sum().ok_operations > 0
           ? add_picture(shown, path, has_outages ? "outages" : "metrics", plot)
           : ExitCode::held;
   const std::string text = format == Format::json ? sweep_json(result) : result_text(shown, paint);

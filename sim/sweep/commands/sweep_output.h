@@ -15,9 +15,9 @@ ExitCode exit_code(const SweepResult& result);
 
 // Prints the result as text or JSON, with annotations in GitHub Actions. Returns the exit code.
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,
-                    const Painter& paint, const std::string& consent = {}, bool plot = false);
+                    const Painter& paint, const std::string& consent_flags = {}, bool plot = false);
 
 // Summarises one shard. A shard has no verdict.
-std::string present_shard(const SweepPart& part, const std::string& results);
+std::string shard_summary_text(const SweepPart& part, const std::string& result_path);
 
 }  // namespace ballast

@@ -14,6 +14,7 @@
 namespace ballast {
 namespace {
 
+// Builds the plan of a sweep, with a cell for each file at each point of the grid.
 class Planner {
  public:
   explicit Planner(const SweepCommand& command) : command_(command) {}
@@ -24,11 +25,11 @@ class Planner {
     error_.append(problems_.to_error());
     if (!error_.reports.empty()) throw error_;
     SweepPlan& plan = loaded_.plan;
-    for (std::size_t axis = 0; axis < plan.paths.size(); ++axis) check_axis(axis);
+    for (std::size_t axis = 0; axis < plan.axis_paths.size(); ++axis) check_axis(axis);
     plan.tool = tool_version();
     plan.build = build_digest();
     plan.seeds = command_.seeds.text();
-    plan.corpus = corpus();
+    plan.corpus = corpus_directory();
     plan.fail_fast = command_.fail_fast;
     plan.until_covered = command_.until_covered;
     plan.expect_violation = command_.expect_violation;
@@ -65,7 +66,7 @@ class Planner {
 
   // The results name an axis by its full path, unless that path differs between the cells.
   void name_axes(const std::vector<std::string>& paths) {
-    std::vector<std::string>& names = loaded_.plan.paths;
+    std::vector<std::string>& names = loaded_.plan.axis_paths;
     if (names.empty()) names = paths;
     for (std::size_t i = 0; i < paths.size(); ++i) {
       if (names[i] != paths[i]) names[i] = command_.grid[i].path;
@@ -74,7 +75,7 @@ class Planner {
 
   // Refuses an axis whose values would label runs that did not use them.
   void check_axis(std::size_t axis) const {
-    const std::vector<std::string>& paths = loaded_.plan.paths;
+    const std::vector<std::string>& paths = loaded_.plan.axis_paths;
     if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
       throw UsageError{ErrorCode::duplicate, "--vary names " + paths[axis] + " twice"};
     }
@@ -103,9 +104,9 @@ class Planner {
     } catch (const InputError& error) {
       if (error.exit_code == ExitCode::usage) throw;
       // The errors of the scenarios are reported too, and those of the profile only once.
-      if (!has_reported_profile_) {
+      if (!has_reported_profile_error_) {
         error_.append(error);
-        has_reported_profile_ = true;
+        has_reported_profile_error_ = true;
       }
       return std::nullopt;
     }
@@ -131,7 +132,7 @@ class Planner {
     return !original || !changed || resolved_json(*original) != resolved_json(*changed);
   }
 
-  std::string corpus() const {
+  std::string corpus_directory() const {
     if (command_.corpus) return *command_.corpus;
     const std::string usual(usual_corpus);
     std::error_code ignored;
@@ -158,7 +159,7 @@ class Planner {
   Problems problems_;
   // Collects the errors of all files.
   InputError error_;
-  bool has_reported_profile_ = false;
+  bool has_reported_profile_error_ = false;
   LoadedPlan loaded_;
   bool options_change_scenario_ = false;
 };

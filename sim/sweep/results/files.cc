@@ -23,7 +23,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
   std::vector<ResultRow> rows;
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
-    const Interval interval = failure_probability(kind.runs, result.sum().judged());
+    const Interval interval = failure_probability(kind.runs, result.sum().conclusive_runs());
     rows.push_back(
         {{"id", kind.id},
          {"property", kind.property},
@@ -34,11 +34,11 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
          {"first_seed", kind.first.seed},
          {"cell", kind.cell + 1},
          {"sentence", kind.first.sentence},
-         {"shrunk", kind.shrunk},
+         {"shrunk", kind.shrunk_schedule},
          {"joined_ids", json_cell(to_json(kind.joined_ids))},
          {"replay_command", run_command(cell, kind.first.seed)},
-         {"directory",
-          rows.size() < result.totals().recorded_kinds() ? failure_folder(kind) : ResultCell()}});
+         {"directory", rows.size() < result.totals().recorded_kind_count() ? failure_folder(kind)
+                                                                           : ResultCell()}});
   }
   return rows;
 }
@@ -57,13 +57,13 @@ std::string goals_md(const SweepResult& result) {
 std::string failures_md(const SweepResult& result) {
   const SweepTotals& totals = result.totals();
   std::string text;
-  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kinds())) {
+  for (const FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     text += formatted("\n### {} after {}\n\n{}. {}\n\n", markdown(kind.property),
                       markdown(kind.fault_kinds), failure_share_text(kind, result.sum()),
                       markdown(kind.first.sentence));
-    if (!kind.shrunk.empty())
-      text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk));
+    if (!kind.shrunk_schedule.empty())
+      text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk_schedule));
     text += formatted("```\n{}\n```\n\nRecorded in `{}/violation.md`.\n",
                       run_command(cell, kind.first.seed), failure_folder(kind));
   }
@@ -90,7 +90,7 @@ std::string sweep_json(const SweepResult& result) {
     cells.push_back(
         {{"file", cell.file},
          {"scenario", cell.name},
-         {"arguments", printed_arguments(cell)},
+         {"arguments", replay_arguments(cell)},
          {"digest", cell.digest},
          {"expected", json_cell(to_json(cell.expect))},
          {"metrics", object_cell(metric_columns(plan, result.totals().cells[cells.size()]))}});
@@ -106,25 +106,25 @@ std::string sweep_json(const SweepResult& result) {
                    {"ended", name_of(result.part().ended)},
                    {"verdict", name_of(result.verdict())},
                    {"expect_violation", plan.expect_violation},
-                   {"claim", claim(result)},
+                   {"claim", headline_claim(result)},
                    {"runs", sum.runs()},
                    {"held", sum.held},
                    {"violated", sum.violated},
                    {"inconclusive", sum.inconclusive},
                    {"starved", sum.starved},
-                   {"missed", sum.missed},
+                   {"missed", sum.runs_missing_bound},
                    {"reservations", json_cell(to_json(reservations(result)))},
                    {"notes", json_cell(to_json(notes_of_cells(plan)))},
                    {"min_runs", plan.min_runs},
                    {"determinism_checks", result.totals().repeated},
                    {"diverged", result.totals().diverged},
                    {"events", sum.events},
-                   {"ok", sum.ok},
-                   {"open", sum.open},
+                   {"ok", sum.ok_operations},
+                   {"open", sum.open_operations},
                    {"elections", sum.elections},
                    {"crashes", sum.crashes},
-                   {"dropped", sum.dropped},
-                   {"faults", sum.faults},
+                   {"dropped", sum.dropped_messages},
+                   {"faults", sum.fired_fault_count},
                    {"outage", outage_sentence(result)},
                    {"outages", list_cell(outage_table(sum).rows)},
                    {"asked_metrics", json_cell(to_json(plan.asked_metrics))},
@@ -140,7 +140,8 @@ std::string grid_csv(const SweepResult& result) {
 }
 
 std::string sweep_md(const SweepResult& result) {
-  std::string text = formatted("## {}: {}\n\n", verdict_word(result), markdown(claim(result)));
+  std::string text =
+      formatted("## {}: {}\n\n", verdict_word(result), markdown(headline_claim(result)));
   const std::string early_stop = early_stop_text(result.part());
   if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);
   if (result.has_too_few_runs())
@@ -163,7 +164,7 @@ std::string sweep_md(const SweepResult& result) {
                    result.plan().seeds, exercised_text(result.sum()));
 }
 
-void write_sweep(const SweepResult& result, const std::string& resolved,
+void write_sweep(const SweepResult& result, const std::string& resolved_scenario_json,
                  const ResultDirectory& directory) {
   const std::string summary = sweep_json(result);
   const std::string grid = grid_csv(result);
@@ -180,7 +181,8 @@ void write_sweep(const SweepResult& result, const std::string& resolved,
   };
   write_histogram(result, "latency.csv", latency_columns, latencies, directory);
   write_histogram(result, "elections.csv", histogram_columns, elections, directory);
-  if (!resolved.empty()) directory.write("scenario.resolved.json", resolved);
+  if (!resolved_scenario_json.empty())
+    directory.write("scenario.resolved.json", resolved_scenario_json);
 }
 
 }  // namespace ballast

@@ -20,8 +20,8 @@ std::string sweep_md(const SweepResult& result);
 std::string junit_xml(const SweepResult& result);
 
 // Writes these four files, report.html, the histograms, and scenario.resolved.json unless
-// `resolved` is empty.
-void write_sweep(const SweepResult& result, const std::string& resolved,
+// `resolved_scenario_json` is empty.
+void write_sweep(const SweepResult& result, const std::string& resolved_scenario_json,
                  const ResultDirectory& directory);
 
 }  // namespace ballast

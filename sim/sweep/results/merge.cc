@@ -17,19 +17,19 @@ namespace {
 namespace fs = std::filesystem;
 
 // The subfolders that have a part.json, unless the folder has one itself.
-std::vector<std::string> inner_parts(const std::string& folder) {
-  std::vector<std::string> inner;
+std::vector<std::string> part_subfolders(const std::string& folder) {
+  std::vector<std::string> subfolders;
   std::error_code error;
-  if (fs::exists(fs::path(folder) / part_file, error)) return inner;
+  if (fs::exists(fs::path(folder) / part_file, error)) return subfolders;
   for (auto at = fs::directory_iterator(folder, error); !error && at != fs::end(at);
        at.increment(error)) {
     const std::string name = at->path().filename().string();
     // Skip the leftovers of killed processes.
     if (name.find(".tmp-") != std::string::npos) continue;
-    if (fs::exists(at->path() / part_file, error)) inner.push_back(at->path().string());
+    if (fs::exists(at->path() / part_file, error)) subfolders.push_back(at->path().string());
   }
-  std::stable_sort(inner.begin(), inner.end());
-  return inner;
+  std::stable_sort(subfolders.begin(), subfolders.end());
+  return subfolders;
 }
 
 // Reads parts and collects their errors.
@@ -54,26 +54,26 @@ class PartCollector {
   }
 
   // Checks that the parts share one plan and hold every shard exactly once.
-  void check() {
+  void check_form_one_sweep() {
     if (parts_.empty()) return;
     std::stable_sort(parts_.begin(), parts_.end(), [](const FoundPart& a, const FoundPart& b) {
       return a.part.shard.index < b.part.shard.index;
     });
     const FoundPart& first = parts_.front();
-    for (const FoundPart& each : parts_) compare(first, each);
+    for (const FoundPart& each : parts_) check_against_first(first, each);
     const std::uint64_t count = first.part.shard.count;
-    std::map<std::uint64_t, std::string> seen;
+    std::map<std::uint64_t, std::string> folder_by_shard;
     for (const FoundPart& each : parts_) {
-      const auto [before, is_new] = seen.emplace(each.part.shard.index, each.folder);
+      const auto [before, is_new] = folder_by_shard.emplace(each.part.shard.index, each.folder);
       if (!is_new) {
         add_problem(formatted("{}: shard {} is there twice; also {}", each.folder,
                               each.part.shard.index, before->second));
       }
     }
     std::string missing;
-    std::uint64_t unlisted = count - std::min<std::uint64_t>(count, seen.size());
+    std::uint64_t unlisted = count - std::min<std::uint64_t>(count, folder_by_shard.size());
     for (std::uint64_t i = 1, named = 0; i <= count && named < max_listed_shards; ++i) {
-      if (seen.count(i) != 0) continue;
+      if (folder_by_shard.count(i) != 0) continue;
       missing += (missing.empty() ? "" : ", ") + std::to_string(i);
       ++named;
       if (unlisted > 0) --unlisted;
@@ -89,7 +89,7 @@ class PartCollector {
   void add_problem(std::string sentence) { problems_.push_back(std::move(sentence)); }
 
  private:
-  void compare(const FoundPart& first, const FoundPart& each) {
+  void check_against_first(const FoundPart& first, const FoundPart& each) {
     const SweepPlan& expected = first.part.plan;
     const SweepPlan& actual = each.part.plan;
     const std::string unlike_first = ", unlike " + first.folder;
@@ -104,12 +104,12 @@ class PartCollector {
     }
     if (expected.seeds != actual.seeds)
       add_problem(each.folder + ": has the seeds " + actual.seeds + unlike_first);
-    if (expected.paths != actual.paths || expected.cells.size() != actual.cells.size()) {
+    if (expected.axis_paths != actual.axis_paths || expected.cells.size() != actual.cells.size()) {
       add_problem(each.folder + ": has another grid or other files" + unlike_first);
     } else {
       for (std::size_t i = 0; i < expected.cells.size(); ++i) {
         if (expected.cells[i] == actual.cells[i]) continue;
-        add_problem(each.folder + ": has another scenario " + label(actual, actual.cells[i]) +
+        add_problem(each.folder + ": has another scenario " + cell_label(actual, actual.cells[i]) +
                     unlike_first);
       }
     }
@@ -118,7 +118,7 @@ class PartCollector {
     rest.tool = expected.tool;
     rest.build = expected.build;
     rest.seeds = expected.seeds;
-    rest.paths = expected.paths;
+    rest.axis_paths = expected.axis_paths;
     rest.cells = expected.cells;
     if (plan_json(rest) != plan_json(expected))
       add_problem(each.folder + ": was made with other options" + unlike_first);
@@ -160,19 +160,21 @@ class RowReader {
 // Counts the verdicts in runs.csv by cell, to compare them with part.json.
 class VerdictCounts {
  public:
-  explicit VerdictCounts(std::size_t cells) : counted_(cells) {}
+  explicit VerdictCounts(std::size_t cells) : counts_by_cell_(cells) {}
 
   // `rest` is the part of the row after the seed.
   void add(std::uint64_t cell, std::string_view rest) {
     const std::string_view verdict = rest.substr(0, rest.find(','));
     for (std::size_t i = 0; i < verdict_count; ++i) {
       const bool matches = verdict == name_of(static_cast<Verdict>(i));
-      counted_[static_cast<std::size_t>(cell)][i] += matches;
+      counts_by_cell_[static_cast<std::size_t>(cell)][i] += matches;
     }
   }
   bool agrees(const SweepTotals& totals) const {
-    for (std::size_t i = 0; i < counted_.size(); ++i) {
-      const auto count_of = [&](Verdict v) { return counted_[i][static_cast<std::size_t>(v)]; };
+    for (std::size_t i = 0; i < counts_by_cell_.size(); ++i) {
+      const auto count_of = [&](Verdict v) {
+        return counts_by_cell_[i][static_cast<std::size_t>(v)];
+      };
       const CellTotals& cell = totals.cells[i];
       if (count_of(Verdict::held) != cell.held || count_of(Verdict::violated) != cell.violated ||
           count_of(Verdict::inconclusive) != cell.inconclusive) {
@@ -185,21 +187,21 @@ class VerdictCounts {
  private:
   static constexpr std::size_t verdict_count = 3;  // A run is held, violated or inconclusive.
 
-  std::vector<std::array<std::uint64_t, verdict_count>> counted_;
+  std::vector<std::array<std::uint64_t, verdict_count>> counts_by_cell_;
 };
 
 // Interleaves the rows of all parts in run order. Returns an error message or an empty string.
 std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory& directory) {
   const SweepPlan& plan = parts.front().part.plan;
   const SeedList seeds = SeedList::parse(plan.seeds);
-  const SweepRuns runs(plan.cells.size(), seeds);
+  const RunNumbering runs(plan.cells.size(), seeds);
   std::ofstream out = directory.open("runs.csv");
-  std::vector<RowReader> rows;
-  rows.reserve(parts.size());
+  std::vector<RowReader> readers;
+  readers.reserve(parts.size());
   std::vector<VerdictCounts> tallies(parts.size(), VerdictCounts(plan.cells.size()));
   std::string row;
   for (const FoundPart& each : parts) {
-    RowReader& reader = rows.emplace_back(each);
+    RowReader& reader = readers.emplace_back(each);
     if (!reader.next(row) || row != csv_header(plan))
       return reader.folder() + ": runs.csv has no header";
   }
@@ -207,17 +209,17 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
   for (std::uint64_t run = 0; run < runs.size(); ++run) {
     // The parts are complete and sorted by shard.
     const auto shard = static_cast<std::size_t>(runs.shard(run, parts.size()) - 1);
-    RowReader& from = rows[shard];
-    const std::string start =
+    RowReader& from = readers[shard];
+    const std::string expected_prefix =
         csv_prefix(plan, runs.cell(run)) + std::to_string(runs.seed(run)) + ",";
-    if (!from.next(row) || !row.starts_with(start)) {
+    if (!from.next(row) || !row.starts_with(expected_prefix)) {
       return formatted("{}: runs.csv has no row where seed {} should stand", from.folder(),
                        runs.seed(run));
     }
-    tallies[shard].add(runs.cell(run), std::string_view(row).substr(start.size()));
+    tallies[shard].add(runs.cell(run), std::string_view(row).substr(expected_prefix.size()));
     out << row;
   }
-  for (RowReader& each : rows) {
+  for (RowReader& each : readers) {
     if (each.next(row)) return each.folder() + ": runs.csv has more rows than runs";
   }
   for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -232,7 +234,7 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
 // string.
 std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals& totals,
                           const ResultDirectory& directory) {
-  for (std::size_t i = 0; i < totals.recorded_kinds(); ++i) {
+  for (std::size_t i = 0; i < totals.recorded_kind_count(); ++i) {
     const FailureKind& kind = totals.kinds[i];
     for (const FoundPart& each : parts) {
       for (const FailureKind& theirs : each.part.totals.kinds) {
@@ -252,14 +254,14 @@ std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals
 FoundParts find_parts(const std::vector<std::string>& folders) {
   PartCollector found;
   for (const std::string& named : folders) {
-    const std::vector<std::string> inner = inner_parts(named);
-    if (inner.empty()) found.add(named);
-    for (const std::string& folder : inner) {
+    const std::vector<std::string> subfolders = part_subfolders(named);
+    if (subfolders.empty()) found.add(named);
+    for (const std::string& folder : subfolders) {
       const std::string link = link_error(folder);
       link.empty() ? found.add(folder) : found.add_problem(link);
     }
   }
-  found.check();
+  found.check_form_one_sweep();
   return {found.parts(), found.problems()};
 }
 

@@ -9,6 +9,7 @@
 
 namespace ballast {
 
+// A shard's part.json, and the folder from which it was read.
 struct FoundPart {
   std::string folder;
   SweepPart part;

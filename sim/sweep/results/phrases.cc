@@ -20,11 +20,11 @@ constexpr std::uint64_t min_runs_for_upper_bound = 4;
 
 std::string failure_probability_claim(const SweepResult& result) {
   const CellTotals& totals = result.sum();
-  if (totals.judged() == 0) return "no run came to a verdict";
-  const Interval interval = failure_probability(totals.violated, totals.judged());
+  if (totals.conclusive_runs() == 0) return "no run came to a verdict";
+  const Interval interval = failure_probability(totals.violated, totals.conclusive_runs());
   const std::string bound = percent(interval.high, Bound::upper) + " per run, at 95 % confidence";
-  const std::string runs = counted(totals.judged(), "run");
-  if (totals.violated == 0 && totals.judged() < min_runs_for_upper_bound)
+  const std::string runs = counted(totals.conclusive_runs(), "run");
+  if (totals.violated == 0 && totals.conclusive_runs() < min_runs_for_upper_bound)
     return formatted("0 violations in {}, too few to estimate a failure probability", runs);
   if (totals.violated == 0)
     return formatted("0 violations in {}: failure probability < {}", runs, bound);
@@ -32,13 +32,13 @@ std::string failure_probability_claim(const SweepResult& result) {
                    percent(interval.low, Bound::lower), bound);
 }
 
-std::string count_with_example(std::uint64_t runs, const Example& first) {
+std::string count_with_example(std::uint64_t runs, const ExampleRun& first) {
   return formatted("{}, first seed {}: {}", with_commas(runs), first.seed, first.sentence);
 }
 
 // Whether the headline reports a missed bound of `expect`. A violation takes priority over that.
 bool leads_with_missed_bound(const SweepResult& result) {
-  return result.sum().first_missed && result.verdict() != Verdict::violated;
+  return result.sum().first_missed_bound && result.verdict() != Verdict::violated;
 }
 
 // A check that decided nothing in every run of a cell has not tested that cell. Each such check is
@@ -46,7 +46,7 @@ bool leads_with_missed_bound(const SweepResult& result) {
 void mention_undecided_checks(const SweepResult& result, std::vector<Note>& notes) {
   std::set<std::string> mentioned;
   for (const CellTotals& cell : result.totals().cells) {
-    for (const UndecidedTotal& each : cell.undecided) {
+    for (const UndecidedTotal& each : cell.undecided_checks) {
       if (each.runs < cell.runs() || mentioned.contains(each.check)) continue;
       mentioned.insert(each.check);
       notes.push_back(
@@ -65,7 +65,7 @@ void mention_unstated_decisions(const SweepResult& result, std::vector<Note>& no
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
     const std::string& line = result.plan().cells[i].decided_line;
     const CellTotals& cell = result.totals().cells[i];
-    if (line.empty() || cell.decisions > 0 || cell.ok == 0) continue;
+    if (line.empty() || cell.decisions > 0 || cell.ok_operations == 0) continue;
     notes.push_back(
         {"no_decisions_stated",
          "no node stated a decision, so the data was judged only by the replies. If the nodes keep "
@@ -80,9 +80,10 @@ void mention_program_notes(const SweepResult& result, std::vector<Note>& notes) 
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
     const CellTotals& cell = result.totals().cells[i];
     // If the notes of a cell differ from those of the whole sweep, they name the cell.
-    const bool is_common = cell.warnings == sum.warnings && cell.unused == sum.unused;
-    for (Note note : program_notes(cell.warnings, cell.unused)) {
-      if (!is_common) note = note.labelled(label(result.plan(), result.plan().cells[i]));
+    const bool is_common = cell.warnings == sum.warnings &&
+                           cell.unused_files_and_patterns == sum.unused_files_and_patterns;
+    for (Note note : program_notes(cell.warnings, cell.unused_files_and_patterns)) {
+      if (!is_common) note = note.labelled(cell_label(result.plan(), result.plan().cells[i]));
       if (std::ranges::count(notes, note) == 0) notes.push_back(note);
     }
   }
@@ -103,7 +104,7 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& not
             *sum.first_inconclusive);
   }
   if (!sum.first_starved) return;
-  const std::optional<Example> example = result.why_inconclusive();
+  const std::optional<ExampleRun> example = result.inconclusive_example();
   if (example && !sum.first_inconclusive) {
     mention("inconclusive_runs", "inconclusive", sum.starved, *example);
   } else {
@@ -144,11 +145,12 @@ std::string verdict_word(const SweepResult& result) {
   return upper(leads_with_missed_bound(result) ? missed_word : name_of(result.verdict()));
 }
 
-std::string claim(const SweepResult& result) {
+std::string headline_claim(const SweepResult& result) {
   if (leads_with_missed_bound(result)) {
     const CellTotals& sum = result.sum();
-    return formatted("{} (seed {}); {} of {} missed a bound", sum.first_missed->sentence,
-                     sum.first_missed->seed, with_commas(sum.missed), counted(sum.runs(), "run"));
+    return formatted("{} (seed {}); {} of {} missed a bound", sum.first_missed_bound->sentence,
+                     sum.first_missed_bound->seed, with_commas(sum.runs_missing_bound),
+                     counted(sum.runs(), "run"));
   }
   std::string corpus_failures;
   for (const CorpusCase& each : result.part().corpus) {
@@ -159,13 +161,13 @@ std::string claim(const SweepResult& result) {
   }
   if (corpus_failures.empty()) return failure_probability_claim(result);
   return formatted("{}{} of {} violated", corpus_failures, with_commas(result.sum().violated),
-                   counted(result.sum().judged(), "new run"));
+                   counted(result.sum().conclusive_runs(), "new run"));
 }
 
 std::string failure_share_text(const FailureKind& kind, const CellTotals& all) {
-  const Interval interval = failure_probability(kind.runs, all.judged());
+  const Interval interval = failure_probability(kind.runs, all.conclusive_runs());
   return formatted("{} of {} (95 % interval {} to {})", with_commas(kind.runs),
-                   counted(all.judged(), "run"), percent(interval.low, Bound::lower),
+                   counted(all.conclusive_runs(), "run"), percent(interval.low, Bound::lower),
                    percent(interval.high, Bound::upper));
 }
 
@@ -173,7 +175,7 @@ std::vector<Note> notes_of_cells(const SweepPlan& plan) {
   std::vector<LabelledNotes> notes;
   for (const SweepCell& cell : plan.cells) {
     // Each label takes a pass over all cells, and most cells have no note that needs one.
-    notes.push_back({cell.notes.empty() ? "" : label(plan, cell), cell.notes});
+    notes.push_back({cell.notes.empty() ? "" : cell_label(plan, cell), cell.notes});
   }
   return distinct_notes(notes);
 }
@@ -193,9 +195,10 @@ std::vector<Note> reservations(const SweepResult& result) {
   // The headline states either a missed bound or the failure probability. The other one goes here.
   if (leads_with_missed_bound(result)) {
     notes.push_back({"failure_probability", failure_probability_claim(result)});
-  } else if (sum.first_missed) {
+  } else if (sum.first_missed_bound) {
     notes.push_back(
-        {"bound_missed", "missed a bound: " + count_with_example(sum.missed, *sum.first_missed)});
+        {"bound_missed",
+         "missed a bound: " + count_with_example(sum.runs_missing_bound, *sum.first_missed_bound)});
   }
   mention_inconclusive_runs(result, notes);
   return notes;
@@ -204,14 +207,16 @@ std::vector<Note> reservations(const SweepResult& result) {
 std::string exercised_text(const CellTotals& totals) {
   const Requests& requests = totals.metrics.requests;
   return formatted("{} events, {} operations ok ({} failed{}), {}, {} {}, {}, {} fired",
-                   with_commas(totals.events), with_commas(totals.ok),
+                   with_commas(totals.events), with_commas(totals.ok_operations),
                    share_text(requests.failed.count(), requests.count()),
-                   totals.open == 0
+                   totals.open_operations == 0
                        ? ""
-                       : formatted(", {} open at the end", share_text(totals.open, totals.invoked)),
+                       : formatted(", {} open at the end",
+                                   share_text(totals.open_operations, totals.invoked_operations)),
                    counted(totals.elections, "election"), with_commas(totals.crashes),
-                   totals.crashes == 1 ? "crash" : "crashes", counted(totals.dropped, "drop"),
-                   counted(totals.faults, "fault"));
+                   totals.crashes == 1 ? "crash" : "crashes",
+                   counted(totals.dropped_messages, "drop"),
+                   counted(totals.fired_fault_count, "fault"));
 }
 
 std::string outage_sentence(const SweepResult& result) {
@@ -226,7 +231,7 @@ std::string outage_sentence(const SweepResult& result) {
   const std::string cell =
       plan.is_single_scenario()
           ? ""
-          : visible(label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
+          : visible(cell_label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
   const std::string outages = formatted(
       "The longest outage of a run had a median of {} and a maximum of {} ({}).{}",
       rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
@@ -273,18 +278,18 @@ ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
     const SweepCell& cell = plan.cells[i];
     const CellTotals& sum = result.totals().cells[i];
     const Requests& requests = sum.metrics.requests;
-    const Interval rate = failure_probability(sum.violated, sum.judged());
+    const Interval rate = failure_probability(sum.violated, sum.conclusive_runs());
     const auto recovery = [&](Ratio share) {
       return sum.recoveries.count() == 0 ? ResultCell() : sum.recoveries.quantile(share);
     };
-    has_backlog |= is_backlog(sum.open, sum.invoked);
+    has_backlog |= is_backlog(sum.open_operations, sum.invoked_operations);
     // A column is {key, heading, value}. Files have those with a key, and people see those with a
     // heading. The short form {key, value} is for files only.
     ResultRow row{{"cell", std::uint64_t{i + 1}}, {"file", cell.file}};
-    for (std::size_t k = 0; k < plan.paths.size(); ++k)
-      row.push_back({plan.paths[k], "", cell.values[k]});
+    for (std::size_t k = 0; k < plan.axis_paths.size(); ++k)
+      row.push_back({plan.axis_paths[k], "", cell.values[k]});
     row.insert(row.end(),
-               {{"", "cell", plan.is_single_scenario() ? cell.name : label(plan, cell)},
+               {{"", "cell", plan.is_single_scenario() ? cell.name : cell_label(plan, cell)},
                 {"runs", "runs", sum.runs()},
                 {"held", "held", sum.held},
                 {"violated", "violated", sum.violated},
@@ -293,13 +298,13 @@ ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
                 {"failure_at_most", number_cell(decimal(rate.high, Bound::upper))},
                 {"events", sum.events},
                 {"sim_ns", sum.sim_ns},
-                {"ok", sum.ok},
+                {"ok", sum.ok_operations},
                 {"failed_share", "failed", share_cell(requests.failed.count(), requests.count())},
-                {"open_share", "open", share_cell(sum.open, sum.invoked)},
+                {"open_share", "open", share_cell(sum.open_operations, sum.invoked_operations)},
                 {"ok_per_second", "ok/s", throughput_cell(requests)},
                 {"crashes", sum.crashes},
-                {"dropped", sum.dropped},
-                {"faults", sum.faults},
+                {"dropped", sum.dropped_messages},
+                {"faults", sum.fired_fault_count},
                 {"recovered", sum.recoveries.count()},
                 {"recovery_p50_ns", recovery({1, 2})},
                 {"recovery_p99_ns", recovery({99, 100})},
@@ -329,7 +334,7 @@ ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
       const MetricEstimate value = result.totals().cells[i].metrics.estimate(plan.metrics, k);
       table.rows.push_back(
           {{"", "metric", i == 0 ? metric.name : ""},
-           {"", plan.is_single_scenario() ? "" : "cell", label(plan, plan.cells[i])},
+           {"", plan.is_single_scenario() ? "" : "cell", cell_label(plan, plan.cells[i])},
            {"", "value", estimate_cell(metric.unit, value)},
            {"", "runs", value.runs}});
     }
@@ -364,7 +369,7 @@ std::string to_text(const CorpusCase& each) {
 
 std::string early_stop_text(const SweepPart& part) {
   const SeedList seeds = SeedList::parse(part.plan.seeds);
-  const SweepRuns runs(part.plan.cells.size(), seeds);
+  const RunNumbering runs(part.plan.cells.size(), seeds);
   const std::string progress = with_commas(part.rows) + " of " + with_commas(runs.size(part.shard));
   switch (part.ended) {
     case SweepEnd::all_made:

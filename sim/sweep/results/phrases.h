@@ -16,7 +16,7 @@ std::string verdict_word(const SweepResult& result);
 // Returns the rest of the headline, such as "0 violations in 1,000 runs: failure probability < 0.3
 // % per run, at 95 % confidence". If a missed bound or a corpus entry has failed the sweep, the
 // claim reports that instead of a probability.
-std::string claim(const SweepResult& result);
+std::string headline_claim(const SweepResult& result);
 // Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
 // 0.06 % to 0.21 %)".
 std::string failure_share_text(const FailureKind& kind, const CellTotals& all);

@@ -17,26 +17,27 @@ namespace {
 // states this factor.
 constexpr std::uint64_t slow_run_shrink_factor = 3;
 
-// Shrinks a failure and writes the result into its folder. `written` is the user's scenario, and
-// `failing` is that scenario with the seed and the random faults of the run.
-void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& failing,
+// Shrinks a failure and writes the result into its folder. `failing` is `user_scenario` with
+// the seed and the random faults of the run.
+void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     const ResultDirectory& directory) {
-  const std::uint64_t time = options.shrink_milliseconds *
-                             (!failing.all_have(Ability::quick_runs) ? slow_run_shrink_factor : 1);
-  const Shrunk shrunk = shrink(failing, recorded.outcome,
-                               {.jobs = options.engine.jobs,
-                                .milliseconds = time,
-                                .interrupted = options.engine.interrupted,
-                                .explain = true,
-                                .written = &written});
+  const std::uint64_t time_limit_ms =
+      options.shrink_milliseconds *
+      (!failing.all_have(Ability::quick_runs) ? slow_run_shrink_factor : 1);
+  const ShrinkResult shrunk = shrink(failing, recorded.outcome,
+                                     {.jobs = options.engine.jobs,
+                                      .milliseconds = time_limit_ms,
+                                      .interrupted = options.engine.interrupted,
+                                      .explain = true,
+                                      .user_scenario = &user_scenario});
   if (!shrunk.reproduced) return;
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
   const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
   if (!failing.all_have(Ability::visible_steps)) kind.story = story;
-  kind.shrunk = schedule_text(shrunk.scenario) +
-                (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
+  kind.shrunk_schedule = schedule_text(shrunk.scenario) +
+                         (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
   if (failing.has_random_faults && shrunk.complete)
     kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
 }
@@ -45,7 +46,7 @@ void shrink_failure(FailureKind& kind, const Scenario& written, const Scenario& 
 void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
                     const std::string& manifest, const ResultDirectory& directory) {
   SweepTotals& totals = part.totals;
-  for (std::size_t i = 0; i < totals.recorded_kinds(); ++i) {
+  for (std::size_t i = 0; i < totals.recorded_kind_count(); ++i) {
     FailureKind& kind = totals.kinds[i];
     const Scenario failing = loaded.scenario(kind.cell, kind.first.seed);
     const std::string folder = failure_folder(kind) + "/";

@@ -34,7 +34,7 @@ std::string fault_text(const Fault& fault, const Scenario& scenario) {
                    to_brief_text(fault.at), duration_suffix(fault.lasts));
 }
 
-std::string smallest_schedule_md(const Shrunk& shrunk, const std::string& path_stem) {
+std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& path_stem) {
   std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
   const std::string schedule = schedule_text(shrunk.scenario);
   text += schedule.empty() ? ": no faults, only the random choices of seed " +
@@ -68,15 +68,15 @@ std::string to_text(const Ablation& ablation) {
   switch (ablation.answer) {
     case Ablation::Answer::holds:
       return "holds";
-    case Ablation::Answer::another:
+    case Ablation::Answer::other_cause:
       if (ablation.property.empty()) return "fails with another cause";
       return "violates " + ablation.property + " instead";
     case Ablation::Answer::violated:
       break;
   }
   std::string text = "still violated";
-  for (std::size_t i = 0; i < ablation.jointly.size(); ++i) {
-    text += (i == 0 ? ", but not without " : " or ") + ablation.jointly[i];
+  for (std::size_t i = 0; i < ablation.redundant_with.size(); ++i) {
+    text += (i == 0 ? ", but not without " : " or ") + ablation.redundant_with[i];
   }
   return text;
 }
@@ -112,9 +112,9 @@ std::string schedule_text(const Scenario& scenario) {
   return text;
 }
 
-ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& path_stem) {
+ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_stem) {
   ShrunkFiles files;
-  files.scenario = minimal_json(shrunk.scenario, remarks(shrunk));
+  files.scenario = minimal_json(shrunk.scenario, shrunk_file_comments(shrunk));
   files.repro = repro_json(shrunk.scenario, shrunk.outcome);
   files.id = failure_id(cause_of(shrunk.scenario, shrunk.outcome));
   Recording recording(RecordingOptions{});
@@ -134,14 +134,14 @@ ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& path_stem) {
   return files;
 }
 
-std::vector<std::string> record_shrunk(const Shrunk& shrunk, const PageRun& full,
+std::vector<std::string> record_shrunk(const ShrinkResult& shrunk, const PageRun& full_run,
                                        const ResultDirectory& directory, const std::string& prefix,
                                        const std::string& path) {
   const ShrunkFiles files = shrunk_files(shrunk, path + "/shrunk");
   directory.write(prefix + "shrunk.json", files.scenario);
   directory.write(prefix + "shrunk.repro.json", files.repro);
   directory.write(prefix + "violation.md", files.story);
-  directory.write(prefix + "report.html", run_page({&full, &files.page}, invocation()));
+  directory.write(prefix + "report.html", run_page({&full_run, &files.page}, invocation()));
   return files.in_short;
 }
 

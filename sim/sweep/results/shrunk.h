@@ -23,12 +23,12 @@ struct ShrunkFiles {
 };
 // Runs the shrunk scenario again to build its files. `path_stem` is their path without extensions,
 // such as results/latest/shrunk. The commands in the story refer to it.
-ShrunkFiles shrunk_files(const Shrunk& shrunk, const std::string& path_stem);
+ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_stem);
 
 // Writes shrunk.json and shrunk.repro.json beside the failure below `prefix` (empty, or a folder
 // ending in "/"), and puts the shrunk story into violation.md and both runs into report.html.
 // `path` is their final location. Returns the story in short.
-std::vector<std::string> record_shrunk(const Shrunk& shrunk, const PageRun& full,
+std::vector<std::string> record_shrunk(const ShrinkResult& shrunk, const PageRun& full_run,
                                        const ResultDirectory& directory, const std::string& prefix,
                                        const std::string& path);
 

@@ -24,7 +24,7 @@ std::optional<SweepPart> part_in(const std::string& folder) {
 }
 
 // Whether runs.csv holds all rows that the checkpoint counts.
-bool has_rows(const std::string& folder, const SweepPart& part) {
+bool has_checkpointed_rows(const std::string& folder, const SweepPart& part) {
   const std::string file = folder + "/" + std::string(rows_file);
   std::error_code ignored;
   if (!fs::is_regular_file(file, ignored)) return false;
@@ -57,7 +57,7 @@ std::optional<SweepCheckpoint> find_checkpoint(const ResultDirectory& directory,
     std::optional<SweepPart> part = part_in(folder);
     if (!part || !(part->shard == shard) || plan_json(part->plan) != plan_json(plan)) continue;
     if (best && part->rows <= best->part.rows) continue;
-    if (has_rows(folder, *part)) best = SweepCheckpoint{std::move(*part), folder};
+    if (has_checkpointed_rows(folder, *part)) best = SweepCheckpoint{std::move(*part), folder};
   }
   return best;
 }
@@ -92,9 +92,9 @@ SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
     fs::resize_file(directory.place(rows), part.bytes, error);
     if (error)
       throw OutputError{ErrorCode::cannot_write, directory.shown(rows) + ": " + error.message()};
-    rows_.open(directory.place(rows), std::ios::binary | std::ios::app);
+    rows_stream_.open(directory.place(rows), std::ios::binary | std::ios::app);
   } else {
-    rows_ = directory.open(rows_file);
+    rows_stream_ = directory.open(rows_file);
     part_.bytes = 0;
     append(csv_header(part_.plan));
   }
@@ -103,17 +103,17 @@ SweepLog::SweepLog(ResultDirectory& directory, SweepPart& part,
 }
 
 void SweepLog::append(std::string_view row) {
-  rows_.write(row.data(), static_cast<std::streamsize>(row.size()));
+  rows_stream_.write(row.data(), static_cast<std::streamsize>(row.size()));
   throw_if_write_failed();
   part_.bytes += row.size();
 }
 
 void SweepLog::throw_if_write_failed() {
-  if (!rows_) close_or_throw(rows_, directory_.shown(rows_file));
+  if (!rows_stream_) close_or_throw(rows_stream_, directory_.shown(rows_file));
 }
 
 void SweepLog::save() {
-  rows_.flush();
+  rows_stream_.flush();
   throw_if_write_failed();
   directory_.replace(part_file, part_json(part_));
   saved_rows_ = part_.rows;
@@ -121,7 +121,7 @@ void SweepLog::save() {
 
 void SweepLog::close() {
   save();
-  close_or_throw(rows_, directory_.shown(rows_file));
+  close_or_throw(rows_stream_, directory_.shown(rows_file));
 }
 
 }  // namespace ballast

@@ -51,7 +51,7 @@ class SweepLog final : public RowSink {
 
   const ResultDirectory& directory_;
   SweepPart& part_;
-  std::ofstream rows_;
+  std::ofstream rows_stream_;
   std::uint64_t saved_rows_ = 0;
 };
 

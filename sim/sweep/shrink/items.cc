@@ -24,27 +24,29 @@ bool drops_or_copies_messages(const Fault& fault) {
          fault.action.is<LinkReplay>();
 }
 
-bool is_left_to_chance(const Fault& fault) {
+bool hits_messages_at_random(const Fault& fault) {
   if (const auto* delay = fault.action.get_if<LinkDelay>())
     return delay->add.min() != delay->add.max();
   if (const auto* loss = fault.action.get_if<LinkLoss>()) return loss->rate < Ratio{1, 1};
   return fault.action.is<LinkReorder>() || drops_or_copies_messages(fault);
 }
 
-Items::Items(const Scenario& scenario)
+ScheduleItems::ScheduleItems(const Scenario& scenario)
     : scenario_(scenario),
       first_operation_(scenario.faults.size()),
       first_message_(first_operation_ + size_of(scenario).operations) {}
 
-std::size_t Items::size() const { return first_message_ + scenario_.network.messages.size(); }
+std::size_t ScheduleItems::size() const {
+  return first_message_ + scenario_.network.messages.size();
+}
 
-std::string Items::text(std::size_t index) const {
+std::string ScheduleItems::text(std::size_t index) const {
   if (index < first_operation_) return brief(scenario_.faults[index], scenario_);
   if (index < first_message_) return brief((*scenario_.workload->script)[index - first_operation_]);
   return brief(scenario_.network.messages[index - first_message_], scenario_);
 }
 
-Scenario Items::without(const std::vector<std::size_t>& indexes) const {
+Scenario ScheduleItems::without(const std::vector<std::size_t>& indexes) const {
   SIM_ASSERT(std::is_sorted(indexes.rbegin(), indexes.rend()), "the last item is removed first");
   Scenario smaller = scenario_;
   const auto erase = [](auto& list, std::size_t i) {

@@ -9,9 +9,9 @@
 namespace ballast::shrinking {
 
 // A schedule of up to this many items is easy to read, so it is not worth the expensive passes.
-inline constexpr std::uint64_t max_small_items = 10;
+inline constexpr std::uint64_t max_items_of_small_schedule = 10;
 // A schedule of more items is too long to be read item by item.
-inline constexpr std::uint64_t max_medium_items = 2 * max_small_items;
+inline constexpr std::uint64_t max_items_of_readable_schedule = 2 * max_items_of_small_schedule;
 
 ScheduleSize size_of(const Scenario& scenario);
 
@@ -22,7 +22,7 @@ inline bool has_script(const Scenario& scenario) {
 bool drops_or_copies_messages(const Fault& fault);
 // Whether the fault draws the fate of each message at random. A reader of the scenario then cannot
 // see which messages it hits.
-bool is_left_to_chance(const Fault& fault);
+bool hits_messages_at_random(const Fault& fault);
 
 // Returns the elements whose flag is true. REQUIRES a flag for each element.
 template <class T>
@@ -36,9 +36,9 @@ std::vector<T> kept_items(const std::vector<T>& all, const std::vector<bool>& ke
 
 // Numbers the items of a schedule from 0: faults, then operations, then scripted messages. The
 // scenario must outlive this object, and must not change.
-class Items {
+class ScheduleItems {
  public:
-  explicit Items(const Scenario& scenario);
+  explicit ScheduleItems(const Scenario& scenario);
 
   std::size_t size() const;
   // Returns the item as a scenario file would have it.

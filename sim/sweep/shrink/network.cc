@@ -28,8 +28,8 @@ Duration median(const Distribution& distribution) { return quartile(distribution
 
 // Whether the user has asked for links that keep the order of their messages. No delay may be
 // scripted then, because a message with a delay of its own can overtake others.
-bool relies_on_order(const Search& search) {
-  const NetworkSpec& network = search.origin().written.network;
+bool requires_fifo_links(const Search& search) {
+  const NetworkSpec& network = search.original().user_scenario.network;
   return network.fifo || std::ranges::any_of(network.links, [](const LinkSpec& link) {
            return link.fifo.value_or(false);
          });
@@ -37,7 +37,7 @@ bool relies_on_order(const Search& search) {
 
 // The timeouts of correct code may rely on the delays that the user has given.
 bool allows_latency(const Search& search, Duration latency) {
-  return latency <= std::max(search.origin().written.network.latency.max(),
+  return latency <= std::max(search.original().user_scenario.network.latency.max(),
                              search.scenario().network.latency.max());
 }
 
@@ -48,7 +48,8 @@ bool delays_messages(const Fault& fault) {
 
 // Whether scripted messages can take the place of the fault.
 bool is_scriptable(const Search& search, const Fault& fault) {
-  return drops_or_copies_messages(fault) || (delays_messages(fault) && !relies_on_order(search));
+  return drops_or_copies_messages(fault) ||
+         (delays_messages(fault) && !requires_fifo_links(search));
 }
 
 std::size_t count_scriptable_faults(const Search& search) {
@@ -105,7 +106,7 @@ void make_latency_constant(Search& search) {
 // undoes everything if more than `max_messages` remain.
 void script_messages(Search& search, MessageDelays delays, std::size_t max_messages,
                      Distribution latency) {
-  std::vector<MessageSpec> fates = fates_in(search.scenario(), delays);
+  std::vector<MessageSpec> fates = record_message_fates(search.scenario(), delays);
   if (fates.size() > max_recorded_messages) return;
   FailingRun before = search.best();
   const bool still_fails = search.try_change([&](Scenario& candidate) {
@@ -139,7 +140,7 @@ void simplify_network(Search& search) {
       candidate.network.convergence = NetworkSpec{}.convergence;
     });
   }
-  if (network.fifo && !relies_on_order(search))
+  if (network.fifo && !requires_fifo_links(search))
     search.try_change([](Scenario& candidate) { candidate.network.fifo = false; });
   if (!network.loss.is_zero())
     search.try_change([](Scenario& candidate) { candidate.network.loss = {}; });
@@ -156,15 +157,15 @@ void script_message_faults(Search& search) {
 
   // Unless the script removes randomness, it must not have more items than it replaces.
   std::size_t max_messages = network.messages.size() + scriptable_faults;
-  if ((is_lossy && search.origin().has_only_random_faults) ||
-      std::ranges::any_of(search.scenario().faults, is_left_to_chance)) {
+  if ((is_lossy && search.original().has_only_random_faults) ||
+      std::ranges::any_of(search.scenario().faults, hits_messages_at_random)) {
     max_messages = max_messages_for_random_fault;
   } else if (is_lossy) {
     max_messages = max_messages_for_setting;
   }
   // The new script replaces faults and scripted messages, either of which may have caused delays.
   const bool records_delays =
-      !relies_on_order(search) && (scriptable_faults > 0 || !network.messages.empty());
+      !requires_fifo_links(search) && (scriptable_faults > 0 || !network.messages.empty());
   script_messages(search, records_delays ? MessageDelays::record : MessageDelays::omit,
                   max_messages, network.latency);
 }
@@ -173,7 +174,8 @@ void script_latency(Search& search) {
   const NetworkSpec& network = search.scenario().network;
   if (network.latency.kind() == Distribution::Kind::constant) return;
   const bool are_links_alike = network.links.empty() && network.zone_latency.empty();
-  if (!are_links_alike || relies_on_order(search) || count_scriptable_faults(search) > 0) return;
+  if (!are_links_alike || requires_fifo_links(search) || count_scriptable_faults(search) > 0)
+    return;
   script_messages(search, MessageDelays::record, max_messages_for_setting,
                   Distribution::constant(median(network.latency)));
 }

@@ -14,7 +14,7 @@ void drop_servers(Search& search) {
     const auto without_server = [&](std::size_t i) {
       std::vector<bool> kept(servers + base.client_count(), true);
       kept[servers - 1 - i] = false;
-      return with_nodes(base, kept);
+      return with_only_nodes(base, kept);
     };
     dropped = search.try_each(servers, without_server).has_value();
   }
@@ -31,7 +31,7 @@ void drop_clients(Search& search) {
   search.minimize(base.client_count(), [&](const std::vector<bool>& kept_clients) {
     std::vector<bool> kept_nodes(servers, true);
     kept_nodes.insert(kept_nodes.end(), kept_clients.begin(), kept_clients.end());
-    return with_nodes(base, kept_nodes);
+    return with_only_nodes(base, kept_nodes);
   });
 }
 

@@ -16,16 +16,17 @@ namespace ballast::shrinking {
 
 // Replaces triggers and selectors with the times and nodes at which the faults fired. Returns
 // whether the failure survives that.
-bool make_explicit(Search& search);
+bool make_faults_explicit(Search& search);
 // Removes two items at once, which may succeed although neither can be removed alone.
-void drop_pairs(Search& search);
+void drop_item_pairs(Search& search);
 
 // --- faults.cc -----------------------------------------------------------------------------------
 
 // Removes all faults of a kind at once, such as all crashes.
 void drop_fault_kinds(Search& search);
 void drop_faults(Search& search);
-// Gives each clog of a swizzle a fault of its own, which can then be removed alone.
+// A swizzle clogs several nodes or links, each for its own span of time. This gives each clog a
+// fault of its own, which can then be removed alone.
 void split_swizzles(Search& search);
 // A crash at the 16th write keeps 15 other writes in the schedule. This arms it just before it
 // fires, so that it needs none of them.
@@ -105,10 +106,11 @@ void round_times(Search& search);
 // --- random_walk.cc ------------------------------------------------------------------------------
 
 // Cuts spans of time out of the run, because most bugs need only a short part of a long one.
-// REQUIRES Origin::has_only_random_faults.
+// REQUIRES OriginalFailure::has_only_random_faults.
 void cut_time_spans(Search& search);
 // Edits the schedule at random until it has at most `target_items`, is easy to read, or no longer
-// improves. Returns whether it has become simpler. REQUIRES Origin::has_only_random_faults.
+// improves. Returns whether it has become simpler. REQUIRES
+// OriginalFailure::has_only_random_faults.
 bool random_walk(Search& search, std::uint64_t target_items);
 
 }  // namespace ballast::shrinking

@@ -68,7 +68,7 @@ constexpr auto perturbation_odds = std::to_array<Weighted<Perturbation>>({
 // Adds `offset` to every time at or after `from`. A negative offset also pushes earlier times ahead
 // of it, so that the items keep their order: from 10 s by -3 s, the times 6, 8 and 11 s become 6, 7
 // and 8 s.
-void shift(Scenario& scenario, Time from, Duration offset) {
+void shift_times_from(Scenario& scenario, Time from, Duration offset) {
   const auto moved = [&](Time at) {
     return std::max(at < from ? std::min(at, from + offset) : at + offset, Time{});
   };
@@ -89,10 +89,10 @@ void shift(Scenario& scenario, Time from, Duration offset) {
 
 class RandomEdit {
  public:
-  RandomEdit(const Scenario& scenario, const Scenario* unvaried, Duration time_step,
+  RandomEdit(const Scenario& scenario, const Scenario* unvaried_scenario, Duration time_step,
              std::uint64_t seed)
       : scenario_(scenario),
-        unvaried_(unvaried),
+        unvaried_(unvaried_scenario),
         time_step_(time_step),
         random_(seed, Purpose::choice, 0) {}
 
@@ -111,16 +111,16 @@ class RandomEdit {
  private:
   // Returns false if the chosen simplification does not apply.
   bool simplify() {
-    switch (draw(simplification_odds)) {
+    switch (draw_weighted(simplification_odds)) {
       case Simplification::operation:
         return remove_operation();
       case Simplification::message:
-        return remove_one(scenario_.network.messages).has_value();
+        return remove_random_element(scenario_.network.messages).has_value();
       case Simplification::randomness_or_servers:
         return one_in(2) ? remove_randomness() : remove_servers();
       case Simplification::time_span: {
         const Time from = Time{} + uniform_up_to(scenario_.duration);
-        cut_out(scenario_, from, random_length());
+        cut_time_span(scenario_, from, random_length());
         return true;
       }
       case Simplification::fault:
@@ -137,19 +137,19 @@ class RandomEdit {
     for (MessageSpec& each : scenario_.network.messages) {
       if (renumbers && each.nth > 1 && !one_in(4)) --each.nth;
     }
-    return remove_one(script()).has_value();
+    return remove_random_element(script()).has_value();
   }
 
   // Something else may be able to do the work of the removed fault. A timer that the fault fired
   // early can expire by itself if the rest of the schedule waits. A lasting fault can be replaced
   // by stretching another one over both periods.
   bool remove_fault() {
-    const std::optional<Fault> removed = remove_one(scenario_.faults);
+    const std::optional<Fault> removed = remove_random_element(scenario_.faults);
     if (!removed) return false;
-    Fault* other = pick(scenario_.faults);
+    Fault* other = pick_or_null(scenario_.faults);
     if (removed->action.is<FireTimer>() && one_in(2)) {
       const Duration timeout = inactivity_timeout_of(scenario_);
-      shift(scenario_, removed->at, uniform_up_to(timeout));
+      shift_times_from(scenario_, removed->at, uniform_up_to(timeout));
       change_seed();
     } else if (other != nullptr && other->lasts && removed->lasts && one_in(2)) {
       const Time end = std::max(other->at + *other->lasts, removed->at + *removed->lasts);
@@ -164,8 +164,9 @@ class RandomEdit {
     std::vector<bool> kept(scenario_.server_count() + scenario_.client_count(), true);
     kept[random_.below(scenario_.server_count())] = false;
     if (scenario_.server_count() % 2 == 1) kept[random_.below(scenario_.server_count())] = false;
-    std::optional<Scenario> fewer =
-        scenario_.server_count() > small_cluster_size ? with_nodes(scenario_, kept) : std::nullopt;
+    std::optional<Scenario> fewer = scenario_.server_count() > small_cluster_size
+                                        ? with_only_nodes(scenario_, kept)
+                                        : std::nullopt;
     if (fewer) scenario_ = std::move(*fewer);
     return fewer.has_value();
   }
@@ -173,9 +174,9 @@ class RandomEdit {
   // Replaces a random delay with one of its values, or a random loss with a period of total loss.
   // Total loss amounts to a cut link, so it is only allowed if the schedule severs links already.
   bool remove_randomness() {
-    Fault* fault = pick(scenario_.faults);
+    Fault* fault = pick_or_null(scenario_.faults);
     Distribution* distribution = one_in(2) ? &scenario_.network.latency : &scenario_.disk.flush;
-    if (fault != nullptr && is_left_to_chance(*fault)) {
+    if (fault != nullptr && hits_messages_at_random(*fault)) {
       if (auto* delay = fault->action.get_if<LinkDelay>()) distribution = &delay->add;
       if (auto* loss = fault->action.get_if<LinkLoss>();
           loss != nullptr && std::ranges::any_of(scenario_.faults, severs_links)) {
@@ -195,10 +196,10 @@ class RandomEdit {
   void perturb() {
     const Duration length = random_length();
     const Duration offset = one_in(2) ? length : -length;
-    Fault* fault = pick(scenario_.faults);
-    ScriptedOperation* operation = pick(script());
-    MessageSpec* message = pick(scenario_.network.messages);
-    const Perturbation kind = draw(perturbation_odds);
+    Fault* fault = pick_or_null(scenario_.faults);
+    ScriptedOperation* operation = pick_or_null(script());
+    MessageSpec* message = pick_or_null(scenario_.network.messages);
+    const Perturbation kind = draw_weighted(perturbation_odds);
     if (kind == Perturbation::move_fault && fault != nullptr) {
       fault->at = std::max(fault->at + offset, Time{});
       const bool keeps_end = fault->lasts && one_in(2);
@@ -215,9 +216,9 @@ class RandomEdit {
       if (delay && length < *delay) *delay -= length;
       if (message->nth > 1 && one_in(2)) --message->nth;
     } else if (kind == Perturbation::shift_from_fault && fault != nullptr) {
-      shift(scenario_, fault->at, offset);
+      shift_times_from(scenario_, fault->at, offset);
     } else if (kind == Perturbation::shift_from_operation && operation != nullptr) {
-      shift(scenario_, operation->at, offset);
+      shift_times_from(scenario_, operation->at, offset);
     } else if (kind == Perturbation::change_options) {
       redraw_options(scenario_, unvaried_, random_);
     } else {
@@ -243,7 +244,7 @@ class RandomEdit {
   void change_seed() { scenario_.seed = 1 + random_.below(max_drawn_seed); }
 
   template <class Kind, std::size_t Count>
-  Kind draw(const std::array<Weighted<Kind>, Count>& odds) {
+  Kind draw_weighted(const std::array<Weighted<Kind>, Count>& odds) {
     std::uint64_t total = 0;
     for (const Weighted<Kind>& each : odds) total += each.weight;
     std::uint64_t rest = random_.below(total);
@@ -272,12 +273,12 @@ class RandomEdit {
     return has_script(scenario_) ? *scenario_.workload->script : empty_script_;
   }
   template <class T>
-  T* pick(std::vector<T>& all) {
+  T* pick_or_null(std::vector<T>& all) {
     return all.empty() ? nullptr : &all[random_.below(all.size())];
   }
   template <class T>
-  std::optional<T> remove_one(std::vector<T>& all) {
-    T* chosen = pick(all);
+  std::optional<T> remove_random_element(std::vector<T>& all) {
+    T* chosen = pick_or_null(all);
     if (chosen == nullptr) return std::nullopt;
     T taken = std::move(*chosen);
     all.erase(all.begin() + (chosen - all.data()));
@@ -293,7 +294,7 @@ class RandomEdit {
 
 }  // namespace
 
-void cut_out(Scenario& scenario, Time from, Duration length) {
+void cut_time_span(Scenario& scenario, Time from, Duration length) {
   const Time to = from + length;
   std::erase_if(scenario.faults, [&](const Fault& fault) {
     const Duration lasts =
@@ -303,13 +304,13 @@ void cut_out(Scenario& scenario, Time from, Duration length) {
   if (has_script(scenario))
     std::erase_if(*scenario.workload->script,
                   [&](const auto& each) { return each.at >= from && each.at < to; });
-  shift(scenario, to, -length);
+  shift_times_from(scenario, to, -length);
 }
 
-void redraw_options(Scenario& scenario, const Scenario* unvaried, Stream& random) {
+void redraw_options(Scenario& scenario, const Scenario* unvaried_scenario, Stream& random) {
   NodeGroup& group = scenario.groups[random.below(scenario.groups.size())];
-  if (unvaried == nullptr || !group.variants.empty()) return;
-  group.config = std::ranges::find(unvaried->groups, group.name, &NodeGroup::name)->config;
+  if (unvaried_scenario == nullptr || !group.variants.empty()) return;
+  group.config = std::ranges::find(unvaried_scenario->groups, group.name, &NodeGroup::name)->config;
   group.algorithm->options(group.config).vary(random, round_trip(scenario));
 }
 
@@ -318,9 +319,9 @@ bool severs_links(const Fault& fault) {
          fault.action.is<Isolate>();
 }
 
-std::optional<Scenario> randomly_edited(const Scenario& scenario, const Scenario* unvaried,
+std::optional<Scenario> randomly_edited(const Scenario& scenario, const Scenario* unvaried_scenario,
                                         Duration time_step, std::uint64_t edit_seed) {
-  return RandomEdit(scenario, unvaried, time_step, edit_seed).make();
+  return RandomEdit(scenario, unvaried_scenario, time_step, edit_seed).make();
 }
 
 }  // namespace ballast::shrinking

@@ -61,7 +61,8 @@ bool has_overlong_fault(const Scenario& candidate, const Scenario& base) {
 std::uint64_t complexity(const Scenario& scenario) {
   return size_of(scenario).items() + scenario.server_count() +
          (scenario.network.latency.min() != scenario.network.latency.max()) +
-         static_cast<std::uint64_t>(std::ranges::count_if(scenario.faults, is_left_to_chance));
+         static_cast<std::uint64_t>(
+             std::ranges::count_if(scenario.faults, hits_messages_at_random));
 }
 
 // A reader takes in such a schedule at a glance, so it is not worth thousands of further runs.
@@ -71,7 +72,7 @@ bool is_easy_to_read(const Scenario& scenario) {
   const ScheduleSize size = size_of(scenario);
   return size.faults + size.messages <= max_faults_and_messages &&
          size.operations <= max_operations &&
-         std::ranges::none_of(scenario.faults, is_left_to_chance);
+         std::ranges::none_of(scenario.faults, hits_messages_at_random);
 }
 
 // Divides the time before the final reads into equal spans, and tries to cut out one of them.
@@ -87,12 +88,12 @@ bool cut_one_span(Search& search, std::size_t spans) {
   const auto candidate_at = [&](std::size_t i) -> std::optional<Scenario> {
     const std::size_t seed_offset = i / spans;
     Scenario candidate = base;
-    cut_out(candidate, Time{} + length * static_cast<std::int64_t>(i % spans), length);
+    cut_time_span(candidate, Time{} + length * static_cast<std::int64_t>(i % spans), length);
     candidate.seed += seed_offset;
     // The failure may depend on the present options, so every other seed keeps them.
     if (seed_offset % 2 == 1) {
       Stream random(candidate.seed, Purpose::choice, 0);
-      redraw_options(candidate, search.origin().unvaried, random);
+      redraw_options(candidate, search.original().unvaried_scenario, random);
     }
     if (size_of(candidate).items() >= items) return std::nullopt;
     return candidate;
@@ -108,7 +109,7 @@ std::uint64_t try_edits(Search& search, std::uint64_t first_edit_seed, Duration 
   if (!search.outcome().stall) base.duration += time_step * steps_after_violation;
   const std::optional<std::size_t> found = search.try_each(edits_per_batch, [&](std::size_t i) {
     std::optional<Scenario> candidate =
-        randomly_edited(base, search.origin().unvaried, time_step, first_edit_seed + i);
+        randomly_edited(base, search.original().unvaried_scenario, time_step, first_edit_seed + i);
     if (candidate && (candidate->duration > max_duration || has_overlong_fault(*candidate, base)))
       candidate.reset();
     return candidate;
@@ -119,7 +120,7 @@ std::uint64_t try_edits(Search& search, std::uint64_t first_edit_seed, Duration 
 }  // namespace
 
 void cut_time_spans(Search& search) {
-  SIM_ASSERT(search.origin().has_only_random_faults, "only random faults may be rearranged");
+  SIM_ASSERT(search.original().has_only_random_faults, "only random faults may be rearranged");
   std::size_t spans = 2;
   while (spans <= max_spans && spans * few_items_per_span < search.item_count()) {
     if (cut_one_span(search, spans)) {
@@ -131,7 +132,7 @@ void cut_time_spans(Search& search) {
 }
 
 bool random_walk(Search& search, std::uint64_t target_items) {
-  SIM_ASSERT(search.origin().has_only_random_faults, "only random faults may be rearranged");
+  SIM_ASSERT(search.original().has_only_random_faults, "only random faults may be rearranged");
   const Duration time_step = time_step_for(search.scenario());
   const Duration max_duration = search.scenario().duration +
                                 inactivity_timeout_of(search.scenario()) * max_added_timeouts +

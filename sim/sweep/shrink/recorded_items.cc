@@ -80,13 +80,13 @@ class FateRecorder final : public SendRecorder {
 
 }  // namespace
 
-std::vector<ScriptedOperation> operations_in(const Scenario& scenario) {
+std::vector<ScriptedOperation> record_operations(const Scenario& scenario) {
   OperationRecorder recorder(scenario);
   run(scenario, {.recorder = &recorder});
   return std::move(recorder.operations);
 }
 
-std::vector<MessageSpec> fates_in(const Scenario& scenario, MessageDelays delays) {
+std::vector<MessageSpec> record_message_fates(const Scenario& scenario, MessageDelays delays) {
   FateRecorder recorder(delays);
   run(scenario, {.recorder = &recorder});
   return std::move(recorder.fates);

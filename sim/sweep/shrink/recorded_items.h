@@ -10,13 +10,13 @@ namespace ballast {
 
 // Returns the operations that the clients began. A request that was retried appears once.
 // REQUIRES that the scenario has a workload.
-std::vector<ScriptedOperation> operations_in(const Scenario& scenario);
+std::vector<ScriptedOperation> record_operations(const Scenario& scenario);
 
 enum class MessageDelays : std::uint8_t { omit, record };
 
 // Returns the messages that were lost or duplicated. If delays are recorded, the list also has
 // every delivered message with its delay. A message that was lost on a cut link or for lack of a
 // route is left out, because no random choice was involved.
-std::vector<MessageSpec> fates_in(const Scenario& scenario, MessageDelays delays);
+std::vector<MessageSpec> record_message_fates(const Scenario& scenario, MessageDelays delays);
 
 }  // namespace ballast

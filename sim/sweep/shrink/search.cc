@@ -22,13 +22,13 @@ std::uint64_t without_reserve(std::uint64_t milliseconds) {
 
 // Without the written scenario, this has to guess. A fault counts as a profile's if it is optional,
 // or if it disturbs messages at random from the start of the run.
-bool has_only_random_faults(const Scenario& failing, const Scenario* written) {
+bool has_only_random_faults(const Scenario& failing, const Scenario* user_scenario) {
   const auto looks_random = [](const Fault& fault) {
-    return fault.optional || (fault.at == Time{} && is_left_to_chance(fault));
+    return fault.optional || (fault.at == Time{} && hits_messages_at_random(fault));
   };
   return failing.has_random_faults &&
-         (written != nullptr ? written->faults.empty()
-                             : std::ranges::all_of(failing.faults, looks_random));
+         (user_scenario != nullptr ? user_scenario->faults.empty()
+                                   : std::ranges::all_of(failing.faults, looks_random));
 }
 
 std::string options_json(const Scenario& scenario) {
@@ -40,22 +40,25 @@ std::string options_json(const Scenario& scenario) {
   return json;
 }
 
-Origin origin_of(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options) {
+OriginalFailure original_failure_of(const Scenario& failing, const RunOutcome& outcome,
+                                    const ShrinkOptions& options) {
   SIM_ASSERT(!outcome.violations.empty(), "only a run with a violation can be shrunk");
-  const Scenario& written = options.written != nullptr ? *options.written : failing;
+  const Scenario& user_scenario =
+      options.user_scenario != nullptr ? *options.user_scenario : failing;
   return {.cause = cause_of(failing, outcome),
           .duration = failing.duration,
-          .written = written,
-          .unvaried = options_json(failing) == options_json(written) ? nullptr : &written,
-          .has_only_random_faults = has_only_random_faults(failing, options.written)};
+          .user_scenario = user_scenario,
+          .unvaried_scenario =
+              options_json(failing) == options_json(user_scenario) ? nullptr : &user_scenario,
+          .has_only_random_faults = has_only_random_faults(failing, options.user_scenario)};
 }
 
 }  // namespace
 
 Search::Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options)
-    : trials_(options.jobs, options.milliseconds, options.interrupted),
+    : parallel_trials_(options.jobs, options.milliseconds, options.interrupted),
       early_deadline_(/*jobs=*/1, without_reserve(options.milliseconds), options.interrupted),
-      origin_(origin_of(failing, outcome, options)),
+      original_(original_failure_of(failing, outcome, options)),
       best_{failing, outcome} {
   best_.scenario.notes.clear();  // A pass may remove the settings that the notes are about.
 }
@@ -75,8 +78,8 @@ Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
   result.kind = Evaluation::Kind::no_violation;
   if (found.verdict != Verdict::violated) return result;
 
-  const bool is_same = shows(cause_of(*candidate, found), origin_.cause,
-                             /*may_blur=*/origin_.has_only_random_faults);
+  const bool is_same = shows(cause_of(*candidate, found), original_.cause,
+                             /*may_blur=*/original_.has_only_random_faults);
   result.kind = is_same ? Evaluation::Kind::same_cause : Evaluation::Kind::other_cause;
   result.run.outcome = std::move(found);
   if (is_same) result.run.scenario = std::move(*candidate);
@@ -85,14 +88,14 @@ Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
 
 std::vector<Evaluation> Search::evaluate_all(std::size_t count, const CandidateAt& candidate_at) {
   std::vector<Evaluation> results(count);
-  trials_.all(count, [&](std::size_t i) { results[i] = evaluate(candidate_at(i)); });
+  parallel_trials_.all(count, [&](std::size_t i) { results[i] = evaluate(candidate_at(i)); });
   return results;
 }
 
 std::optional<std::size_t> Search::try_each(std::size_t count, const CandidateAt& candidate_at) {
   if (out_of_events()) return std::nullopt;
   std::vector<Evaluation> results(count);
-  const std::optional<std::size_t> found = trials_.first(count, [&](std::size_t i) {
+  const std::optional<std::size_t> found = parallel_trials_.first(count, [&](std::size_t i) {
     results[i] = evaluate(candidate_at(i));
     return results[i].has_same_cause();
   });
@@ -101,7 +104,7 @@ std::optional<std::size_t> Search::try_each(std::size_t count, const CandidateAt
   if (found) results.resize(*found + 1);
   for (const Evaluation& each : results) {
     runs_ += each.kind != Evaluation::Kind::not_run && each.kind != Evaluation::Kind::invalid;
-    diverged_runs_ += each.kind == Evaluation::Kind::other_cause;
+    other_cause_runs_ += each.kind == Evaluation::Kind::other_cause;
     events_spent_ += each.events;
   }
   if (found) best_ = std::move(results[*found].run);
@@ -114,7 +117,7 @@ bool Search::try_scenario(Scenario candidate) {
     reseeded->seed += offset;
     return reseeded;
   };
-  return try_each(seeds_, with_seed).has_value();
+  return try_each(seeds_per_candidate_, with_seed).has_value();
 }
 
 // Delta debugging (Zeller and Hildebrandt 2002): removes everything, then halves, and so on down to
@@ -132,14 +135,14 @@ void Search::minimize(std::size_t count, const CandidateWith& candidate_with) {
   for (std::size_t size = count; size > 0; size = size == 1 ? 0 : (size + 1) / 2) {
     for (std::size_t begin = 0; begin < remaining.size();) {
       const std::size_t chunks = (remaining.size() - begin + size - 1) / size;
-      const auto found = try_each(chunks * seeds_, [&](std::size_t i) {
-        const std::size_t chunk = i / seeds_;
+      const auto found = try_each(chunks * seeds_per_candidate_, [&](std::size_t i) {
+        const std::size_t chunk = i / seeds_per_candidate_;
         std::optional<Scenario> candidate = candidate_with(without(begin + chunk * size, size));
-        if (candidate) candidate->seed = best_.scenario.seed + i % seeds_;
+        if (candidate) candidate->seed = best_.scenario.seed + i % seeds_per_candidate_;
         return candidate;
       });
       if (!found) break;
-      begin += *found / seeds_ * size;
+      begin += *found / seeds_per_candidate_ * size;
       const auto from = remaining.begin() + static_cast<std::ptrdiff_t>(begin);
       remaining.erase(from,
                       from + static_cast<std::ptrdiff_t>(std::min(size, remaining.size() - begin)));

@@ -12,14 +12,14 @@
 namespace ballast::shrinking {
 
 // Describes the failure as it was before shrinking. It limits what a pass may propose.
-struct Origin {
+struct OriginalFailure {
   Cause cause;
   Duration duration;
   // The user wrote this scenario. A profile may then have added faults and varied settings.
-  const Scenario& written;
-  // Points to `written` if a profile has varied the options of an algorithm, so that a pass may
-  // vary them again. It is null if the options are the user's own.
-  const Scenario* unvaried;
+  const Scenario& user_scenario;
+  // Points to `user_scenario` if a profile has varied the options of an algorithm, so that a pass
+  // may vary them again. It is null if the options are the user's own.
+  const Scenario* unvaried_scenario;
   // The user's own faults may only be removed or simplified. If a profile has drawn all faults, it
   // could have drawn others as well, so a pass may also move and lengthen them.
   bool has_only_random_faults;
@@ -30,6 +30,7 @@ struct FailingRun {
   RunOutcome outcome;
 };
 
+// The result of one candidate scenario, compared with the cause of the original failure.
 struct Evaluation {
   enum class Kind : std::uint8_t { not_run, invalid, no_violation, other_cause, same_cause };
   Kind kind = Kind::not_run;
@@ -49,10 +50,10 @@ class Search {
   using CandidateAt = std::function<std::optional<Scenario>(std::size_t index)>;
   using CandidateWith = std::function<std::optional<Scenario>(const std::vector<bool>& kept)>;
 
-  // The time limit starts here. `failing` and `options.written` must outlive the search.
+  // The time limit starts here. `failing` and `options.user_scenario` must outlive the search.
   Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
 
-  const Origin& origin() const { return origin_; }
+  const OriginalFailure& original() const { return original_; }
 
   // These references stay valid, but their contents change whenever a candidate is adopted. A pass
   // that needs a fixed starting point takes a copy.
@@ -66,7 +67,8 @@ class Search {
   // Adopts the first of `count` candidates that fails with the same cause, and returns its index.
   // Returns nothing if there is none, or if time or events have run out.
   std::optional<std::size_t> try_each(std::size_t count, const CandidateAt& candidate_at);
-  // Tries the candidate with seeds() consecutive seeds. Returns whether it was adopted.
+  // Tries the candidate with seeds_per_candidate() consecutive seeds. Returns whether it was
+  // adopted.
   bool try_scenario(Scenario candidate);
   // Applies the change to a copy of the best scenario, and passes the copy to try_scenario().
   template <class Change>
@@ -75,8 +77,9 @@ class Search {
     change(candidate);
     return try_scenario(std::move(candidate));
   }
-  // Removes as many of `count` things as it can, and tries each removal with seeds() seeds. The
-  // flags always refer to all `count` things, so the function must start from a fixed scenario.
+  // Removes as many of `count` things as it can, and tries each removal with seeds_per_candidate()
+  // seeds. The flags always refer to all `count` things, so the function must start from a fixed
+  // scenario.
   void minimize(std::size_t count, const CandidateWith& candidate_with);
 
   // Runs a candidate, even if time has run out. The run is neither adopted nor counted.
@@ -86,8 +89,8 @@ class Search {
 
   // A removal shifts all later events, so a failure may vanish under one seed although the removed
   // item was irrelevant. More seeds find more removals, but multiply the cost of each failed one.
-  std::uint64_t seeds() const { return seeds_; }
-  void set_seeds(std::uint64_t count) { seeds_ = count; }
+  std::uint64_t seeds_per_candidate() const { return seeds_per_candidate_; }
+  void set_seeds_per_candidate(std::uint64_t count) { seeds_per_candidate_ = count; }
 
   // Effort is measured in simulated events, which unlike time are the same on every machine.
   std::uint64_t events_spent() const { return events_spent_; }
@@ -95,29 +98,30 @@ class Search {
   void lift_event_limit() { event_limit_.reset(); }
   bool out_of_events() const { return event_limit_ && events_spent_ >= *event_limit_; }
 
-  bool out_of_time() const { return trials_.out_of_time(); }
-  const volatile int* interrupted() const { return trials_.interrupted(); }
+  bool out_of_time() const { return parallel_trials_.out_of_time(); }
+  const volatile int* interrupted() const { return parallel_trials_.interrupted(); }
   // An open-ended pass stops at this earlier deadline, so that the passes after it can still round
   // its result. It reports with set_stopped_early() whether it left work undone.
   bool nearly_out_of_time() const { return early_deadline_.out_of_time(); }
   void set_stopped_early(bool stopped) { stopped_early_ = stopped; }
 
-  // See the members `complete`, `runs` and `diverged` of Shrunk.
+  // See the members `complete`, `runs` and `other_cause_runs` of ShrinkResult.
   bool is_complete() const { return !out_of_time() && !stopped_early_; }
   std::uint64_t runs() const { return runs_; }
-  std::uint64_t diverged_runs() const { return diverged_runs_; }
+  std::uint64_t other_cause_runs() const { return other_cause_runs_; }
 
  private:
-  Trials trials_;
+  Trials parallel_trials_;
+  // This one runs nothing, and only keeps the time for nearly_out_of_time().
   Trials early_deadline_;
-  Origin origin_;
+  OriginalFailure original_;
   FailingRun best_;
-  std::uint64_t seeds_ = 1;
+  std::uint64_t seeds_per_candidate_ = 1;
   std::uint64_t events_spent_ = 0;
   std::optional<std::uint64_t> event_limit_;
   bool stopped_early_ = false;
   std::uint64_t runs_ = 0;
-  std::uint64_t diverged_runs_ = 0;
+  std::uint64_t other_cause_runs_ = 0;
 };
 
 }  // namespace ballast::shrinking

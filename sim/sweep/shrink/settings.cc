@@ -15,9 +15,11 @@ void drop_group_hardware(Search& search) {
   const Scenario defaults;
   const Scenario& current = search.scenario();
   for (std::size_t group = 0; group < current.groups.size(); ++group) {
-    const auto inherit = [&](auto own, auto common) {
-      if (current.groups[group].*own && to_json(current.*common) == to_json(defaults.*common))
-        search.try_change([&](Scenario& candidate) { (candidate.groups[group].*own).reset(); });
+    const auto inherit = [&](auto group_member, auto scenario_member) {
+      if (current.groups[group].*group_member &&
+          to_json(current.*scenario_member) == to_json(defaults.*scenario_member))
+        search.try_change(
+            [&](Scenario& candidate) { (candidate.groups[group].*group_member).reset(); });
     };
     inherit(&NodeGroup::cpu, &Scenario::cpu);
     inherit(&NodeGroup::nic, &Scenario::nic);
@@ -32,7 +34,8 @@ void drop_checks(Search& search) {
   const auto drop = [&search](auto check) {
     using Check =
         typename std::remove_cvref_t<decltype(search.scenario().check.*check)>::value_type;
-    if (!(search.scenario().check.*check) || search.origin().cause.property == Check::name) return;
+    if (!(search.scenario().check.*check) || search.original().cause.property == Check::name)
+      return;
     search.try_change([check](Scenario& candidate) { (candidate.check.*check).reset(); });
   };
   drop(&CheckSpec::liveness);
@@ -80,7 +83,7 @@ void reset_environment(Search& search) {
   if (current.ties != defaults.ties) try_default(&Scenario::ties);
   // The default network may be worse than one that the user has described.
   const bool has_own_network =
-      to_json(search.origin().written.network) != to_json(defaults.network);
+      to_json(search.original().user_scenario.network) != to_json(defaults.network);
   if (!has_own_network && differs(&Scenario::network)) {
     search.try_change([](Scenario& candidate) {
       std::vector<MessageSpec> messages = std::move(candidate.network.messages);
@@ -104,7 +107,7 @@ void reset_workload_settings(Search& search) {
   const Workload defaults;
   if (current.workload->script && current.workload->key_names.empty())
     try_value(&Workload::keys, defaults.keys);
-  const Workload& written = *search.origin().written.workload;
+  const Workload& written = *search.original().user_scenario.workload;
   // Only a profile makes clients wait for ever, so that timeout cannot be the user's.
   try_value(&Workload::timeout,
             written.timeout == longest_wait ? defaults.timeout : written.timeout);
@@ -121,11 +124,11 @@ void reset_algorithm_options(Search& search) {
       Problems ignored;
       return parse_json(json, "", ignored).value_or(Value{});
     };
-    const Value written_options =
-        tree_of(std::ranges::find(search.origin().written.groups,
+    const Value user_options =
+        tree_of(std::ranges::find(search.original().user_scenario.groups,
                                   search.scenario().groups[group].name, &NodeGroup::name)
                     ->config);
-    for (const Value& written : written_options.children) {
+    for (const Value& written : user_options.children) {
       // The reader gets all options, because some may be required.
       Value options = tree_of(search.scenario().groups[group].config);
       const auto current = std::find_if(options.children.begin(), options.children.end(),

@@ -22,22 +22,24 @@ ScheduleSize size_before_shrinking(const Scenario& failing, const RunOutcome& ou
 
 }  // namespace
 
-Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options) {
+ShrinkResult shrink(const Scenario& failing, const RunOutcome& outcome,
+                    const ShrinkOptions& options) {
   shrinking::Search search(failing, outcome, options);
-  Shrunk result;
+  ShrinkResult result;
   result.reproduced = shrinking::run_strategy(search);
   result.complete = search.is_complete();
   shrinking::restore_default_checks(search, failing);
   result.scenario = search.scenario();
   result.outcome = search.outcome();
   result.runs = search.runs();
-  result.diverged = search.diverged_runs();
+  result.other_cause_runs = search.other_cause_runs();
   result.before = size_before_shrinking(failing, outcome);
   name_groups(result.scenario);
   result.after = shrinking::size_of(result.scenario);
   // The explanation has its own time limit, so that it also follows a search that timed out, unless
   // that has left more items than anybody would read about.
-  const bool is_readable = result.complete || result.after.items() <= shrinking::max_medium_items;
+  const bool is_readable =
+      result.complete || result.after.items() <= shrinking::max_items_of_readable_schedule;
   if (result.reproduced && options.explain && is_readable) {
     result.ablation = ablation(result.scenario, result.outcome, options);
     result.runs += result.ablation.size();
@@ -49,7 +51,7 @@ std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcom
                                const ShrinkOptions& options) {
   using Kind = shrinking::Evaluation::Kind;
   shrinking::Search search(failing, outcome, options);
-  const shrinking::Items items(search.scenario());
+  const shrinking::ScheduleItems items(search.scenario());
   const std::vector<shrinking::Evaluation> results =
       search.evaluate_all(items.size(), [&](std::size_t i) { return items.without({i}); });
   std::vector<Ablation> effects;
@@ -62,9 +64,9 @@ std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcom
       effect.answer = Ablation::Answer::violated;
       removable.push_back(i);
     } else if (results[i].kind == Kind::other_cause) {
-      effect.answer = Ablation::Answer::another;
+      effect.answer = Ablation::Answer::other_cause;
       const std::string& property = results[i].run.outcome.violations.front().property;
-      if (property != search.origin().cause.property) effect.property = property;
+      if (property != search.original().cause.property) effect.property = property;
     }
   }
   // Two items may stand in for each other, so that either can be removed, but not both.
@@ -72,7 +74,7 @@ std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcom
     for (const std::size_t j : removable) {
       if (i == j || search.out_of_time()) continue;
       if (!search.evaluate(items.without({std::max(i, j), std::min(i, j)})).has_same_cause())
-        effects[i].jointly.push_back(items.text(j));
+        effects[i].redundant_with.push_back(items.text(j));
     }
   }
   return effects;

@@ -36,10 +36,10 @@ struct ShrinkOptions {
   std::uint64_t milliseconds = 10'000;
   // A signal handler sets this flag to end the search as if its time had run out.
   const volatile int* interrupted = nullptr;
-  // Whether shrink() fills in Shrunk::ablation, which says why each item is needed.
+  // Whether shrink() fills in ShrinkResult::ablation, which says why each item is needed.
   bool explain = true;
   // Points to the scenario before a profile varied it. If null, every setting may be the user's.
-  const Scenario* written = nullptr;
+  const Scenario* user_scenario = nullptr;
 };
 
 // The size of a scenario, as shrinking measures it.
@@ -59,18 +59,18 @@ struct ScheduleSize {
 };
 
 // The effect of removing one item.
-//   holds      no property is violated
-//   violated   the failure remains, unless an item of `jointly` is removed too
-//   another    the run fails with another cause; `property` is set if that differs too
+//   holds        no property is violated
+//   violated     the failure remains, unless an item of `redundant_with` is removed too
+//   other_cause  the run fails with another cause; `property` is set if that differs too
 struct Ablation {
-  enum class Answer : std::uint8_t { holds, violated, another };
+  enum class Answer : std::uint8_t { holds, violated, other_cause };
   std::string item;  // The item is spelled as in a scenario file.
   Answer answer = Answer::holds;
   std::string property;
-  std::vector<std::string> jointly;
+  std::vector<std::string> redundant_with;
 };
 
-struct Shrunk {
+struct ShrinkResult {
   // False if the explicit schedule does not reproduce the failure. Nothing is removed then.
   bool reproduced = false;
   Scenario scenario;
@@ -80,7 +80,7 @@ struct Shrunk {
   // Counts the candidates that a search with one job would have run.
   std::uint64_t runs = 0;
   // Counts the candidates that were rejected because they failed with another cause.
-  std::uint64_t diverged = 0;
+  std::uint64_t other_cause_runs = 0;
   // False if time ran out. The scenario still shows the failure, but a smaller one may exist.
   bool complete = false;
   std::vector<Ablation> ablation;
@@ -88,7 +88,8 @@ struct Shrunk {
 
 // REQUIRES that the outcome comes from a run of `failing` and holds a violation. Unless time runs
 // out, the result is the same for any number of jobs.
-Shrunk shrink(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
+ShrinkResult shrink(const Scenario& failing, const RunOutcome& outcome,
+                    const ShrinkOptions& options);
 
 // Reruns the scenario without each fault, operation and scripted message. If time runs out, the
 // last items are missing from the result. REQUIRES the same as shrink().
@@ -96,7 +97,7 @@ std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcom
                                const ShrinkOptions& options);
 
 // Returns the comment lines at the top of shrunk.json.
-std::vector<std::string> remarks(const Shrunk& shrunk);
+std::vector<std::string> shrunk_file_comments(const ShrinkResult& shrunk);
 // Returns a text that begins like "3 of 41 faults, 2 of 180 operations".
 std::string to_text(const ScheduleSize& after, const ScheduleSize& before);
 

@@ -11,18 +11,18 @@
 namespace ballast::shrinking {
 namespace {
 
-// These numbers of seeds trade runs for removals; see Search::seeds().
+// These numbers of seeds trade runs for removals; see Search::seeds_per_candidate().
 constexpr std::uint64_t seeds_for_explicit_faults = 16;
 constexpr std::uint64_t seeds_for_triggered_faults = 64;
-// shrink_written_faults() makes two attempts. These limits, in simulated events, keep its early
+// shrink_user_faults() makes two attempts. These limits, in simulated events, keep its early
 // steps from using up the time of the later ones.
 constexpr std::uint64_t events_for_explicit_faults = 8'000'000;
 constexpr std::uint64_t events_for_triggered_faults = 3 * events_for_explicit_faults;
 
 bool always(const Search&) { return true; }
-bool if_random_faults(const Search& search) { return search.origin().has_only_random_faults; }
+bool if_random_faults(const Search& search) { return search.original().has_only_random_faults; }
 bool if_runs_are_expensive(const Search& search) {
-  return !search.origin().written.all_have(Ability::quick_runs);
+  return !search.original().user_scenario.all_have(Ability::quick_runs);
 }
 bool if_random_faults_and_cheap_runs(const Search& search) {
   return if_random_faults(search) && !if_runs_are_expensive(search);
@@ -31,6 +31,7 @@ bool if_final_reads(const Search& search) {
   return search.scenario().workload && search.scenario().workload->final_reads;
 }
 
+// A pass tries one kind of simplification on the best scenario so far.
 struct Pass {
   void (*run)(Search&);
   // The condition is tested when the pass has its turn, so it sees the work of earlier passes.
@@ -92,7 +93,7 @@ constexpr auto round_passes = std::to_array<Pass>({
     {script_message_faults},
     {script_latency},
     // The number of pairs is quadratic, so single items are removed first.
-    {drop_pairs},
+    {drop_item_pairs},
     {reset_environment},
     {reset_workload_settings},
     // The passes above may have made scripted messages unnecessary.
@@ -147,22 +148,23 @@ void run_rounds(Search& search) {
   }
 }
 
-bool is_small(const Search& search) { return search.item_count() <= max_small_items; }
+bool is_small(const Search& search) { return search.item_count() <= max_items_of_small_schedule; }
 
 void run_rounds_then_vary_seeds(Search& search) {
   run_rounds(search);
   if (is_small(search)) return;
-  search.set_seeds(seeds_for_explicit_faults);
+  search.set_seeds_per_candidate(seeds_for_explicit_faults);
   run_rounds(search);
-  search.set_seeds(1);
+  search.set_seeds_per_candidate(1);
 }
 
 // Shrinks a schedule that a profile has drawn. Returns the same as run_strategy().
 bool shrink_random_faults(Search& search) {
-  if (!make_explicit(search)) return false;
+  if (!make_faults_explicit(search)) return false;
   run_passes(search, preparing_passes);
   run_passes(search, bulk_passes);
-  if (search.item_count() > max_medium_items) random_walk(search, max_medium_items);
+  if (search.item_count() > max_items_of_readable_schedule)
+    random_walk(search, max_items_of_readable_schedule);
   run_rounds(search);
   if (random_walk(search, /*target_items=*/0)) run_rounds(search);
   return true;
@@ -170,7 +172,7 @@ bool shrink_random_faults(Search& search) {
 
 // Returns false if the explicit schedule does not reproduce the failure.
 bool shrink_as_explicit_faults(Search& search) {
-  if (!make_explicit(search)) return false;
+  if (!make_faults_explicit(search)) return false;
   run_passes(search, preparing_passes);
   run_rounds_then_vary_seeds(search);
   return true;
@@ -179,9 +181,9 @@ bool shrink_as_explicit_faults(Search& search) {
 void shrink_as_triggered_faults(Search& search) {
   search.limit_further_events(events_for_triggered_faults);
   drop_checks(search);
-  search.set_seeds(seeds_for_triggered_faults);
+  search.set_seeds_per_candidate(seeds_for_triggered_faults);
   run_passes(search, triggered_fault_passes);
-  search.set_seeds(1);
+  search.set_seeds_per_candidate(1);
   search.lift_event_limit();
 }
 
@@ -194,7 +196,7 @@ bool has_dynamic_faults(const Scenario& scenario) {
 // Shrinks a scenario whose faults, if any, include the user's own. If the explicit schedule stays
 // large, this starts again from the triggered faults, and keeps the shorter result. Returns the
 // same as run_strategy().
-bool shrink_written_faults(Search& search) {
+bool shrink_user_faults(Search& search) {
   const FailingRun original = search.best();
   search.limit_further_events(events_for_explicit_faults);
   const bool reproduced = shrink_as_explicit_faults(search);
@@ -226,8 +228,8 @@ bool shrink_written_faults(Search& search) {
 }  // namespace
 
 bool run_strategy(Search& search) {
-  const bool reproduced = search.origin().has_only_random_faults ? shrink_random_faults(search)
-                                                                 : shrink_written_faults(search);
+  const bool reproduced = search.original().has_only_random_faults ? shrink_random_faults(search)
+                                                                   : shrink_user_faults(search);
   // This pass adds an operation that a round would remove again, so it comes last.
   if (reproduced) confirm_lost_write(search);
   return reproduced;

@@ -50,7 +50,7 @@ class Renumbering {
 
 }  // namespace
 
-std::optional<Scenario> with_nodes(const Scenario& scenario, const std::vector<bool>& kept) {
+std::optional<Scenario> with_only_nodes(const Scenario& scenario, const std::vector<bool>& kept) {
   Scenario smaller = scenario;
   std::size_t node_index = 0;
   for (NodeGroup& group : smaller.groups) {

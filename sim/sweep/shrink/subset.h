@@ -14,6 +14,6 @@ namespace ballast {
 //
 // Returns nothing if a group or the workload would lose all its nodes, or if a server would be
 // removed from a topology other than the full mesh, or from a group whose programs need it.
-std::optional<Scenario> with_nodes(const Scenario& scenario, const std::vector<bool>& kept);
+std::optional<Scenario> with_only_nodes(const Scenario& scenario, const std::vector<bool>& kept);
 
 }  // namespace ballast

@@ -22,7 +22,7 @@ std::string to_text(const ScheduleSize& after, const ScheduleSize& before) {
   return text + ", " + rounded(after.duration) + " of " + rounded(before.duration);
 }
 
-std::vector<std::string> remarks(const Shrunk& shrunk) {
+std::vector<std::string> shrunk_file_comments(const ShrinkResult& shrunk) {
   std::vector<std::string> lines;
   const Violation& first = shrunk.outcome.violations.front();
   lines.push_back(

@@ -101,7 +101,7 @@ void shorten_run(Search& search) {
     if (candidate) candidate->seed += seed_offset;
     return candidate;
   };
-  while (search.try_each(search.seeds(), shortened)) continue;
+  while (search.try_each(search.seeds_per_candidate(), shortened)) continue;
 }
 
 void start_faults_early(Search& search) {

@@ -59,7 +59,7 @@ void minimize_script(Search& search, std::optional<std::uint64_t> shuffle_seed) 
 
 void script_operations(Search& search) {
   if (!search.scenario().workload || search.scenario().workload->script) return;
-  std::vector<ScriptedOperation> operations = operations_in(search.scenario());
+  std::vector<ScriptedOperation> operations = record_operations(search.scenario());
   const Time end = Time{} + search.scenario().duration;
   // A liveness check continues the run beyond its duration. Only a stall needs those operations.
   if (!search.outcome().stall)
@@ -72,7 +72,7 @@ void script_healing(Search& search) {
   const RunOutcome& outcome = search.outcome();
   if (outcome.stall || !outcome.healed || outcome.violations.front().at < *outcome.healed) return;
   Scenario candidate = search.scenario();
-  use_script(*candidate.workload, operations_in(search.scenario()));
+  use_script(*candidate.workload, record_operations(search.scenario()));
   // end_faults() ends the faults with the duration, so the run must end at the healing for now.
   candidate.duration = *outcome.healed - Time{};
   end_faults(candidate, /*first=*/0);
@@ -106,13 +106,13 @@ void drop_operations(Search& search) {
   if (!has_script(base)) return;
   minimize_script(search, /*shuffle_seed=*/std::nullopt);
   // A schedule of random faults gets the random walk instead of retries.
-  if (search.origin().has_only_random_faults) return;
+  if (search.original().has_only_random_faults) return;
   for (const RemovalRetry& retry : removal_retries) {
     const std::uint64_t items_before = search.item_count();
-    if (items_before <= max_small_items) return;
+    if (items_before <= max_items_of_small_schedule) return;
     FailingRun before = search.best();
     Scenario restart = base;
-    if (retry.restores_duration) restart.duration = search.origin().duration;
+    if (retry.restores_duration) restart.duration = search.original().duration;
     if (!search.try_scenario(std::move(restart))) continue;
     minimize_script(search, retry.shuffle_seed);
     end_at_violation(search);
@@ -164,7 +164,7 @@ void simplify_values(Search& search) {
 
 void confirm_lost_write(Search& search) {
   const Scenario& base = search.scenario();
-  const Cause& wanted = search.origin().cause;
+  const Cause& wanted = search.original().cause;
   if (shows(cause_of(base, search.outcome()), wanted) || !has_script(base)) return;
   for (NodeId server{1}; server.value <= base.server_count() && !search.out_of_time();
        server = server.next()) {

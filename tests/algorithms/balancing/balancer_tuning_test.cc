@@ -38,10 +38,10 @@ int steps_until(F step) {
 TEST_CASE("a throttle stops retries when failures have cost half of `max_tokens`") {
   const auto failures = [](const std::string& option) {
     RetryBudget retries(options_of<budget::Throttle>(option));
-    for (int i = 0; i < 100; ++i) retries.succeeded();  // a full budget earns nothing
+    for (int i = 0; i < 100; ++i) retries.record_success();  // a full budget earns nothing
     return steps_until([&] {
-      retries.failed();
-      return !retries.take({}, 1, 0);
+      retries.record_failure();
+      return !retries.try_spend({}, 1, 0);
     });
   };
   CHECK(failures(R"("max_tokens": 4)") == 2);
@@ -52,10 +52,10 @@ TEST_CASE("an empty throttle earns `token_ratio` for each success") {
   // A retry needs more than 5 tokens.
   const auto successes = [](const std::string& option) {
     RetryBudget retries(options_of<budget::Throttle>(option));
-    for (int i = 0; i < 10; ++i) retries.failed();
+    for (int i = 0; i < 10; ++i) retries.record_failure();
     return steps_until([&] {
-      retries.succeeded();
-      return retries.take({}, 1, 0);
+      retries.record_success();
+      return retries.try_spend({}, 1, 0);
     });
   };
   CHECK(successes(R"("token_ratio": 0.5)") == 11);
@@ -65,10 +65,10 @@ TEST_CASE("an empty throttle earns `token_ratio` for each success") {
 TEST_CASE("an empty budget of tokens earns `per_request` for each request") {
   const auto requests = [](const std::string& option) {
     RetryBudget retries(options_of<budget::Tokens>(option));
-    steps_until([&] { return !retries.take({}, 1, 0); });
+    steps_until([&] { return !retries.try_spend({}, 1, 0); });
     return steps_until([&] {
-      retries.requested({});
-      return retries.take({}, 1, 0);
+      retries.record_request({});
+      return retries.try_spend({}, 1, 0);
     });
   };
   CHECK(requests(R"("per_request": 0.05)") == 20);
@@ -79,7 +79,7 @@ TEST_CASE("an empty budget of tokens earns `per_request` for each request") {
 
 int failures_until_open(Breaker& breaker) {
   return steps_until([&] {
-    breaker.ended(false, {});
+    breaker.record_outcome(false, {});
     return !breaker.admit({});
   });
 }
@@ -87,7 +87,7 @@ int failures_until_open(Breaker& breaker) {
 TEST_CASE("a breaker opens when `failure_rate` of its window has failed") {
   const auto failures = [](const std::string& option) {
     Breaker breaker(options_of<BreakerOptions>(option));
-    for (int i = 0; i < 100; ++i) breaker.ended(true, {});
+    for (int i = 0; i < 100; ++i) breaker.record_outcome(true, {});
     return failures_until_open(breaker);
   };
   CHECK(failures(R"("failure_rate": 0.3)") == 30);
@@ -111,7 +111,7 @@ TEST_CASE("a half-open breaker admits `half_open_calls` trials, and closes after
     const Time later = Time{} + 60_s;
     CHECK(steps_until([&] { return !breaker.admit(later); }) == calls + 1);
     const int successes = steps_until([&] {
-      breaker.ended(true, later);
+      breaker.record_outcome(true, later);
       return breaker.state() == Breaker::State::closed;
     });
     CHECK(successes == calls);
@@ -120,13 +120,13 @@ TEST_CASE("a half-open breaker admits `half_open_calls` trials, and closes after
 
 // --- Gradient limiter ----------------------------------------------------------------------------
 
-Limiter gradient_from_100(const std::string& options) {
-  return Limiter(options_of<limit::Gradient>(R"("initial": 100, )" + options));
+ConcurrencyLimiter gradient_from_100(const std::string& options) {
+  return ConcurrencyLimiter(options_of<limit::Gradient>(R"("initial": 100, )" + options));
 }
 
 std::uint64_t limit_after_one_request(const std::string& options) {
-  Limiter limiter = gradient_from_100(options);
-  limiter.ended({true, 10_ms, 100});
+  ConcurrencyLimiter limiter = gradient_from_100(options);
+  limiter.record_outcome({true, 10_ms, 100});
   return limiter.limit();
 }
 
@@ -142,11 +142,11 @@ TEST_CASE("the gradient limiter moves by the share `smoothing` towards a new lim
 
 TEST_CASE("the gradient limiter accepts a higher latency sooner with a shorter `long_window`") {
   const auto limit_after_rise = [](const std::string& option) {
-    Limiter limiter = gradient_from_100(R"("smoothing": 1, "queue_size": 0, )" + option);
+    ConcurrencyLimiter limiter = gradient_from_100(R"("smoothing": 1, "queue_size": 0, )" + option);
     // Requests under light load move the average, but not the limit.
-    for (int i = 0; i < 10; ++i) limiter.ended({true, 10_ms, 1});
-    for (int i = 0; i < 20; ++i) limiter.ended({true, 40_ms, 1});
-    limiter.ended({true, 40_ms, 100});
+    for (int i = 0; i < 10; ++i) limiter.record_outcome({true, 10_ms, 1});
+    for (int i = 0; i < 20; ++i) limiter.record_outcome({true, 40_ms, 1});
+    limiter.record_outcome({true, 40_ms, 100});
     return limiter.limit();
   };
   CHECK(limit_after_rise(R"("long_window": 10)") == 100);   // the average is 39 ms
@@ -162,7 +162,7 @@ TEST_CASE("repeated ejections grow up to `max_ejection`") {
     Time now;
     std::vector<int> terms;
     for (int i = 0; i < 4; ++i) {
-      REQUIRE(detector.ended(0, false, now));
+      REQUIRE(detector.record_outcome(0, false, now));
       terms.push_back(steps_until([&] { return detector.sweep(now += 1_s); }));
     }
     return terms;

@@ -10,7 +10,7 @@ namespace {
 
 using namespace literals;
 using balancing::Breaker;
-using balancing::Limiter;
+using balancing::ConcurrencyLimiter;
 using balancing::OutlierDetector;
 using balancing::RetryBudget;
 using balancing::Throttle;
@@ -20,41 +20,41 @@ Time at(Duration since) { return Time{} + since; }
 
 TEST_CASE("gRPC's throttle: retries while more than half of the tokens are left") {
   RetryBudget budget(balancing::BudgetOptions(balancing::budget::Throttle{}));
-  for (int i = 0; i < 4; ++i) budget.failed();  // 6 of 10 left
-  CHECK(budget.take({}, 1, 0));
-  budget.failed();
-  CHECK(!budget.take({}, 1, 0));  // 5 are not more than half
-  for (int i = 0; i < 9; ++i) budget.succeeded();
-  CHECK(budget.take({}, 1, 0));
+  for (int i = 0; i < 4; ++i) budget.record_failure();  // 6 of 10 left
+  CHECK(budget.try_spend({}, 1, 0));
+  budget.record_failure();
+  CHECK(!budget.try_spend({}, 1, 0));  // 5 are not more than half
+  for (int i = 0; i < 9; ++i) budget.record_success();
+  CHECK(budget.try_spend({}, 1, 0));
 }
 
 TEST_CASE("Envoy's budget: a fifth of the requests in flight, and three in any case") {
   RetryBudget budget(balancing::BudgetOptions(balancing::budget::Share{}));
-  CHECK(budget.take({}, 1, 2));
-  CHECK(!budget.take({}, 15, 3));
-  CHECK(budget.take({}, 20, 3));
-  CHECK(!budget.take({}, 20, 4));
+  CHECK(budget.try_spend({}, 1, 2));
+  CHECK(!budget.try_spend({}, 15, 3));
+  CHECK(budget.try_spend({}, 20, 3));
+  CHECK(!budget.try_spend({}, 20, 4));
 }
 
 TEST_CASE("Finagle's budget: a fifth of a retry for each request, and a reserve each second") {
   balancing::budget::Leaky options;
   options.min_per_second = 2;
   RetryBudget budget{balancing::BudgetOptions(options)};
-  for (int i = 0; i < 10; ++i) budget.requested({});
-  for (int i = 0; i < 4; ++i) CHECK(budget.take({}, 1, 0));  // two of each
-  CHECK(!budget.take({}, 1, 0));
-  CHECK(budget.take(at(500_ms), 1, 0));
-  CHECK(!budget.take(at(500_ms), 1, 0));
-  CHECK(budget.take(at(1_s), 1, 0));
+  for (int i = 0; i < 10; ++i) budget.record_request({});
+  for (int i = 0; i < 4; ++i) CHECK(budget.try_spend({}, 1, 0));  // two of each
+  CHECK(!budget.try_spend({}, 1, 0));
+  CHECK(budget.try_spend(at(500_ms), 1, 0));
+  CHECK(!budget.try_spend(at(500_ms), 1, 0));
+  CHECK(budget.try_spend(at(1_s), 1, 0));
 }
 
 TEST_CASE("a token bucket of a tenth per request allows one retry for ten requests") {
   RetryBudget budget(balancing::BudgetOptions(balancing::budget::Tokens{}));
-  for (int i = 0; i < 5; ++i) CHECK(budget.take({}, 1, 0));
-  CHECK(!budget.take({}, 1, 0));
-  for (int i = 0; i < 11; ++i) budget.requested({});
-  CHECK(budget.take({}, 1, 0));
-  CHECK(!budget.take({}, 1, 0));
+  for (int i = 0; i < 5; ++i) CHECK(budget.try_spend({}, 1, 0));
+  CHECK(!budget.try_spend({}, 1, 0));
+  for (int i = 0; i < 11; ++i) budget.record_request({});
+  CHECK(budget.try_spend({}, 1, 0));
+  CHECK(!budget.try_spend({}, 1, 0));
 }
 
 TEST_CASE("a token bucket lets a burst through and then its rate") {
@@ -71,16 +71,16 @@ TEST_CASE("a token bucket lets a burst through and then its rate") {
 
 TEST_CASE("a circuit breaker opens at half of a hundred calls, and closes after ten good ones") {
   Breaker breaker({});
-  for (int i = 0; i < 99; ++i) breaker.ended(i % 2 == 0, {});  // 49 failures
+  for (int i = 0; i < 99; ++i) breaker.record_outcome(i % 2 == 0, {});  // 49 failures
   CHECK(breaker.admit({}));
-  breaker.ended(false, {});
+  breaker.record_outcome(false, {});
   CHECK(!breaker.admit({}));
   CHECK(!breaker.admit(at(59_s)));
   for (int i = 0; i < 10; ++i) CHECK(breaker.admit(at(60_s)));
   CHECK(!breaker.admit(at(60_s)));  // ten are enough to tell
-  for (int i = 0; i < 9; ++i) breaker.ended(true, at(61_s));
+  for (int i = 0; i < 9; ++i) breaker.record_outcome(true, at(61_s));
   CHECK(breaker.state() == Breaker::State::half_open);
-  breaker.ended(true, at(61_s));
+  breaker.record_outcome(true, at(61_s));
   CHECK(breaker.state() == Breaker::State::closed);
   CHECK(breaker.admit(at(61_s)));
 }
@@ -89,10 +89,10 @@ TEST_CASE("a circuit breaker that is half open opens again if half of its trials
   balancing::BreakerOptions options;
   options.consecutive_failures = 3;
   Breaker breaker(options);
-  for (int i = 0; i < 3; ++i) breaker.ended(false, {});
+  for (int i = 0; i < 3; ++i) breaker.record_outcome(false, {});
   CHECK(!breaker.admit({}));
   for (int i = 0; i < 10; ++i) CHECK(breaker.admit(at(60_s)));
-  for (int i = 0; i < 10; ++i) breaker.ended(i < 5, at(60_s));
+  for (int i = 0; i < 10; ++i) breaker.record_outcome(i < 5, at(60_s));
   CHECK(!breaker.admit(at(119_s)));
   CHECK(breaker.admit(at(120_s)));
 }
@@ -100,28 +100,29 @@ TEST_CASE("a circuit breaker that is half open opens again if half of its trials
 TEST_CASE("adaptive throttling rejects (requests - 2 accepts) / (requests + 1)") {
   Throttle throttle({});
   for (int i = 0; i < 9; ++i) {
-    CHECK(throttle.rejections(1'000, {}) == 0);
-    throttle.accepted({});
+    CHECK(throttle.rejection_threshold(1'000, {}) == 0);
+    throttle.record_accept({});
   }
-  for (int i = 0; i < 9; ++i) CHECK(throttle.rejections(1'000, {}) == 0);  // up to twice as many
-  CHECK(throttle.rejections(1'000, {}) == 0);                              // 18 - 18
-  CHECK(throttle.rejections(1'000, {}) == 50);                             // 1 / 20
-  CHECK(throttle.rejections(1'000, {}) == 95);                             // 2 / 21
-  CHECK(throttle.rejections(1'000, at(300_s)) == 0);                       // all is forgotten
+  for (int i = 0; i < 9; ++i)
+    CHECK(throttle.rejection_threshold(1'000, {}) == 0);       // up to twice as many
+  CHECK(throttle.rejection_threshold(1'000, {}) == 0);         // 18 - 18
+  CHECK(throttle.rejection_threshold(1'000, {}) == 50);        // 1 / 20
+  CHECK(throttle.rejection_threshold(1'000, {}) == 95);        // 2 / 21
+  CHECK(throttle.rejection_threshold(1'000, at(300_s)) == 0);  // all is forgotten
 }
 
 TEST_CASE("AIMD adds one for a success at half of the limit, and takes a tenth for a failure") {
-  Limiter limiter{balancing::LimiterOptions(balancing::limit::Aimd{})};
+  ConcurrencyLimiter limiter{balancing::LimiterOptions(balancing::limit::Aimd{})};
   CHECK(limiter.limit() == 20);
-  limiter.ended({true, 1_ms, 9});
+  limiter.record_outcome({true, 1_ms, 9});
   CHECK(limiter.limit() == 20);
-  limiter.ended({true, 1_ms, 10});
+  limiter.record_outcome({true, 1_ms, 10});
   CHECK(limiter.limit() == 21);
-  for (int i = 0; i < 79; ++i) limiter.ended({true, 1_ms, 100});
+  for (int i = 0; i < 79; ++i) limiter.record_outcome({true, 1_ms, 100});
   CHECK(limiter.limit() == 100);
-  limiter.ended({false, 1_ms, 100});
+  limiter.record_outcome({false, 1_ms, 100});
   CHECK(limiter.limit() == 90);
-  limiter.ended({true, 6_s, 100});  // too late
+  limiter.record_outcome({true, 6_s, 100});  // too late
   CHECK(limiter.limit() == 81);
 }
 
@@ -129,9 +130,9 @@ TEST_CASE("Vegas grows by 6 log10 without a queue, stays in its band, and shrink
   balancing::limit::Vegas options;
   options.initial = 100;  // log10 is 2: alpha 6, beta 12
   const auto after = [&](Duration latency) {
-    Limiter limiter{balancing::LimiterOptions(options)};
-    limiter.ended({true, 90_ms, 100});  // the least
-    limiter.ended({true, latency, 100});
+    ConcurrencyLimiter limiter{balancing::LimiterOptions(options)};
+    limiter.record_outcome({true, 90_ms, 100});  // the least
+    limiter.record_outcome({true, latency, 100});
     return limiter.limit();
   };
   CHECK(after(90_ms) == 112);
@@ -139,35 +140,36 @@ TEST_CASE("Vegas grows by 6 log10 without a queue, stays in its band, and shrink
   CHECK(after(94_ms) == 102);   // 5
   CHECK(after(100_ms) == 100);  // 10
   CHECK(after(120_ms) == 98);   // 25
-  Limiter limiter{balancing::LimiterOptions(options)};
-  limiter.ended({true, 90_ms, 100});
-  limiter.ended({false, 90_ms, 100});
+  ConcurrencyLimiter limiter{balancing::LimiterOptions(options)};
+  limiter.record_outcome({true, 90_ms, 100});
+  limiter.record_outcome({false, 90_ms, 100});
   CHECK(limiter.limit() == 98);
 }
 
 TEST_CASE("the gradient limit falls when latency exceeds its average by half, and recovers") {
   balancing::limit::Gradient options;
   options.initial = 100;
-  Limiter limiter{balancing::LimiterOptions(options)};
-  for (int i = 0; i < 10; ++i) limiter.ended({true, 100_ms, 10});  // not what holds it back
+  ConcurrencyLimiter limiter{balancing::LimiterOptions(options)};
+  for (int i = 0; i < 10; ++i)
+    limiter.record_outcome({true, 100_ms, 10});  // not what holds it back
   CHECK(limiter.limit() == 100);
-  limiter.ended({true, 100_ms, 100});
+  limiter.record_outcome({true, 100_ms, 100});
   CHECK(limiter.limit() == 100);  // .8 * 100 + .2 * (100 + 4) = 100.8
-  for (int i = 0; i < 10; ++i) limiter.ended({true, 600_ms, 100});
+  for (int i = 0; i < 10; ++i) limiter.record_outcome({true, 600_ms, 100});
   CHECK(limiter.limit() < 60);
   CHECK(limiter.limit() >= 20);
 }
 
 TEST_CASE("outlier: five failures in a row eject for 30 s, then for 60 s") {
   OutlierDetector detector({}, 10);
-  for (int i = 0; i < 4; ++i) CHECK(!detector.ended(3, false, {}));
-  detector.ended(3, true, {});
-  for (int i = 0; i < 4; ++i) CHECK(!detector.ended(3, false, {}));
-  CHECK(detector.ended(3, false, {}));
+  for (int i = 0; i < 4; ++i) CHECK(!detector.record_outcome(3, false, {}));
+  detector.record_outcome(3, true, {});
+  for (int i = 0; i < 4; ++i) CHECK(!detector.record_outcome(3, false, {}));
+  CHECK(detector.record_outcome(3, false, {}));
   CHECK(!detector.sweep(at(20_s)));
   CHECK(detector.sweep(at(30_s)));
   CHECK(!detector.ejected(3));
-  for (int i = 0; i < 5; ++i) detector.ended(3, false, at(31_s));
+  for (int i = 0; i < 5; ++i) detector.record_outcome(3, false, at(31_s));
   CHECK(detector.ejected(3));
   CHECK(!detector.sweep(at(90_s)));
   CHECK(detector.sweep(at(91_s)));
@@ -175,8 +177,8 @@ TEST_CASE("outlier: five failures in a row eject for 30 s, then for 60 s") {
 
 TEST_CASE("outlier: a tenth of the endpoints may be ejected, and one in any case") {
   OutlierDetector detector({}, 4);
-  for (std::uint32_t i = 0; i < 5; ++i) detector.ended(0, false, {});
-  for (std::uint32_t i = 0; i < 5; ++i) detector.ended(1, false, {});
+  for (std::uint32_t i = 0; i < 5; ++i) detector.record_outcome(0, false, {});
+  for (std::uint32_t i = 0; i < 5; ++i) detector.record_outcome(1, false, {});
   CHECK(detector.ejected(0));
   CHECK(!detector.ejected(1));
 }
@@ -190,7 +192,7 @@ TEST_CASE("outlier: Envoy since 1.28 counts the endpoint that is to be ejected")
     OutlierDetector detector(options, endpoints);
     std::uint32_t ejected = 0;
     for (std::uint32_t host = 0; host < endpoints; ++host) {
-      for (int i = 0; i < 5; ++i) detector.ended(host, false, {});
+      for (int i = 0; i < 5; ++i) detector.record_outcome(host, false, {});
       ejected += detector.ejected(host);
     }
     return ejected;
@@ -215,7 +217,7 @@ TEST_CASE("outlier: a success rate 1.9 standard deviations below the mean ejects
   OutlierDetector detector(options, 6);
   const auto interval = [&](int failures) {
     for (std::uint32_t host = 0; host < 6; ++host) {
-      for (int i = 0; i < 100; ++i) detector.ended(host, host != 5 || i >= failures, {});
+      for (int i = 0; i < 100; ++i) detector.record_outcome(host, host != 5 || i >= failures, {});
     }
     return detector.sweep({});
   };
@@ -232,7 +234,7 @@ TEST_CASE("outlier: a share of failures ejects where it is enforced") {
   options.failure_share = {85, 100};
   OutlierDetector detector(options, 5);
   for (std::uint32_t host = 0; host < 5; ++host) {
-    for (int i = 0; i < 100; ++i) detector.ended(host, i >= (host == 2 ? 85 : 84), {});
+    for (int i = 0; i < 100; ++i) detector.record_outcome(host, i >= (host == 2 ? 85 : 84), {});
   }
   CHECK(detector.sweep({}));
   CHECK(detector.ejected(2));

@@ -255,9 +255,9 @@ TEST_CASE("reports when idle, to one of the balancers") {
 TEST_CASE("utilization and rates are those of the last whole window") {
   LoadMeter meter(1_s, 2);
   const auto at = [](Duration since) { return Time{} + since; };
-  meter.busy(1, at(0_s));
-  meter.busy(2, at(500_ms));
-  for (int i = 0; i < 30; ++i) meter.ended(i >= 10, 5_ms, 1, at(600_ms));
+  meter.set_busy_servers(1, at(0_s));
+  meter.set_busy_servers(2, at(500_ms));
+  for (int i = 0; i < 30; ++i) meter.record_outcome(i >= 10, 5_ms, 1, at(600_ms));
   const LoadReport report = meter.report(4, at(1200_ms));
   CHECK(report.utilization == 750'000);  // of two servers
   CHECK(report.rate == 20'000);
@@ -268,8 +268,8 @@ TEST_CASE("utilization and rates are those of the last whole window") {
 
 TEST_CASE("reported latency is the median at a similar load") {
   LoadMeter meter;
-  for (const Duration latency : {1_ms, 2_ms, 3_ms}) meter.ended(true, latency, 1, {});
-  for (const Duration latency : {50_ms, 60_ms, 70_ms}) meter.ended(true, latency, 20, {});
+  for (const Duration latency : {1_ms, 2_ms, 3_ms}) meter.record_outcome(true, latency, 1, {});
+  for (const Duration latency : {50_ms, 60_ms, 70_ms}) meter.record_outcome(true, latency, 20, {});
   CHECK(meter.report(1, {}).latency == 2_ms);
   CHECK(meter.report(16, {}).latency == 60_ms);
   CHECK(meter.report(1'000, {}).latency > 0_ms);  // of all, for want of better ones
@@ -305,11 +305,11 @@ TEST_CASE("kinds of requests have service times of their own, in proportion to t
   REQUIRE(reading.problems == "");
   const EndpointConfig& config = reading.value;
   constexpr std::uint64_t quarter = std::uint64_t{1} << 62;
-  CHECK(config.service_of(0) == 2_ms);
-  CHECK(config.service_of(3 * quarter - 1) == 2_ms);
-  CHECK(config.service_of(3 * quarter) == 10_ms);
-  CHECK(config.service_of(3 * quarter + quarter / 2) == 15_ms);
-  CHECK(config.service_of(~std::uint64_t{0}) == 20_ms);
+  CHECK(config.service_time_of(0) == 2_ms);
+  CHECK(config.service_time_of(3 * quarter - 1) == 2_ms);
+  CHECK(config.service_time_of(3 * quarter) == 10_ms);
+  CHECK(config.service_time_of(3 * quarter + quarter / 2) == 15_ms);
+  CHECK(config.service_time_of(~std::uint64_t{0}) == 20_ms);
   // 3 / 4 * 2 ms + 1 / 4 * 15 ms: 190 a second.
   CHECK(config.capacity() / 1'000 == 190);
 }

@@ -102,7 +102,7 @@ class Picker {
     }
     Change change(hosts_, up_, self, *this);
     change.now = now;
-    change.scale = scale_;
+    change.weight_multiplier = scale_;
     policy_->changed(change);
   }
   // How many requests each endpoint has, in order.
