@@ -35,14 +35,16 @@ namespace {
 // Names a handler after 5 s. After a minute the handler counts as endless, which is a violation.
 void report_stuck_handler(const StuckHandler& stuck) {
   if (*interrupted() != 0 && !UnsavedResults::exist()) {
-    end_program("ballast: interrupted in " + stuck.place() + ", which does not return\n",
+    end_program("ballast: interrupted in " + stuck.description() + ", which does not return\n",
                 ExitCode::interrupted);
   }
   if (stuck.seconds == 5) {
-    complain("ballast: " + stuck.place() + " has not returned for 5 s; Ctrl-C ends the program\n");
+    complain("ballast: " + stuck.description() +
+             " has not returned for 5 s; Ctrl-C ends the program\n");
   }
   if (stuck.seconds == 60) {
-    end_program("VIOLATED  " + stuck.place() + " has not returned for 60 s\n", ExitCode::violated);
+    end_program("VIOLATED  " + stuck.description() + " has not returned for 60 s\n",
+                ExitCode::violated);
   }
 }
 

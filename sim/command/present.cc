@@ -77,7 +77,7 @@ std::string faults(const RunOutcome& outcome, std::uint32_t servers) {
   std::vector<std::string> shown;
   for (const FaultRecord& each : outcome.faults) {
     if (shown.size() == 4) break;
-    shown.push_back(each.fired ? fault_words(each.fault, servers)
+    shown.push_back(each.fired ? describe_fault(each.fault, servers)
                                : formatted("{} never fired", name_of(each.fault.action)));
   }
   shown.push_back(if_any(outcome.faults.size() - shown.size(), "and {} more"));
@@ -106,11 +106,12 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
   lines.push_back({"latency", std::string(failures_count)});
   lines.push_back({"latency", p99_of_successes(requests)});
   if (outcome.open_failures == 0) return;
-  lines.push_back({"latency", formatted("the failures include {} still open at {}, which {}",
-                                        counted(outcome.open_failures, "request"),
-                                        to_brief_text(outcome.measured_until),
-                                        outcome.are_open_failures_presumed ? "may never be answered"
-                                                                           : "would fail later")});
+  lines.push_back(
+      {"latency",
+       formatted(
+           "the failures include {} still open at {}, which {}",
+           counted(outcome.open_failures, "request"), to_brief_text(outcome.measured_until),
+           outcome.are_open_failures_estimated ? "may never be answered" : "would fail later")});
 }
 
 // Leaves out a zero and a full availability, unless the user has asked for that metric.
@@ -201,8 +202,9 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
     for (const std::string& each : to_text(*outcome.statistics))
       lines.push_back({"statistics", each});
   }
-  if (outcome.recovery)
-    lines.push_back({"recovery", rounded(*outcome.recovery) + " from healing to the first answer"});
+  if (outcome.recovery_time)
+    lines.push_back(
+        {"recovery", rounded(*outcome.recovery_time) + " from healing to the first answer"});
   add_values(metrics, asked, lines);
   for (const Note& each : outcome.findings)
     lines.push_back({"findings", visible(each.message) + "."});

@@ -204,9 +204,9 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
   const Requests& of_b = variants[b].requests;
   const MetricComparison& failed = of("failed");
   constexpr WideSigned one_percent = scale_of(MetricUnit::share) / 100 << fine_bits;
-  return failed.is_better(b, a) ||
-         (failed.values[a].value - failed.values[b].value > one_percent &&
-          shares_differ(of_a.failed.count(), of_a.count(), of_b.failed.count(), of_b.count()));
+  return failed.is_better(b, a) || (failed.values[a].value - failed.values[b].value > one_percent &&
+                                    failure_rates_differ(of_a.failed.count(), of_a.count(),
+                                                         of_b.failed.count(), of_b.count()));
 }
 
 PairedComparison compare_variants(const std::vector<Scenario>& variants,
@@ -214,7 +214,7 @@ PairedComparison compare_variants(const std::vector<Scenario>& variants,
                                   Ratio confidence, Trials& trials) {
   const std::size_t count = variants.size();
   std::vector<ComparedRun> runs(seeds.size() * count);
-  trials.all(runs.size(), [&](std::size_t i) {
+  trials.run_all(runs.size(), [&](std::size_t i) {
     Scenario scenario = variants[i % count];
     scenario.seed = seeds[i / count];
     runs[i] = compared_run(scenario, trials.interrupted());

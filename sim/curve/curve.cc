@@ -39,7 +39,7 @@ class CurveMeasurer {
 
   std::vector<CurveLine> measure() {
     const bool finds_loads = options_.loads.empty();
-    trials_.all(lines_.size(), [&](std::size_t line) {
+    trials_.run_all(lines_.size(), [&](std::size_t line) {
       lines_[line].own_violation = violation_as_written(variants_[line], trials_.interrupted());
       if (!variants_[line].faults.empty()) find_cost_of_faults(line);
       if (finds_loads) find_capacity(line);
@@ -206,7 +206,7 @@ class CurveMeasurer {
   void add_points(const std::vector<Wanted>& wanted) {
     const std::size_t seeds = seeds_.size();
     std::vector<LoadRun> runs(wanted.size() * seeds);
-    trials_.all(runs.size(), [&](std::size_t i) {
+    trials_.run_all(runs.size(), [&](std::size_t i) {
       const auto& [line, load] = wanted[i / seeds];
       // An overloaded run lasts as long as one at the capacity, so that its queues fill.
       const std::uint64_t capacity = lines_[line].capacity;
@@ -226,7 +226,7 @@ class CurveMeasurer {
       }
       if (complete == 0) continue;
       point.is_overloaded = !point.keep_up(lines_[line].cost_of_faults);
-      for (Busiest& most : point.busiest) most.share /= complete;
+      for (BusiestNode& most : point.busiest) most.share /= complete;
       std::vector<CurvePoint>& points = lines_[line].points;
       const auto is_later = [&](const CurvePoint& other) { return point.load < other.load; };
       points.insert(std::find_if(points.begin(), points.end(), is_later), std::move(point));
@@ -251,8 +251,9 @@ class CurveMeasurer {
     const CurvePoint* most = line.heaviest();
     line.capacity = most == nullptr ? 0 : three_digits(most->throughput());
     if (most == nullptr || options_.loads.empty()) return;
-    line.is_saturated = most->load.clients > 0 &&
-                        std::ranges::max(most->busiest, {}, &Busiest::share).share >= full_share;
+    line.is_saturated =
+        most->load.clients > 0 &&
+        std::ranges::max(most->busiest, {}, &BusiestNode::share).share >= full_share;
   }
 
   // The capacity of a line, or of one of its upgrades, with the first seed. An upgrade starts just
@@ -281,12 +282,12 @@ class CurveMeasurer {
         upgrades.emplace_back(i, Upgrade{"order", {}, std::move(*ordered)});
     }
     std::vector<Bracket> before(lines_.size());
-    trials_.all(limited.size(), [&](std::size_t i) {
+    trials_.run_all(limited.size(), [&](std::size_t i) {
       before[limited[i]] = capacity_of(limited[i], variants_[limited[i]], nullptr);
     });
     std::erase_if(upgrades, [&](const auto& each) { return before[each.first].goodput == 0; });
     std::vector<std::uint64_t> percents(upgrades.size());
-    trials_.all(upgrades.size(), [&](std::size_t i) {
+    trials_.run_all(upgrades.size(), [&](std::size_t i) {
       const auto& [line, upgrade] = upgrades[i];
       percents[i] =
           capacity_of(line, upgrade.scenario, &before[line]).goodput * 100 / before[line].goodput;

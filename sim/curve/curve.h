@@ -19,8 +19,9 @@ namespace ballast {
 // The runs of all seeds under one load.
 struct CurvePoint : RequestCounts {
   OfferedLoad load;
-  MetricTotals totals;                          // of CurveOptions::metrics
-  std::array<Busiest, resource_count> busiest;  // the mean share, and the node of the first seed
+  MetricTotals totals;  // of CurveOptions::metrics
+  // Each entry holds the mean share of all seeds, and the node of the first seed.
+  std::array<BusiestNode, resource_count> busiest;
 
   // Such a point has a goodput, but no steady latency.
   bool is_overloaded = false;

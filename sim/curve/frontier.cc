@@ -35,7 +35,7 @@ ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& re
 FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& required,
                           const SeedList& seeds, Trials& trials) {
   std::vector<ProbedRun> runs(seeds.size());
-  const std::size_t finished = trials.all(runs.size(), [&](std::size_t i) {
+  const std::size_t finished = trials.run_all(runs.size(), [&](std::size_t i) {
     Scenario scenario = base;
     scenario.seed = seeds[i];
     scenario.expect = {Verdict::held, {}, required};

@@ -54,7 +54,7 @@ struct RequestCounts {
 struct LoadRun : RequestCounts {
   RunMetrics metrics;                        // all but those of the requests cover the whole run
   std::vector<std::string_view> unfinished;  // The metrics that the end of the run has cut off.
-  std::array<Busiest, resource_count> busiest;
+  std::array<BusiestNode, resource_count> busiest;
   std::string trouble;  // why the window is incomplete: a violation, or a budget
   bool violated = false;
   Time ended;  // if it is violated

@@ -91,7 +91,7 @@ std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
 void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
                        std::uint64_t place) {
   requests.add(run.requests);
-  keep_least(spared_leader_among, run.spared_leader_among);
+  keep_least(spared_leader_group_size, run.spared_leader_group_size);
   runs.add_latencies(place, run.requests.answered);
   runs.add_latencies(place, run.requests.failed);
   for (std::size_t i = 0; i < metrics.size(); ++i) {
@@ -102,7 +102,7 @@ void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
 void MetricTotals::add(const MetricTotals& other) {
   requests.add(other.requests);
   runs.add(other.runs);
-  keep_least(spared_leader_among, other.spared_leader_among);
+  keep_least(spared_leader_group_size, other.spared_leader_group_size);
 }
 
 std::optional<std::uint64_t> MetricTotals::value(std::span<const Metric> metrics,
@@ -123,7 +123,7 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   if (e.runs == 0) return e;
   const Metric& metric = metrics[index];
   if (metric.is_pooled) e.value = WideSigned{requests.value(metric.name).value_or(0)} << fine_bits;
-  if (may_spare_leader_by_luck(spared_leader_among.value_or(0), e.runs, confidence))
+  if (may_spare_leader_by_luck(spared_leader_group_size.value_or(0), e.runs, confidence))
     return {.runs = e.runs, .value = e.value, .lacks_lost_leader = true};
   if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled)
     runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);

@@ -71,7 +71,7 @@ struct RunMetrics {
   MetricValues others;
   // If faults hit a group without regard to roles and happened to spare its leader, this is the
   // size of that group. Otherwise it is 0.
-  std::uint32_t spared_leader_among = 0;
+  std::uint32_t spared_leader_group_size = 0;
 
   // On the scale of MetricValue::value; nothing if the run has no value for the metric.
   std::optional<std::uint64_t> value(const Metric& metric) const;
@@ -83,7 +83,7 @@ struct RunMetrics {
 struct MetricTotals {
   Requests requests;
   OverRuns runs;
-  std::optional<std::uint32_t> spared_leader_among;  // The least of all runs; see RunMetrics.
+  std::optional<std::uint32_t> spared_leader_group_size;  // The least of all runs; see RunMetrics.
 
   // `place` is that of the run's seed in the list of seeds.
   void add(std::span<const Metric> metrics, const RunMetrics& run, std::uint64_t place);
@@ -97,7 +97,7 @@ struct MetricTotals {
   static constexpr auto fields =
       Fields{field("requests", &MetricTotals::requests).needed(),
              field("runs", &MetricTotals::runs).needed(),
-             field("spared_leader_among", &MetricTotals::spared_leader_among)};
+             field("spared_leader_among", &MetricTotals::spared_leader_group_size)};
 };
 
 // The index of the metric with this name, or the size of the list.

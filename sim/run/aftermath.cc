@@ -10,16 +10,18 @@
 namespace ballast {
 namespace {
 
-bool has_bounds(const Scenario& scenario) {
+bool has_metric_bounds(const Scenario& scenario) {
   return scenario.expect && !scenario.expect->bounds.empty();
 }
 
 // The number of events that the copy may take beyond as many as the run had. This limits only the
 // cost: a note tells if the events did not suffice.
-std::uint64_t spare_events(const Scenario& scenario) {
-  constexpr std::uint64_t usual = 100'000;
-  constexpr std::uint64_t for_bounds = 2'000'000;  // Built-in algorithms take about a second.
-  return has_bounds(scenario) && scenario.all_have(Ability::cheap_experiments) ? for_bounds : usual;
+std::uint64_t extra_event_budget(const Scenario& scenario) {
+  constexpr std::uint64_t without_bounds = 100'000;
+  constexpr std::uint64_t with_bounds = 2'000'000;  // Built-in algorithms take about a second.
+  return has_metric_bounds(scenario) && scenario.all_have(Ability::cheap_experiments)
+             ? with_bounds
+             : without_bounds;
 }
 
 // Returns the latencies of the requests that have ended. The caller adds the open requests.
@@ -43,7 +45,7 @@ bool is_met_under_endless_load(const RunContext& original, const Requirement& li
   const RunOutcome outcome = run(endless, {.check = false,
                                            .interrupted = original.options.interrupted,
                                            .reseed = original.options.reseed});
-  return outcome.measured_until >= original.world.now() && !outcome.are_open_failures_presumed &&
+  return outcome.measured_until >= original.world.now() && !outcome.are_open_failures_estimated &&
          meets(outcome, limit);
 }
 
@@ -59,26 +61,26 @@ std::string why_outage_is_unjudged(const Scenario& scenario, std::string_view me
 }
 
 // Follows the outage that is under way, and ignores later ones.
-class LastOutage {
+class OngoingOutageTracker {
  public:
-  LastOutage(const OutageTracker& tracker, const LatestRequest& latest, Time now)
-      : tracker_(tracker), latest_(latest) {
-    if (!tracker.ongoing(now)) ended_.emplace();
+  OngoingOutageTracker(const OutageTracker& tracker, const LatestRequest& latest, Time now)
+      : tracker_(tracker), latest_request_(latest) {
+    if (!tracker.ongoing(now)) ended_outage_.emplace();
   }
 
   // `began` is the start of the request that the event belongs to.
   void record(RequestEvent event, Time began, Time at) {
-    if (ended_) return;
-    if (event != RequestEvent::began) latest_.add(began, event == RequestEvent::succeeded);
-    if (const Outage* ended = tracker_.record(event, at)) ended_ = *ended;
+    if (ended_outage_) return;
+    if (event != RequestEvent::began) latest_request_.add(began, event == RequestEvent::succeeded);
+    if (const Outage* ended = tracker_.record(event, at)) ended_outage_ = *ended;
   }
-  Outage until(Time now) const { return ended_ ? *ended_ : *tracker_.ongoing(now); }
-  bool has_latest_request_failed() const { return latest_.has_failed(); }
+  Outage as_of(Time now) const { return ended_outage_ ? *ended_outage_ : *tracker_.ongoing(now); }
+  bool has_latest_request_failed() const { return latest_request_.has_failed(); }
 
  private:
   OutageTracker tracker_;
-  LatestRequest latest_;
-  std::optional<Outage> ended_;
+  LatestRequest latest_request_;
+  std::optional<Outage> ended_outage_;
 };
 
 // Simulates a copy of the run past its end, without checks, to see how the open requests end.
@@ -87,19 +89,20 @@ class Continuation final : public Observer {
   Continuation(const RunContext& run, const Service& service)
       : run_(run),
         service_(service),
-        end_(run.world.now()),
+        end_of_duration_(run.world.now()),
         world_(run.world),
         injector_(run.injector),
-        leader_feed_(run.observer.feed_for(injector_.leaders())),
-        outage_(run.observer.metrics().outages(), run.observer.metrics().latest_request(), end_),
+        leader_feed_(run.observer.leader_feed_for(injector_.leaders())),
+        outage_(run.observer.metrics().outages(), run.observer.metrics().latest_request(),
+                end_of_duration_),
         write_outage_(run.observer.metrics().write_outages(), run.observer.metrics().latest_write(),
-                      end_),
-        events_left_(world_.counters().events + spare_events(run.scenario)),
-        found_(without_open_requests(run)) {
+                      end_of_duration_),
+        events_left_(world_.counters().events + extra_event_budget(run.scenario)),
+        aftermath_(without_open_requests(run)) {
     const HistoryRecorder& history = run.observer.history();
     history.for_each_open([&](const ClientOperation& op) {
-      awaited_[op.request] = op.invoked;
-      open_[op.request] = {op.operation, op.invoked};
+      awaited_requests_[op.request] = op.invoked;
+      open_requests_[op.request] = {op.operation, op.invoked};
     });
     world_.observe(this);
     history.for_each_open([&](const ClientOperation& op) {
@@ -107,34 +110,34 @@ class Continuation final : public Observer {
     });
   }
 
-  Aftermath follow() {
-    while (!awaited_.empty() && step()) continue;
-    if (!awaited_.empty()) give_up_on_requests();
-    found_.outage_has_failures = outage_.until(world_.now()).failures > 0;
+  Aftermath simulate() {
+    while (!awaited_requests_.empty() && step()) continue;
+    if (!awaited_requests_.empty()) give_up_on_requests();
+    aftermath_.outage_has_failures = outage_.as_of(world_.now()).failures > 0;
     if (run_.scenario.expect) {
-      for (const Requirement& each : run_.scenario.expect->bounds) follow_period(each);
+      for (const Requirement& each : run_.scenario.expect->bounds) follow_outage_or_failover(each);
     }
     if (events_left_ == 0) {
       run_.outcome.notes.push_back(
           {"unfinished_at_end",
            formatted("what was under way at the end of the run still was at {}, and {}",
                      to_brief_text(world_.now()),
-                     has_bounds(run_.scenario)
+                     has_metric_bounds(run_.scenario)
                          ? "counts as never ending"
                          : "the true latencies may be higher than those shown")});
     }
-    return std::move(found_);
+    return std::move(aftermath_);
   }
 
   OccurrenceMask wants() const override {
     return mask_of(OccurrenceKind::stated) | fault_occurrences;
   }
   void see(const Occurrence& seen, const World&) override {
-    if (seen.what == OccurrenceKind::stated) return hear(seen);
-    leader_feed_.reach_may_have_changed();
+    if (seen.what == OccurrenceKind::stated) return on_fact(seen);
+    leader_feed_.invalidate_reachability();
     if (seen.what != OccurrenceKind::crashed) return;
     injector_.crashed(seen.node, seen.at);
-    for (auto each = open_.begin(); each != open_.end();) {
+    for (auto each = open_requests_.begin(); each != open_requests_.end();) {
       const RequestId request = (each++)->first;
       if (request.client == seen.node) end_request(request, RequestEvent::abandoned);
     }
@@ -163,28 +166,28 @@ class Continuation final : public Observer {
   // scenario has bounds on its metrics, all count as failed, so that stopping early cannot meet a
   // bound. Otherwise only those fail that have waited longer than the slowest success.
   void give_up_on_requests() {
-    found_.is_presumed = true;
-    while (!awaited_.empty()) {
-      const auto [request, invoked] = *awaited_.begin();
+    aftermath_.is_estimated = true;
+    while (!awaited_requests_.empty()) {
+      const auto [request, invoked] = *awaited_requests_.begin();
       const Duration waited = world_.now() - invoked;
-      if (has_bounds(run_.scenario) || waited > found_.latencies.max()) {
+      if (has_metric_bounds(run_.scenario) || waited > aftermath_.latencies.max()) {
         end_request(request, RequestEvent::failed);
         continue;
       }
-      if (waited > found_.open_requests.latency_limit)
-        found_.open_requests.add(false, waited, end_ - invoked);
-      awaited_.erase(request);
+      if (waited > aftermath_.open_requests.latency_limit)
+        aftermath_.open_requests.add(false, waited, end_of_duration_ - invoked);
+      awaited_requests_.erase(request);
     }
   }
 
-  void hear(const Occurrence& seen) {
+  void on_fact(const Occurrence& seen) {
     if (run_.observer.group_of(seen.node) < run_.scenario.groups.size()) {
       injector_.leaders().hear(
           {seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
       if (seen.fact->is<Elected>()) leader_feed_.elected(seen.node, world_);
     } else if (const auto* invoked = seen.fact->get_if<Invoked>()) {
       const OpenRequest request{invoked->operation, world_.now()};
-      open_[invoked->request] = request;
+      open_requests_[invoked->request] = request;
       record(request, RequestEvent::began);
     } else if (const auto* returned = seen.fact->get_if<Returned>()) {
       end_request(returned->request, returned->outcome == Completion::ok ? RequestEvent::succeeded
@@ -198,29 +201,30 @@ class Continuation final : public Observer {
   }
 
   void end_request(RequestId request, RequestEvent how) {
-    if (const auto open = open_.extract(request)) record(open.mapped(), how);
-    const auto awaited = awaited_.extract(request);
+    if (const auto open = open_requests_.extract(request)) record(open.mapped(), how);
+    const auto awaited = awaited_requests_.extract(request);
     if (!awaited) return;
     const Time invoked = awaited.mapped();
     const Duration waited = world_.now() - invoked;
     if (how == RequestEvent::succeeded) {
-      found_.latencies.record(waited);
+      aftermath_.latencies.record(waited);
     } else {
-      found_.failure_latencies.record(
+      aftermath_.failure_latencies.record(
           run_.observer.history().charged_latency(Completion::info, waited));
-      found_.clients_of_open_failures.insert(request.client);
+      aftermath_.clients_of_open_failures.insert(request.client);
     }
     if (how != RequestEvent::abandoned)
-      found_.open_requests.add(how == RequestEvent::succeeded, waited, end_ - invoked);
+      aftermath_.open_requests.add(how == RequestEvent::succeeded, waited,
+                                   end_of_duration_ - invoked);
   }
 
-  void follow_period(const Requirement& required) {
-    std::optional<FinalPeriod> period = period_of(required.metric.name);
+  void follow_outage_or_failover(const Requirement& required) {
+    std::optional<OngoingPeriod> period = ongoing_period_for(required.metric.name);
     if (!period) return;
     const Duration bound{static_cast<std::int64_t>(required.bound)};
     while (!period->has_ended && period->length <= bound && step())
-      period = period_of(required.metric.name);
-    found_.final_periods.push_back(*period);
+      period = ongoing_period_for(required.metric.name);
+    aftermath_.ongoing_periods.push_back(*period);
     if (!period->outlasts_workload || period->length > bound || !required.is_limit()) return;
     // Other seeds cannot make up for this run, because its service may never have come back.
     if (!is_met_under_endless_load(run_, required))
@@ -229,13 +233,13 @@ class Continuation final : public Observer {
               .with("metric", period->metric));
   }
 
-  std::optional<FinalPeriod> period_of(std::string_view metric) const {
+  std::optional<OngoingPeriod> ongoing_period_for(std::string_view metric) const {
     if (metric == "longest_outage") return period_of_outage("longest_outage", outage_);
     if (metric == "write_outage") return period_of_outage("write_outage", write_outage_);
     if (metric != "failover_time") return std::nullopt;
-    FinalPeriod period{"failover_time"};
+    OngoingPeriod period{"failover_time"};
     for (const Failover& each : injector_.roles().leaders().failovers(world_.now())) {
-      if (each.from > end_ || !service_.has_node(each.old_leader)) continue;
+      if (each.from > end_of_duration_ || !service_.has_node(each.old_leader)) continue;
       period.length = std::max(period.length, each.length());
       period.has_ended &= each.is_complete;
     }
@@ -244,13 +248,13 @@ class Continuation final : public Observer {
 
   // Returns the length of the outage so far, and whether it has ended. A success ends it. It also
   // ends when no request is open, provided that none has failed or the workload may be over.
-  FinalPeriod period_of_outage(std::string_view metric, const LastOutage& last) const {
-    const Outage outage = last.until(world_.now());
-    const bool is_quiet = outage.is_final && open_.empty();
-    const bool ends_with_workload =
-        is_quiet && outage.failures > 0 && run_.scenario.workload->may_be_over(world_.now());
+  OngoingPeriod period_of_outage(std::string_view metric, const OngoingOutageTracker& last) const {
+    const Outage outage = last.as_of(world_.now());
+    const bool is_ongoing_but_idle = outage.is_final && open_requests_.empty();
+    const bool ends_with_workload = is_ongoing_but_idle && outage.failures > 0 &&
+                                    run_.scenario.workload->may_be_over(world_.now());
     const bool has_ended =
-        !outage.is_final || ends_with_workload || (is_quiet && outage.failures == 0);
+        !outage.is_final || ends_with_workload || (is_ongoing_but_idle && outage.failures == 0);
     // If the request that began last has succeeded, the service was alive after all the failed ones
     // were sent. An answer that merely arrived last may have been in flight when the service died.
     const bool outlasts_workload = ends_with_workload && last.has_latest_request_failed();
@@ -259,41 +263,41 @@ class Continuation final : public Observer {
 
   const RunContext& run_;
   const Service& service_;
-  Time end_;  // The end of the duration.
+  Time end_of_duration_;
   World world_;
   FaultInjector injector_;
   LeaderFeed leader_feed_;
-  LastOutage outage_;
-  LastOutage write_outage_;
+  OngoingOutageTracker outage_;
+  OngoingOutageTracker write_outage_;
   std::uint64_t events_left_;
-  std::map<RequestId, OpenRequest> open_;
-  // Maps each unfinished request that began by `end_` to the time at which it began.
-  std::map<RequestId, Time> awaited_;
-  Aftermath found_;
+  std::map<RequestId, OpenRequest> open_requests_;
+  // Maps each unfinished request that began by `end_of_duration_` to the time at which it began.
+  std::map<RequestId, Time> awaited_requests_;
+  Aftermath aftermath_;
 };
 
 // Estimates the results of the open requests without simulating further. One counts as failed once
 // it has waited longer than the slowest success. It lowers the availability from then on, or from
 // the latency limit if that is shorter. Younger requests do not count.
-Aftermath presume_aftermath(const RunContext& run, bool was_stopped) {
+Aftermath estimate_aftermath(const RunContext& run, bool was_stopped) {
   const HistoryRecorder& history = run.observer.history();
   const Duration slowest_success = history.latencies().max();
   const Time now = run.world.now();
-  Aftermath presumed = without_open_requests(run);
-  presumed.is_presumed = true;
+  Aftermath estimate = without_open_requests(run);
+  estimate.is_estimated = true;
   history.for_each_open([&](const ClientOperation& op) {
     const Duration waited = now - op.invoked;
-    if (waited > std::min(presumed.open_requests.latency_limit, slowest_success))
-      presumed.open_requests.add(false, waited, waited);
+    if (waited > std::min(estimate.open_requests.latency_limit, slowest_success))
+      estimate.open_requests.add(false, waited, waited);
     // A request that a violation or a budget cut short does not count as failed.
     if (waited > slowest_success && !was_stopped) {
-      presumed.failure_latencies.record(history.charged_latency(Completion::info, waited));
-      presumed.clients_of_open_failures.insert(op.client);
+      estimate.failure_latencies.record(history.charged_latency(Completion::info, waited));
+      estimate.clients_of_open_failures.insert(op.client);
     }
   });
   if (const std::optional<Outage> last = run.observer.metrics().outages().ongoing(now))
-    presumed.outage_has_failures = last->failures > 0 || last->downtime() > slowest_success;
-  return presumed;
+    estimate.outage_has_failures = last->failures > 0 || last->downtime() > slowest_success;
+  return estimate;
 }
 
 // Whether the requests that are still open can be ignored. They must make up at most 1 % of all
@@ -318,7 +322,7 @@ bool are_open_requests_negligible(const RunContext& run) {
 // doubles the memory of the simulation, and an external program must repeat all its steps for it.
 bool is_copy_worthwhile(const RunContext& run) {
   if (run.scenario.has_random_faults) return false;
-  if (has_bounds(run.scenario)) return true;
+  if (has_metric_bounds(run.scenario)) return true;
   if (run.observer.history().open_count() == 0 || !run.options.follows_open_requests) return false;
   if (!run.scenario.all_have(Ability::cheap_experiments)) return !are_open_requests_negligible(run);
   const std::uint64_t bytes_of_world = run.world.bytes_held() + run.world.bytes_of_nodes();
@@ -328,8 +332,8 @@ bool is_copy_worthwhile(const RunContext& run) {
 }  // namespace
 
 Aftermath find_aftermath(const RunContext& run, const Service& service, bool was_stopped) {
-  if (was_stopped || !is_copy_worthwhile(run)) return presume_aftermath(run, was_stopped);
-  return Continuation(run, service).follow();
+  if (was_stopped || !is_copy_worthwhile(run)) return estimate_aftermath(run, was_stopped);
+  return Continuation(run, service).simulate();
 }
 
 }  // namespace ballast

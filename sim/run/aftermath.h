@@ -24,9 +24,10 @@ struct Aftermath {
   AvailabilityTally open_requests;  // This counts only the requests that were still open.
   // Whether a request fails in the outage that was under way, before any succeeds.
   bool outage_has_failures = false;
-  std::vector<FinalPeriod> final_periods;
+  // Holds the outages and failovers that were followed past the end of the run to test `expect`.
+  std::vector<OngoingPeriod> ongoing_periods;
   // Whether the results of open requests were estimated instead of simulated to their end.
-  bool is_presumed = false;
+  bool is_estimated = false;
 };
 
 // Follows the open requests until they end. If `expect` has a bound on an outage or a failover that

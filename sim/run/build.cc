@@ -32,12 +32,12 @@ struct ConnectedGroup {
   std::any config;
 };
 
-std::vector<ConnectedGroup> connect_groups(const Scenario& s, const JobSource* jobs) {
+std::vector<ConnectedGroup> connect_groups(const Scenario& scenario, const JobSource* jobs) {
   std::vector<ConnectedGroup> all;
-  for (const NodeGroup& group : s.groups) {
-    Peers peers = group.algorithm->connects ? s.peers_of(group) : Peers{};
+  for (const NodeGroup& group : scenario.groups) {
+    Peers peers = group.algorithm->connects ? scenario.peers_of(group) : Peers{};
     peers.jobs = jobs;
-    if (s.workload) peers.key_names = s.workload->key_names.shared();
+    if (scenario.workload) peers.key_names = scenario.workload->key_names.shared();
     std::any config = group.algorithm->connected(group.config, peers);
     all.push_back({std::move(peers), std::move(config)});
   }
@@ -47,95 +47,97 @@ std::vector<ConnectedGroup> connect_groups(const Scenario& s, const JobSource* j
 std::unique_ptr<Process> make_server(const NodeGroup& group, const ConnectedGroup& connected,
                                      NodeId node) {
   const AlgorithmInfo& algorithm = *group.algorithm;
-  const std::any& own = group.config_of(node);
-  if (&own == &group.config) return algorithm.make(connected.config);
-  return algorithm.make(algorithm.connected(own, connected.peers));
+  const std::any& node_config = group.config_of(node);
+  if (&node_config == &group.config) return algorithm.make(connected.config);
+  return algorithm.make(algorithm.connected(node_config, connected.peers));
 }
 
-void add_servers(const Scenario& s, const JobSource* jobs, World& world) {
-  const std::vector<ConnectedGroup> connected = connect_groups(s, jobs);
+void add_servers(const Scenario& scenario, const JobSource* jobs, World& world) {
+  const std::vector<ConnectedGroup> connected = connect_groups(scenario, jobs);
   const auto servers = std::make_shared<std::vector<NodeId>>();
-  for (std::uint32_t number = 1, last = s.server_count(); number <= last; ++number)
+  for (std::uint32_t number = 1, last = scenario.server_count(); number <= last; ++number)
     servers->push_back({number});
   std::vector<const AlgorithmConfig*> with_sidecars;
-  for (std::size_t g = 0; g < s.groups.size(); ++g) {
-    const AlgorithmInfo& algorithm = *s.groups[g].algorithm;
+  for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
+    const AlgorithmInfo& algorithm = *scenario.groups[g].algorithm;
     if (algorithm.connects) with_sidecars.push_back(&algorithm.options(connected[g].config));
   }
   NodeId node;
-  for (std::size_t g = 0; g < s.groups.size(); ++g) {
-    const NodeGroup& group = s.groups[g];
-    const CpuSpec& cpu = s.cpu_of(group);
-    const auto costs = cpu.has_costs() ? std::make_shared<const CpuSpec>(cpu) : nullptr;
+  for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
+    const NodeGroup& group = scenario.groups[g];
+    const CpuSpec& cpu = scenario.cpu_of(group);
+    const auto cpu_costs = cpu.has_costs() ? std::make_shared<const CpuSpec>(cpu) : nullptr;
     for (std::uint32_t i = 0; i < group.count; ++i) {
       node = node.next();
       NodeSettings settings;
       settings.name = to_text(node);
       settings.group = static_cast<std::uint32_t>(g + 1);
-      settings.clock = draw_clock(group.clock.value_or(s.clock), s.seed, node);
-      settings.cpu = costs;
-      settings.nic = s.nic_of(group);
-      settings.disk = s.disk_of(group);
+      settings.clock = draw_clock(group.clock.value_or(scenario.clock), scenario.seed, node);
+      settings.cpu = cpu_costs;
+      settings.nic = scenario.nic_of(group);
+      settings.disk = scenario.disk_of(group);
       std::unique_ptr<Process> server = make_server(group, connected[g], node);
-      if (s.dialect() != nullptr) server = programs().adapt_server(s, group, std::move(server));
-      const auto add = [&](std::unique_ptr<Process> sidecar) {
+      if (scenario.dialect() != nullptr)
+        server = programs().adapt_server(scenario, group, std::move(server));
+      const auto attach_sidecar = [&](std::unique_ptr<Process> sidecar) {
         if (sidecar) server = with_sidecar(std::move(server), std::move(sidecar), servers);
       };
-      if (const auto& [detector, config] = s.detector; detector != nullptr)
-        add(detector->make(config));
-      for (const AlgorithmConfig* options : with_sidecars) add(options->sidecar(node));
+      if (const auto& [detector, config] = scenario.detector; detector != nullptr)
+        attach_sidecar(detector->make(config));
+      for (const AlgorithmConfig* options : with_sidecars) attach_sidecar(options->sidecar(node));
       world.add_node(std::move(settings), std::move(server));
     }
   }
 }
 
-void add_clients(const Scenario& s, const std::vector<Group>& groups, const JobSource* jobs,
+void add_clients(const Scenario& scenario, const std::vector<Group>& groups, const JobSource* jobs,
                  World& world) {
-  if (!s.workload) return;
+  if (!scenario.workload) return;
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
-    return group.name == s.workload->target;
+    return group.name == scenario.workload->target;
   });
-  const auto* replay = std::get_if<Replay>(&s.workload->arrivals);
+  const auto* replay = std::get_if<Replay>(&scenario.workload->arrivals);
   const auto service_times = replay != nullptr ? replay->service_times() : SharedList<Duration>{};
-  for (std::uint32_t i = 0; i < s.workload->clients; ++i) {
+  for (std::uint32_t i = 0; i < scenario.workload->clients; ++i) {
     NodeSettings settings;
     settings.name = "c" + std::to_string(i + 1);
     settings.is_client = true;
-    ClientSettings client{*s.workload, s.seed, i, target->nodes, s.server_count()};
+    ClientSettings client{*scenario.workload, scenario.seed, i, target->nodes,
+                          scenario.server_count()};
     client.service_times = service_times;
     if (jobs != nullptr) client.jobs = jobs->clone();
-    world.add_node(std::move(settings), s.dialect() != nullptr
-                                            ? programs().make_client(s, client)
+    world.add_node(std::move(settings), scenario.dialect() != nullptr
+                                            ? programs().make_client(scenario, client)
                                             : std::make_unique<Client>(std::move(client)));
   }
 }
 
-void set_members(const Scenario& s, const std::vector<Group>& groups, World& world) {
+void set_members(const Scenario& scenario, const std::vector<Group>& groups, World& world) {
   std::map<std::string_view, std::size_t> indices;
   for (std::size_t i = 0; i < groups.size(); ++i) indices[groups[i].name] = i;
-  for (std::size_t i = 0; i < s.groups.size(); ++i) {
-    std::set<std::size_t> wanted;
-    for (const std::string& name : s.groups[i].members) {
+  for (std::size_t i = 0; i < scenario.groups.size(); ++i) {
+    std::set<std::size_t> member_groups;
+    for (const std::string& name : scenario.groups[i].members) {
       if (const auto found = indices.find(name); found != indices.end())
-        wanted.insert(found->second);
+        member_groups.insert(found->second);
     }
     std::vector<NodeId> members;
-    for (const std::size_t g : wanted)
+    for (const std::size_t g : member_groups)
       members.insert(members.end(), groups[g].nodes.begin(), groups[g].nodes.end());
     world.set_members(groups[i].nodes, std::move(members));
   }
 }
 
 void apply_zones(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
-  const auto zone = [&](const std::string& name) {
+  const auto nodes_in_zone = [&](const std::string& name) {
     for (const ZoneSpec& each : spec.zones) {
       if (each.zone == name) return named_nodes(each.nodes, groups);
     }
     return std::vector<NodeId>{};
   };
   for (const ZoneLatency& each : spec.zone_latency) {
-    const std::vector<NodeId> a = zone(each.zones.front());
-    const std::vector<NodeId> b = zone(each.zones.back());
+    const std::vector<NodeId> a = nodes_in_zone(each.zones.front());
+    const std::vector<NodeId> b = nodes_in_zone(each.zones.back());
     const std::uint16_t profile =
         network.add_profile({each.latency, spec.loss, spec.duplicate, spec.fifo});
     for (const NodeId x : a) {
@@ -151,9 +153,10 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
   for (const LinkSpec& link : spec.links) {
     if (!link.changes_profile()) continue;
     // Links that shared a profile also share the changed profile.
-    std::map<std::uint16_t, std::uint16_t> changed;
+    std::map<std::uint16_t, std::uint16_t> new_profile_by_old;
     const auto change = [&](NodeId from, NodeId to) {
-      const auto [number, is_new] = changed.try_emplace(network.profile_number(from, to));
+      const auto [number, is_new] =
+          new_profile_by_old.try_emplace(network.profile_number(from, to));
       if (is_new) {
         LinkProfile profile = network.profile(from, to);
         if (link.latency) profile.latency = *link.latency;
@@ -176,37 +179,39 @@ void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Netw
 
 // A client protocol such as Maelstrom's may prescribe the latency between clients and servers. If
 // so, this applies it to those links in place of network.latency.
-void apply_client_latency(const Scenario& s, std::uint32_t nodes, LinkProfile profile,
+void apply_client_latency(const Scenario& scenario, std::uint32_t nodes, LinkProfile profile,
                           Network& network) {
   const std::optional<Duration> latency =
-      s.dialect() ? s.dialect()->client_latency() : std::nullopt;
+      scenario.dialect() ? scenario.dialect()->client_latency() : std::nullopt;
   if (!latency) return;
   profile.latency = Distribution::constant(*latency);
   const std::uint16_t client_profile = network.add_profile(std::move(profile));
-  for (NodeId server{1}; server.value <= s.server_count(); ++server.value) {
-    for (NodeId client{s.server_count() + 1}; client.value <= nodes; ++client.value) {
+  for (NodeId server{1}; server.value <= scenario.server_count(); ++server.value) {
+    for (NodeId client{scenario.server_count() + 1}; client.value <= nodes; ++client.value) {
       network.use_profile(server, client, client_profile);
       network.use_profile(client, server, client_profile);
     }
   }
 }
 
-Network network_of(const Scenario& s, const std::vector<Group>& groups, std::uint32_t nodes) {
-  const NetworkSpec& spec = s.network;
+Network network_of(const Scenario& scenario, const std::vector<Group>& groups,
+                   std::uint32_t nodes) {
+  const NetworkSpec& spec = scenario.network;
   const LinkProfile default_profile{spec.latency, spec.loss, spec.duplicate, spec.fifo};
   if (const auto* graph = std::get_if<RouterGraph>(&spec.topology)) {
-    std::vector<std::string> places(nodes);
+    std::vector<std::string> zone_by_node(nodes);
     for (const ZoneSpec& zone : spec.zones) {
-      for (const NodeId node : named_nodes(zone.nodes, groups)) places[node.value - 1] = zone.zone;
+      for (const NodeId node : named_nodes(zone.nodes, groups))
+        zone_by_node[node.value - 1] = zone.zone;
     }
-    Network network(s.seed, nodes, default_profile, graph->routers());
-    lay_out(*graph, places, network, spec.convergence);
+    Network network(scenario.seed, nodes, default_profile, graph->routers());
+    lay_out(*graph, zone_by_node, network, spec.convergence);
     return network;
   }
-  Network network(s.seed, nodes, default_profile);
-  apply_client_latency(s, nodes, default_profile, network);
+  Network network(scenario.seed, nodes, default_profile);
+  apply_client_latency(scenario, nodes, default_profile, network);
   apply_zones(spec, groups, network);
-  lay_out(spec.topology, s.server_count(), s.seed, network, spec.convergence);
+  lay_out(spec.topology, scenario.server_count(), scenario.seed, network, spec.convergence);
   apply_links(spec, groups, network);
   return network;
 }
@@ -218,9 +223,9 @@ LinkSet tcp_links(const NetworkSpec& spec, const std::vector<Group>& groups, std
     if (!link.transport) continue;
     const LinkSet pairs =
         LinkSet::between(named_nodes(link.from, groups), named_nodes(link.to, groups));
-    std::vector<LinkBlock> both(tcp.blocks().begin(), tcp.blocks().end());
-    both.insert(both.end(), pairs.blocks().begin(), pairs.blocks().end());
-    tcp = link.transport == Transport::tcp ? LinkSet(std::move(both)) : tcp - pairs;
+    std::vector<LinkBlock> merged_blocks(tcp.blocks().begin(), tcp.blocks().end());
+    merged_blocks.insert(merged_blocks.end(), pairs.blocks().begin(), pairs.blocks().end());
+    tcp = link.transport == Transport::tcp ? LinkSet(std::move(merged_blocks)) : tcp - pairs;
   }
   return tcp;
 }
@@ -236,20 +241,22 @@ MessageOverrides message_overrides_of(const NetworkSpec& spec) {
 
 }  // namespace
 
-World build_world(const Scenario& s) {
-  World world(s.seed, s.ties);
-  const std::vector<Group> groups = s.node_groups();
-  const std::unique_ptr<JobSource> jobs =
-      s.workload && s.workload->jobs ? s.workload->jobs->source(s.seed) : nullptr;
-  add_servers(s, jobs.get(), world);
-  add_clients(s, groups, jobs.get(), world);
-  set_members(s, groups, world);
-  world.set_network(network_of(s, groups, world.node_count()));
-  if (s.network.uses(Transport::tcp))
-    world.use_tcp(tcp_links(s.network, groups, world.node_count()), s.network.tcp_timeout);
-  if (s.workload) world.set_value_size(s.workload->value_size);
-  if (s.workload && s.workload->has_retries_off()) world.deliver_requests_once();
-  world.set_message_fates(message_overrides_of(s.network));
+World build_world(const Scenario& scenario) {
+  World world(scenario.seed, scenario.ties);
+  const std::vector<Group> groups = scenario.node_groups();
+  const std::unique_ptr<JobSource> jobs = scenario.workload && scenario.workload->jobs
+                                              ? scenario.workload->jobs->source(scenario.seed)
+                                              : nullptr;
+  add_servers(scenario, jobs.get(), world);
+  add_clients(scenario, groups, jobs.get(), world);
+  set_members(scenario, groups, world);
+  world.set_network(network_of(scenario, groups, world.node_count()));
+  if (scenario.network.uses(Transport::tcp))
+    world.use_tcp(tcp_links(scenario.network, groups, world.node_count()),
+                  scenario.network.tcp_timeout);
+  if (scenario.workload) world.set_value_size(scenario.workload->value_size);
+  if (scenario.workload && scenario.workload->has_retries_off()) world.deliver_requests_once();
+  world.set_message_fates(message_overrides_of(scenario.network));
   return world;
 }
 

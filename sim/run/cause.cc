@@ -22,15 +22,15 @@ std::string algorithm_with_mutant(const NodeGroup& group) {
 // because two places are two bugs.
 std::string without_numbers(const std::string& text) {
   std::string kept;
-  bool follows_file = false;
+  bool follows_file_name = false;
   for (std::size_t from = 0, to = 0; to != std::string::npos; from = to + 1) {
     to = text.find_first_of(" ,:=()[]{}", from);
     const std::string word = text.substr(from, to - from);
     const bool has_digit = word.find_first_of("0123456789") != std::string::npos;
-    const bool is_line =
-        std::exchange(follows_file, !has_digit && word.find('.') != std::string::npos &&
-                                        to != std::string::npos && text[to] == ':');
-    if (word.empty() || (has_digit && !is_line)) continue;
+    const bool is_line_number =
+        std::exchange(follows_file_name, !has_digit && word.find('.') != std::string::npos &&
+                                             to != std::string::npos && text[to] == ':');
+    if (word.empty() || (has_digit && !is_line_number)) continue;
     kept += (kept.empty() ? "" : " ") + word;
   }
   return kept;
@@ -51,15 +51,15 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   return cause;
 }
 
-bool shows(const Cause& found, const Cause& wanted, bool may_blur) {
-  const bool is_blurred = may_blur && is_missed_write(wanted.code) &&
-                          found.code == name_of(history::ObjectAnomaly::stale_read);
-  Cause sharpened = wanted;
+bool is_same_failure(const Cause& found, const Cause& wanted, bool may_become_stale_read) {
+  const bool has_become_stale_read = may_become_stale_read && is_missed_write(wanted.code) &&
+                                     found.code == name_of(history::ObjectAnomaly::stale_read);
+  Cause acceptable = wanted;
   if (wanted.property == Linearizable::name &&
-      (is_blurred || is_sharper_anomaly(found.code, wanted.code))) {
-    sharpened.code = found.code;
+      (has_become_stale_read || is_sharper_anomaly(found.code, wanted.code))) {
+    acceptable.code = found.code;
   }
-  return found == sharpened;
+  return found == acceptable;
 }
 
 bool is_meant_to_fail(const Scenario& scenario) {
@@ -70,27 +70,28 @@ bool is_meant_to_fail(const Scenario& scenario) {
 }
 
 std::string failure_id(const Cause& cause) {
-  Fingerprint all;
-  fold(all, cause.algorithms);
-  fold(all, cause.property);
-  fold(all, cause.code);
-  fold(all, cause.quote);
-  all.fold(static_cast<std::uint64_t>(cause.diagnosis.kind));
-  for (const Obstacle each : cause.diagnosis.obstacles) all.fold(static_cast<std::uint64_t>(each));
-  for (const std::string_view each : cause.diagnosis.ended_faults) fold(all, each);
-  return to_hex(all.value()).substr(0, 12);
+  Fingerprint hash;
+  fold(hash, cause.algorithms);
+  fold(hash, cause.property);
+  fold(hash, cause.code);
+  fold(hash, cause.quote);
+  hash.fold(static_cast<std::uint64_t>(cause.diagnosis.kind));
+  for (const Obstacle each : cause.diagnosis.obstacles) hash.fold(static_cast<std::uint64_t>(each));
+  for (const std::string_view each : cause.diagnosis.ended_faults) fold(hash, each);
+  return to_hex(hash.value()).substr(0, 12);
 }
 
 std::string shrunk_signature(const Scenario& shrunk, const RunOutcome& outcome) {
   Cause cause = cause_of(shrunk, outcome);
   if (is_missed_write(cause.code)) cause.code.clear();
-  const auto needs = [&](std::string_view prefix) {
+  const auto has_fault_named = [&](std::string_view prefix) {
     return std::ranges::any_of(shrunk.faults, [&](const Fault& fault) {
       return name_of(fault.action).starts_with(prefix);
     });
   };
   return joined({failure_id(cause), outcome.counters.restarts > 0 ? "restart" : "",
-                 needs("clock") ? "clock" : "", needs(Administer::name) ? "operator" : ""});
+                 has_fault_named("clock") ? "clock" : "",
+                 has_fault_named(Administer::name) ? "operator" : ""});
 }
 
 }  // namespace ballast

@@ -24,16 +24,16 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome);
 
 // Whether a shrunk run with the cause `found` still shows the original failure `wanted`. The causes
 // must be equal, except that a linearizability anomaly may become more specific: a non-monotonic
-// read becomes a stale read when its write is acknowledged. With `may_blur`, any anomaly in which
-// an operation misses a write, such as a lost write, may also become a stale read.
-bool shows(const Cause& found, const Cause& wanted, bool may_blur = false);
+// read becomes a stale read when its write is acknowledged. With `may_become_stale_read`, any
+// anomaly in which an operation misses a write, such as a lost write, may also become a stale read.
+bool is_same_failure(const Cause& found, const Cause& wanted, bool may_become_stale_read = false);
 
 // Whether the scenario expects a violation, or runs a mutant: an algorithm with a deliberate bug.
 bool is_meant_to_fail(const Scenario& scenario);
 
 // Returns a hash of the cause as twelve hexadecimal digits. Shrinking and saving a failure keep
-// this id, unless its anomaly changes as shows() allows. The wording of the violation does not
-// affect it.
+// this id, unless its anomaly changes as is_same_failure() allows. The wording of the violation
+// does not affect it.
 std::string failure_id(const Cause& cause);
 
 // Returns a key under which shrunk failures are reported as one bug. It holds the cause, with stale

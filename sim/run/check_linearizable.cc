@@ -19,7 +19,8 @@ namespace {
 // Whether some answer depended on the stored state: a read after an acknowledged update, or any
 // read-modify-write. Otherwise the history proves nothing: even a broken store can acknowledge
 // writes, and report that an unwritten key is empty.
-bool tests_the_store(const std::deque<ClientOperation>& operations, history::Model model) {
+bool has_state_dependent_answer(const std::deque<ClientOperation>& operations,
+                                history::Model model) {
   // Maps each key to the time at which its first update was acknowledged.
   std::map<std::uint64_t, Time> first_update_at;
   for (const ClientOperation& op : operations) {
@@ -40,13 +41,13 @@ bool tests_the_store(const std::deque<ClientOperation>& operations, history::Mod
 // Collects the operations on one key, up to an event.
 class KeyRecorder final : public Recorder {
  public:
-  KeyRecorder(std::uint64_t key, EventId last) : key_(key), last_(last) {}
+  KeyRecorder(std::uint64_t key, EventId last) : key_(key), last_event_(last) {}
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence&, const World&) override {}
   void line(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
-    if (op.key != key_ || line.event > last_) return;
+    if (op.key != key_ || line.event > last_event_) return;
     if (line.invocation) return operations.push_back(op);
     *std::ranges::lower_bound(operations, op.number, {}, &ClientOperation::number) = op;
   }
@@ -55,7 +56,7 @@ class KeyRecorder final : public Recorder {
 
  private:
   std::uint64_t key_;
-  EventId last_;
+  EventId last_event_;
 };
 
 // An update that its store may have executed several times.
@@ -65,7 +66,7 @@ struct RepeatedUpdate {
 };
 
 // Adds a copy of an operation that may take effect at any time after its invocation, or never.
-void add_unknown(ClientOperation op, std::deque<ClientOperation>& operations) {
+void add_with_unknown_outcome(ClientOperation op, std::deque<ClientOperation>& operations) {
   if (op.operation == Operation::read) return;
   op.outcome = Completion::info;
   op.slot = 0;
@@ -79,19 +80,20 @@ void add_unknown(ClientOperation op, std::deque<ClientOperation>& operations) {
 std::deque<ClientOperation> with_repeats(std::deque<ClientOperation> operations,
                                          std::span<const RepeatedUpdate> repeated) {
   for (const RepeatedUpdate& each : repeated) {
-    for (std::size_t i = 1; i < each.arrivals.size(); ++i) add_unknown(*each.operation, operations);
+    for (std::size_t i = 1; i < each.arrivals.size(); ++i)
+      add_with_unknown_outcome(*each.operation, operations);
   }
   return operations;
 }
 
 // Returns the history of one key up to `end`. Of the operations that were open then, updates get an
 // unknown outcome and reads are left out.
-std::deque<ClientOperation> prefix_of(const std::deque<ClientOperation>& all, std::uint64_t key,
-                                      Time end) {
+std::deque<ClientOperation> key_history_until(const std::deque<ClientOperation>& all,
+                                              std::uint64_t key, Time end) {
   std::deque<ClientOperation> known;
   for (const ClientOperation& op : all) {
     if (op.key != key || op.invoked > end) continue;
-    op.returned <= end ? known.push_back(op) : add_unknown(op, known);
+    op.returned <= end ? known.push_back(op) : add_with_unknown_outcome(op, known);
   }
   return known;
 }
@@ -106,9 +108,10 @@ class LinearizableCheck final : public RunCheck {
       : RunCheck(Linearizable::name, run),
         options_(*run.scenario.check.linearizable),
         model_(model_of(options_.model)),
-        next_part_size_(can_settle(model_) && !options_.as_promised && !run.options.deduplicated
-                            ? min_part_operations
-                            : never) {
+        next_check_size_(can_settle(model_) && !options_.as_promised &&
+                                 !run.options.request_to_deduplicate
+                             ? min_operations_per_check
+                             : never) {
     if (options_.as_promised) stores_ = stores_of(run.scenario);
     if (!stores_.empty()) return;
     stores_ = {{{}, std::string(Linearizable::name)}};
@@ -120,127 +123,136 @@ class LinearizableCheck final : public RunCheck {
 
   void poll() override {
     HistoryRecorder& history = run_.observer.history();
-    if (history.kept_operations().size() < next_part_size_) return;
+    if (history.kept_operations().size() < next_check_size_) return;
     Operations operations = history.kept_operations();
-    const LinearizabilityResult result = judge(stores_.front(), operations);
-    next_part_size_ = never;
+    const LinearizabilityResult result = check_history(stores_.front(), operations);
+    next_check_size_ = never;
     if (result.answer == Linearizability::no)
-      return conclude(stores_.front(), std::move(operations), result);
+      return report_result(stores_.front(), std::move(operations), result);
     if (result.answer == Linearizability::unknown) return;
-    was_tested_ = was_tested_ || tests_the_store(operations, model_);
-    run_.observer.log().assign_slots(operations);
-    run_.observer.log().forget();
+    had_state_dependent_answer_ =
+        had_state_dependent_answer_ || has_state_dependent_answer(operations, model_);
+    run_.observer.decided_log().assign_slots(operations);
+    run_.observer.decided_log().forget();
     run_.observer.deliveries().forget();
     history.keep_only(open_operations(operations, model_, run_.world.now()));
-    forgotten_successes_ += result.succeeded - succeeded_among(history.kept_operations());
-    has_forgotten_ = true;
+    dropped_successes_ += result.succeeded - succeeded_among(history.kept_operations());
+    has_dropped_operations_ = true;
     // If little could be forgotten, doubling avoids checking the same operations at every poll.
-    next_part_size_ = std::max(min_part_operations, 2 * history.kept_operations().size());
+    next_check_size_ = std::max(min_operations_per_check, 2 * history.kept_operations().size());
   }
 
   void finish() override {
     Operations all = run_.observer.history().take();
-    if (stores_.size() > 1) return judge_each_store(all);
+    if (stores_.size() > 1) return check_each_store(all);
     if (stores_.front().promise.empty()) return;
-    const LinearizabilityResult result = judge(stores_.front(), all);
-    conclude(stores_.front(), std::move(all), result);
+    const LinearizabilityResult result = check_history(stores_.front(), all);
+    report_result(stores_.front(), std::move(all), result);
   }
 
   void report() override {
-    if (why_left_to_others_) undecided(*why_left_to_others_, /*optional=*/true);
-    if (weakly_judged_successes_ > 0)
-      run_.outcome.checks.push_back({std::string(Linearizable::weaker), weakly_judged_successes_});
-    if (judged_successes_ > 0 || weakly_judged_successes_ == 0) tally(judged_successes_);
+    if (why_store_untested_) undecided(*why_store_untested_, /*optional=*/true);
+    if (successes_checked_for_weaker_model_ > 0)
+      run_.outcome.checks.push_back(
+          {std::string(Linearizable::weaker), successes_checked_for_weaker_model_});
+    if (successes_checked_for_linearizability_ > 0 || successes_checked_for_weaker_model_ == 0)
+      tally(successes_checked_for_linearizability_);
   }
 
  private:
   using Operations = std::deque<ClientOperation>;
   // A history is checked in parts once it has this many operations. Smaller parts would save
-  // memory, but a violation after the first part needs a replay; see recall_key().
-  static constexpr std::size_t min_part_operations = std::size_t{1} << 16;
+  // memory, but a violation after the first part needs a replay; see recheck_whole_key_history().
+  static constexpr std::size_t min_operations_per_check = std::size_t{1} << 16;
   static constexpr std::size_t never = ~std::size_t{0};
 
   static std::uint64_t succeeded_among(const Operations& operations) {
     return static_cast<std::uint64_t>(
         std::ranges::count_if(operations, &ClientOperation::succeeded));
   }
-  static bool is_weak(const Store& store) { return store.promise != Linearizable::name; }
+  static bool promises_weaker_model(const Store& store) {
+    return store.promise != Linearizable::name;
+  }
   static std::string property_of(const Store& store) {
-    return std::string(is_weak(store) ? Linearizable::weaker : Linearizable::name);
+    return std::string(promises_weaker_model(store) ? Linearizable::weaker : Linearizable::name);
   }
 
   // Judges each store on the operations that reached it. If an operation reached several stores,
   // any of them may have answered, so each store sees it with an unknown outcome.
-  void judge_each_store(const Operations& all) {
-    std::vector<RequestDeliveries::ByRequest> reached;
+  void check_each_store(const Operations& all) {
+    std::vector<RequestDeliveries::ByRequest> requests_by_store;
     for (const Store& store : stores_)
-      reached.push_back(run_.observer.deliveries().executions(run_.scenario, store));
+      requests_by_store.push_back(run_.observer.deliveries().executions(run_.scenario, store));
     for (std::size_t i = 0; i < stores_.size() && run_.observer.violations().empty(); ++i) {
       if (stores_[i].promise.empty()) continue;
-      Operations own;
+      Operations store_history;
       bool has_shared_success = false;
       for (const ClientOperation& op : all) {
-        const auto has_it = [&](const auto& requests) { return requests.contains(op.request); };
-        if (!has_it(reached[i])) continue;
-        const bool is_shared = std::ranges::count_if(reached, has_it) > 1;
-        is_shared ? add_unknown(op, own) : own.push_back(op);
+        const auto contains_request = [&](const auto& requests) {
+          return requests.contains(op.request);
+        };
+        if (!contains_request(requests_by_store[i])) continue;
+        const bool is_shared = std::ranges::count_if(requests_by_store, contains_request) > 1;
+        is_shared ? add_with_unknown_outcome(op, store_history) : store_history.push_back(op);
         has_shared_success = has_shared_success || (is_shared && op.succeeded());
       }
-      if (has_shared_success && !tests_the_store(own, model_)) {
-        leave_untested(stores_[i],
-                       {"requests_span_stores",
-                        "too few requests reached only one store; hedge and retry less"});
+      if (has_shared_success && !has_state_dependent_answer(store_history, model_)) {
+        report_untested_store(stores_[i],
+                              {"requests_span_stores",
+                               "too few requests reached only one store; hedge and retry less"});
       }
-      LinearizabilityResult result = judge(stores_[i], own);
+      LinearizabilityResult result = check_history(stores_[i], store_history);
       if (result.answer == Linearizability::no) {
         // The groups may keep their data in a third one, and so see each other's updates.
         for (const ClientOperation& op : all) {
-          if (!reached[i].contains(op.request)) add_unknown(op, own);
+          if (!requests_by_store[i].contains(op.request))
+            add_with_unknown_outcome(op, store_history);
         }
-        result = search(stores_[i], own);
+        result = search_for_valid_order(stores_[i], store_history);
       }
-      conclude(stores_[i], std::move(own), result);
+      report_result(stores_[i], std::move(store_history), result);
     }
   }
 
-  LinearizabilityResult judge(const Store& store, Operations& operations) {
-    const DecidedLog& log = run_.observer.log();
+  LinearizabilityResult check_history(const Store& store, Operations& operations) {
+    const DecidedLog& log = run_.observer.decided_log();
     if (const auto result = check_in_log_order(operations, log.values(), model_)) return *result;
     log.assign_slots(operations);
-    return search(store, operations);
+    return search_for_valid_order(store, operations);
   }
 
-  LinearizabilityResult search(const Store& store, Operations operations) const {
-    return search(store, std::move(operations), options_.budget);
+  LinearizabilityResult search_for_valid_order(const Store& store, Operations operations) const {
+    return search_for_valid_order(store, std::move(operations), options_.budget);
   }
-  LinearizabilityResult search(const Store& store, Operations operations,
-                               std::uint64_t budget) const {
+  LinearizabilityResult search_for_valid_order(const Store& store, Operations operations,
+                                               std::uint64_t budget) const {
     const std::uint32_t servers = run_.scenario.server_count();
-    if (is_weak(store))
+    if (promises_weaker_model(store))
       return check_consistency(std::move(operations), store.promise, budget, model_, servers);
     return check_linearizable(std::move(operations), budget, model_, servers,
                               run_.observer.downtimes(), run_.options.interrupted);
   }
 
-  void conclude(const Store& store, Operations operations, LinearizabilityResult result) {
-    const std::uint64_t succeeded = forgotten_successes_ + result.succeeded;
-    if (result.answer == Linearizability::no && has_forgotten_)
-      recall_key(store, operations, result);
-    if (result.answer == Linearizability::no) consider_repeats(store, operations, result);
-    if (result.answer == Linearizability::no || was_tested_ ||
-        tests_the_store(operations, model_)) {
-      (is_weak(store) ? weakly_judged_successes_ : judged_successes_) += succeeded;
+  void report_result(const Store& store, Operations operations, LinearizabilityResult result) {
+    const std::uint64_t succeeded = dropped_successes_ + result.succeeded;
+    if (result.answer == Linearizability::no && has_dropped_operations_)
+      recheck_whole_key_history(store, operations, result);
+    if (result.answer == Linearizability::no) recheck_with_duplicates(store, operations, result);
+    if (result.answer == Linearizability::no || had_state_dependent_answer_ ||
+        has_state_dependent_answer(operations, model_)) {
+      (promises_weaker_model(store) ? successes_checked_for_weaker_model_
+                                    : successes_checked_for_linearizability_) += succeeded;
     } else if (succeeded > 0) {
-      leave_untested(store,
-                     {"no_read_after_write",
-                      "no read succeeded after a write of its key; ask for both, with few keys"});
+      report_untested_store(
+          store, {"no_read_after_write",
+                  "no read succeeded after a write of its key; ask for both, with few keys"});
     }
     if (result.answer == Linearizability::unknown)
       run_.outcome.reasons.push_back(
           Note("consistency_undecided", result.sentence.text()).with("check", property_of(store)));
     if (result.answer != Linearizability::no) return;
     run_.outcome.explanation = result.explanation;
-    run_.outcome.update = result.update;
+    run_.outcome.anomalous_update = result.update;
     run_.observer.violations().raise({property_of(store),
                                       result.sentence,
                                       run_.world.last_event(),
@@ -253,16 +265,16 @@ class LinearizableCheck final : public RunCheck {
   // Records why the client history says nothing about this store's consistency. That makes the run
   // inconclusive only if no other check covers the store, because its algorithm has no checks of
   // its own and has reported no decided value.
-  void leave_untested(const Store& store, const Note& why) {
+  void report_untested_store(const Store& store, const Note& why) {
     const NodeGroup& group = *store.groups.front();
     const auto index = static_cast<std::size_t>(&group - run_.scenario.groups.data());
     if (!group.abilities.has(Ability::own_checks) && run_.observer.decisions(index) == 0)
       return undecided(why);
-    why_left_to_others_ = why;
+    why_store_untested_ = why;
   }
 
   // Reruns the scenario up to the current time, and discards the log output of external programs.
-  RunOutcome repeat(Scenario scenario, RunOptions options) const {
+  RunOutcome rerun_until_now(Scenario scenario, RunOptions options) const {
     scenario.until = run_.world.now() - Time{};
     scenario.expect.reset();
     options.interrupted = run_.options.interrupted;
@@ -274,12 +286,13 @@ class LinearizableCheck final : public RunCheck {
   // Old operations were dropped to save memory, but the violation may involve one. So this reruns
   // the scenario to collect the key's whole history. If that fails the check too, it replaces
   // `operations` and `result`.
-  void recall_key(const Store& store, Operations& operations, LinearizabilityResult& result) const {
+  void recheck_whole_key_history(const Store& store, Operations& operations,
+                                 LinearizabilityResult& result) const {
     Scenario scenario = run_.scenario;
     scenario.check.linearizable.reset();
     KeyRecorder recorder(result.key, run_.world.last_event());
-    repeat(std::move(scenario), {.recorder = &recorder});
-    LinearizabilityResult whole = search(store, recorder.operations);
+    rerun_until_now(std::move(scenario), {.recorder = &recorder});
+    LinearizabilityResult whole = search_for_valid_order(store, recorder.operations);
     if (whole.answer != Linearizability::no) return;
     result = std::move(whole);
     operations = std::move(recorder.operations);
@@ -287,8 +300,8 @@ class LinearizableCheck final : public RunCheck {
 
   // Tests whether duplicate execution explains a violation, and updates `result`. It checks the
   // history again, and lets each update take effect as often as it was delivered.
-  void consider_repeats(const Store& store, const Operations& operations,
-                        LinearizabilityResult& result) {
+  void recheck_with_duplicates(const Store& store, const Operations& operations,
+                               LinearizabilityResult& result) {
     const auto executions = run_.observer.deliveries().executions(run_.scenario, store);
     std::vector<RepeatedUpdate> repeated;
     for (const ClientOperation& op : operations) {
@@ -306,42 +319,47 @@ class LinearizableCheck final : public RunCheck {
         store.repeater != nullptr
             ? options_.budget
             : options_.budget / budget_divisor + steps_per_operation * operations.size();
-    const LinearizabilityResult lenient = search(store, with_repeats(operations, repeated), budget);
+    const LinearizabilityResult lenient =
+        search_for_valid_order(store, with_repeats(operations, repeated), budget);
     if (is_same_violation(lenient, result)) return;
-    if (store.repeater != nullptr || run_.options.deduplicated ||
+    if (store.repeater != nullptr || run_.options.request_to_deduplicate ||
         lenient.answer == Linearizability::no) {
       result = lenient;
-      if (result.answer == Linearizability::unknown && is_weak(store))
+      if (result.answer == Linearizability::unknown && promises_weaker_model(store))
         result.sentence =
             Sentence("{} cannot be judged if a write takes effect twice", store.promise);
     } else if (lenient.answer == Linearizability::unknown) {
       // Repeated values need the slow search, which has run out of budget. It may still finish on
       // the shorter history that ends at the violation.
-      const Operations prefix = prefix_of(operations, result.key, result.at);
-      const LinearizabilityResult early = search(store, prefix, budget);
-      if (prefix.size() < operations.size() && early.answer == Linearizability::no)
-        consider_repeats(store, prefix, result = early);
+      const Operations prefix = key_history_until(operations, result.key, result.at);
+      const LinearizabilityResult prefix_result = search_for_valid_order(store, prefix, budget);
+      if (prefix.size() < operations.size() && prefix_result.answer == Linearizability::no)
+        recheck_with_duplicates(store, prefix, result = prefix_result);
     } else {
       // A binary search finds the shortest prefix of `repeated` that explains the violation. The
       // last update of that prefix is necessary, so it gets the blame.
       const auto is_still_violated = [&](const RepeatedUpdate& last) {
         const std::span<const RepeatedUpdate> some(std::as_const(repeated).data(), &last + 1);
-        return is_same_violation(search(store, with_repeats(operations, some), budget), result);
+        return is_same_violation(
+            search_for_valid_order(store, with_repeats(operations, some), budget), result);
       };
-      blame(*std::partition_point(repeated.begin(), repeated.end() - 1, is_still_violated), store,
-            result);
+      report_duplicate_execution(
+          *std::partition_point(repeated.begin(), repeated.end() - 1, is_still_violated), store,
+          result);
     }
   }
 
   // Reports the violation as a duplicate execution of `update`. A real stale read of its value
   // would look the same, so this first reruns the scenario with the duplicate suppressed. If the
   // property is still violated there, `result` stays as it is.
-  void blame(const RepeatedUpdate& update, const Store& store, LinearizabilityResult& result) {
+  void report_duplicate_execution(const RepeatedUpdate& update, const Store& store,
+                                  LinearizabilityResult& result) {
     const ClientOperation& op = *update.operation;
     const auto &first = update.arrivals[0], &second = update.arrivals[1];
-    const RunOutcome without =
-        repeat(run_.scenario, {.deduplicated = std::pair(op.request, second.event)});
-    if (!without.violations.empty() && without.violations.front().property == property_of(store))
+    const RunOutcome deduplicated_run = rerun_until_now(
+        run_.scenario, {.request_to_deduplicate = std::pair(op.request, second.event)});
+    if (!deduplicated_run.violations.empty() &&
+        deduplicated_run.violations.front().property == property_of(store))
       return;
     result.anomaly = name_of(history::ObjectAnomaly::duplicate_execution);
     Sentence headline("{}", title_of(history::ObjectAnomaly::duplicate_execution));
@@ -351,25 +369,27 @@ class LinearizableCheck final : public RunCheck {
     for (const Subject subject : result.sentence.subjects()) headline.about(subject);
     result.sentence = headline.about(op.request);
     result.update = op.request;
-    run_.outcome.deliveries = {first.event, second.event};
+    run_.outcome.duplicate_arrivals = {first.event, second.event};
     run_.outcome.why_repeated = run_.observer.deliveries().why_repeated(run_.scenario, op.request);
   }
 
   const Linearizable& options_;
   history::Model model_;
   std::vector<Store> stores_;
-  std::size_t next_part_size_;  // poll() checks the history when it has this many operations.
+  std::size_t next_check_size_;  // poll() checks the history when it has this many operations.
   // Says why the history has not tested a store, if other checks cover that store.
-  std::optional<Note> why_left_to_others_;
-  bool has_forgotten_ = false;
-  bool was_tested_ = false;  // An answer that has since been freed depended on the stored state.
-  std::uint64_t forgotten_successes_ = 0;
-  std::uint64_t judged_successes_ = 0;
-  std::uint64_t weakly_judged_successes_ = 0;
+  std::optional<Note> why_store_untested_;
+  bool has_dropped_operations_ = false;
+  bool had_state_dependent_answer_ =
+      false;  // An answer that has since been freed depended on the stored state.
+  std::uint64_t dropped_successes_ = 0;
+  std::uint64_t successes_checked_for_linearizability_ = 0;
+  std::uint64_t successes_checked_for_weaker_model_ = 0;
 };
 
-const RegisterRunCheck linearizable_check({Linearizable::name, Linearizable::doc, 10,
-                                           &make_if<LinearizableCheck, &CheckSpec::linearizable>});
+const RegisterRunCheck linearizable_check(
+    {Linearizable::name, Linearizable::doc, 10,
+     &make_if_requested<LinearizableCheck, &CheckSpec::linearizable>});
 const RegisterRunCheck consistency_property(
     {Linearizable::weaker, "Each store keeps the consistency model that it promises.", 11});
 

@@ -9,19 +9,19 @@
 namespace ballast {
 namespace {
 
-constexpr const char* one_leader = "election_safety";
-constexpr const char* rising_terms = "term_monotonic";
+constexpr const char* election_safety_property = "election_safety";
+constexpr const char* term_monotonic_property = "term_monotonic";
 
 class TermsCheck final : public RunCheck {
  public:
   explicit TermsCheck(const RunContext& run) : RunCheck("terms", run) {
     NodeId first{1};
     for (const NodeGroup& group : run.scenario.groups) {
-      const std::string_view field = group.traits().term_field;
+      const std::string_view term_field = group.traits().term_field;
       if (!group.abilities.has(Ability::declared_types) ||
-          shows_terms(run.world.process(first), field)) {
+          should_read_term_from_state(run.world.process(first), term_field)) {
         nodes_.resize(first.value);
-        nodes_.insert(nodes_.end(), group.count, {first, field});
+        nodes_.insert(nodes_.end(), group.count, {first, term_field});
       }
       first.value += group.count;
     }
@@ -41,88 +41,93 @@ class TermsCheck final : public RunCheck {
   void report() override {
     for (CheckTally& tally : run_.outcome.checks) {
       if (tally.decided > 0) continue;
-      if (tally.property == one_leader) tally.decided = leaders_.size();
-      if (tally.property == rising_terms) tally.decided = term_changes_;
+      if (tally.property == election_safety_property) tally.decided = first_leader_by_term_.size();
+      if (tally.property == term_monotonic_property) tally.decided = term_changes_;
     }
   }
 
  private:
   // A term that a node's state has shown, and the event after which it did.
-  struct Sighting {
+  struct TermObservation {
     Ballot term;
-    StatedFact place;
-    std::uint64_t written = 0;  // The node had written this many records by then.
+    StatedFact origin;
+    std::uint64_t records_written = 0;  // The node had written this many records by then.
   };
-  struct Node {
+  struct WatchedNode {
     NodeId group;  // A group's first node identifies it. This is unset if it is not watched.
-    std::string_view field;
-    Sighting latest = {};  // The node's current term was first seen here.
+    std::string_view term_field;
+    TermObservation current_term = {};  // The node's current term was first seen here.
     bool leads = false;
-    std::optional<Sighting> unflushed_election = {};
+    // The node has become leader, but what it had written by then is not durable yet.
+    std::optional<TermObservation> unflushed_election = {};
   };
 
   // Whether this check should read the term from the node's state. It should not if the state has
   // no term, or if the algorithm implements Process::account(). Such an algorithm reports its terms
   // to other checks, which verify them.
-  static bool shows_terms(const Process& process, std::string_view field) try {
-    return !process.account() && process.standing(field).term;
+  static bool should_read_term_from_state(const Process& process, std::string_view term_field) try {
+    return !process.account() && process.standing(term_field).term;
   } catch (...) {
     return true;  // A node may have no state before its start.
   }
 
-  void check_state(Node& node, const StatedFact& here) {
-    const auto [leads, term] = run_.world.process(here.node).standing(node.field);
+  void check_state(WatchedNode& node, const StatedFact& here) {
+    const auto [leads, term] = run_.world.process(here.node).standing(node.term_field);
     if (!leads || !term) return;
-    if (node.latest.place.incarnation != here.incarnation)
-      node = {node.group, node.field, {{}, here}};
-    const Sighting now{*term, here, run_.world.machine(here.node).disk.written()};
-    if (now.term < node.latest.term) {
-      accuse(rising_terms,
-             Sentence("the state of {} went back from {} to {} at {}, without a restart", here.node,
-                      words(node, node.latest), words(node, now), here.at),
-             node.latest, now);
+    if (node.current_term.origin.incarnation != here.incarnation)
+      node = {node.group, node.term_field, {{}, here}};
+    const TermObservation observed{*term, here, run_.world.machine(here.node).disk.written()};
+    if (observed.term < node.current_term.term) {
+      report_violation(
+          term_monotonic_property,
+          Sentence("the state of {} went back from {} to {} at {}, without a restart", here.node,
+                   term_text(node, node.current_term), term_text(node, observed), here.at),
+          node.current_term, observed);
     }
-    const bool is_new = now.term != node.latest.term;
+    const bool is_new = observed.term != node.current_term.term;
     term_changes_ += is_new;
-    if (is_new) node.latest = now;
-    if (*leads && (is_new || !node.leads) && now.term != Ballot{}) node.unflushed_election = now;
+    if (is_new) node.current_term = observed;
+    if (*leads && (is_new || !node.leads) && observed.term != Ballot{})
+      node.unflushed_election = observed;
     node.leads = *leads;
     // Until the flush, a crash would undo the election before anybody has heard of it.
     if (node.unflushed_election &&
-        run_.world.machine(here.node).disk.durable() >= node.unflushed_election->written)
+        run_.world.machine(here.node).disk.durable() >= node.unflushed_election->records_written)
       check_election(node, *std::exchange(node.unflushed_election, {}));
   }
 
-  void check_election(const Node& node, const Sighting& now) {
-    const Sighting& first = leaders_.try_emplace({node.group, now.term}, now).first->second;
-    if (first.place.node == now.place.node) return;
-    accuse(
-        one_leader,
+  void check_election(const WatchedNode& node, const TermObservation& observed) {
+    const TermObservation& first =
+        first_leader_by_term_.try_emplace({node.group, observed.term}, observed).first->second;
+    if (first.origin.node == observed.origin.node) return;
+    report_violation(
+        election_safety_property,
         Sentence("two leaders in {}, by their own state: {} (from {}) and {} (from {})",
-                 words(node, now), first.place.node, first.place.at, now.place.node, now.place.at),
-        first, now);
+                 term_text(node, observed), first.origin.node, first.origin.at,
+                 observed.origin.node, observed.origin.at),
+        first, observed);
   }
 
-  static std::string words(const Node& node, const Sighting& seen) {
-    return seen.term.proposer
-               ? formatted("{} [{}, {}]", node.field, seen.term.round, seen.term.proposer.value)
-               : formatted("{} {}", node.field, seen.term.round);
+  static std::string term_text(const WatchedNode& node, const TermObservation& seen) {
+    return seen.term.proposer ? formatted("{} [{}, {}]", node.term_field, seen.term.round,
+                                          seen.term.proposer.value)
+                              : formatted("{} {}", node.term_field, seen.term.round);
   }
 
-  void accuse(const char* property, const Sentence& sentence, const Sighting& a,
-              const Sighting& b) {
+  void report_violation(const char* property, const Sentence& sentence, const TermObservation& a,
+                        const TermObservation& b) {
     if (!run_.scenario.check.has(property)) return;
     run_.observer.violations().raise({property,
                                       sentence,
                                       run_.world.last_event(),
                                       run_.world.now(),
-                                      b.place.node,
-                                      {a.place.event, b.place.event}});
+                                      b.origin.node,
+                                      {a.origin.event, b.origin.event}});
   }
 
-  std::vector<Node> nodes_;  // The index is the node's number.
+  std::vector<WatchedNode> nodes_;  // The index is the node's number.
   // Holds the first leader that was seen for each group and term.
-  std::map<std::pair<NodeId, Ballot>, Sighting> leaders_;
+  std::map<std::pair<NodeId, Ballot>, TermObservation> first_leader_by_term_;
   std::uint64_t term_changes_ = 0;
 };
 

@@ -7,10 +7,13 @@
 namespace ballast {
 
 ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
-                             const FaultInjector& injector, bool sampled)
-    : history_(history), injector_(injector), workload_(scenario.workload), sampled_(sampled) {
-  if (scenario.statistics) steady_.emplace(*scenario.statistics);
-  if (sampled) partial_outages_.emplace(scenario);
+                             const FaultInjector& injector, bool takes_samples)
+    : history_(history),
+      injector_(injector),
+      workload_(scenario.workload),
+      takes_samples_(takes_samples) {
+  if (scenario.statistics) steady_state_.emplace(*scenario.statistics);
+  if (takes_samples) partial_outages_.emplace(scenario);
   if (!workload_) return;
   availability_.latency_limit = workload_->latency_limit.value_or(Duration::max());
   const auto* closed = std::get_if<Closed>(&workload_->arrivals);
@@ -19,7 +22,7 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
 
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
-  if (steady_ && measuring_) update_steady_state(line);
+  if (steady_state_ && collects_statistics_) update_steady_state(line);
   if (injector_.history().size() != faults_seen_) note_idle_period(line);
   const Outage* ended = outages_.record(line.what(), line.at());
   if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
@@ -38,7 +41,7 @@ void ClientMetrics::record(const HistoryLine& line) {
   const Duration waited = op.returned - op.invoked;
   if (!line.is_abandoned) availability_.add(op.succeeded(), waited, waited);
   occupancy_.leave(op.returned, waited);
-  if (sampled_) interval_latencies_.record(history_.charged_latency(op.outcome, waited));
+  if (takes_samples_) interval_latencies_.record(history_.charged_latency(op.outcome, waited));
 }
 
 void ClientMetrics::note_idle_period(const HistoryLine& line) {
@@ -55,10 +58,10 @@ bool ClientMetrics::was_idle(Period period) const {
 void ClientMetrics::update_steady_state(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (line.invocation) {
-    steady_->began(op.invoked, occupancy_.there());
+    steady_state_->began(op.invoked, occupancy_.there());
   } else {
-    steady_->ended(op.number, op.outcome == Completion::ok,
-                   history_.charged_latency(op.outcome, op.returned - op.invoked));
+    steady_state_->ended(op.number, op.outcome == Completion::ok,
+                         history_.charged_latency(op.outcome, op.returned - op.invoked));
   }
 }
 

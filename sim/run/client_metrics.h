@@ -18,13 +18,13 @@ namespace ballast {
 
 class ClientMetrics {
  public:
-  // `sampled` says whether the run takes samples over time.
+  // `takes_samples` says whether a Sampler reads the latencies of each interval.
   ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
-                const FaultInjector& injector, bool sampled);
+                const FaultInjector& injector, bool takes_samples);
 
   void record(const HistoryLine& line);
   // Excludes later operations from the statistics, because a check is about to change the load.
-  void stop_statistics() { measuring_ = false; }
+  void stop_statistics() { collects_statistics_ = false; }
 
   const auto& operations() const { return operations_; }
   // The throughput from the start of the workload to `now`, or to the end of a finite workload.
@@ -37,7 +37,7 @@ class ClientMetrics {
   const LatestRequest& latest_request() const { return latest_request_; }
   const LatestRequest& latest_write() const { return latest_write_; }
   // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
-  // REQUIRES that the constructor got `sampled`.
+  // REQUIRES that the constructor got `takes_samples`.
   std::optional<OutageReport> worst_partial_outage(Time now) {
     SIM_ASSERT(partial_outages_.has_value(), "only a sampled run tracks partial outages");
     return partial_outages_->worst(now, outages_.ongoing(now));
@@ -47,7 +47,7 @@ class ClientMetrics {
   // Returns the clients that have had at least one unsuccessful request.
   const std::set<NodeId>& failing_clients() const { return failing_clients_; }
   // Null unless the scenario asks for statistics.
-  SteadyState* steady() { return steady_ ? &*steady_ : nullptr; }
+  SteadyState* steady_state() { return steady_state_ ? &*steady_state_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
   // Checks the bookkeeping: every operation has ended or is open, and Little's law holds.
   bool is_consistent(Time at) const;
@@ -74,10 +74,10 @@ class ClientMetrics {
   Time first_invocation_ = Time::max();
   Time last_return_;
   Occupancy occupancy_;
-  std::optional<SteadyState> steady_;
+  std::optional<SteadyState> steady_state_;
   Histogram interval_latencies_;
-  bool sampled_;
-  bool measuring_ = true;
+  bool takes_samples_;
+  bool collects_statistics_ = true;
 };
 
 }  // namespace ballast

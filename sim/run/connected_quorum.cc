@@ -16,13 +16,13 @@ bool has_quorums(const std::vector<NodeId>& nodes, std::span<const Voters> voter
                      [&](const Voters& group) { return group.can_go_on(nodes); });
 }
 
-// Searches by backtracking for fully connected quorums among the nodes. The first `chosen` of them
-// are fixed, and connected to all others.
-bool holds_connected_quorums(std::vector<NodeId> nodes, std::size_t chosen,
-                             std::span<const Voters> voters, const Network& network) {
+// Searches by backtracking for fully connected quorums among the nodes. The first `fixed_count` of
+// them are fixed, and connected to all others.
+bool contains_connected_quorums(std::vector<NodeId> nodes, std::size_t fixed_count,
+                                std::span<const Voters> voters, const Network& network) {
   if (!has_quorums(nodes, voters)) return false;
-  for (; chosen < nodes.size(); ++chosen) {
-    const NodeId next = nodes[chosen];
+  for (; fixed_count < nodes.size(); ++fixed_count) {
+    const NodeId next = nodes[fixed_count];
     const auto is_disconnected = [&](NodeId other) {
       return other != next && !are_connected(next, other, network);
     };
@@ -30,26 +30,26 @@ bool holds_connected_quorums(std::vector<NodeId> nodes, std::size_t chosen,
     std::vector<NodeId> with_next = nodes;
     std::erase_if(with_next, is_disconnected);
     std::erase(nodes, next);
-    return holds_connected_quorums(std::move(with_next), chosen + 1, voters, network) ||
-           holds_connected_quorums(std::move(nodes), chosen, voters, network);
+    return contains_connected_quorums(std::move(with_next), fixed_count + 1, voters, network) ||
+           contains_connected_quorums(std::move(nodes), fixed_count, voters, network);
   }
   return true;
 }
 
 bool has_connected_quorum(const Scenario& scenario, const World& world,
                           std::span<const Voters> voters) {
-  const auto works = [&](NodeId node) {
+  const auto can_participate = [&](NodeId node) {
     return world.is_up(node) && !world.is_paused(node) && world.process(node).remembers();
   };
   const std::uint32_t servers = scenario.server_count();
   for (std::uint32_t client = servers + 1; client <= world.node_count(); ++client) {
-    if (!works({client})) continue;
+    if (!can_participate({client})) continue;
     std::vector<NodeId> reached;
     for (std::uint32_t server = 1; server <= servers; ++server) {
-      if (works({server}) && are_connected({client}, {server}, world.network()))
+      if (can_participate({server}) && are_connected({client}, {server}, world.network()))
         reached.push_back({server});
     }
-    if (holds_connected_quorums(std::move(reached), 0, voters, world.network())) return true;
+    if (contains_connected_quorums(std::move(reached), 0, voters, world.network())) return true;
   }
   return false;
 }
@@ -58,12 +58,12 @@ bool has_connected_quorum(const Scenario& scenario, const World& world,
 
 bool ConnectedQuorum::update(const RunContext& run) {
   const std::uint64_t invoked = run.observer.history().invoked_count();
-  if (run.observer.changes() != seen_changes_) {
-    seen_changes_ = run.observer.changes();
+  if (run.observer.connectivity_changes() != seen_changes_) {
+    seen_changes_ = run.observer.connectivity_changes();
     const std::span voters(run.observer.voters());  // The last group is that of the clients.
     exists_ =
         has_connected_quorum(run.scenario, run.world, voters.first(run.scenario.groups.size()));
-    since_ = run.world.now();
+    last_change_at_ = run.world.now();
     invoked_before_change_ = invoked;
   }
   has_requests_ = invoked != invoked_before_change_;

@@ -15,7 +15,7 @@ class ConnectedQuorum {
   bool update(const RunContext& run);
 
   // The time of the last change to links, nodes or voters.
-  Time since() const { return since_; }
+  Time since() const { return last_change_at_; }
   // Whether a client has begun an operation since that change.
   bool has_requests() const { return has_requests_; }
   // Returns the result of the last update().
@@ -24,7 +24,7 @@ class ConnectedQuorum {
  private:
   std::uint64_t seen_changes_ = ~std::uint64_t{0};
   std::uint64_t invoked_before_change_ = 0;
-  Time since_;
+  Time last_change_at_;
   bool exists_ = false;
   bool has_requests_ = false;
 };

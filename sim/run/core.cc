@@ -18,7 +18,7 @@ namespace {
 
 // Whether the nodes include a quorum of the voters. A node that has lost its state does not count,
 // because it needs a quorum of others to recover.
-bool can_go_on(std::vector<NodeId> nodes, const World& world, const Voters& voters) {
+bool has_quorum_with_state(std::vector<NodeId> nodes, const World& world, const Voters& voters) {
   std::erase_if(nodes, [&](NodeId node) { return !world.process(node).remembers(); });
   return voters.can_go_on(std::move(nodes));
 }
@@ -33,20 +33,20 @@ std::optional<Note> why_no_core(const NodeGroup& group, const std::vector<NodeId
         .with("group", group.name)
         .with("nodes", startable.size());
   }
-  if (can_go_on(startable, world, voters)) return {};
-  const auto remembering = std::count_if(startable.begin(), startable.end(), [&](NodeId node) {
+  if (has_quorum_with_state(startable, world, voters)) return {};
+  const auto nodes_with_state = std::count_if(startable.begin(), startable.end(), [&](NodeId node) {
     return world.process(node).remembers();
   });
   return Note("too_few_kept_state", formatted("only {} of the {} nodes of \"{}\" have kept their "
                                               "state: too few to recover the others",
-                                              remembering, group.count, group.name))
+                                              nodes_with_state, group.count, group.name))
       .with("group", group.name)
-      .with("nodes", remembering);
+      .with("nodes", nodes_with_state);
 }
 
 // Whether requests are forwarded to the group by nodes that cannot tell which members work.
 // A health check shows that a node runs, and not that it reaches the nodes on which it depends.
-bool is_asked_blindly(const Scenario& scenario, const NodeGroup& group) {
+bool gets_requests_even_if_broken(const Scenario& scenario, const NodeGroup& group) {
   const bool hides_failures =
       scenario.detector.algorithm == nullptr && !group.traits().independent_nodes;
   return std::ranges::any_of(scenario.groups, [&](const NodeGroup& other) {
@@ -76,10 +76,10 @@ void add_routers(Core& core, const Network& current) {
 }
 
 bool is_loss_tolerated(NodeId lost, std::vector<NodeId> core,
-                       const std::vector<FaultTolerance*>& stores) {
+                       const std::vector<FaultTolerance*>& fault_tolerances) {
   std::erase(core, lost);
   const Healing rest{std::move(core)};
-  return std::any_of(stores.begin(), stores.end(),
+  return std::any_of(fault_tolerances.begin(), fault_tolerances.end(),
                      [&](const FaultTolerance* store) { return store->survives(lost, rest); });
 }
 
@@ -114,24 +114,25 @@ std::vector<NodeId> with_nodes_left_dead(const Core& core) {
 Core choose_core(const Scenario& scenario, const World& world, const std::vector<Voters>& voters) {
   Core core;
   Stream random(scenario.seed, Purpose::core, 0);
-  std::uint32_t next = 1;
+  std::uint32_t next_node = 1;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const NodeGroup& group = scenario.groups[g];
     std::vector<NodeId> startable;
-    for (std::uint32_t i = 0; i < group.count; ++i, ++next) {
-      if (!world.refuses_to_start({next})) startable.push_back({next});
+    for (std::uint32_t i = 0; i < group.count; ++i, ++next_node) {
+      if (!world.refuses_to_start({next_node})) startable.push_back({next_node});
     }
-    core.why_none = why_no_core(group, startable, world, voters[g]);
-    if (core.why_none) return core;
-    const std::size_t fewest = is_asked_blindly(scenario, group) ? group.count : voters[g].fewest();
-    if (startable.size() < fewest) {
-      core.why_none = Note("damaged_node_gets_requests",
-                           formatted("a node of {} has a damaged disk, and without a "
-                                     "failure_detector it still gets requests",
-                                     in_quotes(group.name)));
+    core.why_no_quorum = why_no_core(group, startable, world, voters[g]);
+    if (core.why_no_quorum) return core;
+    const std::size_t min_core_size =
+        gets_requests_even_if_broken(scenario, group) ? group.count : voters[g].fewest();
+    if (startable.size() < min_core_size) {
+      core.why_no_quorum = Note("damaged_node_gets_requests",
+                                formatted("a node of {} has a damaged disk, and without a "
+                                          "failure_detector it still gets requests",
+                                          in_quotes(group.name)));
       return core;
     }
-    const std::size_t size = fewest + random.below(startable.size() - fewest + 1);
+    const std::size_t size = min_core_size + random.below(startable.size() - min_core_size + 1);
     for (std::size_t i = 0; i < size; ++i) {
       std::swap(startable[i], startable[i + random.below(startable.size() - i)]);
     }
@@ -139,7 +140,7 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
     core.nodes.insert(core.nodes.end(), startable.begin(), chosen);
     core.reserves.emplace_back(chosen, startable.end());
   }
-  for (; next <= world.node_count(); ++next) core.nodes.push_back({next});
+  for (; next_node <= world.node_count(); ++next_node) core.nodes.push_back({next_node});
   sort_ascending(core.nodes);
   // With grids, weights or non-voters, size alone does not make a quorum.
   restore_quorums(core, world, voters);
@@ -147,16 +148,17 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
 }
 
 void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const World& world,
-                                const std::vector<FaultTolerance*>& stores) {
+                                const std::vector<FaultTolerance*>& fault_tolerances) {
   // Healing a route would reconnect the nodes on it.
-  if (stores.empty() || !std::holds_alternative<FullMesh>(scenario.network.topology)) return;
+  if (fault_tolerances.empty() || !std::holds_alternative<FullMesh>(scenario.network.topology))
+    return;
   Stream random(scenario.seed, Purpose::core, 1);
   std::vector<NodeId> candidates;
   NodeId node;
   for (const NodeGroup& group : scenario.groups) {
     for (std::uint32_t i = 0; i < group.count; ++i) {
       node = node.next();
-      if (is_asked_blindly(scenario, group)) continue;
+      if (gets_requests_even_if_broken(scenario, group)) continue;
       candidates.push_back(node);
       std::swap(candidates.back(), candidates[random.below(candidates.size())]);
     }
@@ -167,15 +169,15 @@ void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const Worl
   for (const bool up : {false, true}) {
     for (const NodeId each : candidates) {
       if (world.is_up(each) != up || core.left_dead.size() == max_dead) continue;
-      if (is_loss_tolerated(each, core.nodes, stores) && std::erase(core.nodes, each) > 0)
+      if (is_loss_tolerated(each, core.nodes, fault_tolerances) && std::erase(core.nodes, each) > 0)
         core.left_dead.push_back(each);
     }
   }
 }
 
-bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores) {
+bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& fault_tolerances) {
   return std::erase_if(core.left_dead, [&](NodeId node) {
-           if (is_loss_tolerated(node, core.nodes, stores)) return false;
+           if (is_loss_tolerated(node, core.nodes, fault_tolerances)) return false;
            core.nodes.insert(std::upper_bound(core.nodes.begin(), core.nodes.end(), node), node);
            return true;
          }) > 0;
@@ -185,7 +187,8 @@ bool restore_quorums(Core& core, const World& world, const std::vector<Voters>& 
   const std::size_t before = core.nodes.size();
   for (std::size_t g = 0; g < core.reserves.size(); ++g) {
     std::vector<NodeId>& reserve = core.reserves[g];
-    while (!reserve.empty() && !can_go_on(with_nodes_left_dead(core), world, voters[g])) {
+    while (!reserve.empty() &&
+           !has_quorum_with_state(with_nodes_left_dead(core), world, voters[g])) {
       core.nodes.push_back(reserve.front());
       reserve.erase(reserve.begin());
     }
@@ -204,7 +207,7 @@ std::vector<NodeId> with_reserves(const Core& core) {
 
 bool has_quorums(const Core& core, const World& world, const std::vector<Voters>& voters) {
   for (std::size_t g = 0; g < core.reserves.size(); ++g) {
-    if (!can_go_on(with_nodes_left_dead(core), world, voters[g])) return false;
+    if (!has_quorum_with_state(with_nodes_left_dead(core), world, voters[g])) return false;
   }
   return true;
 }
@@ -214,11 +217,13 @@ void connect_clients(std::uint32_t servers, World& world) {
   world.heal_all(LinkSet::between(NodeSet::first(servers), clients));
 }
 
-void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disrupt, World& world) {
-  if (!may_disrupt) world.cut(LinkSet::between(NodeSet::first(world.node_count()) - core, core));
+void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_unhealed_disrupt,
+          World& world) {
+  if (!may_unhealed_disrupt)
+    world.cut(LinkSet::between(NodeSet::first(world.node_count()) - core, core));
   heal_routes(core, world);
   // A server outside the core may be the legitimate leader, so clients must reach it.
-  if (may_disrupt) connect_clients(servers, world);
+  if (may_unhealed_disrupt) connect_clients(servers, world);
   for (const NodeId node : core) {
     world.heal_all(node);
     while (world.is_paused(node)) world.resume(node);

@@ -16,6 +16,7 @@
 
 namespace ballast {
 
+// The nodes that the liveness check heals, and from which it then demands progress.
 struct Core {
   // The healed nodes in ascending order. All clients are among them.
   std::vector<NodeId> nodes;
@@ -26,7 +27,7 @@ struct Core {
   // without quorums would otherwise seem to need all its nodes.
   std::vector<NodeId> left_dead;
   // If no healing can give a group a quorum, this says why, and the other members mean nothing.
-  std::optional<Note> why_none;
+  std::optional<Note> why_no_quorum;
 };
 
 // Returns the initial voters of each group.
@@ -36,15 +37,15 @@ std::vector<Voters> initial_voters(const Scenario& scenario);
 // start. A group is taken whole if a balancer in front of it cannot tell which nodes are broken.
 Core choose_core(const Scenario& scenario, const World& world, const std::vector<Voters>& voters);
 
-// Moves nodes from those to heal into `core.left_dead`, to force a failover. Each of `stores` says
-// which losses one replicated system promises to survive. Half of the runs move as many nodes as
-// possible, and the others at most one. Nodes that are down go first.
+// Moves nodes from those to heal into `core.left_dead`, to force a failover. Each of
+// `fault_tolerances` says which losses one replicated system promises to survive. Half of the runs
+// move as many nodes as possible, and the others at most one. Nodes that are down go first.
 void leave_tolerated_nodes_dead(Core& core, const Scenario& scenario, const World& world,
-                                const std::vector<FaultTolerance*>& stores);
+                                const std::vector<FaultTolerance*>& fault_tolerances);
 
 // Moves the nodes of `core.left_dead` back among those to heal if their system can no longer do
 // without them, as when its in-sync set has shrunk. Returns whether it moved any.
-bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& stores);
+bool readmit_needed_nodes(Core& core, const std::vector<FaultTolerance*>& fault_tolerances);
 
 // Adds spare nodes to the core, the set of nodes to heal, until it has a quorum of each group's
 // current voters. Also adds the nodes that route between its members. Returns whether it grew.
@@ -57,9 +58,10 @@ bool has_quorums(const Core& core, const World& world, const std::vector<Voters>
 std::vector<NodeId> with_reserves(const Core& core);
 
 // Restarts, resumes and reconnects the nodes in `core`, and ends all other faults on and between
-// them. The other servers are reconnected to the clients if `may_disrupt`, and otherwise cut off
-// from `core`. Nodes 1 to `servers` are servers.
-void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_disrupt, World& world);
+// them. The other servers are reconnected to the clients if `may_unhealed_disrupt`, and otherwise
+// cut off from `core`. Nodes 1 to `servers` are servers.
+void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_unhealed_disrupt,
+          World& world);
 // Heals the links between all servers and all clients.
 void connect_clients(std::uint32_t servers, World& world);
 

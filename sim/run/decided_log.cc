@@ -8,14 +8,14 @@
 namespace ballast {
 
 void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
-  if (values_.empty()) return;
+  if (value_digests_.empty()) return;
   history::WordTable digests;
-  digests.reserve(values_.size());
+  digests.reserve(value_digests_.size());
   std::vector<std::uint32_t> first_slots;  // The index is the number that `digests` gives.
-  first_slots.reserve(values_.size());
-  for (std::uint32_t i = 0; i < values_.size(); ++i) {
-    if (values_[i] == 0) continue;
-    const std::uint32_t number = digests.number(static_cast<std::int64_t>(values_[i]));
+  first_slots.reserve(value_digests_.size());
+  for (std::uint32_t i = 0; i < value_digests_.size(); ++i) {
+    if (value_digests_[i] == 0) continue;
+    const std::uint32_t number = digests.number(static_cast<std::int64_t>(value_digests_[i]));
     if (number == first_slots.size())
       first_slots.push_back(static_cast<std::uint32_t>(forgotten_slots_ + i + 1));
   }
@@ -34,9 +34,9 @@ void DecidedLog::forget() {
   // Slots may be decided out of order, and the decision of a forgotten slot is ignored. A longer
   // tail tolerates more disorder, at eight bytes for each slot.
   constexpr std::size_t kept_slots = 8192;
-  if (values_.size() <= kept_slots) return;
-  forgotten_slots_ += values_.size() - kept_slots;
-  values_.erase(values_.begin(), values_.end() - kept_slots);
+  if (value_digests_.size() <= kept_slots) return;
+  forgotten_slots_ += value_digests_.size() - kept_slots;
+  value_digests_.erase(value_digests_.begin(), value_digests_.end() - kept_slots);
 }
 
 void clear_superseded_slots(std::deque<ClientOperation>& operations) {

@@ -22,9 +22,9 @@ class DecidedLog {
     const std::uint64_t slot = decided.slot.value;
     ++decisions_;
     if (slot <= forgotten_slots_ || slot > decisions_ + max_slots_ahead) return;
-    const std::uint64_t place = slot - forgotten_slots_ - 1;
-    if (place >= values_.size()) values_.resize(place + 1);
-    if (values_[place] == 0) values_[place] = decided.value.value;
+    const std::uint64_t index = slot - forgotten_slots_ - 1;
+    if (index >= value_digests_.size()) value_digests_.resize(index + 1);
+    if (value_digests_[index] == 0) value_digests_[index] = decided.value.value;
   }
 
   // All replicas execute interfering commands in the same order (Moraru, Andersen and Kaminsky,
@@ -32,12 +32,12 @@ class DecidedLog {
   void execute(ValueDigest command) {
     if (executed_.contains(command)) return;
     executed_.insert(command);
-    values_.emplace_back(command.value);
+    value_digests_.emplace_back(command.value);
   }
 
   // The digests of the decided values; 0 for a slot that is undecided. Begins after the
   // forgotten slots.
-  std::span<const std::uint64_t> values() const { return values_; }
+  std::span<const std::uint64_t> values() const { return value_digests_; }
 
   // Sets each operation's `slot` to its position in the log. A request that was decided twice gets
   // the first position, where it took effect.
@@ -45,14 +45,15 @@ class DecidedLog {
   // Forgets all but the latest slots, which may not be decided yet. Call assign_slots() first.
   void forget();
   std::uint64_t bytes_held() const {
-    return values_.size() * sizeof(std::uint64_t) + executed_.bytes_held();
+    return value_digests_.size() * sizeof(std::uint64_t) + executed_.bytes_held();
   }
 
  private:
   // A slot is ignored if it exceeds the number of decisions by more than this. Otherwise one huge
   // slot number would allocate a huge vector. The log is only a hint, so a gap in it is safe.
   static constexpr std::uint64_t max_slots_ahead = 100'000;
-  std::vector<std::uint64_t> values_;  // The digests are in the order of slots, or of execution.
+  // The digests are in the order of slots, or of execution.
+  std::vector<std::uint64_t> value_digests_;
   std::uint64_t forgotten_slots_ = 0;
   std::uint64_t decisions_ = 0;
   DigestSet executed_;

@@ -31,22 +31,23 @@ void RequestDeliveries::see(const Occurrence& seen, const World& world) {
 RequestDeliveries::ByRequest RequestDeliveries::executions(const Scenario& scenario,
                                                            const Store& store) const {
   const std::vector<const NodeGroup*> groups = groups_by_node(scenario);
-  const auto is_inside = [&](NodeId node) {
+  const auto is_store_node = [&](NodeId node) {
     return std::ranges::count(store.groups, groups[node.value]) > 0;
   };
-  ByRequest found;
-  std::set<std::uint64_t> sent_inside;
+  ByRequest by_request;
+  std::set<std::uint64_t> messages_sent_by_store;
   for (const Arrival& each : arrivals_) {
-    const bool is_sent_by_store = is_inside(each.from) && sent_inside.insert(each.message).second;
-    if (!each.is_refusal && !is_sent_by_store && is_inside(each.to))
-      found[each.request].push_back(each);
+    const bool is_sent_by_store =
+        is_store_node(each.from) && messages_sent_by_store.insert(each.message).second;
+    if (!each.is_refusal && !is_sent_by_store && is_store_node(each.to))
+      by_request[each.request].push_back(each);
     if (!each.is_refusal || !is_sent_by_store) continue;
-    std::vector<Arrival>& arrivals = found[each.request];
+    std::vector<Arrival>& arrivals = by_request[each.request];
     const auto refused = std::ranges::find(arrivals, each.from, &Arrival::to);
     if (refused != arrivals.end()) arrivals.erase(refused);
-    if (arrivals.empty()) found.erase(each.request);
+    if (arrivals.empty()) by_request.erase(each.request);
   }
-  return found;
+  return by_request;
 }
 
 // Each delivery or refusal entitles its receiver to send the request once. A balancer that sends it

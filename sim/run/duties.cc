@@ -17,38 +17,42 @@ constexpr std::int64_t duty_limit_factor = 10;
 // So the command is sent up to this many times, spread evenly over that default limit.
 constexpr int duty_command_attempts = 10;
 
-class DutyWait {
+// Extends a run until the healed nodes have done their duties: background work such as bringing a
+// follower up to date.
+class BackgroundWorkWait {
  public:
-  DutyWait(const RunContext& run, RunExtension& extension, Core core,
-           const std::vector<FaultTolerance*>& stores)
+  BackgroundWorkWait(const RunContext& run, RunExtension& extension, Core core,
+                     const std::vector<FaultTolerance*>& fault_tolerances)
       : run_(run),
         extension_(extension),
         core_(std::move(core)),
-        stores_(stores),
+        fault_tolerances_(fault_tolerances),
         healing_{core_.nodes, run.world.now(), round_trip(run.scenario)} {}
 
   void run() {
     guarded([&] {
       for (Duty* duty : run_.observer.checks().all_of<Duty>()) {
-        if (duty->begin(healing_)) open_.push_back({duty});
+        if (duty->begin(healing_)) unfinished_duties_.push_back({duty});
       }
     });
     // The scenario's own limit says how soon clients must be served, and not how soon background
     // repairs must end. So it can lengthen this wait, but not shorten it.
-    const Duration usual_limit =
-        std::min(Liveness{}.limit(inactivity_timeout_of(run_.scenario)), longest_wait);
-    const Duration limit = std::max(liveness_limit(run_.scenario), usual_limit * duty_limit_factor);
-    poll();
-    if (open_.empty()) return;
+    const Duration default_limit =
+        std::min(Liveness{}.limit(inactivity_timeout_of(run_.scenario)), max_estimated_wait);
+    const Duration limit =
+        std::max(liveness_limit(run_.scenario), default_limit * duty_limit_factor);
+    update_remaining_work();
+    if (unfinished_duties_.empty()) return;
     if (const std::optional<Note> why = excuse())
       return give_up(NoteCode::received(why->code), why->message);
     const Duration backoff = run_.world.tcp().resumes_at(core_.nodes) - run_.world.now();
-    if (backoff > Duration{} && !wait(backoff)) return;
+    if (backoff > Duration{} && !wait_for_duties(backoff)) return;
     for (int i = 0; i < duty_command_attempts; ++i) {
-      for (const OpenDuty& each : open_) {
-        if (each.debt.command) run_.world.administer(each.debt.node, *each.debt.command);
+      for (const UnfinishedDuty& each : unfinished_duties_) {
+        if (each.remaining_work.command)
+          run_.world.administer(each.remaining_work.node, *each.remaining_work.command);
       }
-      if (!wait(usual_limit / duty_command_attempts)) return;
+      if (!wait_for_duties(default_limit / duty_command_attempts)) return;
     }
     // The clients are paused, because under load even a correct follower may stay behind forever.
     for (NodeId client{run_.scenario.server_count() + 1}; client.value <= run_.world.node_count();
@@ -56,36 +60,37 @@ class DutyWait {
       run_.world.pause(client);
     }
     healing_.clients_paused = true;
-    poll();
+    update_remaining_work();
     for (;;) {
-      for (OpenDuty& each : open_) each.amount_before_wait = each.debt.amount;
+      for (UnfinishedDuty& each : unfinished_duties_)
+        each.amount_before_wait = each.remaining_work.amount;
       const UsageMark before = mark_usage(run_.scenario, run_.world);
-      if (!wait(limit)) return;
+      if (!wait_for_duties(limit)) return;
       if (run_.observer.has_downloaded_since(run_.world.now() - limit)) continue;
       if (const std::string busy = overloaded_resource(run_.scenario, run_.world, before);
           !busy.empty())
         return give_up("resource_overloaded", busy);
-      if (readmit_needed_nodes(core_, stores_) ||
+      if (readmit_needed_nodes(core_, fault_tolerances_) ||
           !has_quorums(core_, run_.world, run_.observer.voters()))
         return give_up("voters_lost",
                        "the healed nodes have lost their quorum through a change of membership");
-      for (const OpenDuty& each : open_) {
-        if (each.debt.amount >= each.amount_before_wait) return accuse(each);
+      for (const UnfinishedDuty& each : unfinished_duties_) {
+        if (each.remaining_work.amount >= each.amount_before_wait) return report_violation(each);
       }
     }
   }
 
  private:
-  struct OpenDuty {
+  struct UnfinishedDuty {
     Duty* duty;
-    Debt debt = {};
+    Debt remaining_work = {};
     std::uint64_t amount_before_wait = 0;
   };
 
-  StatedFact here(NodeId node = {}) const {
+  StatedFact current_event(NodeId node = {}) const {
     return {nullptr, run_.world.last_event(), {}, run_.world.now(), node, {}};
   }
-  void guarded(const auto& call) { run_.observer.checks().guarded(here(), call); }
+  void guarded(const auto& call) { run_.observer.checks().guarded(current_event(), call); }
 
   // Returns why even correct nodes may never finish background work, such as catching up a
   // follower, under the scenario's permanent settings. Returns nothing if there is no such reason.
@@ -105,24 +110,25 @@ class DutyWait {
     return std::nullopt;
   }
 
-  void poll() {
+  void update_remaining_work() {
     guarded([&] {
-      for (OpenDuty& each : open_) {
-        if (std::optional<Debt> debt = each.duty->debt(healing_)) {
-          each.debt = std::move(*debt);
+      for (UnfinishedDuty& each : unfinished_duties_) {
+        if (std::optional<Debt> remaining_work = each.duty->debt(healing_)) {
+          each.remaining_work = std::move(*remaining_work);
         } else {
           std::exchange(each.duty, nullptr)->decided();
         }
       }
     });
-    std::erase_if(open_, [](const OpenDuty& each) { return each.duty == nullptr; });
+    std::erase_if(unfinished_duties_,
+                  [](const UnfinishedDuty& each) { return each.duty == nullptr; });
   }
 
   // Executes events for at most `time`. Returns true if the nodes still have background work left
   // after that, and false if they have finished it or the run cannot go on.
-  bool wait(Duration time) {
+  bool wait_for_duties(Duration time) {
     const Time end = saturating_add(run_.world.now(), time);
-    while (!open_.empty() && run_.observer.violations().empty()) {
+    while (!unfinished_duties_.empty() && run_.observer.violations().empty()) {
       const RunExtension::Result result = extension_.step(end);
       if (result == RunExtension::Result::stopped) {
         if (run_.outcome.cut_short) give_up("cut_short", "the run was cut short");
@@ -132,8 +138,8 @@ class DutyWait {
         run_.world.advance(end);
         return true;
       }
-      poll();
-      if (cost_.in_events() < WaitCost::max_allowances) continue;
+      update_remaining_work();
+      if (wait_cost_.event_allowances_spent() < WaitCost::max_allowances) continue;
       give_up("wait_too_expensive", "the wait has cost a hundred times as much as the run");
       break;
     }
@@ -141,31 +147,31 @@ class DutyWait {
   }
 
   void give_up(NoteCode code, const std::string& why) const {
-    for (const OpenDuty& each : open_) each.duty->undecided(code, why);
+    for (const UnfinishedDuty& each : unfinished_duties_) each.duty->undecided(code, why);
   }
 
-  void accuse(const OpenDuty& owed) const {
+  void report_violation(const UnfinishedDuty& unfinished) const {
     std::vector<NodeId> servers = healing_.core;
     std::erase_if(servers, [&](NodeId node) { return node.value > run_.scenario.server_count(); });
-    owed.duty->raise(here(owed.debt.node),
-                     Sentence("{}, although {} have run and reached each other since {}",
-                              owed.debt.sentence, servers, healing_.at));
+    unfinished.duty->raise(current_event(unfinished.remaining_work.node),
+                           Sentence("{}, although {} have run and reached each other since {}",
+                                    unfinished.remaining_work.sentence, servers, healing_.at));
   }
 
   const RunContext& run_;
   RunExtension& extension_;
   Core core_;
-  const std::vector<FaultTolerance*>& stores_;
-  const WaitCost cost_{run_.world};
+  const std::vector<FaultTolerance*>& fault_tolerances_;
+  const WaitCost wait_cost_{run_.world};
   Healing healing_;
-  std::vector<OpenDuty> open_;
+  std::vector<UnfinishedDuty> unfinished_duties_;
 };
 
 }  // namespace
 
 void await_duties(const RunContext& run, RunExtension& extension, Core core,
-                  const std::vector<FaultTolerance*>& stores) {
-  DutyWait(run, extension, std::move(core), stores).run();
+                  const std::vector<FaultTolerance*>& fault_tolerances) {
+  BackgroundWorkWait(run, extension, std::move(core), fault_tolerances).run();
 }
 
 }  // namespace ballast

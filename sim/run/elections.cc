@@ -18,7 +18,7 @@ namespace {
 constexpr std::int64_t trial_election_timeouts = 20;
 
 // The timeout range of each node in the first group that elects a leader.
-struct Timeouts {
+struct ElectionTimeouts {
   std::vector<DurationRange> ranges;
   std::size_t quorum = 0;
 
@@ -34,16 +34,16 @@ struct Timeouts {
   }
 };
 
-std::optional<Timeouts> timeouts_of(const Scenario& scenario) {
+std::optional<ElectionTimeouts> election_timeouts_of(const Scenario& scenario) {
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
     if (group.traits().election_timeout) {
       const std::size_t g = static_cast<std::size_t>(&group - scenario.groups.data());
-      Timeouts all{{}, Voters(scenario.node_groups()[g]).fewest()};
+      ElectionTimeouts timeouts{{}, Voters(scenario.node_groups()[g]).fewest()};
       for (std::uint32_t i = 0; i < group.count; ++i) {
-        all.ranges.push_back(*group.traits(group.config_of({first + i})).election_timeout);
+        timeouts.ranges.push_back(*group.traits(group.config_of({first + i})).election_timeout);
       }
-      return all;
+      return timeouts;
     }
     first += group.count;
   }
@@ -59,9 +59,9 @@ std::string with_spaced_unit(Duration d) {
 }
 
 Duration round_to_two_digits(Duration d) {
-  std::int64_t scale = 1;
-  while (d.ns / scale >= 100) scale *= 10;
-  return {(d.ns + scale / 2) / scale * scale};
+  std::int64_t rounding_unit = 1;
+  while (d.ns / rounding_unit >= 100) rounding_unit *= 10;
+  return {(d.ns + rounding_unit / 2) / rounding_unit * rounding_unit};
 }
 
 std::string to_text(std::size_t number) {
@@ -72,28 +72,28 @@ std::string to_text(std::size_t number) {
 
 // Returns a note such as "all five election timeouts are 300 ms" if so many nodes always time out
 // together, and vote for themselves, that none can win.
-std::optional<Note> equal_timeouts(const Timeouts& all) {
+std::optional<Note> describe_tied_timeouts(const ElectionTimeouts& all) {
   const std::size_t nodes = all.ranges.size();
-  const Duration soonest =
+  const Duration lowest_maximum =
       std::min_element(all.ranges.begin(), all.ranges.end(), [](const auto& a, const auto& b) {
         return a.max < b.max;
       })->max;
-  if (all.shortest() < soonest) return {};
-  const auto together = static_cast<std::size_t>(
+  if (all.shortest() < lowest_maximum) return {};
+  const auto tied_nodes = static_cast<std::size_t>(
       std::count_if(all.ranges.begin(), all.ranges.end(),
-                    [&](const DurationRange& range) { return range.max == soonest; }));
-  if (1 + nodes - together >= all.quorum) return {};
-  std::string which = to_text(together) + " of " + to_text(nodes);
-  if (together == nodes) which = nodes == 2 ? "both" : "all " + to_text(nodes);
+                    [&](const DurationRange& range) { return range.max == lowest_maximum; }));
+  if (1 + nodes - tied_nodes >= all.quorum) return {};
+  std::string which = to_text(tied_nodes) + " of " + to_text(nodes);
+  if (tied_nodes == nodes) which = nodes == 2 ? "both" : "all " + to_text(nodes);
   return Note("equal_timeouts",
-              formatted("{} election timeouts are {}", which, with_spaced_unit(soonest)))
-      .with("nodes", together)
-      .with("timeout_ns", soonest);
+              formatted("{} election timeouts are {}", which, with_spaced_unit(lowest_maximum)))
+      .with("nodes", tied_nodes)
+      .with("timeout_ns", lowest_maximum);
 }
 
-std::optional<Note> split_votes(const Timeouts& all, const Scenario& scenario) {
+std::optional<Note> split_votes(const ElectionTimeouts& all, const Scenario& scenario) {
   if (all.ranges.size() < 2) return {};
-  if (std::optional<Note> equal = equal_timeouts(all)) return equal;
+  if (std::optional<Note> equal = describe_tied_timeouts(all)) return equal;
   // The cap keeps the rounding and the round trip from overflowing.
   const Duration latency =
       round_to_two_digits(std::min(mean_of(scenario.network.latency), Duration::max() / 4));
@@ -115,15 +115,16 @@ std::optional<Note> split_votes(const Timeouts& all, const Scenario& scenario) {
   return {};
 }
 
-Sentence elections_of_group(const std::vector<Tenure>& all) {
+Sentence elections_of_group(const std::vector<Tenure>& tenures) {
   // A finding should fit a line, so a longer series names only its first and last election.
   constexpr std::size_t max_named_elections = 4;
-  Sentence words("{} was elected at {}", all.front().node, all.front().from);
-  if (all.size() > max_named_elections) {
-    return words += Sentence("; {} followed, the last of {} at {}",
-                             counted(all.size() - 1, "election"), all.back().node, all.back().from);
+  Sentence words("{} was elected at {}", tenures.front().node, tenures.front().from);
+  if (tenures.size() > max_named_elections) {
+    return words +=
+           Sentence("; {} followed, the last of {} at {}", counted(tenures.size() - 1, "election"),
+                    tenures.back().node, tenures.back().from);
   }
-  for (const Tenure& each : std::span(all).subspan(1))
+  for (const Tenure& each : std::span(tenures).subspan(1))
     words += Sentence(", then {} at {}", each.node, each.from);
   return words;
 }
@@ -153,16 +154,16 @@ std::vector<Note> election_findings(const LeaderTimeline& leaders, std::uint32_t
 }
 
 std::optional<Note> split_votes(const Scenario& scenario) {
-  const std::optional<Timeouts> all = timeouts_of(scenario);
-  return all ? split_votes(*all, scenario) : std::nullopt;
+  const std::optional<ElectionTimeouts> timeouts = election_timeouts_of(scenario);
+  return timeouts ? split_votes(*timeouts, scenario) : std::nullopt;
 }
 
 std::string votes_will_split(const Scenario& scenario) {
-  const std::optional<Timeouts> all = timeouts_of(scenario);
-  const std::optional<Note> reason = all ? split_votes(*all, scenario) : std::nullopt;
+  const std::optional<ElectionTimeouts> timeouts = election_timeouts_of(scenario);
+  const std::optional<Note> reason = timeouts ? split_votes(*timeouts, scenario) : std::nullopt;
   if (!reason) return {};
   Scenario trial = scenario;
-  trial.end_at(all->longest() * trial_election_timeouts);
+  trial.end_at(timeouts->longest() * trial_election_timeouts);
   trial.statistics.reset();
   return run(trial, {.check = false, .follows_open_requests = false}).elections > 0
              ? ""
@@ -170,7 +171,7 @@ std::string votes_will_split(const Scenario& scenario) {
 }
 
 std::optional<Note> why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {
-  const std::optional<Timeouts> all = timeouts_of(scenario);
+  const std::optional<ElectionTimeouts> all = election_timeouts_of(scenario);
   if (all && outcome.ended - Time{} < all->shortest()) {
     return Note("ended_before_election",
                 formatted("no leader: the run ended at {}, before the first election timeout of {}",

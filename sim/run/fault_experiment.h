@@ -9,9 +9,9 @@ namespace ballast {
 // original seed, and each other pair goes on with a seed of its own, so that luck is not taken for
 // an effect.
 struct FaultExperiment {
-  Scenario with;
-  Scenario without;
-  std::uint64_t fork = 0;  // The last event before the fault.
+  Scenario with_fault;
+  Scenario without_fault;
+  std::uint64_t fork_event = 0;  // The last event before the fault.
 
   // Runs one side of a pair, without checks. Any thread may call this.
   RunOutcome rerun(std::uint64_t pair, bool has_fault, Recorder& recorder,
@@ -20,8 +20,8 @@ struct FaultExperiment {
                        .check = false,
                        .interrupted = interrupted,
                        .follows_open_requests = false};
-    if (pair > 0) options.reseed = Reseed{fork, mix(with.seed) + pair};
-    return run(has_fault ? with : without, options);
+    if (pair > 0) options.reseed = Reseed{fork_event, mix(with_fault.seed) + pair};
+    return run(has_fault ? with_fault : without_fault, options);
   }
 };
 

@@ -38,18 +38,19 @@ void update_fault_timeline(FaultTimeline& timeline, const Occurrence& seen, cons
   const auto report = [&](const FaultPeriod* period) {
     if (period != nullptr) changed.push_back(*period);
   };
-  const auto change = [&](const FaultPeriod& fault, bool begins) {
+  const auto begin_or_end = [&](const FaultPeriod& fault, bool begins) {
     report(begins ? timeline.begin(fault, seen.at) : timeline.end(fault, seen.at));
   };
-  const auto change_routed = [&](const FaultPeriod& link, bool begins) {
+  const auto update_routed_pairs = [&](const FaultPeriod& link, bool begins) {
     const LinkSet pairs = world.network().routed_over(link.links);
-    if (!pairs.empty()) change({FaultTarget::link, link.name, {}, pairs, /*routed=*/true}, begins);
+    if (!pairs.empty())
+      begin_or_end({FaultTarget::link, link.name, {}, pairs, /*routed=*/true}, begins);
   };
-  const auto change_link = [&](std::string_view name, bool begins) {
+  const auto update_link_fault = [&](std::string_view name, bool begins) {
     const FaultPeriod link{FaultTarget::link, name, {}, *seen.links};
     const std::size_t before = changed.size();
-    change(link, begins);
-    if (changed.size() > before) change_routed(link, begins);
+    begin_or_end(link, begins);
+    if (changed.size() > before) update_routed_pairs(link, begins);
   };
   if (is_rerouting(seen)) {
     const std::vector<FaultPeriod> open = timeline.open_periods();
@@ -57,38 +58,39 @@ void update_fault_timeline(FaultTimeline& timeline, const Occurrence& seen, cons
       if (each.routed) report(timeline.end(each, seen.at, /*all_overlapping=*/true));
     }
     for (const FaultPeriod& each : open) {
-      if (!each.node && !each.routed) change_routed(each, true);
+      if (!each.node && !each.routed) update_routed_pairs(each, true);
     }
   }
-  const auto instant = [&](FaultTarget target) {
-    for (const bool begins : {true, false}) change({target, name_of(seen.what), seen.node}, begins);
+  const auto add_instant_fault = [&](FaultTarget target) {
+    for (const bool begins : {true, false})
+      begin_or_end({target, name_of(seen.what), seen.node}, begins);
   };
   const FaultPeriod down{FaultTarget::crash, "down", seen.node};
   const FaultPeriod paused{FaultTarget::pause, "paused", seen.node};
   switch (seen.what) {
     case OccurrenceKind::crashed:
       report(timeline.end(paused, seen.at, /*all_overlapping=*/true));
-      return change(down, true);
+      return begin_or_end(down, true);
     case OccurrenceKind::booted:
-      return change(down, false);
+      return begin_or_end(down, false);
     case OccurrenceKind::paused:
     case OccurrenceKind::resumed:
-      return change(paused, seen.what == OccurrenceKind::paused);
+      return begin_or_end(paused, seen.what == OccurrenceKind::paused);
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
-      return change_link("cut", seen.what == OccurrenceKind::cut);
+      return update_link_fault("cut", seen.what == OccurrenceKind::cut);
     case OccurrenceKind::imposed:
     case OccurrenceKind::lifted: {
       const bool begins = seen.what == OccurrenceKind::imposed;
-      if (seen.condition != nullptr) return change_link(name_of(*seen.condition), begins);
-      return change({seen.target, seen.sentence, seen.node}, begins);
+      if (seen.condition != nullptr) return update_link_fault(name_of(*seen.condition), begins);
+      return begin_or_end({seen.target, seen.sentence, seen.node}, begins);
     }
     case OccurrenceKind::clock_set:
       // A step of zero means that only the drift has changed.
-      if (seen.step != Duration{}) instant(FaultTarget::clock);
+      if (seen.step != Duration{}) add_instant_fault(FaultTarget::clock);
       return;
     case OccurrenceKind::damaged:
-      return instant(FaultTarget::disk);
+      return add_instant_fault(FaultTarget::disk);
     default:
       return;
   }
@@ -104,14 +106,14 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
   return changed;
 }
 
-std::string fault_words(Fault fault, std::uint32_t servers) {
+std::string describe_fault(Fault fault, std::uint32_t servers) {
   std::vector<std::vector<NodeId>> targets;
   for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
   constexpr std::size_t max_named_nodes = 3;  // A longer list would swamp the sentence.
-  const bool are_few =
+  const bool names_targets =
       targets.size() == 1 && !targets[0].empty() && targets[0].size() <= max_named_nodes;
   const auto* crash = fault.action.get_if<Crash>();
-  std::string place = are_few ? Sentence(" of {}", targets[0]).text(servers) : "";
+  std::string place = names_targets ? Sentence(" of {}", targets[0]).text(servers) : "";
   if (const auto* link = fault.action.get_if<LinkDown>())
     place = formatted(" between {} and {}", in_quotes(link->between.at(0)),
                       in_quotes(link->between.at(1)));
@@ -120,7 +122,7 @@ std::string fault_words(Fault fault, std::uint32_t servers) {
                    crash != nullptr && crash->refuse ? ", refusing" : "");
 }
 
-OccurrenceMask wanted_by(const Checks& checks) {
+OccurrenceMask occurrences_wanted_by(const Checks& checks) {
   return clock_occurrences | mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
          (checks.follows_faults() ? fault_occurrences : 0) |
          (checks.message_watchers().empty()

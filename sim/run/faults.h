@@ -24,10 +24,10 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
 
 // Describes a resolved fault, as in "crash of n2 at 3.000 s for 500 ms". Names the nodes only if
 // there are at most three.
-std::string fault_words(Fault fault, std::uint32_t servers);
+std::string describe_fault(Fault fault, std::uint32_t servers);
 
 // The occurrences that notify_checks() needs for these checks.
-OccurrenceMask wanted_by(const Checks& checks);
+OccurrenceMask occurrences_wanted_by(const Checks& checks);
 
 // Tells the checks about a message, a fault or a change of a clock. What nodes report themselves
 // goes to Checks::hear() instead. `group` is the group of the occurrence's node.

@@ -11,7 +11,7 @@ LeaderFeed::LeaderFeed(const Scenario& scenario, const std::vector<std::size_t>&
       group_of_(group_of),
       voters_(voters),
       timeline_(timeline),
-      watched_groups_(scenario.groups.size()) {
+      watched_group_count_(scenario.groups.size()) {
   for (const NodeGroup& group : scenario.groups)
     term_fields_.emplace_back(group.traits().term_field);
 }
@@ -22,18 +22,18 @@ void LeaderFeed::elected(NodeId node, const World& world) {
   std::erase_if(followers, [&](NodeId each) { return each == node || !world.is_up(each); });
   timeline_.await_followers(node, std::move(followers));
   stop_watching(group);
-  reach_may_have_changed();
+  invalidate_reachability();
 }
 
 void LeaderFeed::booted(NodeId node) {
-  if (watched_groups_ > 0) just_booted_.push_back(node);
+  if (watched_group_count_ > 0) just_booted_.push_back(node);
 }
 
 void LeaderFeed::do_update(const World& world) {
-  for (const NodeId node : just_booted_) look_at_role(node, world);
+  for (const NodeId node : just_booted_) read_role_from_state(node, world);
   just_booted_.clear();
-  look_at_role(world.last_node(), world);
-  has_work_ = watched_groups_ > 0;
+  read_role_from_state(world.last_node(), world);
+  needs_update_ = watched_group_count_ > 0;
   if (!std::exchange(is_reachability_stale_, false)) return;
   for (const NodeId leader : timeline_.in_office()) {
     timeline_.set_unreachable(leader, world.is_paused(leader) || is_isolated(leader, world),
@@ -43,10 +43,10 @@ void LeaderFeed::do_update(const World& world) {
 
 void LeaderFeed::stop_watching(std::size_t group) {
   if (group < term_fields_.size() && std::exchange(term_fields_[group], std::nullopt))
-    --watched_groups_;
+    --watched_group_count_;
 }
 
-void LeaderFeed::look_at_role(NodeId node, const World& world) {
+void LeaderFeed::read_role_from_state(NodeId node, const World& world) {
   if (!node || node.value >= group_of_.size()) return;
   const std::size_t group = group_of_[node.value];
   if (group >= term_fields_.size() || !term_fields_[group] || !world.is_up(node)) return;

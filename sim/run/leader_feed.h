@@ -20,7 +20,7 @@ class LeaderFeed {
              const std::vector<Voters>& voters, LeaderTimeline& timeline);
 
   // Returns a new feed for the same run that writes to another timeline.
-  LeaderFeed redirected(LeaderTimeline& other) const {
+  LeaderFeed with_timeline(LeaderTimeline& other) const {
     return {scenario_, group_of_, voters_, other};
   }
 
@@ -28,16 +28,16 @@ class LeaderFeed {
   void elected(NodeId node, const World& world);
   void booted(NodeId node);
   // Call this when a fault has begun or ended, or the voters have changed.
-  void reach_may_have_changed() { is_reachability_stale_ = has_work_ = true; }
+  void invalidate_reachability() { is_reachability_stale_ = needs_update_ = true; }
 
   // Call this after each event, and after faults have acted.
   void update(const World& world) {
-    if (has_work_) do_update(world);
+    if (needs_update_) do_update(world);
   }
 
  private:
   void do_update(const World& world);
-  void look_at_role(NodeId node, const World& world);
+  void read_role_from_state(NodeId node, const World& world);
   void stop_watching(std::size_t group);
   bool is_isolated(NodeId leader, const World& world) const;
 
@@ -48,10 +48,10 @@ class LeaderFeed {
   // Names, for each group of servers, the member of the state that holds the term. The entry is
   // empty once the group's roles are no longer watched.
   std::vector<std::optional<std::string_view>> term_fields_;
-  std::size_t watched_groups_;
+  std::size_t watched_group_count_;
   std::vector<NodeId> just_booted_;
   bool is_reachability_stale_ = false;
-  bool has_work_ = true;
+  bool needs_update_ = true;
 };
 
 }  // namespace ballast

@@ -5,30 +5,30 @@
 
 namespace ballast {
 
-void LivelockDetector::look(const World& world, std::uint32_t servers) {
+void LivelockDetector::record_state(const World& world, std::uint32_t servers) {
   NormalisedState state;
   for (std::uint32_t node = 1; node <= servers; ++node) {
     state.add_word(world.is_up({node}));
     world.process({node}).add_state_to(state);
   }
   const std::uint64_t digest = state.digest();
-  if (digest == last_state_ || visits_by_state_.size() >= max_states_kept) return;
-  last_state_ = digest;
-  ++changes_;
+  if (digest == last_state_digest_ || visits_by_state_.size() >= max_states_kept) return;
+  last_state_digest_ = digest;
+  ++state_changes_;
   ++visits_by_state_[digest];
 }
 
-Sentence LivelockDetector::verdict() const {
-  if (changes_ <= 1) return "no node changed its state meanwhile: they are stuck";
+Sentence LivelockDetector::describe_activity() const {
+  if (state_changes_ <= 1) return "no node changed its state meanwhile: they are stuck";
   // A state may come twice by chance. This limit decides only the wording, and not the verdict.
-  constexpr std::uint64_t min_rounds_of_livelock = 3;
-  const std::uint64_t rounds = changes_ / visits_by_state_.size();
-  if (rounds >= min_rounds_of_livelock) {
+  constexpr std::uint64_t min_visits_for_livelock = 3;
+  const std::uint64_t visits_per_state = state_changes_ / visits_by_state_.size();
+  if (visits_per_state >= min_visits_for_livelock) {
     return "meanwhile the nodes went through " + with_commas(visits_by_state_.size()) + " states " +
-           with_commas(changes_) +
+           with_commas(state_changes_) +
            " times, which repeat except for time and term numbers: a livelock";
   }
-  return "meanwhile the nodes went through " + with_commas(changes_) + " states, " +
+  return "meanwhile the nodes went through " + with_commas(state_changes_) + " states, " +
          with_commas(visits_by_state_.size()) + " of them different";
 }
 

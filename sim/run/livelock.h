@@ -12,14 +12,14 @@ namespace ballast {
 // Counts how often the servers return to the same state, ignoring time and absolute term numbers.
 class LivelockDetector {
  public:
-  void look(const World& world, std::uint32_t servers);
-  Sentence verdict() const;
+  void record_state(const World& world, std::uint32_t servers);
+  Sentence describe_activity() const;
 
  private:
   static constexpr std::size_t max_states_kept = 1 << 16;
   std::map<std::uint64_t, std::uint64_t> visits_by_state_;
-  std::uint64_t last_state_ = 0;
-  std::uint64_t changes_ = 0;
+  std::uint64_t last_state_digest_ = 0;
+  std::uint64_t state_changes_ = 0;
 };
 
 }  // namespace ballast

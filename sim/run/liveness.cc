@@ -9,7 +9,7 @@ std::unique_ptr<RunCheck> make_liveness(const RunContext& run) {
   const CheckSpec& check = run.scenario.check;
   if (check.heals(Heal::scheduled)) return make_scheduled_liveness(run);
   if (check.heals(Heal::core)) return make_core_liveness(run);
-  if (check.heals(Heal::all)) return make_all_liveness(run);
+  if (check.heals(Heal::all)) return make_heal_all_liveness(run);
   return nullptr;
 }
 
@@ -24,12 +24,12 @@ const RegisterRunCheck liveness_check({Liveness::name, Liveness::doc, 30, &make_
 
 }  // namespace
 
-std::uint64_t WaitCost::in_events() const {
+std::uint64_t WaitCost::event_allowances_spent() const {
   return (world_.counters().events - events_before_) /
          (allowed_events_per_event * events_before_ + extra_allowed_events);
 }
 
-std::uint64_t WaitCost::in_bytes() const {
+std::uint64_t WaitCost::byte_allowances_spent() const {
   if (bytes_before_ == 0) return 0;
   return (bytes_exchanged() - bytes_before_) /
          std::max(allowed_bytes_per_byte * bytes_before_, min_allowed_bytes);

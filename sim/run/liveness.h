@@ -22,8 +22,8 @@ class WaitCost {
       : world_(world), events_before_(world.counters().events), bytes_before_(bytes_exchanged()) {}
   // These return the cost since construction, in allowances and rounded down. One allowance is
   // about twenty times the earlier events, or ten times the earlier bytes of external programs.
-  std::uint64_t in_events() const;
-  std::uint64_t in_bytes() const;
+  std::uint64_t event_allowances_spent() const;
+  std::uint64_t byte_allowances_spent() const;
 
  private:
   std::uint64_t bytes_exchanged() const;
@@ -37,6 +37,6 @@ class WaitCost {
 Duration liveness_limit(const Scenario& scenario);
 std::unique_ptr<RunCheck> make_scheduled_liveness(const RunContext& run);
 std::unique_ptr<RunCheck> make_core_liveness(const RunContext& run);
-std::unique_ptr<RunCheck> make_all_liveness(const RunContext& run);
+std::unique_ptr<RunCheck> make_heal_all_liveness(const RunContext& run);
 
 }  // namespace ballast

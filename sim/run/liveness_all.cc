@@ -41,7 +41,7 @@ std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time 
 // Returns the kinds of faults that kept the system from recovering, although they have ended. It
 // reruns the scenario without each kind in turn. A rerun that still fails diagnoses its own,
 // smaller set of faults in the same way.
-StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
+StallCause find_faults_that_prevent_recovery(const RunContext& context, Time healed) {
   Scenario replay = context.scenario;
   replay.check = {};
   replay.check.liveness = context.scenario.check.liveness;
@@ -68,18 +68,19 @@ StallCause diagnose_lasting_harm(const RunContext& context, Time healed) {
   return diagnosis;
 }
 
-class AllLiveness final : public RunCheck {
+// Heals all faults, and checks that throughput returns to a share of its fault-free level.
+class HealAllLiveness final : public RunCheck {
  public:
-  explicit AllLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {}
+  explicit HealAllLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {}
 
-  void on_operation(const HistoryLine& line) override { classes_.note(line, Time{}); }
+  void on_operation(const HistoryLine& line) override { request_classes_.record(line, Time{}); }
 
   // Heals everything, waits for one period, and counts the answers in a second period.
   void extend(RunExtension& extension) override {
     const Scenario& scenario = run_.scenario;
     run_.injector.freeze();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
-    if (core.why_none) return undecided(*core.why_none);
+    if (core.why_no_quorum) return undecided(*core.why_no_quorum);
     heal(with_reserves(core), scenario.server_count(), /*may_disrupt=*/true, run_.world);
     run_.observer.listen(*this);
     run_.observer.metrics().stop_statistics();
@@ -98,26 +99,27 @@ class AllLiveness final : public RunCheck {
           {"baseline_answers_nothing",
            formatted("without its faults the run answers nothing from {} to {}", from, to)});
     }
-    decided_ = true;
+    has_verdict_ = true;
     // The arrivals of the two runs differ, so allow four standard deviations of the difference of
     // two Poisson counts. The variance of that difference is the sum of the counts.
     constexpr std::uint64_t deviations = 4;
     const std::uint64_t variance = 2 * baseline;
-    const std::uint64_t wanted = scenario.check.liveness->share.of(baseline);
-    const bool is_back = answered >= wanted || (wanted - answered) * (wanted - answered) <=
-                                                   deviations * deviations * variance;
-    const std::optional<RequestClass> stuck = classes_.stuck(to, period);
-    if (const std::string why_unsure = classes_.why_unsure(to, period);
-        is_back && !stuck && !why_unsure.empty())
+    const std::uint64_t required_answers = scenario.check.liveness->share.of(baseline);
+    const bool has_recovered = answered >= required_answers ||
+                               (required_answers - answered) * (required_answers - answered) <=
+                                   deviations * deviations * variance;
+    const std::optional<RequestClass> stuck = request_classes_.find_stuck(to, period);
+    if (const std::string why_unsure = request_classes_.why_maybe_stuck(to, period);
+        has_recovered && !stuck && !why_unsure.empty())
       undecided({"too_little_asked", why_unsure});
-    if ((is_back && !stuck) || is_excused({.run = run_, .is_all_healed = true})) return;
+    if ((has_recovered && !stuck) || is_excused({.run = run_, .is_all_healed = true})) return;
     StallEvidence evidence = observe_stall(run_.world, from);
-    evidence.diagnosis = diagnose_lasting_harm(run_, healed);
-    if (is_back) {
-      return raise(
-          "class_unanswered",
-          Sentence("everything was healed at {}, but {}", healed, classes_.accusation(*stuck)), to,
-          std::move(evidence));
+    evidence.diagnosis = find_faults_that_prevent_recovery(run_, healed);
+    if (has_recovered) {
+      return raise("class_unanswered",
+                   Sentence("everything was healed at {}, but {}", healed,
+                            request_classes_.describe_unanswered(*stuck)),
+                   to, std::move(evidence));
     }
     raise("low_throughput",
           Sentence("everything was healed at {}, but {} operations were answered from {} to {}, "
@@ -127,10 +129,10 @@ class AllLiveness final : public RunCheck {
   }
 
   void finish() override {
-    if (!decided_ && run_.outcome.cut_short) undecided(cut_short_at());
+    if (!has_verdict_ && run_.outcome.cut_short) undecided(cut_short_at());
   }
 
-  void report() override { tally(decided_); }
+  void report() override { tally(has_verdict_); }
 
  private:
   // Returns false if the run stops earlier.
@@ -142,14 +144,14 @@ class AllLiveness final : public RunCheck {
     return true;
   }
 
-  RequestClasses classes_{run_.scenario};
-  bool decided_ = false;
+  RequestClasses request_classes_{run_.scenario};
+  bool has_verdict_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<RunCheck> make_all_liveness(const RunContext& run) {
-  return std::make_unique<AllLiveness>(run);
+std::unique_ptr<RunCheck> make_heal_all_liveness(const RunContext& run) {
+  return std::make_unique<HealAllLiveness>(run);
 }
 
 }  // namespace ballast

@@ -12,30 +12,30 @@ namespace ballast {
 namespace {
 
 // The first attempt and the first answer among the operations that began after the healing.
-struct FirstOperations {
-  Time attempt = Time::max();
-  Time answer = Time::max();
+struct FirstAttemptAndAnswer {
+  Time attempted_at = Time::max();
+  Time answered_at = Time::max();
 
-  void note(const HistoryLine& line, Time healed) {
+  void record(const HistoryLine& line, Time healed) {
     const ClientOperation& op = *line.operation;
-    if (answer != Time::max() || op.invoked < healed) return;
-    attempt = std::min(attempt, op.invoked);
-    if (!line.invocation && op.outcome == Completion::ok) answer = op.returned;
+    if (answered_at != Time::max() || op.invoked < healed) return;
+    attempted_at = std::min(attempted_at, op.invoked);
+    if (!line.invocation && op.outcome == Completion::ok) answered_at = op.returned;
   }
 };
 
 class ProgressRecorder final : public Recorder {
  public:
-  explicit ProgressRecorder(Time healed) : healed_(healed) {}
+  explicit ProgressRecorder(Time healed) : healed_at_(healed) {}
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
-  void line(const HistoryLine& line) override { first_.note(line, healed_); }
-  const FirstOperations& first() const { return first_; }
+  void line(const HistoryLine& line) override { first_after_healing_.record(line, healed_at_); }
+  const FirstAttemptAndAnswer& first() const { return first_after_healing_; }
 
  private:
-  Time healed_;
-  FirstOperations first_;
+  Time healed_at_;
+  FirstAttemptAndAnswer first_after_healing_;
 };
 
 // Reruns the scenario, and returns true if no operation begun from `healed` on succeeds within the
@@ -44,28 +44,28 @@ bool misses_deadline(const Scenario& scenario, Time healed) {
   ProgressRecorder recorder(healed);
   const Time ended =
       run(scenario, {.recorder = &recorder, .check = false, .follows_open_requests = false}).ended;
-  const Time deadline = saturating_add(recorder.first().attempt, liveness_limit(scenario));
-  return deadline < recorder.first().answer && deadline <= ended;
+  const Time deadline = saturating_add(recorder.first().attempted_at, liveness_limit(scenario));
+  return deadline < recorder.first().answered_at && deadline <= ended;
 }
 
 // Returns the kinds of faults that caused the missed deadline, although they have ended. It reruns
 // the scenario without each kind in turn, and leaves a kind out for good if the deadline is still
 // missed.
 StallCause diagnose_after_faults(const RunContext& context, Time healed) {
-  Scenario needed = context.scenario;
-  needed.faults.clear();
+  Scenario minimal_scenario = context.scenario;
+  minimal_scenario.faults.clear();
   for (const FaultRecord& each : context.injector.history()) {
     // Omitting a fault renumbers the events, so the other faults must fire by time alone.
-    if (each.fired) needed.faults.emplace_back(each.fault).after_event.reset();
+    if (each.fired) minimal_scenario.faults.emplace_back(each.fault).after_event.reset();
   }
   StallCause diagnosis;
   for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
-    Scenario without = needed;
+    Scenario without = minimal_scenario;
     const auto omitted =
         std::erase_if(without.faults, [&](const Fault& f) { return f.action.index() == kind; });
     if (omitted == 0) continue;
     if (misses_deadline(without, healed)) {
-      needed = std::move(without);
+      minimal_scenario = std::move(without);
     } else {
       diagnosis.kind = StallCause::Kind::after_faults;
       diagnosis.ended_faults.push_back(AnyFault::names[kind]);
@@ -74,6 +74,7 @@ StallCause diagnose_after_faults(const RunContext& context, Time healed) {
   return diagnosis;
 }
 
+// Lets the faults end as scheduled, and checks that a new operation then succeeds in time.
 class ScheduledLiveness final : public RunCheck {
  public:
   explicit ScheduledLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {
@@ -82,25 +83,27 @@ class ScheduledLiveness final : public RunCheck {
 
   void on_operation(const HistoryLine& line) override {
     const Time healed = run_.injector.healed_at().value_or(Time::max());
-    first_.note(line, healed);
-    classes_.note(line, healed);
+    first_after_healing_.record(line, healed);
+    request_classes_.record(line, healed);
   }
 
   void finish() override {
     const std::optional<Time> healed = run_.injector.healed_at();
-    const Duration within = liveness_limit(run_.scenario);
-    const Time deadline = saturating_add(first_.attempt, within);
-    decided_ = healed && first_.answer != Time::max() && first_.answer <= deadline;
-    const std::optional<RequestClass> stuck = classes_.stuck(run_.world.now(), within);
-    if (decided_ && !stuck) {
-      const std::string why_unsure = classes_.why_unsure(run_.world.now(), within);
-      decided_ = why_unsure.empty();
-      if (!decided_) undecided({"too_little_asked", why_unsure});
+    const Duration time_limit = liveness_limit(run_.scenario);
+    const Time deadline = saturating_add(first_after_healing_.attempted_at, time_limit);
+    has_verdict_ = healed && first_after_healing_.answered_at != Time::max() &&
+                   first_after_healing_.answered_at <= deadline;
+    const std::optional<RequestClass> stuck =
+        request_classes_.find_stuck(run_.world.now(), time_limit);
+    if (has_verdict_ && !stuck) {
+      const std::string why_unsure = request_classes_.why_maybe_stuck(run_.world.now(), time_limit);
+      has_verdict_ = why_unsure.empty();
+      if (!has_verdict_) undecided({"too_little_asked", why_unsure});
       return;
     }
     if (run_.outcome.cut_short) return undecided(cut_short_at());
     if (!healed) return undecided({"fault_not_ended", "a fault had not ended when the run did"});
-    if (first_.attempt == Time::max()) {
+    if (first_after_healing_.attempted_at == Time::max()) {
       return undecided(Note("nothing_asked",
                             "no operation began after the last fault ended at " + to_text(*healed))
                            .with("healed", *healed));
@@ -112,25 +115,26 @@ class ScheduledLiveness final : public RunCheck {
               .with("deadline", deadline));
     }
     if (is_excused({.run = run_, .is_all_healed = true})) return;
-    if (std::exchange(decided_, true)) {
-      return raise(
-          "class_unanswered",
-          Sentence("the last fault ended at {}, but {}", *healed, classes_.accusation(*stuck)),
-          run_.world.now(), observe_stall(run_.world, *healed));
+    if (std::exchange(has_verdict_, true)) {
+      return raise("class_unanswered",
+                   Sentence("the last fault ended at {}, but {}", *healed,
+                            request_classes_.describe_unanswered(*stuck)),
+                   run_.world.now(), observe_stall(run_.world, *healed));
     }
     raise("no_answer",
           Sentence("the last fault ended at {}, but of the operations begun from {} on none was "
                    "answered within {}",
-                   *healed, first_.attempt, within),
-          deadline, StallEvidence{first_.attempt, diagnose_after_faults(run_, *healed)});
+                   *healed, first_after_healing_.attempted_at, time_limit),
+          deadline,
+          StallEvidence{first_after_healing_.attempted_at, diagnose_after_faults(run_, *healed)});
   }
 
-  void report() override { tally(decided_); }
+  void report() override { tally(has_verdict_); }
 
  private:
-  FirstOperations first_;
-  RequestClasses classes_{run_.scenario};
-  bool decided_ = false;
+  FirstAttemptAndAnswer first_after_healing_;
+  RequestClasses request_classes_{run_.scenario};
+  bool has_verdict_ = false;
 };
 
 }  // namespace

@@ -29,18 +29,19 @@ bool is_down_at_end(const RunContext& run) {
   const Outage last = *outages.ongoing(now);
   if (run.scenario.workload->may_be_over(now) && last.to < now)
     return false;  // The workload has ended, so the service may have recovered unnoticed.
-  const std::uint64_t asked = history.invoked_count();
+  const std::uint64_t invoked = history.invoked_count();
   return outages.longest(now)->is_final ||
-         is_streak_significant(last.requests, asked - history.ended_count(Completion::ok), asked,
-                               asked);
+         is_streak_significant(last.requests, invoked - history.ended_count(Completion::ok),
+                               invoked, invoked);
 }
 
 void measure_requests(const RunContext& run, const Aftermath& aftermath, MetricValues& values) {
   RunOutcome& outcome = run.outcome;
   const ClientMetrics& clients = run.observer.metrics();
-  outcome.outage = clients.outages().longest(run.world.now());
+  outcome.longest_outage = clients.outages().longest(run.world.now());
   outcome.ends_in_outage = aftermath.outage_has_failures && is_down_at_end(run);
-  if (outcome.outage) values.set(service_metric("longest_outage"), outcome.outage->downtime());
+  if (outcome.longest_outage)
+    values.set(service_metric("longest_outage"), outcome.longest_outage->downtime());
   if (const auto write_outage = clients.write_outages().longest(run.world.now()))
     values.set(service_metric("write_outage"), write_outage->downtime());
   outcome.open_requests = aftermath.open_requests;
@@ -53,17 +54,17 @@ void measure_requests(const RunContext& run, const Aftermath& aftermath, MetricV
 
 // Returns the size of a group whose leader the faults have missed by chance, while they hit other
 // members. Returns 0 if there is none, if there was a failover, or if a fault aims by leadership.
-std::uint32_t spared_leader_among(const RunContext& run, const Service& service) {
+std::uint32_t spared_leader_group_size(const RunContext& run, const Service& service) {
   if (!service.failovers().empty() || run.injector.asks_for_leader()) return 0;
   for (const NodeId leader : run.observer.leaders().in_office()) {
     if (!service.has_node(leader)) continue;
     const NodeSet members = run.observer.voters()[run.observer.group_of(leader)].members();
-    const auto spares = [&](const FaultPeriod& fault) {
+    const auto hits_only_followers = [&](const FaultPeriod& fault) {
       if (fault.node) return fault.node != leader && members.contains(fault.node);
       return fault.name == "cut" && fault.links.intersects({members, members});
     };
     const std::span<const FaultPeriod> faults = run.observer.checks().faults().periods();
-    if (std::ranges::any_of(faults, spares) &&
+    if (std::ranges::any_of(faults, hits_only_followers) &&
         std::ranges::count(faults, leader, &FaultPeriod::node) == 0)
       return members.size();
   }
@@ -85,13 +86,13 @@ void measure_leaders(const RunContext& run, const Service& service, MetricValues
     run.outcome.has_serving_leader |= service.gets_requests(each.node);
   }
   values.set(service_metric("elections"), elections);
-  run.outcome.spared_leader_among = spared_leader_among(run, service);
+  run.outcome.spared_leader_group_size = spared_leader_group_size(run, service);
 }
 
 // Whether the final value of the metric is only a lower bound.
 bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
-  const auto period = std::ranges::find(outcome.final_periods, metric, &FinalPeriod::metric);
-  if (period != outcome.final_periods.end()) return !period->has_ended;
+  const auto period = std::ranges::find(outcome.ongoing_periods, metric, &OngoingPeriod::metric);
+  if (period != outcome.ongoing_periods.end()) return !period->has_ended;
   return metric == "failover_time" && outcome.ends_in_failover;
 }
 
@@ -100,7 +101,7 @@ bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
 // longer than the limit after the first success.
 bool has_kept_working_leader(const RunOutcome& outcome, const Requirement& limit) {
   if (!outcome.has_serving_leader || outcome.ends_in_outage) return false;
-  const std::optional<Outage>& outage = outcome.outage;
+  const std::optional<Outage>& outage = outcome.longest_outage;
   if (!outage || outage->failures == 0) return true;
   return !outage->is_final &&
          (outage->is_first || limit.is_met_by(static_cast<std::uint64_t>(outage->downtime().ns)));
@@ -108,19 +109,20 @@ bool has_kept_working_leader(const RunOutcome& outcome, const Requirement& limit
 
 Note missed_bound(const RunOutcome& outcome, const Requirement& required) {
   const Metric& metric = required.metric;
-  const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(metric);
-  const std::optional<std::uint64_t> shown = metrics_of(outcome).value(metric);
-  std::string value = got ? "is " + metric_words(metric.unit, *got) : "has no value in this run";
-  if (got && is_unfinished(outcome, metric.name)) {
-    value = formatted("is at least {}, as the run ends {}", metric_words(metric.unit, *got),
+  const std::optional<std::uint64_t> final_value = final_metrics_of(outcome).value(metric);
+  const std::optional<std::uint64_t> value_within_run = metrics_of(outcome).value(metric);
+  std::string value =
+      final_value ? "is " + metric_words(metric.unit, *final_value) : "has no value in this run";
+  if (final_value && is_unfinished(outcome, metric.name)) {
+    value = formatted("is at least {}, as the run ends {}", metric_words(metric.unit, *final_value),
                       metric.name == "failover_time" ? "without a leader" : "in an outage");
-  } else if (!got && metric.name == "failover_time" && outcome.has_serving_leader &&
-             outcome.outage) {
-    value +=
-        formatted(", although no request succeeded for {}", rounded(outcome.outage->downtime()));
-  } else if (got && got != shown) {
+  } else if (!final_value && metric.name == "failover_time" && outcome.has_serving_leader &&
+             outcome.longest_outage) {
+    value += formatted(", although no request succeeded for {}",
+                       rounded(outcome.longest_outage->downtime()));
+  } else if (final_value && final_value != value_within_run) {
     value += " with its part after the end of the run";
-  } else if (metric.name == "longest_outage" && got && outcome.outage->is_first) {
+  } else if (metric.name == "longest_outage" && final_value && outcome.longest_outage->is_first) {
     value += " before the first answer (see workload.start)";
   }
   Note missed(
@@ -130,7 +132,7 @@ Note missed_bound(const RunOutcome& outcome, const Requirement& required) {
   return missed.with("metric", metric.name)
       .with("relation", required.sign())
       .with_json("bound", metric_decimal(metric.unit, required.bound))
-      .with_json("value", got ? metric_decimal(metric.unit, *got) : "null")
+      .with_json("value", final_value ? metric_decimal(metric.unit, *final_value) : "null")
       .with("unfinished", is_unfinished(outcome, metric.name));
 }
 
@@ -165,8 +167,8 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   outcome.open_failures =
       outcome.failures.count() - run.observer.history().failure_latencies().count();
   outcome.clients_of_open_failures = std::move(aftermath.clients_of_open_failures);
-  outcome.are_open_failures_presumed = aftermath.is_presumed;
-  outcome.final_periods = std::move(aftermath.final_periods);
+  outcome.are_open_failures_estimated = aftermath.is_estimated;
+  outcome.ongoing_periods = std::move(aftermath.ongoing_periods);
   measure_leaders(run, service, values);
   std::uint64_t messages = 0;
   for (NodeId node{1}; node.value <= run.world.node_count(); node = node.next()) {
@@ -186,16 +188,16 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
   }
   const HistoryRecorder& history = run.observer.history();
   if (!history.keeps_operations()) return;
-  const auto has = [&](Operation operation) {
+  const auto has_succeeded = [&](Operation operation) {
     return run.observer.metrics().operations()[static_cast<std::size_t>(operation)].ok > 0;
   };
   // Only reads, or the checks of a replicated log, can tell that no write is lost. A violation
   // stops the run before they do.
   const bool would_notice_loss =
       (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
-      (has(Operation::read) && !has(Operation::add));
+      (has_succeeded(Operation::read) && !has_succeeded(Operation::add));
   const std::uint64_t lost =
-      has(Operation::read) ? count_lost_writes(history.kept_operations()) : 0;
+      has_succeeded(Operation::read) ? count_lost_writes(history.kept_operations()) : 0;
   if (final_reads_missed_keys(run)) {
     run.outcome.has_incomplete_final_reads = true;
     run.outcome.notes.push_back(incomplete_final_reads_note());
@@ -211,14 +213,15 @@ void report_metrics(const RunContext& run, const MetricValues& service_values) {
 RunMetrics metrics_of(const RunOutcome& outcome) {
   return {{outcome.latencies, outcome.failures, outcome.throughput},
           outcome.metrics,
-          outcome.spared_leader_among};
+          outcome.spared_leader_group_size};
 }
 
 RunMetrics final_metrics_of(const RunOutcome& outcome) {
-  RunMetrics metrics{
-      {outcome.latencies, outcome.failures, outcome.throughput}, {}, outcome.spared_leader_among};
+  RunMetrics metrics{{outcome.latencies, outcome.failures, outcome.throughput},
+                     {},
+                     outcome.spared_leader_group_size};
   for (auto [info, value] : outcome.metrics.all()) {
-    for (const FinalPeriod& each : outcome.final_periods) {
+    for (const OngoingPeriod& each : outcome.ongoing_periods) {
       if (each.metric == info.name)
         value = std::max(value, static_cast<std::uint64_t>(each.length.ns));
     }
@@ -228,12 +231,12 @@ RunMetrics final_metrics_of(const RunOutcome& outcome) {
 }
 
 bool meets(const RunOutcome& outcome, const Requirement& required) {
-  const std::optional<std::uint64_t> got = final_metrics_of(outcome).value(required.metric);
+  const std::optional<std::uint64_t> final_value = final_metrics_of(outcome).value(required.metric);
   const std::string& name = required.metric.name;
   if (required.is_limit() && is_unfinished(outcome, name)) return false;
-  if (name == "failover_time" && !got && required.sign().starts_with('<'))
+  if (name == "failover_time" && !final_value && required.sign().starts_with('<'))
     return has_kept_working_leader(outcome, required);
-  return got && required.is_met_by(*got);
+  return final_value && required.is_met_by(*final_value);
 }
 
 Note incomplete_final_reads_note() {

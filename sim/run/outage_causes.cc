@@ -26,31 +26,32 @@ constexpr std::uint64_t pairs_of_reruns = 3;
 class OutageProbe final : public Recorder {
  public:
   OutageProbe(const Scenario& scenario, const OutageReport& report)
-      : classes_(scenario), report_(report) {}
+      : request_classes_(scenario), report_(report) {}
 
   OccurrenceMask wants() const override { return 0; }
   bool wants_states() const override { return false; }
   void see(const Occurrence&, const World&) override {}
   void line(const HistoryLine& line) override {
-    if (!belongs_to(*line.operation, report_.requests, classes_)) return;
+    if (!belongs_to(*line.operation, report_.requests, request_classes_)) return;
     if (const Outage* ended = outages_.record(line.what(), line.at())) measure(*ended);
   }
 
   Duration finish() {
     if (const std::optional<Outage> ongoing = outages_.ongoing(report_.outage.to))
       measure(*ongoing);
-    return longest_;
+    return longest_downtime_;
   }
 
  private:
   void measure(const Outage& outage) {
-    longest_ = std::max(longest_, std::min(outage.downtime(), outage.overlap(report_.outage)));
+    longest_downtime_ =
+        std::max(longest_downtime_, std::min(outage.downtime(), outage.overlap(report_.outage)));
   }
 
-  RequestClasses classes_;
+  RequestClasses request_classes_;
   const OutageReport& report_;
   OutageTracker outages_;
-  Duration longest_;
+  Duration longest_downtime_;
 };
 
 // Keeps the fault from firing, by making it wait for a fault that does not exist. Removing it from
@@ -77,56 +78,59 @@ class CauseSearch {
     }
   }
 
-  std::size_t suspects() const { return firings_.size(); }
+  std::size_t suspect_fault_count() const { return firings_.size(); }
 
   void run() {
     for (const auto& [index, firings] : firings_) test_fault(index, firings);
-    report_.is_finding |= !report_.causes.empty();
+    report_.is_worth_reporting |= !report_.causes.empty();
     // If either of two faults suffices, removing one changes nothing, and neither counts as a
     // cause. The outage is still reported if it goes away when all faults are removed.
-    if (!report_.is_finding && suspects() > 1) report_.is_finding = goes_away_without_faults();
+    if (!report_.is_worth_reporting && suspect_fault_count() > 1)
+      report_.is_worth_reporting = goes_away_without_faults();
   }
 
  private:
   void test_fault(std::size_t index, const std::vector<const FaultRecord*>& firings) {
-    const Fault &written = scenario_.faults[index], &first = firings.front()->fault;
+    const Fault &scheduled = scenario_.faults[index], &first = firings.front()->fault;
     FaultExperiment experiment{scenario_, scenario_, *first.after_event};
     // With another seed, a fault on a random node must hit the same one.
-    if (firings.size() == 1) experiment.with.faults[index].action = first.action;
-    disarm(experiment.without.faults[index]);
-    const std::optional<Duration> remainder = remainder_without_fault(experiment);
-    if (!remainder) return;
-    const std::string words = firings.size() == 1
-                                  ? fault_words(first, scenario_.server_count())
-                                  : formatted("{} that recurs from {} on", name_of(written.action),
-                                              to_brief_text(first.at));
+    if (firings.size() == 1) experiment.with_fault.faults[index].action = first.action;
+    disarm(experiment.without_fault.faults[index]);
+    const std::optional<Duration> remaining_downtime = downtime_without_fault(experiment);
+    if (!remaining_downtime) return;
+    const std::string description =
+        firings.size() == 1 ? describe_fault(first, scenario_.server_count())
+                            : formatted("{} that recurs from {} on", name_of(scheduled.action),
+                                        to_brief_text(first.at));
     report_.causes.push_back(
         {index,
-         joined({"the", words, written.id.empty() ? "" : formatted("({})", written.id)}, " "),
-         *remainder});
+         joined({"the", description, scheduled.id.empty() ? "" : formatted("({})", scheduled.id)},
+                " "),
+         *remaining_downtime});
   }
 
   bool goes_away_without_faults() const {
     FaultExperiment experiment{scenario_, scenario_, max_repeated_events};
     for (const auto& [index, firings] : firings_)
-      experiment.fork = std::min(experiment.fork, *firings.front()->fault.after_event);
-    experiment.without.faults.clear();
-    return remainder_without_fault(experiment).has_value();
+      experiment.fork_event = std::min(experiment.fork_event, *firings.front()->fault.after_event);
+    experiment.without_fault.faults.clear();
+    return downtime_without_fault(experiment).has_value();
   }
 
   // Returns how long the outage lasts without the fault, under the original seed. Returns nothing
   // unless removing the fault more than halves the outage under every seed that is tried.
-  std::optional<Duration> remainder_without_fault(const FaultExperiment& experiment) const {
-    std::optional<Duration> remainder;
+  std::optional<Duration> downtime_without_fault(const FaultExperiment& experiment) const {
+    std::optional<Duration> remaining_downtime;
     for (std::uint64_t pair = 0; pair < pairs_of_reruns; ++pair) {
-      const auto with =
+      const auto downtime_with =
           pair == 0 ? report_.outage.downtime() : measure(experiment, pair, /*has_fault=*/true);
-      const auto without = measure(experiment, pair, /*has_fault=*/false);
+      const auto downtime_without = measure(experiment, pair, /*has_fault=*/false);
       // The outage has gone away if less than half of it is left.
-      if (!with || !without || *without >= *with / 2) return std::nullopt;
-      if (pair == 0) remainder = without;
+      if (!downtime_with || !downtime_without || *downtime_without >= *downtime_with / 2)
+        return std::nullopt;
+      if (pair == 0) remaining_downtime = downtime_without;
     }
-    return remainder;
+    return remaining_downtime;
   }
 
   // Reruns the scenario with or without the fault, and returns its longest downtime within the
@@ -148,16 +152,17 @@ class CauseSearch {
 
 }  // namespace
 
-void find_causes(const Scenario& scenario, RunOutcome& outcome, const volatile int* interrupted) {
+void find_outage_causes(const Scenario& scenario, RunOutcome& outcome,
+                        const volatile int* interrupted) {
   if (scenario.has_random_faults || !outcome.violations.empty()) return;
   const bool is_cheap = outcome.counters.events <= max_repeated_events &&
                         scenario.all_have(Ability::cheap_experiments);
   for (OutageReport& report : outcome.outages) {
     CauseSearch search(scenario, outcome, report, interrupted);
-    if (is_cheap && search.suspects() <= max_tested_faults) {
+    if (is_cheap && search.suspect_fault_count() <= max_tested_faults) {
       search.run();
     } else {
-      report.is_finding |=
+      report.is_worth_reporting |=
           !report.observations.empty() && report.requests.kind == RequestSet::Kind::all;
     }
   }

@@ -22,12 +22,12 @@ class ActiveFaults {
       if (each.target == FaultTarget::crash || each.target == FaultTarget::pause)
         down_.insert(each.node);
       if (each.name == "cut") cuts_.push_back(each.links);
-      if (each.name == cpu_overloaded) overloaded.insert(each.node);
+      if (each.name == cpu_overloaded) overloaded_nodes.insert(each.node);
     }
   }
 
   // Returns those of `nodes` that are running, and that can talk to `peer` if one is given.
-  std::vector<NodeId> working(std::vector<NodeId> nodes, NodeId peer = {}) const {
+  std::vector<NodeId> working_nodes(std::vector<NodeId> nodes, NodeId peer = {}) const {
     std::erase_if(nodes, [&](NodeId node) {
       return down_.contains(node) || std::ranges::any_of(cuts_, [&](const LinkSet& cut) {
                return cut.contains(node, peer) || cut.contains(peer, node);
@@ -37,11 +37,11 @@ class ActiveFaults {
   }
 
   bool disconnects(const Group& senders, const Group& receivers) const {
-    return std::ranges::all_of(senders.nodes,
-                               [&](NodeId node) { return working(receivers.nodes, node).empty(); });
+    return std::ranges::all_of(
+        senders.nodes, [&](NodeId node) { return working_nodes(receivers.nodes, node).empty(); });
   }
 
-  std::set<NodeId> overloaded;
+  std::set<NodeId> overloaded_nodes;
 
  private:
   std::set<NodeId> down_;
@@ -50,9 +50,9 @@ class ActiveFaults {
 
 // Why the faults keep a group from serving; empty if they do not. A stateless group has no
 // `voters`.
-std::optional<Note> why_stopped(const Group& group, const Voters* voters,
-                                const ActiveFaults& faults) {
-  const std::vector<NodeId> up = faults.working(group.nodes);
+std::optional<Note> why_group_cannot_serve(const Group& group, const Voters* voters,
+                                           const ActiveFaults& faults) {
+  const std::vector<NodeId> up = faults.working_nodes(group.nodes);
   const std::string name = in_quotes(group.name);
   if (up.empty())
     return Note("group_down", formatted("no node of {} is running", name))
@@ -69,14 +69,16 @@ std::optional<Note> why_stopped(const Group& group, const Voters* voters,
         .with("group", group.name)
         .with("running", up.size());
   }
-  const auto can_lead = [&](NodeId node) { return voters->can_go_on(faults.working(up, node)); };
+  const auto can_lead = [&](NodeId node) {
+    return voters->can_go_on(faults.working_nodes(up, node));
+  };
   if (std::ranges::any_of(up, can_lead)) return {};
   return Note("group_partitioned", formatted("no quorum, because {} is partitioned", name))
       .with("group", group.name);
 }
 
 // Says what keeps all requests from being served at a moment; empty if nothing plainly does.
-std::optional<Note> obstacle_at(const RunContext& run, Time at) {
+std::optional<Note> why_unavailable_at(const RunContext& run, Time at) {
   const Scenario& scenario = run.scenario;
   const auto target =
       std::ranges::find(scenario.groups, scenario.workload->target, &NodeGroup::name);
@@ -86,22 +88,22 @@ std::optional<Note> obstacle_at(const RunContext& run, Time at) {
   const auto index = [&](const NodeGroup* group) {
     return static_cast<std::size_t>(group - scenario.groups.data());
   };
-  std::set<NodeId> on_path;
+  std::set<NodeId> nodes_on_request_path;
   // These two concern only the groups that serve requests themselves.
   std::vector<Note> reasons;
   bool can_any_serve = false;
   for (const NodeGroup* group : scenario.reached_from(*target)) {
-    const Group& own = groups[index(group)];
-    on_path.insert(own.nodes.begin(), own.nodes.end());
+    const Group& members = groups[index(group)];
+    nodes_on_request_path.insert(members.nodes.begin(), members.nodes.end());
     const bool is_stateless =
         group->forwards() || group->algorithm->options(group->config).capacity() > 0;
-    std::optional<Note> why =
-        why_stopped(own, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
+    std::optional<Note> why = why_group_cannot_serve(
+        members, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
     if (group == &*target && why) return why;
-    if (!why && group != &*target && faults.disconnects(groups[index(&*target)], own))
-      why = Note("group_cut_off",
-                 formatted("{} is cut off from {}", in_quotes(target->name), in_quotes(own.name)))
-                .with("group", own.name)
+    if (!why && group != &*target && faults.disconnects(groups[index(&*target)], members))
+      why = Note("group_cut_off", formatted("{} is cut off from {}", in_quotes(target->name),
+                                            in_quotes(members.name)))
+                .with("group", members.name)
                 .with("proxy", target->name);
     if (group->forwards()) continue;
     can_any_serve |= !why;
@@ -115,14 +117,14 @@ std::optional<Note> obstacle_at(const RunContext& run, Time at) {
   }
   if (faults.disconnects(groups.back(), groups[index(&*target)]))
     return Note("clients_cut_off", "the clients are cut off from " + in_quotes(target->name));
-  for (const NodeId node : faults.overloaded) {
-    if (on_path.contains(node))
+  for (const NodeId node : faults.overloaded_nodes) {
+    if (nodes_on_request_path.contains(node))
       return Note("cpu_overloaded", formatted("the CPU of {} is overloaded", node));
   }
   return {};
 }
 
-std::string period_words(const Period& period, Time end_of_run) {
+std::string period_text(const Period& period, Time end_of_run) {
   return formatted("from {} to {}", to_brief_text(period.from),
                    period.to == end_of_run ? "the end of the run" : to_brief_text(period.to));
 }
@@ -138,23 +140,23 @@ bool has_failures(const OutageReport& report, const RunContext& run) {
 }
 
 // Adds what happened in the service during the outage, each with its own times.
-void observe(const RunContext& run, const Service& service, OutageReport& report) {
+void add_observations(const RunContext& run, const Service& service, OutageReport& report) {
   const Outage& outage = report.outage;
   const Time now = run.world.now();
   const auto is_during = [&](const Period& period) { return period.overlap(outage) > Duration{}; };
-  report.is_finding = report.has_failures = has_failures(report, run);
+  report.is_worth_reporting = report.has_failures = has_failures(report, run);
 
   std::vector<std::string> leaderless;
   for (const Failover& each : service.failovers()) {
-    if (is_during(each)) leaderless.push_back(period_words(each, now));
+    if (is_during(each)) leaderless.push_back(period_text(each, now));
   }
   if (!leaderless.empty())
     report.observations.push_back(
         {"no_leader", "no leader " + first_few(leaderless, max_listed_in_finding)});
-  report.is_finding |= !leaderless.empty();
+  report.is_worth_reporting |= !leaderless.empty();
 
   const Time middle = outage.from + outage.length() / 2;
-  if (std::optional<Note> obstacle = obstacle_at(run, middle)) {
+  if (std::optional<Note> obstacle = why_unavailable_at(run, middle)) {
     obstacle->message = formatted("at {}, {}", to_brief_text(middle), obstacle->message);
     report.observations.push_back(obstacle->with("at", middle));
   }
@@ -162,7 +164,7 @@ void observe(const RunContext& run, const Service& service, OutageReport& report
     if (!service.has_node(node) || !is_during({download.from, download.to})) continue;
     report.observations.push_back(
         Note("fetching_snapshot", formatted("{} was fetching a snapshot {}", node,
-                                            period_words({download.from, download.to}, now)))
+                                            period_text({download.from, download.to}, now)))
             .with("node", to_text(node)));
   }
   const auto& [path, length, until] = run.world.counters().longest_hold;
@@ -172,7 +174,7 @@ void observe(const RunContext& run, const Service& service, OutageReport& report
 }
 
 // Returns a text such as "writes failed for 8.95 s".
-std::string outage_words(const Scenario& scenario, const OutageReport& report) {
+std::string outage_text(const Scenario& scenario, const OutageReport& report) {
   const std::string time = rounded(report.outage.downtime());
   if (report.requests.kind == RequestSet::Kind::all) return "no request succeeded for " + time;
   return formatted("{} {} for {}", to_text(report.requests, scenario),
@@ -180,17 +182,17 @@ std::string outage_words(const Scenario& scenario, const OutageReport& report) {
 }
 
 // Returns a text such as ", while 440 reads succeeded", or nothing unless the outage is partial.
-std::string other_requests_words(const OutageReport& report) {
+std::string other_requests_text(const OutageReport& report) {
   const RequestSet::Kind kind = report.requests.kind;
   if (kind == RequestSet::Kind::all) return {};
   const std::string words = formatted(
       ", while {} succeeded",
       counted(report.other_successes, kind == RequestSet::Kind::writes ? "read" : "other request"));
-  if (report.further_sets == 0) return words;
+  if (report.other_affected_sets == 0) return words;
   const char* noun = kind == RequestSet::Kind::shard    ? "more shard"
                      : kind == RequestSet::Kind::client ? "more client"
                                                         : "more operation";
-  return formatted("{}; {} had an outage too", words, counted(report.further_sets, noun));
+  return formatted("{}; {} had an outage too", words, counted(report.other_affected_sets, noun));
 }
 
 std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics) {
@@ -198,7 +200,7 @@ std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics
   if (outcome.ends_in_outage) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
     Note impact("unavailable", formatted("unavailable from {} on", rounded(from - Time{})));
-    if (const std::optional<Note> obstacle = obstacle_at(run, run.world.now())) {
+    if (const std::optional<Note> obstacle = why_unavailable_at(run, run.world.now())) {
       impact.message += ": " + obstacle->message;
       impact.with("obstacle", *obstacle);
     }
@@ -206,7 +208,7 @@ std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics
   }
   for (const OutageReport& each : outcome.outages) {
     if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
-      return Note("partial_outage", outage_words(run.scenario, each) + other_requests_words(each));
+      return Note("partial_outage", outage_text(run.scenario, each) + other_requests_text(each));
   }
   const MetricValue* share = metrics.find("availability");
   if (share == nullptr || share->value == scale_of(MetricUnit::share)) return {};
@@ -217,16 +219,16 @@ std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics
 Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
   const Outage& outage = report.outage;
   std::string text = formatted(
-      "{}, {}{}{}", outage_words(scenario, report), period_words(outage, end_of_run),
+      "{}, {}{}{}", outage_text(scenario, report), period_text(outage, end_of_run),
       outage.pause == Duration{} ? ""
                                  : formatted(" (less {} without requests)", rounded(outage.pause)),
-      other_requests_words(report));
+      other_requests_text(report));
   if (outage.is_final && outage.to < end_of_run) text += ", and none was sent after that";
   text.replace(0, 1, upper(text.substr(0, 1)));
   std::vector<std::string> causes;
   for (const OutageCause& each : report.causes)
-    causes.push_back(
-        formatted("without {}, that shrinks to {}", each.words, rounded(each.remainder)));
+    causes.push_back(formatted("without {}, that shrinks to {}", each.description,
+                               rounded(each.remaining_downtime)));
   text = joined({text, joined(causes, "; ")}, ": ");
   text = joined({text, joined(messages_of(report.observations), "; ")}, ". Observed: ");
   Note finding = report.requests.kind == RequestSet::Kind::all ? Note("outage", text)
@@ -251,12 +253,12 @@ void observe_outages(const RunContext& run, const Service& service, const Metric
   add(clients.outages().longest_after_first_success(now));
   if (run.outcome.ends_in_outage) add(clients.outages().ongoing(now));
   if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
-  for (OutageReport& each : reports) observe(run, service, each);
+  for (OutageReport& each : reports) add_observations(run, service, each);
   run.outcome.impact = impact_of(run, metrics);
 }
 
 void report_outages(const Scenario& scenario, RunOutcome& outcome) {
-  std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_finding; });
+  std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_worth_reporting; });
   std::vector<Note> findings;
   for (const OutageReport& each : outcome.outages)
     findings.push_back(finding_on(scenario, each, outcome.measured_until));

@@ -20,9 +20,9 @@ struct RequestSet {
 
 // A fault without which an outage goes away.
 struct OutageCause {
-  std::size_t fault = 0;  // An index into Scenario::faults.
-  std::string words;      // Describes the fault, as in "the crash of n2 at 3.000 s".
-  Duration remainder;     // The longest part of the outage that is left without the fault.
+  std::size_t fault = 0;        // An index into Scenario::faults.
+  std::string description;      // Describes the fault, as in "the crash of n2 at 3.000 s".
+  Duration remaining_downtime;  // The longest part of the outage that is left without the fault.
 };
 
 struct OutageReport {
@@ -31,13 +31,13 @@ struct OutageReport {
   // If the outage hit only some requests, these count the other requests that succeeded during it,
   // and the other shards, clients or kinds of operations that had an outage at the same time.
   std::uint64_t other_successes = 0;
-  std::uint64_t further_sets = 0;
+  std::uint64_t other_affected_sets = 0;
   // Whether a request failed in the outage, or is still waiting for longer than any success took.
   bool has_failures = false;
   // Whether the outage is reported to the user, since even a normal wait for an answer counts as
   // one. It is if requests failed, if a leader was missing, or if reruns show that faults caused
   // it.
-  bool is_finding = false;
+  bool is_worth_reporting = false;
   // Says what else happened during the outage, such as "no leader from 3.000 s to 3.200 s". An
   // observation does not claim to be the cause.
   std::vector<Note> observations = {};
@@ -45,7 +45,7 @@ struct OutageReport {
 };
 
 // An outage or a failover that was under way at the end of the run, as far as it was followed.
-struct FinalPeriod {
+struct OngoingPeriod {
   std::string_view metric;  // This has static storage.
   Duration length = {};
   bool has_ended = true;

@@ -25,6 +25,7 @@ bool belongs_to(const ClientOperation& op, const RequestSet& set, const RequestC
 // "all requests", "writes", "reads", "requests to shard 3" or "requests of c2".
 std::string to_text(const RequestSet& set, const Scenario& scenario);
 
+// Tracks the outages that hit only the writes, one kind of operation, one shard or one client.
 class PartialOutages {
  public:
   explicit PartialOutages(const Scenario& scenario);
@@ -38,35 +39,37 @@ class PartialOutages {
 
  private:
   // The requests of all sets together.
-  struct Counts {
+  struct RequestCounts {
     std::uint64_t begun = 0;
     std::uint64_t succeeded = 0;
   };
-  struct Candidate {
+  struct CandidateOutage {
     Outage outage;
-    Counts during_outage;
+    RequestCounts during_outage;
     // A client of a closed loop sends nothing while it waits, so its outage may have only one
     // request. This estimates how many it would have sent, from the mean of the other clients.
-    std::uint64_t unsent = 0;
+    std::uint64_t unsent_requests = 0;
 
-    auto rank() const { return std::pair(outage.failures > 0, outage.requests + unsent); }
+    auto severity() const {
+      return std::pair(outage.failures > 0, outage.requests + unsent_requests);
+    }
   };
-  struct SetState {
+  struct RequestSetState {
     OutageTracker outages;
-    Counts before;  // The counts when the ongoing outage began.
-    Counts at_last_failure;
-    std::optional<Candidate> worst;
+    RequestCounts at_outage_start;
+    RequestCounts at_last_failure;
+    std::optional<CandidateOutage> worst;
   };
 
   void note_service_outage(const Outage& outage);
-  void consider(const RequestSet& set, const Outage& outage, const Counts& at_end,
-                SetState& state) const;
-  bool is_significant(const Candidate& candidate) const;
+  void keep_if_worst(const RequestSet& set, const Outage& outage, const RequestCounts& at_end,
+                     RequestSetState& state) const;
+  bool is_significant(const CandidateOutage& candidate) const;
 
-  RequestClasses classes_;
+  RequestClasses request_classes_;
   std::uint32_t closed_loop_clients_ = 0;
-  std::map<RequestSet, SetState> sets_;
-  Counts counts_;
+  std::map<RequestSet, RequestSetState> sets_;
+  RequestCounts total_counts_;
   // The outages of the whole service that no later one exceeds, in the order of time. The first
   // that ends after some moment is thus the longest since then.
   std::vector<Outage> longest_service_outages_;

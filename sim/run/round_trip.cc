@@ -8,9 +8,9 @@
 namespace ballast {
 namespace {
 
-// Returns the 99th percentile, capped at longest_wait.
+// Returns the 99th percentile, capped at max_estimated_wait.
 Duration capped_p99(const Distribution& distribution) {
-  return std::min(distribution.at(~std::uint64_t{0} / 100 * 99), longest_wait);
+  return std::min(distribution.at(~std::uint64_t{0} / 100 * 99), max_estimated_wait);
 }
 
 // Sets every latency to its 99th percentile and removes all loss.
@@ -50,28 +50,29 @@ Duration slowest_path(const Scenario& scenario) {
   slow.network = at_its_slowest(spec);
   Network network = build_world(slow).network();
   const std::uint32_t servers = scenario.server_count();
-  Time last;
+  Time latest_arrival;
   for (std::uint32_t from = 1; from <= servers; ++from) {
     for (std::uint32_t to = 1; to <= servers; ++to) {
       const Delivery delivery = network.send({from}, {to}, Time{});
-      if (delivery.arrivals > 0) last = std::max(last, delivery.at[0]);
+      if (delivery.arrivals > 0) latest_arrival = std::max(latest_arrival, delivery.at[0]);
     }
   }
-  return std::min(last - Time{}, longest_wait);
+  return std::min(latest_arrival - Time{}, max_estimated_wait);
 }
 
 }  // namespace
 
 Duration round_trip(const Scenario& scenario) {
   Duration flush = capped_p99(scenario.disk.flush);
-  Duration step;
+  Duration cpu_time;
   for (const NodeGroup& group : scenario.groups) {
     flush = std::max(flush, capped_p99(scenario.disk_of(group).flush));
     const CpuSpec& cpu = scenario.cpu_of(group);
-    const Duration exchange = capped_p99(cpu.receive) + capped_p99(cpu.send);
-    step = std::max(step, std::min(exchange, longest_wait / group.count) * group.count);
+    const Duration cpu_per_peer = capped_p99(cpu.receive) + capped_p99(cpu.send);
+    cpu_time =
+        std::max(cpu_time, std::min(cpu_per_peer, max_estimated_wait / group.count) * group.count);
   }
-  return (slowest_path(scenario) + flush + step) * 2;
+  return (slowest_path(scenario) + flush + cpu_time) * 2;
 }
 
 }  // namespace ballast

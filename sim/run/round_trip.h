@@ -6,7 +6,7 @@
 namespace ballast {
 
 // Caps estimated waits at about thirteen days, so that sums of a few of them cannot overflow.
-inline constexpr Duration longest_wait{std::int64_t{1} << 50};
+inline constexpr Duration max_estimated_wait{std::int64_t{1} << 50};
 
 // Estimates a slow round trip, including a step and a disk flush on each side.
 Duration round_trip(const Scenario& scenario);

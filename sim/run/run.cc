@@ -29,34 +29,35 @@ class Runner final : public RunExtension {
         injector_(scenario.faults, scenario.named_groups(), scenario.seed),
         observer_(scenario, options, injector_),
         sampler_(context(), options.recorder),
-        until_(scenario.until ? Time{} + *scenario.until : Time::max()),
+        cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
     if (options.check) checks_ = make_run_checks(context());
     for (const auto& check : checks_) {
-      if (check->watches() != RunCheck::Watch::nothing) event_checks_.push_back(check.get());
+      if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
     }
   }
 
   RunOutcome run() {
-    if (options_.deduplicated) {
-      const auto [request, first_event] = *options_.deduplicated;
+    if (options_.request_to_deduplicate) {
+      const auto [request, first_event] = *options_.request_to_deduplicate;
       world_.intercept_requests(std::make_unique<RequestDeduplicator>(request, first_event));
     }
     world_.observe(&observer_);
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
     world_.boot();
-    reseed();
+    reseed_if_due();
     stopped_ = observer_.has_violation(world_);
     run_duration();
-    if (ends_early_ && !scenario_.has_random_faults) outcome_.ended_early = world_.now();
-    std::erase_if(event_checks_,
+    if (duration_ends_early_ && !scenario_.has_random_faults) outcome_.ended_early = world_.now();
+    std::erase_if(per_event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     // The metrics are taken now, before the liveness check heals faults and extends the run.
     service_metrics_ = measure_service(context(), stopped_);
-    if (!stopped_ && !ends_early_ && scenario_.length() < scenario_.duration) stop_at_until();
-    const bool owes_progress = within_fault_model();
+    if (!stopped_ && !duration_ends_early_ && scenario_.length() < scenario_.duration)
+      stop_at_cutoff();
+    const bool is_liveness_required = within_fault_model();
     for (const auto& check : checks_) {
-      if (!owes_progress && check->property() == Liveness::name) continue;
+      if (!is_liveness_required && check->property() == Liveness::name) continue;
       if (!stopped_ && observer_.violations().empty()) check->extend(*this);
     }
     finish();
@@ -64,13 +65,13 @@ class Runner final : public RunExtension {
   }
 
   Result step(Time limit) override {
-    if (!world_.step(std::min(limit, until_))) {
-      if (limit <= until_) return Result::idle;
-      stop_at_until();
+    if (!world_.step(std::min(limit, cutoff_time_))) {
+      if (limit <= cutoff_time_) return Result::idle;
+      stop_at_cutoff();
       return Result::stopped;
     }
     stopped_ = observer_.has_violation(world_);
-    if (world_.counters().events >= next_poll_event_) poll();
+    if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
     notify_event_checks();
     return stopped_ ? Result::stopped : Result::executed;
   }
@@ -78,7 +79,7 @@ class Runner final : public RunExtension {
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
   // Budgets and interrupts are tested only this often, to keep them out of the loop over events.
-  static constexpr std::uint64_t events_per_poll = 256;
+  static constexpr std::uint64_t events_per_periodic_work = 256;
   // is_message_storm() judges windows of this many events, so a shorter burst is never a storm.
   static constexpr std::uint64_t storm_window_events = 1 << 20;
 
@@ -87,19 +88,19 @@ class Runner final : public RunExtension {
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
     const Time end = Time{} + scenario_.length();
-    while (!stopped_ && !ends_early_) {
-      const Time pause = std::min({injector_.next_at(), sampler_.next_at(), end});
-      if (!execute_until(pause - 1_ns)) continue;
-      world_.advance(pause);
-      if (pause == sampler_.next_at()) sampler_.take();
+    while (!stopped_ && !duration_ends_early_) {
+      const Time next_pause = std::min({injector_.next_at(), sampler_.next_at(), end});
+      if (!execute_until(next_pause - 1_ns)) continue;
+      world_.advance(next_pause);
+      if (next_pause == sampler_.next_at()) sampler_.take();
       // Faults act before the events of the same instant. A pause for a sample must not let waiting
       // faults act, or recording would change the run.
-      if (pause == injector_.next_at()) {
+      if (next_pause == injector_.next_at()) {
         injector_.act(world_);
-        reseed();
+        reseed_if_due();
       }
       stopped_ = observer_.has_violation(world_);
-      if (pause == end && !stopped_ && execute_until(end)) return;
+      if (next_pause == end && !stopped_ && execute_until(end)) return;
     }
   }
 
@@ -109,46 +110,49 @@ class Runner final : public RunExtension {
     while (world_.step(last)) {
       if (injector_.is_waiting()) injector_.act(world_);
       stopped_ = observer_.has_violation(world_);
-      if (observer_.wants_changed()) world_.observe(&observer_);
-      if (world_.counters().events >= next_poll_event_) poll();
+      if (observer_.has_subscription_changed()) world_.observe(&observer_);
+      if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
       notify_event_checks();
-      if (stopped_ || ends_early_ || injector_.next_at() <= last) return false;
+      if (stopped_ || duration_ends_early_ || injector_.next_at() <= last) return false;
     }
     return true;
   }
 
   void notify_event_checks() {
-    for (RunCheck* check : event_checks_) {
+    for (RunCheck* check : per_event_checks_) {
       check->after_event();
       stopped_ = stopped_ || !observer_.violations().empty();
     }
   }
 
-  // Does the work that is too slow to follow every event; see events_per_poll.
-  void poll() {
+  // Does the work that is too slow to follow every event; see events_per_periodic_work.
+  void do_periodic_work() {
     const std::uint64_t events = world_.counters().events;
-    reseed();
-    prefixes_.poll(world_);
+    reseed_if_due();
+    prefix_hasher_.hash_if_due(world_);
     if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
     for (const auto& check : checks_) {
       if (!stopped_) check->poll();
       stopped_ = stopped_ || !observer_.violations().empty();
     }
     if (!stopped_) stopped_ = outcome_.cut_short = over_budget(events);
-    ends_early_ =
-        ends_early_ || events >= scenario_.budget.duration_events.value_or(never) ||
-        (observer_.metrics().steady() != nullptr && observer_.metrics().steady()->enough());
-    const std::uint64_t next_regular_poll = (events / events_per_poll + 1) * events_per_poll;
-    next_poll_event_ = std::min({next_regular_poll, scenario_.budget.events, reseed_event_});
+    duration_ends_early_ = duration_ends_early_ ||
+                           events >= scenario_.budget.duration_events.value_or(never) ||
+                           (observer_.metrics().steady_state() != nullptr &&
+                            observer_.metrics().steady_state()->enough());
+    const std::uint64_t next_regular_event =
+        (events / events_per_periodic_work + 1) * events_per_periodic_work;
+    next_periodic_work_event_ =
+        std::min({next_regular_event, scenario_.budget.events, reseed_event_});
   }
 
-  void stop_at_until() {
-    world_.advance(until_);
+  void stop_at_cutoff() {
+    world_.advance(cutoff_time_);
     stopped_ = outcome_.cut_short = true;
   }
 
   // Applies RunOptions::reseed once its event has been executed.
-  void reseed() {
+  void reseed_if_due() {
     if (world_.counters().events < reseed_event_) return;
     world_.reseed(options_.reseed->seed);
     injector_.reseed(options_.reseed->seed);
@@ -210,7 +214,7 @@ class Runner final : public RunExtension {
   // Estimates the run's memory from counts, so that a run stops at the same event on every machine
   // (decision 0020). tests/scripts/growth_test.py compares the sum with the resident memory.
   std::uint64_t bytes_held(std::uint64_t events) {
-    if (events >= next_recount_event_) {
+    if (events >= next_memory_estimate_event_) {
       constexpr std::uint64_t bytes_per_fault = 2000;
       constexpr std::uint64_t bytes_to_check_operation = 288;
       // Asking every node and check is slow, so their share is cached. The interval grows with the
@@ -220,7 +224,7 @@ class Runner final : public RunExtension {
       cached_bytes_ = world_.bytes_of_nodes() + observer_.bytes_held() +
                       observer_.history().kept_operations().size() * bytes_to_check_operation +
                       injector_.history().size() * bytes_per_fault;
-      next_recount_event_ =
+      next_memory_estimate_event_ =
           events + min_recount_events + recount_events_per_node * world_.node_count();
     }
     return cached_bytes_ + world_.bytes_held();
@@ -240,9 +244,9 @@ class Runner final : public RunExtension {
     return true;
   }
 
-  // Notes an `until` whose event never came. Otherwise a misspelt message or timer would silently
-  // turn a short fault into a permanent one.
-  void note_missed_until() {
+  // Notes a fault whose `until` event never came. Otherwise a misspelt message or timer would
+  // silently turn a short fault into a permanent one.
+  void note_unmet_end_trigger() {
     for (const FaultRecord& each : outcome_.faults) {
       if (!each.awaits_until || each.fault.optional || stopped_) continue;
       return outcome_.notes.push_back(
@@ -252,7 +256,7 @@ class Runner final : public RunExtension {
     }
   }
 
-  void log_waits() {
+  void log_waiting_threads() {
     bool has_logged = false;
     const std::uint32_t servers = scenario_.server_count();
     for (NodeId node{1}; node.value <= servers; ++node.value) {
@@ -265,7 +269,7 @@ class Runner final : public RunExtension {
 
   // Replaces a violation of liveness by one of linearizability, if the history has one. Nodes whose
   // data has diverged often stall later, and the wrong answer is nearer to the cause.
-  void prefer_wrong_answer() {
+  void prefer_linearizability_violation() {
     Violations stall = std::exchange(observer_.violations(), {});
     for (const auto& check : checks_) {
       if (check->property() == Linearizable::name) check->finish();
@@ -287,7 +291,7 @@ class Runner final : public RunExtension {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);
       for (const auto& check : checks_) check->finish();
     } else if (outcome_.stall) {
-      prefer_wrong_answer();
+      prefer_linearizability_violation();
     }
     ClientMetrics& metrics = observer_.metrics();
     SIM_ASSERT(metrics.is_consistent(world_.now()),
@@ -301,10 +305,10 @@ class Runner final : public RunExtension {
       report_tcp_backoff(context());
     }
     outcome_.faults = injector_.history();
-    note_missed_until();
-    if (outcome_.stall) log_waits();
-    outcome_.prefixes = prefixes_.take();
-    if (metrics.steady() != nullptr) outcome_.statistics = metrics.steady()->report();
+    note_unmet_end_trigger();
+    if (outcome_.stall) log_waiting_threads();
+    outcome_.prefixes = prefix_hasher_.take();
+    if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
     conclude(scenario_, world_, options_.check, outcome_);
   }
 
@@ -316,12 +320,13 @@ class Runner final : public RunExtension {
   RunOutcome outcome_;
   MetricValues service_metrics_;
   Sampler sampler_;
-  PrefixHasher prefixes_;
+  PrefixHasher prefix_hasher_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
-  std::vector<RunCheck*> event_checks_;
-  const Time until_;
-  std::uint64_t next_poll_event_ = 0;
-  std::uint64_t next_recount_event_ = 0;
+  std::vector<RunCheck*> per_event_checks_;
+  // Scenario::until cuts the run short at this time. Without it, this is Time::max().
+  const Time cutoff_time_;
+  std::uint64_t next_periodic_work_event_ = 0;
+  std::uint64_t next_memory_estimate_event_ = 0;
   std::uint64_t cached_bytes_ = 0;
   std::uint64_t storm_window_end_ = storm_window_events;
   std::uint64_t timers_before_window_ = 0;
@@ -329,14 +334,14 @@ class Runner final : public RunExtension {
   bool stopped_ = false;  // A property is violated, or the run is cut short.
   // The statistics are precise enough, or budget.duration_events is spent. Unlike `stopped_`, this
   // ends only the scenario's duration: the checks still run their later phases.
-  bool ends_early_ = false;
+  bool duration_ends_early_ = false;
 };
 
 }  // namespace
 
 RunOutcome run(const Scenario& scenario, const RunOptions& options) {
   RunOutcome outcome = Runner(scenario, options).run();
-  if (options.seeks_causes) find_causes(scenario, outcome, options.interrupted);
+  if (options.finds_outage_causes) find_outage_causes(scenario, outcome, options.interrupted);
   report_outages(scenario, outcome);
   return outcome;
 }

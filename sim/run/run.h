@@ -102,10 +102,11 @@ struct RunOutcome {
   std::string explanation;             // Proves why the history is not linearizable, if so.
   // If the violation is the duplicate execution of a request, these hold the events of its two
   // arrivals, and a sentence that names the setting which repeated it.
-  std::vector<EventId> deliveries;
+  std::vector<EventId> duplicate_arrivals;
   std::string why_repeated;
   // If the history is not linearizable, this may name the update that was missed or applied twice.
-  std::optional<RequestId> update;
+  std::optional<RequestId> anomalous_update;
+  // The simulated time at which the run stopped, after any phases that checks have added.
   Time ended;
   // The time at which precise statistics or budget.duration_events ended the scenario's duration.
   // This is never set under random faults.
@@ -133,22 +134,22 @@ struct RunOutcome {
   std::uint64_t open_failures = 0;  // The number of `failures` that were still open at the end.
   std::set<NodeId> clients_of_open_failures;
   // Whether those failures are estimates, because the requests were not simulated to their end.
-  bool are_open_failures_presumed = false;
+  bool are_open_failures_estimated = false;
   // Holds the outages and failovers that were followed past the end of the run to test `expect`.
-  std::vector<FinalPeriod> final_periods;
+  std::vector<OngoingPeriod> ongoing_periods;
   AvailabilityTally open_requests;  // What the requests that were open add to the availability.
   // The final reads have missed a written key, so lost_writes is only a lower bound.
   bool has_incomplete_final_reads = false;
   // This is the size of a group whose leader the faults have missed by chance, or else 0.
-  std::uint32_t spared_leader_among = 0;
+  std::uint32_t spared_leader_group_size = 0;
   Time measured_until;  // The service_metrics end here, before a check heals the faults.
   Histogram failovers;  // Holds the lengths of the completed failovers; see leader_timeline.h.
   bool has_serving_leader = false;  // A group that gets the requests has had a leader.
   bool ends_in_failover = false;
   // Whether the service is down at the end. A request that merely waits is not enough.
   bool ends_in_outage = false;
-  std::optional<Outage> outage;       // This is the longest outage of the whole service.
-  std::vector<OutageReport> outages;  // Holds those worth reporting, if the run is recorded.
+  std::optional<Outage> longest_outage;  // This is the longest outage of the whole service.
+  std::vector<OutageReport> outages;     // Holds those worth reporting, if the run is recorded.
   // Sums up for the headline of a recorded run how its clients were affected, as in "unavailable
   // from 10.0 s on".
   std::optional<Note> impact;
@@ -171,10 +172,10 @@ struct RunOutcome {
   std::optional<StatisticsReport> statistics;
 
   // The time from when the liveness check healed a quorum until a new request first succeeded.
-  std::optional<Duration> recovery;
+  std::optional<Duration> recovery_time;
   // The time of that healing, and the servers that it left out.
-  std::optional<Time> healed;
-  std::vector<NodeId> unhealed;
+  std::optional<Time> healed_at;
+  std::vector<NodeId> unhealed_servers;
 
   LeaderTimeline leaders;
   // The slowest change of leaders, up to when all running followers had heard from the new one. It
@@ -236,9 +237,9 @@ struct RunOptions {
   RunProgress* progress = nullptr;
   // Suppresses the duplicates of this request from this event on, to test whether they have caused
   // a violation. The history check then lets other requests take effect once for each delivery.
-  std::optional<std::pair<RequestId, EventId>> deduplicated = {};
+  std::optional<std::pair<RequestId, EventId>> request_to_deduplicate = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
-  bool seeks_causes = false;
+  bool finds_outage_causes = false;
   // Whether a copy of the run may go on, to see how its open requests end; see aftermath.h. A
   // scenario with bounds in `expect` ignores this option.
   bool follows_open_requests = true;

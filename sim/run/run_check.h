@@ -116,10 +116,10 @@ struct RegisterRunCheck {
   explicit RegisterRunCheck(const RunCheckInfo& info);
 };
 
-// Creates the check if the scenario sets the member `Wanted` of CheckSpec, and else returns null.
-template <class Check, auto Wanted>
-std::unique_ptr<RunCheck> make_if(const RunContext& run) {
-  return run.scenario.check.*Wanted ? std::make_unique<Check>(run) : nullptr;
+// Creates the check if the scenario sets the member `Option` of CheckSpec, and else returns null.
+template <class Check, auto Option>
+std::unique_ptr<RunCheck> make_if_requested(const RunContext& run) {
+  return run.scenario.check.*Option ? std::make_unique<Check>(run) : nullptr;
 }
 
 }  // namespace ballast

@@ -12,7 +12,7 @@ namespace ballast {
 namespace {
 
 // A wrong setting stops the run as a violation does, but is reported as a reason for no verdict.
-constexpr const char* wrong_setting = "wrong_setting";
+constexpr const char* wrong_setting_property = "wrong_setting";
 
 // These occurrences change which nodes run or can reach each other.
 constexpr OccurrenceMask connectivity_occurrences =
@@ -20,9 +20,9 @@ constexpr OccurrenceMask connectivity_occurrences =
     mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::booted) |
     mask_of(OccurrenceKind::paused) | mask_of(OccurrenceKind::resumed);
 
-constexpr OccurrenceMask only_for_triggers = mask_of(OccurrenceKind::fired) |
-                                             mask_of(OccurrenceKind::persisted) |
-                                             mask_of(OccurrenceKind::flushed);
+constexpr OccurrenceMask trigger_only_occurrences = mask_of(OccurrenceKind::fired) |
+                                                    mask_of(OccurrenceKind::persisted) |
+                                                    mask_of(OccurrenceKind::flushed);
 
 // Returns the minimum latency of a failed request: the client timeout. If a sweep has disabled that
 // timeout (Profile::waiting), a request counts only the time that it has waited.
@@ -90,20 +90,21 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
 }
 
 OccurrenceMask RunObserver::wants() const {
-  sees_messages_ = leaders().has_unaware_followers();
+  wants_messages_ = leaders().has_unaware_followers();
   injector_occurrences_ = injector_.occurrences();
   const OccurrenceMask own =
       mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed) |
       mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::assertion_failed) |
-      mask_of(OccurrenceKind::logged) | wanted_by(checks_) | injector_occurrences_ |
+      mask_of(OccurrenceKind::logged) | occurrences_wanted_by(checks_) | injector_occurrences_ |
       (watches_links_ ? connectivity_occurrences : 0) |
-      (sees_messages_ ? mask_of(OccurrenceKind::received) : 0);
+      (wants_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return recorder_ == nullptr ? own : own | recorder_->wants();
 }
 
 // Queues the node, so that its state is compared with its reports after this event. Consecutive
 // reports usually come from one node, which is then queued only once.
-[[gnu::always_inline]] inline void RunObserver::mark_changed(NodeId node, std::size_t group) {
+[[gnu::always_inline]] inline void RunObserver::queue_for_verification(NodeId node,
+                                                                       std::size_t group) {
   if (node == last_changed_node_ || checks_.accounts(group) == nullptr) return;
   if (last_changed_node_) earlier_changed_nodes_.emplace_back(last_changed_node_);
   last_changed_node_ = node;
@@ -115,7 +116,7 @@ OccurrenceMask RunObserver::wants() const {
   const std::size_t group = group_of_[seen.node.value];
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
-  mark_changed(seen.node, group);
+  queue_for_verification(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
     // The sender of the last message is the server that answered. If that message came from a
@@ -128,16 +129,16 @@ OccurrenceMask RunObserver::wants() const {
   } else if (const auto* decided = seen.fact->get_if<Decided>()) {
     highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);
     settled_by_group_[group].decided(seen.node, decided->slot);
-    if (group == target_group_) log_.decide(*decided);
+    if (group == target_group_) decided_log_.decide(*decided);
   } else if (kind.executes_command) {
     highest_slot_by_group_[group] =
         std::max(highest_slot_by_group_[group], ++executed_by_node_[seen.node.value]);
-    if (group == target_group_) log_.execute(kind.executed(*seen.fact));
+    if (group == target_group_) decided_log_.execute(kind.executed(*seen.fact));
   } else if (seen.fact->is<Routed>()) {
-    ++routed_;
+    ++routed_requests_;
   } else if (membership_facts_.contains(kind) && voters_[group].hear(heard)) {
-    ++changes_;
-    leader_feed_.reach_may_have_changed();
+    ++connectivity_changes_;
+    leader_feed_.invalidate_reachability();
   }
   if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
 }
@@ -146,10 +147,10 @@ OccurrenceMask RunObserver::wants() const {
                                                        std::size_t group) {
   const Fact& fact = *snapshot.fact;
   if (const auto* chunk = fact.get_if<Downloaded>()) {
-    Download& known = downloads_[snapshot.node];
-    const bool is_same_download = known.bytes > 0 && chunk->bytes > known.bytes;
-    known = {is_same_download ? known.from : snapshot.at, snapshot.at,
-             chunk->bytes < chunk->size ? chunk->bytes : 0};
+    Download& download = downloads_[snapshot.node];
+    const bool is_same_download = download.bytes > 0 && chunk->bytes > download.bytes;
+    download = {is_same_download ? download.from : snapshot.at, snapshot.at,
+                chunk->bytes < chunk->size ? chunk->bytes : 0};
     last_chunk_at_ = snapshot.at;
     return;
   }
@@ -166,17 +167,18 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   }
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
-  } else if ((only_for_triggers & mask_of(seen.what)) == 0 &&
+  } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&
              (seen.what != OccurrenceKind::sent || !checks_.message_watchers().empty())) {
-    see_other(seen, world);
+    see_non_fact(seen, world);
   }
   if ((injector_.occurrences() & mask_of(seen.what)) != 0) injector_.see(seen, world);
 }
 
-[[gnu::noinline]] void RunObserver::see_other(const Occurrence& seen, const World& world) {
+[[gnu::noinline]] void RunObserver::see_non_fact(const Occurrence& seen, const World& world) {
   notify_checks(checks_, group_of_[seen.node.value], seen, world);
-  if ((connectivity_occurrences & mask_of(seen.what)) != 0 || is_rerouting(seen)) ++changes_;
-  if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.reach_may_have_changed();
+  if ((connectivity_occurrences & mask_of(seen.what)) != 0 || is_rerouting(seen))
+    ++connectivity_changes_;
+  if ((fault_occurrences & mask_of(seen.what)) != 0) leader_feed_.invalidate_reachability();
   if (seen.what == OccurrenceKind::received) {
     injector_.leaders().received(seen.node, seen.peer, seen.cause, seen.at);
     if (history_.keeps_operations()) deliveries_.see(seen, world);
@@ -192,49 +194,51 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     injector_.booted(seen.node, seen.at);
     leader_feed_.booted(seen.node);
     if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
-    mark_changed(seen.node, group_of_[seen.node.value]);
-    changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
+    queue_for_verification(seen.node, group_of_[seen.node.value]);
+    connectivity_changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
   } else if (seen.what == OccurrenceKind::logged) {
-    read_log(seen);
+    record_log_line(seen);
   } else if (seen.what == OccurrenceKind::assertion_failed) {
     const BrokenRule& broken = *seen.broken_rule;
-    checks_.violations().raise({.property = broken.is_wrong_setting ? wrong_setting : "assertion",
-                                .sentence = broken.text(),
-                                .event = seen.event,
-                                .at = seen.at,
-                                .node = seen.node,
-                                .witnesses = {seen.event},
-                                .code = std::string(broken.rule.code),
-                                .quote = broken.quote});
+    checks_.violations().raise(
+        {.property = broken.is_wrong_setting ? wrong_setting_property : "assertion",
+         .sentence = broken.text(),
+         .event = seen.event,
+         .at = seen.at,
+         .node = seen.node,
+         .witnesses = {seen.event},
+         .code = std::string(broken.rule.code),
+         .quote = broken.quote});
   }
 }
 
 // Verifies that a node's actual state matches what it has reported to the checks. Skips a node that
 // is down or whose reports wait for a flush, and all nodes once a disk may have lost durable data.
-[[gnu::always_inline]] inline void RunObserver::compare_account(NodeId node, const World& world) {
+[[gnu::always_inline]] inline void RunObserver::verify_node_state(NodeId node, const World& world) {
   if (!checks_.violations().empty() || injector_.has_left_fault_model()) return;
   StateMatchesFacts* check = checks_.accounts(group_of_[node.value]);
   if (check == nullptr || !world.is_up(node) || !world.machine(node).is_settled()) return;
   if (!check->confirm(world.process(node), node, world.incarnation(node)))
-    report_account(node, world);
+    handle_state_mismatch(node, world);
 }
 
-void RunObserver::compare_accounts(const World& world) {
-  for (const NodeId node : earlier_changed_nodes_) compare_account(node, world);
+void RunObserver::verify_changed_nodes(const World& world) {
+  for (const NodeId node : earlier_changed_nodes_) verify_node_state(node, world);
   earlier_changed_nodes_.clear();
-  compare_account(std::exchange(last_changed_node_, {}), world);
+  verify_node_state(std::exchange(last_changed_node_, {}), world);
 }
 
 // Handles a node whose actual state, from account(), was not confirmed to match its reports. A
 // difference or an exception is a violation. If the algorithm does not implement account(), its
 // group is no longer compared.
-[[gnu::noinline]] void RunObserver::report_account(NodeId node, const World& world) {
+[[gnu::noinline]] void RunObserver::handle_state_mismatch(NodeId node, const World& world) {
   const std::size_t group = group_of_[node.value];
   const StatedFact here{nullptr, world.last_event(),     {}, world.now(),
                         node,    world.incarnation(node)};
   const auto compare = [&] {
-    const std::optional<ReportedState> held = world.process(node).account();
-    held ? checks_.accounts(group)->compare(*held, here) : checks_.stop_comparing(group);
+    const std::optional<ReportedState> actual_state = world.process(node).account();
+    actual_state ? checks_.accounts(group)->compare(*actual_state, here)
+                 : checks_.stop_comparing(group);
   };
   checks_.guarded(here, compare, "account");
 }
@@ -255,7 +259,7 @@ void RunObserver::crashed(const Occurrence& seen) {
     downtimes_.push_back({seen.node, seen.at});
   }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
-    ++abandoned_;
+    ++abandoned_requests_;
     record({.invocation = false, .operation = &op, .event = seen.event, .is_abandoned = true});
   }
 }
@@ -271,32 +275,33 @@ std::uint64_t RunObserver::decisions() const {
   return total;
 }
 
-[[gnu::noinline]] void RunObserver::read_log(const Occurrence& line) {
+[[gnu::noinline]] void RunObserver::record_log_line(const Occurrence& line) {
   // Every line may differ from the others, so these limits bound the notes and the memory.
   constexpr std::size_t max_warnings = 3;
   constexpr std::size_t max_distinct_errors = 100;
   const std::string text(line.sentence);
   if (text.starts_with(host_warning_prefix)) {
-    if (warnings_.size() < max_warnings)
-      warnings_.insert(Note("host_warning", text.substr(host_warning_prefix.size())));
+    if (host_warnings_.size() < max_warnings)
+      host_warnings_.insert(Note("host_warning", text.substr(host_warning_prefix.size())));
   } else if (group_of_[line.node.value] == client_group_ &&
-             (error_answers_.size() < max_distinct_errors || error_answers_.contains(text))) {
-    ++error_answers_[text];
+             (client_error_counts_.size() < max_distinct_errors ||
+              client_error_counts_.contains(text))) {
+    ++client_error_counts_[text];
   }
 }
 
-void RunObserver::report_logs(RunOutcome& outcome) const {
-  outcome.warnings.assign(warnings_.begin(), warnings_.end());
-  if (error_answers_.empty()) return;
-  const auto top_error =
-      std::ranges::max_element(error_answers_, {}, [](const auto& each) { return each.second; });
+void RunObserver::report_log_lines(RunOutcome& outcome) const {
+  outcome.warnings.assign(host_warnings_.begin(), host_warnings_.end());
+  if (client_error_counts_.empty()) return;
+  const auto top_error = std::ranges::max_element(client_error_counts_, {},
+                                                  [](const auto& each) { return each.second; });
   outcome.notes.push_back({"frequent_client_error", "the most common error: " + top_error->first});
 }
 
 void RunObserver::report(RunOutcome& outcome) const {
-  report_logs(outcome);
+  report_log_lines(outcome);
   for (const Violation& violation : checks_.violations().all()) {
-    if (violation.property == wrong_setting) {
+    if (violation.property == wrong_setting_property) {
       outcome.reasons.push_back(
           Note("wrong_setting", violation.sentence.text()).with("rule", violation.code));
     } else {
@@ -315,7 +320,7 @@ void RunObserver::report(RunOutcome& outcome) const {
   outcome.ok = history_.ended_count(Completion::ok);
   outcome.fail = history_.ended_count(Completion::fail);
   outcome.info = history_.ended_count(Completion::info);
-  outcome.abandoned = abandoned_;
+  outcome.abandoned = abandoned_requests_;
   outcome.open = history_.open_count();
   outcome.elections = elections();
   outcome.leaders = leaders();
@@ -324,7 +329,7 @@ void RunObserver::report(RunOutcome& outcome) const {
   if (const Time since = leaders().in_office_since(); since < Time::max())
     outcome.leader_since = since;
   outcome.decisions = decisions();
-  outcome.routed = routed_;
+  outcome.routed = routed_requests_;
 }
 
 }  // namespace ballast

@@ -43,8 +43,8 @@ class RunObserver final : public Observer {
   void see(const Occurrence& seen, const World& world) override;
   // Whether the world must query wants() again. The observer needs messages only while followers
   // have yet to hear from a new leader, and while faults infer the leader from the traffic.
-  bool wants_changed() const {
-    return leaders().has_unaware_followers() != sees_messages_ ||
+  bool has_subscription_changed() const {
+    return leaders().has_unaware_followers() != wants_messages_ ||
            injector_.occurrences() != injector_occurrences_;
   }
 
@@ -55,7 +55,7 @@ class RunObserver final : public Observer {
   // acted.
   bool has_violation(const World& world) {
     leader_feed_.update(world);
-    if (last_changed_node_) compare_accounts(world);
+    if (last_changed_node_) verify_changed_nodes(world);
     return !checks_.violations().empty();
   }
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
@@ -80,38 +80,42 @@ class RunObserver final : public Observer {
   // Downtimes, deliveries and the log are recorded only if the history is kept.
   const std::vector<Downtime>& downtimes() const { return downtimes_; }
   RequestDeliveries& deliveries() { return deliveries_; }
-  DecidedLog& log() { return log_; }
+  DecidedLog& decided_log() { return decided_log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
   // Returns an object that keeps a copy of leaders() up to date. It must not outlive this observer.
-  LeaderFeed feed_for(LeaderTimeline& copy) const { return leader_feed_.redirected(copy); }
+  LeaderFeed leader_feed_for(LeaderTimeline& copy) const {
+    return leader_feed_.with_timeline(copy);
+  }
   // Returns an index into Scenario::groups, or the number of those groups for a client.
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   // Returns the voters of each group, indexed as by group_of().
   const std::vector<Voters>& voters() const { return voters_; }
   std::uint64_t elections() const { return leaders().elections(); }
+  // These count the decided slots or executed commands, of all groups or of one.
   std::uint64_t decisions() const;
   std::uint64_t decisions(std::size_t group) const { return highest_slot_by_group_[group]; }
+  // Counts the facts of these kinds that nodes have reported so far.
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
   // Counts the changes to links, to the set of running nodes, and to the voters.
-  std::uint64_t changes() const { return changes_; }
+  std::uint64_t connectivity_changes() const { return connectivity_changes_; }
   // Estimates the memory of the checks, the history and the log; see World::bytes_held().
   std::uint64_t bytes_held() const {
     return checks_.bytes_held() + history_.bytes_held() + deliveries_.bytes_held() +
-           log_.bytes_held();
+           decided_log_.bytes_held();
   }
 
  private:
   void hear(const Occurrence& seen, const World& world);
-  void see_other(const Occurrence& seen, const World& world);
-  void mark_changed(NodeId node, std::size_t group);
-  void compare_accounts(const World& world);
-  void compare_account(NodeId node, const World& world);
-  void report_account(NodeId node, const World& world);
+  void see_non_fact(const Occurrence& seen, const World& world);
+  void queue_for_verification(NodeId node, std::size_t group);
+  void verify_changed_nodes(const World& world);
+  void verify_node_state(NodeId node, const World& world);
+  void handle_state_mismatch(NodeId node, const World& world);
   void hear_snapshot_fact(const StatedFact& snapshot, std::size_t group);
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
-  void read_log(const Occurrence& line);
-  void report_logs(RunOutcome& outcome) const;
+  void record_log_line(const Occurrence& line);
+  void report_log_lines(RunOutcome& outcome) const;
 
   Recorder* recorder_;
   bool has_random_faults_;
@@ -123,8 +127,8 @@ class RunObserver final : public Observer {
   std::vector<NodeId> earlier_changed_nodes_;
 
   // From the logs of a run with real servers: the errors that clients got, and the host's warnings.
-  std::map<std::string, std::uint64_t> error_answers_;
-  std::set<Note> warnings_;
+  std::map<std::string, std::uint64_t> client_error_counts_;
+  std::set<Note> host_warnings_;
 
   HistoryRecorder history_;
   std::vector<Downtime> downtimes_;
@@ -139,16 +143,16 @@ class RunObserver final : public Observer {
   std::size_t client_group_;
   // The group that the clients call, and its log. Both are set only if the history is kept.
   std::size_t target_group_ = ~std::size_t{0};
-  DecidedLog log_;
+  DecidedLog decided_log_;
 
   std::vector<Voters> voters_;
   FactSet membership_facts_ = Voters::interests();
   bool watches_links_;
-  std::uint64_t changes_ = 0;
+  std::uint64_t connectivity_changes_ = 0;
 
   LeaderFeed leader_feed_;
-  // wants() stores its variable inputs here, so that wants_changed() can compare them.
-  mutable bool sees_messages_ = false;
+  // wants() stores its variable inputs here, so that has_subscription_changed() can compare them.
+  mutable bool wants_messages_ = false;
   mutable OccurrenceMask injector_occurrences_ = 0;
 
   std::vector<SettledSlots> settled_by_group_;
@@ -157,8 +161,8 @@ class RunObserver final : public Observer {
   // For an algorithm without slots: the commands that each node has executed in its present
   // incarnation.
   std::vector<std::uint64_t> executed_by_node_;
-  std::uint64_t abandoned_ = 0;
-  std::uint64_t routed_ = 0;
+  std::uint64_t abandoned_requests_ = 0;
+  std::uint64_t routed_requests_ = 0;
 };
 
 }  // namespace ballast

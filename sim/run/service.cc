@@ -17,19 +17,20 @@ Service::Service(const RunContext& run)
       is_in_service_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
   }
   gets_requests_ = is_in_service_;
-  if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0) add_partners(run.world);
+  if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0)
+    add_communicating_groups(run.world);
   std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.old_leader); });
 }
 
 // Adds each group that has exchanged a message with the service, until no more are found.
-void Service::add_partners(const World& world) {
-  std::set<std::pair<std::size_t, std::size_t>> partners;
+void Service::add_communicating_groups(const World& world) {
+  std::set<std::pair<std::size_t, std::size_t>> communicating_pairs;
   for (const auto& [from, to] : world.network().used_links()) {
     if (std::max(from, to).value <= world.node_count())
-      partners.emplace(observer_.group_of(from), observer_.group_of(to));
+      communicating_pairs.emplace(observer_.group_of(from), observer_.group_of(to));
   }
   for (bool has_grown = true; std::exchange(has_grown, false);) {
-    for (const auto& [a, b] : partners) {
+    for (const auto& [a, b] : communicating_pairs) {
       if (is_in_service_[a] != is_in_service_[b])
         has_grown = is_in_service_[a] = is_in_service_[b] = true;
     }

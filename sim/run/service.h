@@ -19,7 +19,7 @@ class Service {
   const std::vector<Failover>& failovers() const { return failovers_; }
 
  private:
-  void add_partners(const World& world);
+  void add_communicating_groups(const World& world);
 
   const RunObserver& observer_;
   // Whether each group is part of the service. A last entry, always true, stands for the clients.

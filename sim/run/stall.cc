@@ -11,29 +11,30 @@
 namespace ballast {
 namespace {
 
-class FirstAnswer final : public Observer {
+class AnswerWatch final : public Observer {
  public:
-  explicit FirstAnswer(AwaitedAnswer awaited) : awaited_(std::move(awaited)) {}
+  explicit AnswerWatch(AwaitedAnswer awaited) : awaited_(std::move(awaited)) {}
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::stated); }
   void see(const Occurrence& seen, const World& /*world*/) override {
     const auto* returned = seen.fact->get_if<Returned>();
     if (returned != nullptr && returned->outcome == Completion::ok)
-      came_ = came_ || awaited_.stuck == nullptr || awaited_.open.contains(returned->request);
+      has_answer_ =
+          has_answer_ || awaited_.stuck == nullptr || awaited_.open.contains(returned->request);
     const auto* invoked = awaited_.stuck == nullptr ? nullptr : seen.fact->get_if<Invoked>();
     if (invoked != nullptr &&
         awaited_.classes->class_of(invoked->operation, invoked->key) == *awaited_.stuck)
       awaited_.open.insert(invoked->request);
   }
-  bool came() const { return came_; }
+  bool has_answer() const { return has_answer_; }
 
  private:
   AwaitedAnswer awaited_;
-  bool came_ = false;
+  bool has_answer_ = false;
 };
 
 class LeaderWatch final : public Observer {
  public:
-  explicit LeaderWatch(const LeaderTimeline& so_far) : leaders_(so_far) {}
+  explicit LeaderWatch(const LeaderTimeline& leaders_so_far) : leaders_(leaders_so_far) {}
   OccurrenceMask wants() const override {
     return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::crashed);
   }
@@ -44,7 +45,7 @@ class LeaderWatch final : public Observer {
       leaders_.hear({seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
     }
   }
-  Time since() const { return leaders_.in_office_since(); }
+  Time in_office_since() const { return leaders_.in_office_since(); }
 
  private:
   LeaderTimeline leaders_;
@@ -57,27 +58,28 @@ constexpr std::uint64_t events_per_experiment = 40'000;
 // Runs the world until a client gets an answer, and returns the time of the answer.
 std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awaited,
                                 std::uint64_t events = events_per_experiment) {
-  FirstAnswer answer(awaited);
+  AnswerWatch answer(awaited);
   world.observe(&answer);
-  const std::uint64_t last = world.counters().events + events;
-  while (world.counters().events < last && !awaited.is_interrupted() && world.step(end)) {
-    if (answer.came()) return world.now();
+  const std::uint64_t event_limit = world.counters().events + events;
+  while (world.counters().events < event_limit && !awaited.is_interrupted() && world.step(end)) {
+    if (answer.has_answer()) return world.now();
   }
   return std::nullopt;
 }
 
 // Runs the world, and returns whether a leader stays in office for `tenure` by `end`. If the events
 // run out first, it suffices that the leader has been in office for over half the time simulated.
-bool gets_stable_leader(World world, Time end, const LeaderTimeline& so_far, Duration tenure) {
-  LeaderWatch leader(so_far);
+bool gets_stable_leader(World world, Time end, const LeaderTimeline& leaders_so_far,
+                        Duration tenure) {
+  LeaderWatch leader(leaders_so_far);
   world.observe(&leader);
   const Time start = world.now();
-  const std::uint64_t last = world.counters().events + events_per_experiment;
-  while (world.counters().events < last) {
-    if (!world.step(end)) return saturating_add(leader.since(), tenure) <= end;
-    if (saturating_add(leader.since(), tenure) <= world.now()) return true;
+  const std::uint64_t event_limit = world.counters().events + events_per_experiment;
+  while (world.counters().events < event_limit) {
+    if (!world.step(end)) return saturating_add(leader.in_office_since(), tenure) <= end;
+    if (saturating_add(leader.in_office_since(), tenure) <= world.now()) return true;
   }
-  return leader.since() < start + (world.now() - start) / 2;
+  return leader.in_office_since() < start + (world.now() - start) / 2;
 }
 
 // Returns whether there was anything to repair. Lifting a condition may create no event.
@@ -107,33 +109,34 @@ bool repair_node(Obstacle obstacle, NodeId node, World& world) {
 }
 
 bool repair(Obstacle obstacle, World& world) {
-  std::vector<LinkFaultId> of_links;
+  std::vector<LinkFaultId> link_faults;
   for (const LinkFault& fault : world.network().faults()) {
     if (obstacle == (fault.condition ? Obstacle::link : Obstacle::cut))
-      of_links.push_back(fault.id);
+      link_faults.push_back(fault.id);
   }
-  for (const LinkFaultId fault : of_links) world.lift(fault);
-  bool any = !of_links.empty();
+  for (const LinkFaultId fault : link_faults) world.lift(fault);
+  bool has_repaired = !link_faults.empty();
   for (std::uint32_t node = 1; node <= world.node_count(); ++node) {
-    any = repair_node(obstacle, {node}, world) || any;
+    has_repaired = repair_node(obstacle, {node}, world) || has_repaired;
   }
-  return any;
+  return has_repaired;
 }
 
 // Finds a minimal set of the kinds of faults that keep a stall going, by repairing one kind at a
 // time. `recovers` runs a copy of a world, and returns whether the stall ends there.
 template <class Experiment>
 StallCause diagnose(World world, const Experiment& recovers) {
-  std::vector<Obstacle> in_force;  // The later kinds come first, and so are ruled out first.
+  // The later kinds come first, and so are ruled out first.
+  std::vector<Obstacle> active_obstacles;
   World healthy = world;
   for (std::size_t i = enumerators(Obstacle{}).size(); i-- > 0;) {
     const auto obstacle = static_cast<Obstacle>(i);
-    if (repair(obstacle, healthy)) in_force.push_back(obstacle);
+    if (repair(obstacle, healthy)) active_obstacles.push_back(obstacle);
   }
   if (!recovers(healthy)) return {StallCause::Kind::stuck};
   if (recovers(world)) return {StallCause::Kind::transient};
   StallCause diagnosis{StallCause::Kind::blocked};
-  for (const Obstacle obstacle : in_force) {
+  for (const Obstacle obstacle : active_obstacles) {
     World repaired = world;
     repair(obstacle, repaired);
     if (recovers(repaired)) {
@@ -187,12 +190,12 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 
 // One long run with a new seed tries as many random timeouts as several short ones, and copies the
 // world only once. To be copied, an external program must repeat all its steps since it booted.
-std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
+std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t event_multiple,
                                                  const AwaitedAnswer& awaited) {
   constexpr std::uint64_t max_events = 320'000;  // Five nodes can hold thousands of elections.
   World copy = world;
   copy.reseed(mix(world.seed()) + 1);
-  const std::uint64_t events = std::min(times_the_run * world.counters().events, max_events);
+  const std::uint64_t events = std::min(event_multiple * world.counters().events, max_events);
   const std::optional<Time> at = next_answer(std::move(copy), Time::max(), awaited, events);
   if (!at) return std::nullopt;
   return *at - world.now();

@@ -31,6 +31,7 @@ constexpr auto enumerators(Obstacle) {
 // for a change of a client's load, because undoing that would only add requests.
 std::optional<Obstacle> obstacle_of(const NodeCondition& c);
 
+// Says which faults keep the clients from getting answers, as found by repairing or omitting them.
 struct StallCause {
   enum class Kind : std::uint8_t {
     none,         // No cause was looked for, or none was found.
@@ -87,7 +88,7 @@ StallEvidence diagnose_leadership(const World& world, Time since, Duration limit
 // Continues a copy of the world with another seed, for a multiple of the events of the run so far,
 // and returns the time until a client gets an answer. A stall is a livelock only if chance does not
 // end it.
-std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t times_the_run,
+std::optional<Duration> answer_with_another_seed(const World& world, std::uint64_t event_multiple,
                                                  const AwaitedAnswer& awaited = {});
 
 // Whether a client gets an answer in a copy of the world without faults, in which these nodes

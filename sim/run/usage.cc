@@ -5,7 +5,7 @@
 namespace ballast {
 namespace {
 
-// Busiest::share is in millionths.
+// BusiestNode::share is in millionths.
 constexpr std::uint64_t always_busy_share = 1'000'000;
 // Queues grow steeply before a resource is always busy, so nine tenths count as an overload.
 constexpr std::uint64_t overloaded_share = 900'000;
@@ -14,38 +14,43 @@ constexpr Duration job_time_at_unit_capacity = 1000_s;
 
 std::string main_activity_of(const BusyTime& busy) {
   const auto shorter = [](const auto& a, const auto& b) { return a.time < b.time; };
-  const auto most = std::max_element(busy.parts().begin(), busy.parts().end(), shorter);
-  if (most == busy.parts().end()) return {};
-  const std::string what = most->activity == Activity::applying ? "commands" : "requests";
-  return std::string(name_of(most->activity)) + " " +
-         (most->message.empty() ? what : most->message);
+  const auto longest_activity = std::max_element(busy.parts().begin(), busy.parts().end(), shorter);
+  if (longest_activity == busy.parts().end()) return {};
+  const std::string what =
+      longest_activity->activity == Activity::applying ? "commands" : "requests";
+  return std::string(name_of(longest_activity->activity)) + " " +
+         (longest_activity->message.empty() ? what : longest_activity->message);
 }
 
 }  // namespace
 
-std::array<Busiest, resource_count> busiest_of(const Scenario& scenario,
-                                               const std::vector<Usage>& usage, Duration window) {
-  std::array<Busiest, resource_count> busiest;
+std::array<BusiestNode, resource_count> busiest_of(const Scenario& scenario,
+                                                   const std::vector<Usage>& usage,
+                                                   Duration window) {
+  std::array<BusiestNode, resource_count> busiest;
   NodeId node;
-  const auto consider = [&](Resource resource, Wide ns, const std::string& main_activity = {}) {
+  const auto keep_if_busiest = [&](Resource resource, Wide ns,
+                                   const std::string& main_activity = {}) {
     // Work counts when it is taken on, so an overloaded resource may have more than it can do.
     const Wide share =
         std::min<Wide>(ns * always_busy_share / static_cast<Wide>(window.ns), always_busy_share);
-    Busiest& most = busiest[static_cast<std::size_t>(resource)];
-    if (share > most.share) most = {node, static_cast<std::uint64_t>(share), main_activity};
+    BusiestNode& busiest_so_far = busiest[static_cast<std::size_t>(resource)];
+    if (share > busiest_so_far.share)
+      busiest_so_far = {node, static_cast<std::uint64_t>(share), main_activity};
   };
   const auto ns = [](Duration time) { return static_cast<Wide>(time.ns); };
   for (const NodeGroup& group : scenario.groups) {
     for (std::uint32_t i = 0; i < group.count; ++i) {
       node = node.next();
       const Usage& used = usage[node.value - 1];
-      consider(Resource::cpu, ns(used.cpu.total()) / scenario.cpu_of(group).cores,
-               main_activity_of(used.cpu));
-      consider(Resource::nic, ns(used.nic.total()), main_activity_of(used.nic));
-      consider(Resource::disk, ns(used.disk));
+      keep_if_busiest(Resource::cpu, ns(used.cpu.total()) / scenario.cpu_of(group).cores,
+                      main_activity_of(used.cpu));
+      keep_if_busiest(Resource::nic, ns(used.nic.total()), main_activity_of(used.nic));
+      keep_if_busiest(Resource::disk, ns(used.disk));
       const std::uint64_t capacity = group.algorithm->options(group.config_of(node)).capacity();
       if (capacity > 0)
-        consider(Resource::workers, Wide{used.requests} * ns(job_time_at_unit_capacity) / capacity);
+        keep_if_busiest(Resource::workers,
+                        Wide{used.requests} * ns(job_time_at_unit_capacity) / capacity);
     }
   }
   return busiest;
@@ -65,11 +70,11 @@ std::string overloaded_resource(const Scenario& scenario, const World& world,
   usage.resize(scenario.server_count());
   for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world.machine({i + 1}).usage);
   const auto busiest = busiest_of(scenario, usage, world.now() - since.at);
-  const auto most = std::ranges::max_element(busiest, {}, &Busiest::share);
-  if (most->share < overloaded_share) return {};
-  return Sentence("{} is overloaded ({}{})", most->node,
-                  static_cast<Resource>(most - busiest.begin()),
-                  most->main_activity.empty() ? "" : ", mostly " + most->main_activity)
+  const auto bottleneck = std::ranges::max_element(busiest, {}, &BusiestNode::share);
+  if (bottleneck->share < overloaded_share) return {};
+  return Sentence("{} is overloaded ({}{})", bottleneck->node,
+                  static_cast<Resource>(bottleneck - busiest.begin()),
+                  bottleneck->main_activity.empty() ? "" : ", mostly " + bottleneck->main_activity)
       .text();
 }
 

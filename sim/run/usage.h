@@ -15,7 +15,7 @@ BALLAST_ENUM(Resource, cpu, nic, disk, workers);
 constexpr std::size_t resource_count = 4;
 
 // The node that used a resource most.
-struct Busiest {
+struct BusiestNode {
   NodeId node;                     // This is unset if the resource is unused or has no limit.
   std::uint64_t share = 0;         // The resource was busy for this many millionths of the time.
   std::string main_activity = {};  // This may be empty, or a text like "sending AppendEntries".
@@ -23,8 +23,9 @@ struct Busiest {
 
 // Returns the busiest server for each Resource. `usage` holds what each server has used within the
 // window, whose length must be positive.
-std::array<Busiest, resource_count> busiest_of(const Scenario& scenario,
-                                               const std::vector<Usage>& usage, Duration window);
+std::array<BusiestNode, resource_count> busiest_of(const Scenario& scenario,
+                                                   const std::vector<Usage>& usage,
+                                                   Duration window);
 
 // Marks the start of a window of measurement. The default is the start of the run.
 struct UsageMark {

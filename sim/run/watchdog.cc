@@ -15,33 +15,33 @@ namespace {
 constexpr int polls_per_second = 4;
 
 // A handler, and the number of consecutive polls that found it running.
-struct Hanging {
+struct WatchedHandler {
   RunningHandler handler;
   int polls = 0;
 };
 
 void poll_forever(void (*report)(const StuckHandler&)) {
-  std::vector<Hanging> known;
+  std::vector<WatchedHandler> running;
   for (;;) {
     std::this_thread::sleep_for(std::chrono::milliseconds(1000 / polls_per_second));
-    std::vector<Hanging> now;
+    std::vector<WatchedHandler> still_running;
     for (const RunningHandler& handler : HandlerWatch::running()) {
-      now.push_back({handler, 1});
-      for (const Hanging& before : known) {
-        if (before.handler == handler) now.back().polls = before.polls + 1;
+      still_running.push_back({handler, 1});
+      for (const WatchedHandler& before : running) {
+        if (before.handler == handler) still_running.back().polls = before.polls + 1;
       }
     }
-    known = std::move(now);
-    for (const Hanging& hanging : known) {
-      if (hanging.polls % polls_per_second != 0) continue;
-      report({hanging.handler, hanging.polls / polls_per_second});
+    running = std::move(still_running);
+    for (const WatchedHandler& watched : running) {
+      if (watched.polls % polls_per_second != 0) continue;
+      report({watched.handler, watched.polls / polls_per_second});
     }
   }
 }
 
 }  // namespace
 
-std::string StuckHandler::place() const {
+std::string StuckHandler::description() const {
   const World& world = *handler.world;
   return "the handler of " + std::string(world.process(handler.node).algorithm()) + " at " +
          world.name(handler.node) + " for event " + with_commas(handler.event.value) + " at " +

@@ -14,7 +14,7 @@ struct StuckHandler {
 
   // Returns a text such as "the handler of raft at n2 for event 17 at 1.2 s (seed 7)". Reads the
   // handler's world, so call this only for a handler that is not expected to return.
-  std::string place() const;
+  std::string description() const;
 };
 
 // Starts a thread that watches all worlds of this process. Once a second the thread calls `report`

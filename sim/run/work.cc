@@ -16,7 +16,7 @@ void mark_inconclusive(const Scenario& scenario, Note reason, RunOutcome& outcom
                              : outcome.reasons.push_back(std::move(reason));
 }
 
-void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
+void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
                                      [](const FaultRecord& fault) { return fault.fired; });
   for (const FaultRecord& fault : outcome.faults) {
@@ -33,14 +33,14 @@ void judge_faults(const Scenario& scenario, RunOutcome& outcome) {
     mark_inconclusive(scenario, std::move(reason), outcome);
   }
   const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));
-  const auto too_late = static_cast<std::uint64_t>(
+  const auto faults_after_end = static_cast<std::uint64_t>(
       std::count_if(scenario.faults.begin(), scenario.faults.end(),
                     [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
-  if (too_late == 0 || !outcome.violations.empty()) return;
+  if (faults_after_end == 0 || !outcome.violations.empty()) return;
   const std::string text = "the run was cut short at " + to_text(end) + ", before ";
   if (any_fired)
     return outcome.notes.push_back(
-        {"faults_after_end", text + with_commas(too_late) + " of its faults"});
+        {"faults_after_end", text + with_commas(faults_after_end) + " of its faults"});
   mark_inconclusive(scenario, {"ended_before_faults", text + "its first fault"}, outcome);
 }
 
@@ -96,7 +96,7 @@ Note why_operation_is_untested(std::string_view name, const OperationTally& tall
 
 // Each kind of operation must succeed at least once. For example, a store that fails every read is
 // linearizable, whatever it does with the writes.
-void judge_operations(const Workload& workload, RunOutcome& outcome) {
+void require_success_of_each_operation(const Workload& workload, RunOutcome& outcome) {
   for (const Operation operation : operations_of(workload)) {
     const OperationTally& tally = outcome.operations[static_cast<std::size_t>(operation)];
     if (tally.ok > 0) continue;
@@ -106,7 +106,7 @@ void judge_operations(const Workload& workload, RunOutcome& outcome) {
   }
 }
 
-void judge_services(RunOutcome& outcome) {
+void require_mandatory_goals(RunOutcome& outcome) {
   for (const GoalTally& goal : outcome.goals) {
     if (goal.count > 0 || goal.if_idle.empty()) continue;
     outcome.mark_too_little_work(
@@ -116,7 +116,7 @@ void judge_services(RunOutcome& outcome) {
 }
 
 // Makes the run inconclusive if a check that the user has named verified nothing, and says why.
-void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outcome) {
+void require_results_of_named_checks(const std::vector<std::string>& names, RunOutcome& outcome) {
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided > 0 || !tally.why_undecided) continue;
     if (std::count(names.begin(), names.end(), tally.property) == 0) continue;
@@ -124,7 +124,7 @@ void judge_named_checks(const std::vector<std::string>& names, RunOutcome& outco
   }
 }
 
-bool has_decided_safety(const RunOutcome& outcome) {
+bool has_safety_result(const RunOutcome& outcome) {
   return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
     return tally.decided > 0 && find_check(tally.property) != nullptr;
   });
@@ -132,17 +132,17 @@ bool has_decided_safety(const RunOutcome& outcome) {
 
 // Returns why `linearizable` had nothing to verify, if no safety check verified anything either.
 // Liveness checks do not count, because wrong answers satisfy them too.
-std::optional<Note> why_store_is_untested(const RunOutcome& outcome) {
+std::optional<Note> why_history_proves_nothing(const RunOutcome& outcome) {
   std::optional<Note> why;
   for (const CheckTally& tally : outcome.checks) {
     if (tally.property == Linearizable::name && tally.decided == 0) why = tally.why_undecided;
   }
-  return !why || has_decided_safety(outcome) ? std::nullopt : why;
+  return !why || has_safety_result(outcome) ? std::nullopt : why;
 }
 
 // Returns a reason if no check has looked at the answers of some data store, unless the scenario
 // has chosen so. A built-in algorithm is exempt if a safety check has verified something instead.
-std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& outcome) {
+std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome& outcome) {
   const CheckSpec& check = scenario.check;
   if (check.linearizable ? !check.linearizable->as_promised
                          : check.excepts(Linearizable::name) || check.selects_safety_checks() ||
@@ -151,7 +151,7 @@ std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& ou
   for (const Store& store : stores_of(scenario)) {
     const NodeGroup& group = *store.groups.front();
     if (!store.promise.empty() && (check.linearizable || usual_linearizable(scenario))) continue;
-    if (group.abilities.has(Ability::own_checks) && has_decided_safety(outcome)) continue;
+    if (group.abilities.has(Ability::own_checks) && has_safety_result(outcome)) continue;
     return "no check judged the answers of " + in_quotes(group.name) +
            (store.promise.empty()
                 ? "; let it promise a model, as in \"consistency\": \"sequential\""
@@ -161,17 +161,18 @@ std::string why_store_is_unjudged(const Scenario& scenario, const RunOutcome& ou
   return {};
 }
 
-void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
-  if (const std::string why = why_store_is_unjudged(scenario, outcome); !why.empty())
+void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
+  if (const std::string why = why_no_check_covers_store(scenario, outcome); !why.empty())
     return outcome.mark_too_little_work({"store_not_judged", why});
-  if (const std::optional<Note> why = why_store_is_untested(outcome)) {
+  if (const std::optional<Note> why = why_history_proves_nothing(outcome)) {
     return outcome.mark_too_little_work(reason_of_check(Linearizable::name, *why));
   }
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
                   [](const CheckTally& tally) { return tally.decided > 0; })) {
     // Random faults may leave a check, such as that of an SLO, without a result in every run.
-    if (named && !scenario.has_random_faults) judge_named_checks(*scenario.check.safety, outcome);
+    if (named && !scenario.has_random_faults)
+      require_results_of_named_checks(*scenario.check.safety, outcome);
     return;
   }
   std::string reasons;
@@ -192,8 +193,8 @@ void judge_checks(const Scenario& scenario, RunOutcome& outcome) {
 
 }  // namespace
 
-void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
-  judge_faults(scenario, outcome);
+void detect_vacuous_run(const Scenario& scenario, bool checked, RunOutcome& outcome) {
+  require_faults_fired(scenario, outcome);
   if (outcome.statistics && !outcome.statistics->converged) {
     outcome.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
   }
@@ -210,12 +211,12 @@ void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   if (no_leader) mark_inconclusive(scenario, *no_leader, outcome);
   if (idle) mark_inconclusive(scenario, *idle, outcome);
   if (no_leader || idle || !outcome.violations.empty()) return;
-  if (scenario.workload) judge_operations(*scenario.workload, outcome);
-  judge_services(outcome);
+  if (scenario.workload) require_success_of_each_operation(*scenario.workload, outcome);
+  require_mandatory_goals(outcome);
   if (!checked) {
     outcome.reasons.push_back({"checks_disabled", "nothing was checked"});
   } else if (outcome.reasons.empty()) {
-    judge_checks(scenario, outcome);
+    require_check_results(scenario, outcome);
   }
 }
 

@@ -7,6 +7,6 @@ namespace ballast {
 
 // Adds the reasons why a run is inconclusive without a violation: unfired faults, no leader, no
 // operations. `checked` says whether the checks were enabled.
-void judge_work(const Scenario& scenario, bool checked, RunOutcome& outcome);
+void detect_vacuous_run(const Scenario& scenario, bool checked, RunOutcome& outcome);
 
 }  // namespace ballast

@@ -81,7 +81,7 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   const std::uint64_t begin = wall_milliseconds();
   MutantResult result{&mutant};
   result.trials.resize(options.trials);
-  trials.all(options.trials, [&](std::size_t i) {
+  trials.run_all(options.trials, [&](std::size_t i) {
     result.trials[i] = run_mutation_trial(base, profile, 1 + i * seeds_per_trial,
                                           options.events_per_trial, trials);
   });
@@ -119,7 +119,7 @@ ControlResult run_control(Scenario base, std::uint64_t events, const MutationTes
   std::uint64_t seed = 0;
   while (control.events < events && !trials.out_of_time()) {
     std::vector<RunOutcome> outcomes(control_batch_runs_per_job * trials.jobs());
-    trials.all(outcomes.size(), [&](std::size_t i) {
+    trials.run_all(outcomes.size(), [&](std::size_t i) {
       outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, baseline_runs));
     });
     for (const RunOutcome& outcome : outcomes) {

@@ -121,8 +121,8 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.failovers = outcome.failovers;
   row.ends_in_failover = outcome.ends_in_failover;
   row.ends_in_outage = outcome.ends_in_outage;
-  row.longest_outage = outcome.outage;
-  row.recovery = outcome.recovery;
+  row.longest_outage = outcome.longest_outage;
+  row.recovery = outcome.recovery_time;
   row.goals = outcome.goals;
   row.warnings = outcome.warnings;
   row.unused_files_and_patterns = outcome.unused;

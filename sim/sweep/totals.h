@@ -81,7 +81,7 @@ struct ExampleRun {
   static constexpr auto fields = Fields{
       field("run", &ExampleRun::run).needed(), field("seed", &ExampleRun::seed).needed(),
       field("sentence", &ExampleRun::sentence).needed(),
-      field("failure", &ExampleRun::failure).needed(), field("reason", &Example::reason_code)};
+      field("failure", &ExampleRun::failure).needed(), field("reason", &ExampleRun::reason_code)};
 };
 
 // The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's

@@ -18,7 +18,7 @@ constexpr std::uint32_t max_store_nodes = 9;
 // No smaller group keeps a majority when it loses a node.
 constexpr std::uint32_t min_fault_tolerant_nodes = 3;
 
-class FirstAnswer final : public Recorder {
+class FirstAnswerRecorder final : public Recorder {
  public:
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence&, const World&) override {}
@@ -40,16 +40,16 @@ bool serves_clients(Scenario scenario) {
 
 // The code may have its size or its quorum built in, so three nodes must work while one is down.
 // Scenarios whose settings may refer to particular nodes keep their size.
-bool works_with_three_nodes(Scenario s) {
-  const NetworkSpec& network = s.network;
-  if (s.groups.size() > 1 || s.groups[0].count <= min_fault_tolerant_nodes ||
-      !s.groups[0].variants.empty())
+bool works_with_three_nodes(Scenario scenario) {
+  const NetworkSpec& network = scenario.network;
+  if (scenario.groups.size() > 1 || scenario.groups[0].count <= min_fault_tolerant_nodes ||
+      !scenario.groups[0].variants.empty())
     return false;
   if (!network.zones.empty() || !std::holds_alternative<FullMesh>(network.topology)) return false;
   if (!network.links.empty() || !network.messages.empty()) return false;
-  s.groups[0].count = min_fault_tolerant_nodes;
-  s.faults.emplace_back().action = Crash{Selector::of({NodeId{min_fault_tolerant_nodes}})};
-  return serves_clients(std::move(s));
+  scenario.groups[0].count = min_fault_tolerant_nodes;
+  scenario.faults.emplace_back().action = Crash{Selector::of({NodeId{min_fault_tolerant_nodes}})};
+  return serves_clients(std::move(scenario));
 }
 
 // The consecutive keys overflow a table of 64 entries. The two large ones collide with key 0 in
@@ -64,11 +64,11 @@ std::vector<std::uint64_t> probe_keys() {
 
 // The code may ignore the key, or have room for only a few. So one client writes a different value
 // to each key, and then reads them all.
-bool keeps_keys_apart(Scenario s, const Baseline& baseline) {
+bool stores_keys_independently(Scenario scenario, const Baseline& baseline) {
   // The requests should not overlap, or a concurrency bug could fail the test.
   constexpr std::int64_t latencies_between_requests = 3;
-  Time at = baseline.first_answer;
-  auto& script = s.workload->script.emplace();
+  Time at = baseline.first_answer_at;
+  auto& script = scenario.workload->script.emplace();
   for (const Operation operation : {Operation::write, Operation::read}) {
     for (const std::uint64_t key : probe_keys()) {
       script.push_back(
@@ -76,44 +76,49 @@ bool keeps_keys_apart(Scenario s, const Baseline& baseline) {
       at += baseline.median_latency * latencies_between_requests + Duration{1};
     }
   }
-  s.duration = at - Time{} + inactivity_timeout_of(s);
-  return serves_clients(std::move(s));
+  scenario.duration = at - Time{} + inactivity_timeout_of(scenario);
+  return serves_clients(std::move(scenario));
 }
 
-Baseline measure_baseline(Scenario s, const Profile& profile) {
+Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   Baseline baseline;
-  if (!may_be_shortened(s) || !s.faults.empty() || s.until || s.workload->final_reads)
+  if (!may_be_shortened(scenario) || !scenario.faults.empty() || scenario.until ||
+      scenario.workload->final_reads)
     return baseline;
-  const bool is_dense = !profile.dense_share.is_zero() && s.all_have(Ability::instant_start),
-             writes_once = !profile.write_once_share.is_zero();
-  if (!is_dense && !writes_once && profile.event_cap_share.is_zero()) return baseline;
-  s.seed = 1;  // The result must not depend on which seed of a sweep asks first.
-  s.expect.reset();
-  s.check.liveness.reset();
-  s.budget.events = std::min(s.budget.events, max_baseline_events);
-  FirstAnswer first;
-  const RunOutcome outcome = run(s, {.recorder = &first, .follows_open_requests = false});
+  const bool may_draw_dense_runs =
+                 !profile.dense_share.is_zero() && scenario.all_have(Ability::instant_start),
+             may_write_keys_once = !profile.write_once_share.is_zero();
+  if (!may_draw_dense_runs && !may_write_keys_once && profile.event_cap_share.is_zero())
+    return baseline;
+  scenario.seed = 1;  // The result must not depend on which seed of a sweep asks first.
+  scenario.expect.reset();
+  scenario.check.liveness.reset();
+  scenario.budget.events = std::min(scenario.budget.events, max_baseline_events);
+  FirstAnswerRecorder first;
+  const RunOutcome outcome = run(scenario, {.recorder = &first, .follows_open_requests = false});
   if (!outcome.violations.empty() || !first.at) return baseline;
-  const Ratio extrapolation{static_cast<std::uint64_t>(s.duration.ns),
+  const Ratio extrapolation{static_cast<std::uint64_t>(scenario.duration.ns),
                             static_cast<std::uint64_t>(outcome.ended.ns) + 1};
   baseline.events = extrapolation.of(outcome.counters.events);
   baseline.requests = extrapolation.of(outcome.invoked);
-  const std::vector<Store> stores = stores_of(s);
+  const std::vector<Store> stores = stores_of(scenario);
   if (stores.size() != 1 || stores[0].groups[0]->count > max_store_nodes) return baseline;
   const NodeGroup& store = *stores[0].groups[0];
-  baseline.store = &store - s.groups.data();
+  baseline.store_group = &store - scenario.groups.data();
   baseline.median_latency = outcome.latencies.quantile({1, 2});
-  baseline.first_answer = *first.at;
-  baseline.fewest_nodes =
-      is_dense && works_with_three_nodes(s) ? min_fault_tolerant_nodes : store.count;
-  const Workload& workload = *s.workload;
-  if (!writes_once || !s.check.linearizable || s.has_pinned_clients() ||
+  baseline.first_answer_at = *first.at;
+  baseline.min_store_nodes = may_draw_dense_runs && works_with_three_nodes(scenario)
+                                 ? min_fault_tolerant_nodes
+                                 : store.count;
+  const Workload& workload = *scenario.workload;
+  if (!may_write_keys_once || !scenario.check.linearizable || scenario.has_pinned_clients() ||
       !workload.key_names.empty())
     return baseline;
   if (workload.operations.read == 0 || workload.operations.write + workload.operations.append == 0)
     return baseline;
-  baseline.takes_fresh_keys = workload.has_fresh_keys() || keeps_keys_apart(s, baseline);
-  if (!baseline.takes_fresh_keys) {
+  baseline.supports_fresh_keys =
+      workload.has_fresh_keys() || stores_keys_independently(scenario, baseline);
+  if (!baseline.supports_fresh_keys) {
     baseline.why_no_fresh_keys =
         "even without faults, the store fails to write and read 70 keys between 0 and 1024, so "
         "the sweep keeps to workload.keys; for a single register, that is as it should be";
@@ -129,10 +134,12 @@ const Baseline& BaselineRuns::of(const Scenario& scenario, const Profile& profil
   return *shared_->baseline;
 }
 
-bool may_be_shortened(const Scenario& s) {
-  if (!s.workload || s.workload->script || s.workload->stop || s.statistics) return false;
-  if (s.check.while_faults_stand()) return false;
-  const Arrivals& arrivals = s.workload->arrivals;
+bool may_be_shortened(const Scenario& scenario) {
+  if (!scenario.workload || scenario.workload->script || scenario.workload->stop ||
+      scenario.statistics)
+    return false;
+  if (scenario.check.while_faults_stand()) return false;
+  const Arrivals& arrivals = scenario.workload->arrivals;
   return !std::holds_alternative<RateCurve>(arrivals) &&
          !std::holds_alternative<Diurnal>(arrivals) && !std::holds_alternative<Replay>(arrivals);
 }

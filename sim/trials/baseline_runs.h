@@ -12,6 +12,7 @@
 
 namespace ballast {
 
+// What short runs without random faults have shown about a scenario.
 struct Baseline {
   // These two are extrapolated to the scenario's whole duration. They are 0 if the profile needs no
   // baseline, if the scenario must stay as it is, or if it fails even without faults.
@@ -20,14 +21,14 @@ struct Baseline {
 
   // Indexes the group that keeps the clients' data. It is empty unless there is exactly one store,
   // and a small one. The fields below are valid only if it is set.
-  std::optional<std::size_t> store;
+  std::optional<std::size_t> store_group;
   Duration median_latency;
-  Time first_answer;
+  Time first_answer_at;
   // A dense run may shrink the store to this size: 3 if it was seen to work so, else its own size.
-  std::uint32_t fewest_nodes = 0;
+  std::uint32_t min_store_nodes = 0;
   // Whether the clients may use a new key for each write. If the store fails the test for that,
   // `why_no_fresh_keys` has a note for the user.
-  bool takes_fresh_keys = false;
+  bool supports_fresh_keys = false;
   std::string why_no_fresh_keys;
 };
 

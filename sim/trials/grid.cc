@@ -83,10 +83,10 @@ std::string decimal_text(WideSigned digits, int decimals) {
 
 // Holds a range as integers, so that stepping is exact. For example, "0:0.3:0.05" goes from 0 to 30
 // by 5, with two decimals. Durations of mixed units are held in nanoseconds.
-struct Steps {
+struct SteppedRange {
   WideSigned from = 0;
   WideSigned to = 0;
-  WideSigned by = 0;
+  WideSigned step = 0;
   bool is_duration = false;
   int decimals = 0;
   std::string unit;
@@ -97,7 +97,7 @@ struct Steps {
   }
 };
 
-std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
+std::optional<SteppedRange> parse_stepped_range(const std::vector<std::string_view>& parts) {
   SIM_ASSERT(parts.size() == 3, "a range is FROM:TO:STEP");
   // A number must still fit 64 bits after it is scaled to the common decimals.
   constexpr WideSigned max_scaled = 1'000'000'000'000'000'000;
@@ -113,11 +113,11 @@ std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
       for (; each.decimals < decimals; ++each.decimals) each.digits *= 10;
       if (each.digits > max_scaled || each.digits < -max_scaled) return std::nullopt;
     }
-    return Steps{.from = numbers[0].digits,
-                 .to = numbers[1].digits,
-                 .by = numbers[2].digits,
-                 .decimals = decimals,
-                 .unit = std::string(numbers[0].unit)};
+    return SteppedRange{.from = numbers[0].digits,
+                        .to = numbers[1].digits,
+                        .step = numbers[2].digits,
+                        .decimals = decimals,
+                        .unit = std::string(numbers[0].unit)};
   }
   std::vector<std::int64_t> ns;
   for (const std::string_view part : parts) {
@@ -125,7 +125,7 @@ std::optional<Steps> parse_steps(const std::vector<std::string_view>& parts) {
     if (!each.value) return std::nullopt;
     ns.push_back(each.value->ns);
   }
-  return Steps{.from = ns[0], .to = ns[1], .by = ns[2], .is_duration = true, .unit = {}};
+  return SteppedRange{.from = ns[0], .to = ns[1], .step = ns[2], .is_duration = true, .unit = {}};
 }
 
 [[noreturn]] void reject_grid(ErrorCode code, std::string_view option, std::string_view text,
@@ -140,23 +140,23 @@ std::string too_many_values() {
 std::vector<std::string> values_of_range(std::string_view text,
                                          const std::vector<std::string_view>& parts,
                                          std::string_view option) {
-  const std::optional<Steps> steps = parse_steps(parts);
-  if (!steps) {
+  const std::optional<SteppedRange> range = parse_stepped_range(parts);
+  if (!range) {
     reject_grid(
         ErrorCode::wrong_value, option, text,
         "is not a range; expected FROM:TO:STEP, three numbers of one unit or three durations");
   }
-  if (steps->by <= 0)
+  if (range->step <= 0)
     reject_grid(ErrorCode::wrong_value, option, text,
                 "has an invalid step; expected a step above 0");
-  if (steps->from > steps->to)
+  if (range->from > range->to)
     reject_grid(ErrorCode::wrong_value, option, text, "counts down; expected the smaller first");
   constexpr auto max_values = static_cast<WideSigned>(GridAxis::max_values);
-  if ((steps->to - steps->from) / steps->by >= max_values)
+  if ((range->to - range->from) / range->step >= max_values)
     reject_grid(ErrorCode::too_large, option, text, too_many_values());
   std::vector<std::string> values;
-  for (WideSigned at = steps->from; at <= steps->to; at += steps->by)
-    values.push_back(steps->text(at));
+  for (WideSigned at = range->from; at <= range->to; at += range->step)
+    values.push_back(range->text(at));
   return values;
 }
 
@@ -189,11 +189,12 @@ GridAxis parse_grid(std::string_view text, std::string_view option) {
 std::vector<std::vector<std::string>> grid_points(const std::vector<GridAxis>& axes) {
   std::vector<std::vector<std::string>> points(1);
   for (const GridAxis& axis : axes) {
-    std::vector<std::vector<std::string>> longer;
+    std::vector<std::vector<std::string>> extended_points;
     for (const std::vector<std::string>& point : points) {
-      for (const std::string& value : axis.values) longer.emplace_back(point).push_back(value);
+      for (const std::string& value : axis.values)
+        extended_points.emplace_back(point).push_back(value);
     }
-    points = std::move(longer);
+    points = std::move(extended_points);
   }
   return points;
 }

@@ -26,9 +26,9 @@ double incomplete_beta(double a, double b, double x) {
   if (x >= 1) return 1;
   // The fraction converges quickly only below this point; symmetry gives the rest.
   if (x > (a + 1) / (a + b + 2)) return 1 - incomplete_beta(b, a, 1 - x);
-  const double front = std::exp(std::lgamma(a + b) - std::lgamma(a) - std::lgamma(b) +
-                                a * std::log(x) + b * std::log1p(-x)) /
-                       a;
+  const double prefactor = std::exp(std::lgamma(a + b) - std::lgamma(a) - std::lgamma(b) +
+                                    a * std::log(x) + b * std::log1p(-x)) /
+                           a;
   constexpr double tiny = 1e-300;      // It replaces a divisor of zero.
   constexpr double precision = 1e-14;  // A double resolves little more.
   constexpr int max_terms = 10'000;    // The loop ends even if it never reaches that precision.
@@ -48,7 +48,7 @@ double incomplete_beta(double a, double b, double x) {
     fraction *= c * d;
     if (std::fabs(1 - c * d) < precision) break;
   }
-  return front * (fraction - 1);
+  return prefactor * (fraction - 1);
 }
 
 // Finds by bisection the x at which I_x(a, b) reaches p.
@@ -75,8 +75,8 @@ Interval failure_probability(std::uint64_t failures, std::uint64_t runs) {
   return {low, high};
 }
 
-bool shares_differ(std::uint64_t failures_a, std::uint64_t runs_a, std::uint64_t failures_b,
-                   std::uint64_t runs_b) {
+bool failure_rates_differ(std::uint64_t failures_a, std::uint64_t runs_a, std::uint64_t failures_b,
+                          std::uint64_t runs_b) {
   const std::uint64_t failures = failures_a + failures_b;
   if (failures == 0 || runs_a == 0 || runs_b == 0) return false;
   // If the shares are equal, a failure belongs to the first sample with this probability.
@@ -90,10 +90,10 @@ std::string percent(double probability, Bound bound) {
   if (value <= 0) return "0 %";
   int decimals = 1 - static_cast<int>(std::floor(std::log10(value)));
   if (decimals < 0) decimals = 0;
-  const double scale = std::pow(10.0, decimals);
-  const double rounded = round_outward(value * scale, bound);
+  const double power_of_ten = std::pow(10.0, decimals);
+  const double rounded = round_outward(value * power_of_ten, bound);
   std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.*f", decimals, rounded / scale);
+  std::snprintf(text.data(), text.size(), "%.*f", decimals, rounded / power_of_ten);
   std::string digits(text.data());
   if (digits.find('.') != std::string::npos) {
     digits.erase(digits.find_last_not_of('0') + 1);
@@ -103,10 +103,10 @@ std::string percent(double probability, Bound bound) {
 }
 
 std::string decimal(double probability, Bound bound) {
-  constexpr double scale = 1e6;
-  const double rounded = round_outward(probability * scale, bound);
+  constexpr double power_of_ten = 1e6;
+  const double rounded = round_outward(probability * power_of_ten, bound);
   std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.6f", rounded / scale);
+  std::snprintf(text.data(), text.size(), "%.6f", rounded / power_of_ten);
   return text.data();
 }
 

@@ -17,8 +17,8 @@ Interval failure_probability(std::uint64_t failures, std::uint64_t runs);
 
 // Whether two samples fail at significantly different rates, assuming independent failures.
 // Returns false if a sample has no runs.
-bool shares_differ(std::uint64_t failures_a, std::uint64_t runs_a, std::uint64_t failures_b,
-                   std::uint64_t runs_b);
+bool failure_rates_differ(std::uint64_t failures_a, std::uint64_t runs_a, std::uint64_t failures_b,
+                          std::uint64_t runs_b);
 
 // Lower bounds round down and upper bounds round up, so that printing never narrows an interval.
 enum class Bound { lower, upper };

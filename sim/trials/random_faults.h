@@ -26,7 +26,7 @@ std::optional<Profile> find_profile(std::string_view name);
 // check. Real servers get no dense runs, because nothing can force their elections.
 //
 // For many seeds of one scenario, pass the same `baseline_runs`, or each call repeats those runs.
-Scenario with_random_faults(const Scenario& scenario, const Profile& profile, std::uint64_t seed,
+Scenario with_random_faults(const Scenario& original, const Profile& profile, std::uint64_t seed,
                             const BaselineRuns& baseline_runs = {});
 
 // Makes the faults from index `first` onwards end within the scenario's duration. Skips instant

@@ -19,7 +19,7 @@ enum class SwarmStream : std::uint64_t {
   clients = 3,
   cpu = 4,
   // Decides on a dense run with all its variations, on keys written once, and on the event cap.
-  style = 5,
+  run_kind = 5,
   server_startup = 6,
 };
 
@@ -36,6 +36,7 @@ struct DelayLimits {
   static constexpr Duration min_upper_bound = 2_us;
 };
 
+// Unless a comment says otherwise, a Ratio is the probability that a varied network gets the trait.
 struct NetworkOdds {
   static constexpr Ratio no_loss{1, 2};
   static constexpr LogRange loss_per_mille{1, 400};
@@ -58,9 +59,9 @@ struct CpuOdds {
   // each server.
   static constexpr std::uint64_t messages_per_server = 40;
   // A run's costs may be up to this many times lower than that allows.
-  static constexpr std::uint64_t cost_spread = 100;
+  static constexpr std::uint64_t max_cost_divisor = 100;
   // A limit below this leaves nothing to vary.
-  static constexpr std::uint64_t min_limit_ns = 2;
+  static constexpr std::uint64_t min_cost_limit_ns = 2;
   static constexpr Ratio two_cores{1, 4};
 };
 
@@ -80,16 +81,18 @@ struct ClientOdds {
 struct RunLengthLimits {
   // A shortened run leaves time for an election or two after the start of the workload, and after
   // each of the scenario's own faults.
-  static constexpr std::int64_t min_timeouts = 2;
+  static constexpr std::int64_t margin_in_timeouts = 2;
   // An algorithm without clients gets this long to converge after the faults. A longer wait
   // tolerates slower algorithms, but costs events in every run.
-  static constexpr std::int64_t quiet_timeouts = 10;
+  static constexpr std::int64_t quiet_period_in_timeouts = 10;
   // Faults can cause storms of retries. The event cap ends the faults at a multiple of the
   // baseline's events, plus an allowance that keeps a tiny run from ending at once.
   static constexpr std::uint64_t event_cap_factor = 3;
   static constexpr std::uint64_t event_cap_allowance = 1000;
 };
 
+// These shape the runs whose clients overwrite nothing, and in the end read all keys from each
+// server in turn.
 struct WriteOnceOdds {
   // The final reads visit every key, and must fit into their time. So a wide run qualifies only if
   // it expects at most this many requests.
@@ -99,14 +102,15 @@ struct WriteOnceOdds {
   // The final reads check the writes, so few reads are needed before them.
   static constexpr std::uint32_t writes_per_read = 3;
   // The store gets this fraction of one server's turn to recover before the final reads.
-  static constexpr Ratio recovery_time{1, 4};
+  static constexpr Ratio recovery_share_of_turn{1, 4};
   // All nodes restart before the final reads. A single node always does.
   static constexpr Ratio restarts_all{1, 4};
 };
 
+// A dense run is short, and packs many elections into that time.
 // A trip is the usual time of one exchange between the nodes; see DenseRunParams.
 struct DenseRunOdds {
-  // Most runs shrink the store to Baseline::fewest_nodes, where fewer faults must coincide.
+  // Most runs shrink the store to Baseline::min_store_nodes, where fewer faults must coincide.
   static constexpr Ratio keeps_node_count{1, 3};
   // Some code needs time to start, so some runs wait until the baseline had its first answer.
   static constexpr Ratio waits_for_first_answer{1, 4};

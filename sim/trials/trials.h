@@ -22,11 +22,11 @@ class Trials {
 
   // Returns the lowest index for which matches() holds; nothing if there is none or time runs out.
   // Later indexes may run speculatively, so each call must write only to its own data.
-  std::optional<std::size_t> first(std::size_t count,
-                                   const std::function<bool(std::size_t)>& matches);
+  std::optional<std::size_t> find_first(std::size_t count,
+                                        const std::function<bool(std::size_t)>& matches);
 
   // Runs the tasks until time runs out. Returns n if the tasks 0 to n - 1 have run.
-  std::size_t all(std::size_t count, const std::function<void(std::size_t)>& work);
+  std::size_t run_all(std::size_t count, const std::function<void(std::size_t)>& work);
 
   bool out_of_time() const;
   const volatile int* interrupted() const { return interrupted_; }

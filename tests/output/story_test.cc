@@ -170,21 +170,21 @@ TEST_CASE("a sentence is about the terms, entries, ballots, requests and nodes t
   CHECK_FALSE(s.contains(Term{2}));
   CHECK(s.entries == std::set<std::uint64_t>{3});
   CHECK(s.nodes == std::set<NodeId>{{1}, {4}});
-  CHECK(s.concern(VoteGranted{{7}, {2}}));
-  CHECK_FALSE(s.concern(VoteGranted{{2}, {2}}));
-  CHECK(s.concern(Elected{{2}}));
-  CHECK(s.concern(Appended{{3}, {9}, {}}));
+  CHECK(s.is_relevant(VoteGranted{{7}, {2}}));
+  CHECK_FALSE(s.is_relevant(VoteGranted{{2}, {2}}));
+  CHECK(s.is_relevant(Elected{{2}}));
+  CHECK(s.is_relevant(Appended{{3}, {9}, {}}));
 
   Subjects t;
   t.add(Sentence("{} {} {} {}", Ballot{3, {2}}, RequestId{{6}, 2, 9}, Ticket{12}, KeyId{4})
             .subjects());
-  CHECK(t.concern(Prepared{{3, {2}}}));
-  CHECK_FALSE(t.concern(Prepared{{3, {1}}}));
-  CHECK(t.concern(Returned{{{6}, 2, 9}}));
-  CHECK_FALSE(t.concern(Returned{{{6}, 1, 9}}));
-  CHECK(t.concern(Routed{{12}, {}, {}}));
-  CHECK(t.concern(Invoked{{}, Operation::read, 4}));
-  CHECK_FALSE(t.concern(Invoked{{}, Operation::read, 12}));
+  CHECK(t.is_relevant(Prepared{{3, {2}}}));
+  CHECK_FALSE(t.is_relevant(Prepared{{3, {1}}}));
+  CHECK(t.is_relevant(Returned{{{6}, 2, 9}}));
+  CHECK_FALSE(t.is_relevant(Returned{{{6}, 1, 9}}));
+  CHECK(t.is_relevant(Routed{{12}, {}, {}}));
+  CHECK(t.is_relevant(Invoked{{}, Operation::read, 4}));
+  CHECK_FALSE(t.is_relevant(Invoked{{}, Operation::read, 12}));
 }
 
 TEST_CASE("JSON reads as words") {

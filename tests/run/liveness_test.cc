@@ -41,8 +41,8 @@ TEST_CASE("a cluster with permanent faults recovers once a quorum is healed") {
       s.seed = seed;
       const RunOutcome outcome = run(s);
       CHECK(outcome.verdict == Verdict::held);
-      REQUIRE(outcome.recovery.has_value());
-      CHECK(*outcome.recovery < 5_s);
+      REQUIRE(outcome.recovery_time.has_value());
+      CHECK(*outcome.recovery_time < 5_s);
       CHECK(outcome.ended > Time{} + 3_s);
     }
   }
@@ -65,7 +65,7 @@ TEST_CASE("the core is a quorum of any size, and the other nodes stay broken") {
     world.boot();
     for (std::uint32_t node = 1; node <= 5; ++node) world.crash({node});
     const Core core = choose_core(s, world, initial_voters(s));
-    REQUIRE_FALSE(core.why_none.has_value());
+    REQUIRE_FALSE(core.why_no_quorum.has_value());
     sizes.insert(core.nodes.size() - 2);
     world.cut({NodeId{1}, NodeId{6}});
     world.cut({NodeId{7}, NodeId{2}});
@@ -379,7 +379,7 @@ TEST_CASE("the core is a quorum of the current voters") {
       voters[0].hear({&two, {}, {}, {}, {node}, {1}});
     }
     const Core core = choose_core(s, world, voters);
-    CHECK_FALSE(core.why_none.has_value());
+    CHECK_FALSE(core.why_no_quorum.has_value());
     CHECK(std::binary_search(core.nodes.begin(), core.nodes.end(), NodeId{1}));
     CHECK(std::binary_search(core.nodes.begin(), core.nodes.end(), NodeId{2}));
     cores.insert(core.nodes);

@@ -162,9 +162,9 @@ TEST_CASE("a failure keeps its id through shrinking; another failure has another
 TEST_CASE("a simpler run may give an anomaly a sharper name, and must keep the rest of the cause") {
   const Cause stale{"copies", "linearizable", "stale_read"};
   const Cause vague{"copies", "linearizable", "non_monotonic_read"};
-  CHECK(shows(stale, vague));
-  CHECK_FALSE(shows(vague, stale));
-  CHECK_FALSE(shows({"other", "linearizable", "stale_read"}, vague));
+  CHECK(is_same_failure(stale, vague));
+  CHECK_FALSE(is_same_failure(vague, stale));
+  CHECK_FALSE(is_same_failure({"other", "linearizable", "stale_read"}, vague));
 }
 
 TEST_CASE("only a scenario with a mutant is meant to fail") {
@@ -223,10 +223,10 @@ TEST_CASE("a crash at a late write does not keep the writes before it") {
 TEST_CASE("parallel trials return the lowest successful index") {
   for (const std::uint32_t jobs : {1U, 2U, 5U, 16U}) {
     Trials trials(jobs, 0);
-    CHECK(trials.first(12, [](std::size_t i) { return i == 7 || i == 9; }) == 7);
-    CHECK_FALSE(trials.first(12, [](std::size_t) { return false; }).has_value());
+    CHECK(trials.find_first(12, [](std::size_t i) { return i == 7 || i == 9; }) == 7);
+    CHECK_FALSE(trials.find_first(12, [](std::size_t) { return false; }).has_value());
     std::vector<int> done(9, 0);
-    CHECK(trials.all(9, [&](std::size_t i) { done[i] = 1; }) == 9);
+    CHECK(trials.run_all(9, [&](std::size_t i) { done[i] = 1; }) == 9);
     CHECK(std::count(done.begin(), done.end(), 1) == 9);
   }
 }

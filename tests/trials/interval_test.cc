@@ -24,13 +24,13 @@ TEST_CASE("with failures the interval is that of Clopper and Pearson") {
 }
 
 TEST_CASE("shares differ only if the difference is significant") {
-  CHECK_FALSE(shares_differ(0, 1000, 0, 1000));
-  CHECK_FALSE(shares_differ(5, 1000, 9, 1000));
-  CHECK_FALSE(shares_differ(0, 1000, 4, 1000));
-  CHECK(shares_differ(0, 1000, 5, 1000));
-  CHECK(shares_differ(160, 1000, 0, 1000));
-  CHECK(shares_differ(5, 1000, 20, 1000));
-  CHECK_FALSE(shares_differ(30, 3000, 10, 1000));
+  CHECK_FALSE(failure_rates_differ(0, 1000, 0, 1000));
+  CHECK_FALSE(failure_rates_differ(5, 1000, 9, 1000));
+  CHECK_FALSE(failure_rates_differ(0, 1000, 4, 1000));
+  CHECK(failure_rates_differ(0, 1000, 5, 1000));
+  CHECK(failure_rates_differ(160, 1000, 0, 1000));
+  CHECK(failure_rates_differ(5, 1000, 20, 1000));
+  CHECK_FALSE(failure_rates_differ(30, 3000, 10, 1000));
 }
 
 TEST_CASE("bounds are rounded outwards to two digits") {

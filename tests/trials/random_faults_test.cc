@@ -148,7 +148,7 @@ TEST_CASE("even the shortest run has a liveness phase, unless it is dense") {
     CHECK(outcome.violations.empty());
     if (drawn.duration > 2_s || outcome.verdict != Verdict::held) continue;
     ++brief;
-    CHECK(outcome.recovery.has_value());
+    CHECK(outcome.recovery_time.has_value());
     CHECK(outcome.ended - Time{} > drawn.duration);
   }
   CHECK(brief > 5);

@@ -255,7 +255,7 @@ class Fit {
     }
     const std::size_t seeds = seeds_.size();
     std::vector<LoadRun> runs(tasks.size() * seeds);
-    trials_.all(runs.size(), [&](std::size_t i) {
+    trials_.run_all(runs.size(), [&](std::size_t i) {
       const Task& task = tasks[i / seeds];
       if (!task.scenario) return;
       runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds], requests_,

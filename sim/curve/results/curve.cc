@@ -254,7 +254,7 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
                                                           : MetricEstimate{})});
     }
     for (std::size_t r = 0; r < resource_count; ++r) {
-      const Busiest& most = point.busiest[r];
+      const BusiestNode& most = point.busiest[r];
       ResultCell busy = most.node ? metric_cell(MetricUnit::share, most.share) : ResultCell();
       if (most.node)
         busy.text =

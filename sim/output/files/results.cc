@@ -453,7 +453,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
                        .check = options.check,
                        .interrupted = interrupted,
                        .progress = wanted.progress,
-                       .seeks_causes = &into == &recording && wanted.page});
+                       .finds_outage_causes = &into == &recording && wanted.page});
   };
   result.outcome =
       record(with_history ? heard : scenario, recording, options.is_violated, options.interrupted);

@@ -137,7 +137,7 @@ void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
     for (const OutageCause& cause : each.causes)
       w.begin_object()
           .member("fault", cause.fault)
-          .member("without_ns", cause.remainder.ns)
+          .member("without_ns", cause.remaining_downtime.ns)
           .end_object();
     w.end_array().end_object();
   }
@@ -229,7 +229,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   write_json(w, outcome.notes);
   write_json(w.key("findings"), outcome.findings);
   w.key("recovery_ns");
-  outcome.recovery ? w.value(outcome.recovery->ns) : w.null();
+  outcome.recovery_time ? w.value(outcome.recovery_time->ns) : w.null();
   w.key("leader_change");
   write_leader_change(w, outcome);
   w.key("leader_since");

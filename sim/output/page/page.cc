@@ -149,7 +149,8 @@ PageRun page_run_around(const Scenario& scenario, const Story* story, EventId ev
   options.trace_skipped = counter.skipped(options.trace_cap);
   Recording recording(options);
   const RunOutcome outcome =
-      run(scenario, {.recorder = &recording, .progress = options.progress, .seeks_causes = true});
+      run(scenario,
+          {.recorder = &recording, .progress = options.progress, .finds_outage_causes = true});
   return page_run(scenario, outcome, story, recording);
 }
 

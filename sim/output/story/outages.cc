@@ -6,7 +6,7 @@ namespace ballast {
 namespace {
 
 // Both directions of a block share a sentence, which begins with the smaller side.
-void tell_links(const FaultPeriod& fault, std::vector<Sentence>& sentences) {
+void describe_link_fault(const FaultPeriod& fault, std::vector<Sentence>& sentences) {
   const auto blocks = fault.links.blocks();
   for (auto block = blocks.begin(); block != blocks.end(); ++block) {
     const auto reverse = std::ranges::find(blocks, LinkBlock{block->to, block->from});
@@ -30,7 +30,7 @@ void tell_links(const FaultPeriod& fault, std::vector<Sentence>& sentences) {
 
 }  // namespace
 
-std::vector<Sentence> outages_at(const FaultTimeline& faults, Time at) {
+std::vector<Sentence> describe_active_faults(const FaultTimeline& faults, Time at) {
   std::vector<Sentence> sentences;
   std::vector<const FaultPeriod*> cuts;
   std::vector<const FaultPeriod*> degraded;
@@ -42,8 +42,8 @@ std::vector<Sentence> outages_at(const FaultTimeline& faults, Time at) {
       sentences.push_back({"{} has been {} since {}", each.node, each.name, each.from});
     }
   }
-  for (const FaultPeriod* each : cuts) tell_links(*each, sentences);
-  for (const FaultPeriod* each : degraded) tell_links(*each, sentences);
+  for (const FaultPeriod* each : cuts) describe_link_fault(*each, sentences);
+  for (const FaultPeriod* each : degraded) describe_link_fault(*each, sentences);
   return sentences;
 }
 

@@ -10,6 +10,6 @@ namespace ballast {
 
 // Describes the crashes, pauses and link faults: "n2 has been down since 3.000 s". Links that broke
 // together share a sentence.
-std::vector<Sentence> outages_at(const FaultTimeline& faults, Time at);
+std::vector<Sentence> describe_active_faults(const FaultTimeline& faults, Time at);
 
 }  // namespace ballast

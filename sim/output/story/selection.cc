@@ -65,14 +65,14 @@ class StorySelector {
     if (outcome_.stall) {
       add_stall();
     } else {
-      select_deliveries();
+      select_duplicate_arrivals();
       select_answers();
-      nominate_facts();
-      if (!selection_.servers_are_opaque) nominate_steps();
+      add_fact_candidates();
+      if (!selection_.servers_are_opaque) add_step_candidates();
     }
     if (selection_.servers_are_opaque) select_log_lines();
     const Time story_start =
-        candidates_.empty() ? violation_.at : log_[candidates_.begin()->first].at;
+        candidate_rows_.empty() ? violation_.at : log_[candidate_rows_.begin()->first].at;
     select_node_faults(story_start);
     if (selection_.servers_are_opaque && !outcome_.stall) {
       // The quotes from the logs and the crashes between them are told as one sequence.
@@ -88,8 +88,8 @@ class StorySelector {
 
  private:
   // Makes the event a candidate for the timeline, or raises its relevance.
-  void nominate(const TraceRecord* logged, Relevance relevance) {
-    Relevance& known = candidates_.try_emplace(logged->number, relevance).first->second;
+  void add_candidate_row(const TraceRecord* logged, Relevance relevance) {
+    Relevance& known = candidate_rows_.try_emplace(logged->number, relevance).first->second;
     known = std::max(known, relevance);
   }
 
@@ -104,33 +104,33 @@ class StorySelector {
     const Subjects named = subjects_;
     for (const EventId event : violation_.witnesses) {
       const TraceRecord* last = nullptr;
-      std::vector<const TraceRecord*> fitting;
+      std::vector<const TraceRecord*> relevant_records;
       for (const TraceRecord* logged : log_.of(event)) {
-        if (logged->what == OccurrenceKind::assertion_failed) fitting.push_back(logged);
+        if (logged->what == OccurrenceKind::assertion_failed) relevant_records.push_back(logged);
         if (!logged->fact) continue;
         if (property_facts_ && !property_facts_->contains(logged->fact->kind())) continue;
         last = logged;
-        if (named.concern(*logged->fact)) fitting.push_back(logged);
+        if (named.is_relevant(*logged->fact)) relevant_records.push_back(logged);
       }
       const bool may_be_unrelated = event == violation_.witnesses.back() && !witnesses_.empty();
-      if (fitting.empty() && last != nullptr &&
-          (!may_be_unrelated || named.share_topic(*last->fact))) {
-        fitting.push_back(last);
+      if (relevant_records.empty() && last != nullptr &&
+          (!may_be_unrelated || named.includes_topic_of(*last->fact))) {
+        relevant_records.push_back(last);
       }
-      for (const TraceRecord* logged : fitting) {
+      for (const TraceRecord* logged : relevant_records) {
         if (logged->fact) subjects_.add_witness(*logged->fact);
         // If the violation names entries, a witness adds no others.
         if (!named.entries.empty()) subjects_.entries = named.entries;
         subjects_.nodes.insert(logged->node);
-        nominate(logged, Relevance::witness);
+        add_candidate_row(logged, Relevance::witness);
       }
       if (const TraceRecord* step = log_.start_of(event);
-          last == nullptr && fitting.empty() && step != nullptr && is_about_state()) {
-        fitting.push_back(step);
+          last == nullptr && relevant_records.empty() && step != nullptr && is_state_property()) {
+        relevant_records.push_back(step);
         subjects_.nodes.insert(step->node);
-        nominate(step, Relevance::witness);
+        add_candidate_row(step, Relevance::witness);
       }
-      if (!fitting.empty()) witnesses_.push_back(fitting.back());
+      if (!relevant_records.empty()) witnesses_.push_back(relevant_records.back());
     }
   }
 
@@ -140,8 +140,8 @@ class StorySelector {
     selection_.causes.clear();
     if (violation_.at == outcome_.ended) selection_.event = violation_.event;
     for (const StallSelection::Row& row : selection_.stall->rows) {
-      nominate(row.event, row.relevance);
-      if (row.repeats > 0) repeats_[row.event->number] = row.repeats;
+      add_candidate_row(row.event, row.relevance);
+      if (row.repeats > 0) repeats_by_row_[row.event->number] = row.repeats;
     }
     for (NodeId node{1}; !names_.is_client(node); ++node.value) subjects_.nodes.insert(node);
   }
@@ -153,14 +153,14 @@ class StorySelector {
       if (selection_.earlier_violations.size() == max_earlier_violations) break;
       selection_.earlier_violations.push_back(&violation);
       subjects_.add(violation.sentence.subjects());
-      for (const EventId event : violation.witnesses) nominate_earlier_witness(event);
+      for (const EventId event : violation.witnesses) add_earlier_witness(event);
     }
   }
 
-  void nominate_earlier_witness(EventId event) {
+  void add_earlier_witness(EventId event) {
     for (const TraceRecord* logged : log_.of(event)) {
-      if (logged->fact && subjects_.concern(*logged->fact))
-        nominate(logged, Relevance::earlier_witness);
+      if (logged->fact && subjects_.is_relevant(*logged->fact))
+        add_candidate_row(logged, Relevance::earlier_witness);
     }
   }
 
@@ -172,13 +172,13 @@ class StorySelector {
     for (std::size_t hop = 0; hop < relevance_by_hop.size(); ++hop) {
       const TraceRecord* trigger = log_.start_of(step);
       if (trigger == nullptr) break;
-      nominate(trigger, relevance_by_hop[hop]);
+      add_candidate_row(trigger, relevance_by_hop[hop]);
       if (hop == 0) rows_with_state_.insert(trigger->number);
       chain.hops.push_back({trigger});
       if (trigger->what != OccurrenceKind::received) break;
       const TraceRecord* sending = log_.sending(trigger->message);
       const bool is_last_hop = hop + 1 == relevance_by_hop.size();
-      if (sending == nullptr || is_last_hop || is_answer_of_service(*trigger)) break;
+      if (sending == nullptr || is_last_hop || is_reply_to_server(*trigger)) break;
       chain.hops.back().sending = sending;
       step = sending->cause;
     }
@@ -187,49 +187,51 @@ class StorySelector {
 
   // Whether a server has got the answer to a call of its own, as a lock service does from its
   // store. The messages within the other group are then no part of the story.
-  bool is_answer_of_service(const TraceRecord& arrival) const {
+  bool is_reply_to_server(const TraceRecord& arrival) const {
     if (arrival.name != Answer::name || names_.is_client(arrival.node)) return false;
     std::uint32_t last_node = 0;
-    const auto holds = [&](const NodeGroup& group) {
+    const auto contains_receiver = [&](const NodeGroup& group) {
       return (last_node += group.count) >= arrival.node.value;
     };
-    return !std::ranges::find_if(scenario_.groups, holds)->forwards();
+    return !std::ranges::find_if(scenario_.groups, contains_receiver)->forwards();
   }
 
   // The checks of these properties also read the visible state, and their witnesses are then steps.
-  bool is_about_state() const {
+  bool is_state_property() const {
     return violation_.property == "election_safety" || violation_.property == "term_monotonic";
   }
 
   // Some servers state no facts, or only what they proposed and decided. Such facts do not say how
   // a result came about, so the timeline then shows the steps of the servers.
-  void nominate_steps() {
+  void add_step_candidates() {
     std::set<NodeId> servers;
     for (const EventId event : conflicting_steps_) {
       if (const TraceRecord* step = log_.start_of(event)) servers.insert(step->node);
     }
-    const FactSet results = facts<Proposed, Decided, CommandAccepted, Reconfigured>();
+    const FactSet result_facts = facts<Proposed, Decided, CommandAccepted, Reconfigured>();
     selection_.shows_steps =
         !servers.empty() && std::ranges::none_of(log_.all(), [&](const TraceRecord& each) {
-          return each.fact && servers.contains(each.node) && !results.contains(each.fact->kind());
+          return each.fact && servers.contains(each.node) &&
+                 !result_facts.contains(each.fact->kind());
         });
     if (!selection_.shows_steps) return;
     // The rows of the servers already name the requests and the answers.
-    std::erase_if(candidates_, [&](const auto& row) {
+    std::erase_if(candidate_rows_, [&](const auto& row) {
       return names_.is_client(log_[row.first].node) && row.second < Relevance::named_operation;
     });
-    for (const TraceRecord* step : trail_.steps) nominate(step, Relevance::trail_step);
+    for (const TraceRecord* step : trail_.steps) add_candidate_row(step, Relevance::trail_step);
     for (const auto& [number, relevance] : rank_causal_past(log_, conflicting_steps_, names_)) {
-      nominate(&log_[number], relevance);
+      add_candidate_row(&log_[number], relevance);
       subjects_.nodes.insert(log_[number].node);
     }
     for (const EventId event : conflicting_steps_) {
-      if (const TraceRecord* step = log_.start_of(event)) nominate(step, Relevance::direct_cause);
+      if (const TraceRecord* step = log_.start_of(event))
+        add_candidate_row(step, Relevance::direct_cause);
     }
   }
 
   // Returns the time of the earliest sentence that the story has so far.
-  Time first_time_told() const {
+  Time earliest_sentence_time() const {
     Time first = outcome_.stall ? outcome_.stall->since : violation_.at;
     const auto include = [&](const TraceRecord* record) {
       if (record != nullptr) first = std::min(first, record->at);
@@ -245,7 +247,7 @@ class StorySelector {
 
   // A server may react to a cause only after its timeout, so the excerpt starts that much earlier.
   Time start_of_log_excerpt() const {
-    const Time start = first_time_told() - inactivity_timeout_of(scenario_);
+    const Time start = earliest_sentence_time() - inactivity_timeout_of(scenario_);
     if (!outcome_.stall) return start;
     // A stall often begins with a restart, so the excerpt includes the last start of a server.
     for (auto each = log_.all().rbegin(); each != log_.all().rend(); ++each) {
@@ -255,12 +257,12 @@ class StorySelector {
     return start;
   }
 
-  // Servers repeat themselves. Lines that differ only in their digits have the same "shape", and
+  // Servers repeat themselves. Lines that differ only in their digits have the same pattern, and
   // the first stands for all: once for each involved server, and once for all bystanders together.
   // A notable line of an involved server always counts as new.
   void select_log_lines() {
     const Time since = start_of_log_excerpt();
-    std::set<std::pair<NodeId, std::string>> shapes;
+    std::set<std::pair<NodeId, std::string>> seen_patterns;
     std::vector<const TraceRecord*> quotes;
     std::ptrdiff_t lines_at_abort = 0;
     for (const TraceRecord& logged : log_.all()) {
@@ -270,21 +272,22 @@ class StorySelector {
       if (violation_.property == "assertion" && logged.at == violation_.at &&
           ++lines_at_abort > max_quotes)
         break;
-      std::string shape = logged.name;
-      std::erase_if(shape, [](char c) { return c >= '0' && c <= '9'; });
+      std::string line_pattern = logged.name;
+      std::erase_if(line_pattern, [](char c) { return c >= '0' && c <= '9'; });
       const bool is_involved = subjects_.nodes.contains(logged.node);
-      const bool is_new = shapes.emplace(is_involved ? logged.node : NodeId{}, shape).second ||
-                          (is_involved && logged.is_notable);
+      const bool is_new =
+          seen_patterns.emplace(is_involved ? logged.node : NodeId{}, line_pattern).second ||
+          (is_involved && logged.is_notable);
       if (!is_new) {
-        if (logged.is_notable) nominate(&logged, Relevance::repeated_notable_log_line);
+        if (logged.is_notable) add_candidate_row(&logged, Relevance::repeated_notable_log_line);
       } else if (logged.is_notable) {
-        nominate(&logged, Relevance::notable_log_line);
+        add_candidate_row(&logged, Relevance::notable_log_line);
         quotes.push_back(&logged);
       } else if (is_involved) {
-        nominate(&logged, Relevance::involved_log_line);
-        if (!is_about_history()) quotes.push_back(&logged);
+        add_candidate_row(&logged, Relevance::involved_log_line);
+        if (!is_history_violation()) quotes.push_back(&logged);
       } else {
-        nominate(&logged, Relevance::bystander_log_line);
+        add_candidate_row(&logged, Relevance::bystander_log_line);
       }
     }
     select_quotes(std::move(quotes));
@@ -300,16 +303,16 @@ class StorySelector {
   }
 
   // Whether the violation is a history that is not linearizable.
-  bool is_about_history() const { return !outcome_.explanation.empty(); }
+  bool is_history_violation() const { return !outcome_.explanation.empty(); }
 
   // If the violation needs a request that arrived twice, both arrivals are witnesses.
-  void select_deliveries() {
-    for (const EventId event : outcome_.deliveries) {
+  void select_duplicate_arrivals() {
+    for (const EventId event : outcome_.duplicate_arrivals) {
       const TraceRecord* arrival = log_.start_of(event);
       if (arrival == nullptr) continue;
-      nominate(arrival, Relevance::witness);
-      const bool is_first = event == outcome_.deliveries.front();
-      selection_.causes.push_back({arrival, Statement::Delivered{.is_first = is_first}});
+      add_candidate_row(arrival, Relevance::witness);
+      const bool is_first = event == outcome_.duplicate_arrivals.front();
+      selection_.causes.push_back({arrival, Statement::DeliveredTwice{.is_first = is_first}});
     }
   }
 
@@ -331,8 +334,8 @@ class StorySelector {
   // Adds what became of the update that the wrong answer has missed. The statement of that answer
   // is the last so far, and stays behind those of the trail that share its event.
   void add_trail(const TraceRecord& answer) {
-    if (outcome_.update && outcome_.deliveries.empty())
-      trail_ = follow_update(scenario_, log_, *outcome_.update, answer);
+    if (outcome_.anomalous_update && outcome_.duplicate_arrivals.empty())
+      trail_ = follow_update(scenario_, log_, *outcome_.anomalous_update, answer);
     selection_.followed_update = trail_.update;
     std::vector<Statement>& causes = selection_.causes;
     // The trail has a fuller statement about the acknowledgement.
@@ -344,7 +347,7 @@ class StorySelector {
   }
 
   // An HTTP answer may end with its connection. Its bytes have then come in an earlier segment.
-  void nominate_last_bytes(const TraceRecord& arrival) {
+  void add_last_data_segment(const TraceRecord& arrival) {
     const TraceRecord* last = nullptr;
     for (const TraceRecord& each : log_.all()) {
       if (each.number <= arrival.number && each.what == OccurrenceKind::received &&
@@ -352,16 +355,16 @@ class StorySelector {
           each.name == name_of(SegmentKind::Data))
         last = &each;
     }
-    if (last != nullptr) nominate(last, Relevance::direct_cause);
+    if (last != nullptr) add_candidate_row(last, Relevance::direct_cause);
   }
 
   // Returns the sending of the answer that ended the operation, if the log has it.
   const TraceRecord* select_answer(const TraceRecord& end) {
-    nominate(&end, Relevance::witness);
+    add_candidate_row(&end, Relevance::witness);
     const TraceRecord* arrival = log_.start_of(end.cause);
     if (arrival == nullptr || arrival->what != OccurrenceKind::received) return nullptr;
-    nominate(arrival, Relevance::direct_cause);
-    if (selection_.servers_are_opaque) nominate_last_bytes(*arrival);
+    add_candidate_row(arrival, Relevance::direct_cause);
+    if (selection_.servers_are_opaque) add_last_data_segment(*arrival);
     subjects_.nodes.insert(arrival->peer);
     const TraceRecord* answer = log_.sending(arrival->message);
     if (answer == nullptr) return nullptr;
@@ -390,19 +393,19 @@ class StorySelector {
     }
     if (elected == nullptr) return;
     const std::uint64_t term = tenure->term.round;
-    Statement::Led led{.term = term, .has_answered = elected->node == answer.node};
-    if (!led.has_answered) {
-      nominate(elected, Relevance::direct_cause);
+    Statement::LeaderAtAnswer leader{.term = term, .gave_the_answer = elected->node == answer.node};
+    if (!leader.gave_the_answer) {
+      add_candidate_row(elected, Relevance::direct_cause);
       subjects_.nodes.insert(elected->node);
-      led.last_state = log_.shown_before(answer, elected->node);
+      leader.last_state = log_.shown_before(answer, elected->node);
     }
-    selection_.causes.push_back({elected, led});
+    selection_.causes.push_back({elected, leader});
   }
 
   // Nominates the facts that share a subject with the violation. A truncation, a snapshot or a
   // commit names one index but covers a range: a commit index that moves from 3 to 8 concerns a
   // story about entry 5.
-  void nominate_facts() {
+  void add_fact_candidates() {
     std::map<NodeId, std::uint64_t> last_index;
     std::map<NodeId, std::uint64_t> committed;
     std::map<NodeId, std::uint64_t> snapshots;
@@ -412,34 +415,34 @@ class StorySelector {
       if (logged.what == OccurrenceKind::crashed) committed[logged.node] = 0;
       if (!logged.fact) continue;
       const bool involved = subjects_.nodes.contains(logged.node);
-      bool concerns = subjects_.concern(*logged.fact);
+      bool is_relevant = subjects_.is_relevant(*logged.fact);
       if (const auto* appended = logged.fact->get_if<Appended>()) {
         last_index[logged.node] = appended->index.value;
         // The preceding entry shows which log an entry continues.
-        if (involved && !concerns && subjects_.entries.contains(appended->index.value + 1)) {
-          nominate(&logged, Relevance::preceding_entry);
+        if (involved && !is_relevant && subjects_.entries.contains(appended->index.value + 1)) {
+          add_candidate_row(&logged, Relevance::preceding_entry);
         }
       } else if (const auto* truncated = logged.fact->get_if<Truncated>()) {
-        concerns = covers_disputed_entry(truncated->last_kept.value, last_index[logged.node]);
+        is_relevant = covers_disputed_entry(truncated->last_kept.value, last_index[logged.node]);
         last_index[logged.node] = truncated->last_kept.value;
       } else if (const auto* taken = logged.fact->get_if<SnapshotTaken>()) {
-        concerns = covers_disputed_entry(snapshots[logged.node], taken->index.value);
+        is_relevant = covers_disputed_entry(snapshots[logged.node], taken->index.value);
         snapshots[logged.node] = taken->index.value;
-      } else if (const auto* now = logged.fact->get_if<Committed>()) {
-        concerns = covers_disputed_entry(committed[logged.node], now->index.value);
-        committed[logged.node] = now->index.value;
+      } else if (const auto* commit = logged.fact->get_if<Committed>()) {
+        is_relevant = covers_disputed_entry(committed[logged.node], commit->index.value);
+        committed[logged.node] = commit->index.value;
       }
       // Returned does not name the key, so it is matched by its request.
-      if (const auto* begun = logged.fact->get_if<Invoked>(); begun != nullptr && concerns) {
+      if (const auto* begun = logged.fact->get_if<Invoked>(); begun != nullptr && is_relevant) {
         subjects_.add(begun->request);
       }
-      if (is_named_operation(logged)) nominate(&logged, Relevance::named_operation);
-      if (!concerns || stated_at_first_boot(logged)) continue;
-      nominate(&logged, involved ? Relevance::involved_fact : Relevance::bystander_fact);
+      if (is_named_operation(logged)) add_candidate_row(&logged, Relevance::named_operation);
+      if (!is_relevant || stated_at_first_boot(logged)) continue;
+      add_candidate_row(&logged, involved ? Relevance::involved_fact : Relevance::bystander_fact);
       // The message that caused a truncation usually explains it.
       const TraceRecord* start = log_.start_of(logged.cause);
       if (involved && start != nullptr && logged.fact->is<Truncated>()) {
-        nominate(start, Relevance::truncation_trigger);
+        add_candidate_row(start, Relevance::truncation_trigger);
       }
       if (start != nullptr && (logged.fact->kind().is_vote || logged.fact->is<Truncated>())) {
         rows_with_state_.insert(start->number);
@@ -483,14 +486,15 @@ class StorySelector {
       if (!is_fault && !reboot) continue;
       // Damage to a file may show at any later time.
       const bool changed_files = logged.what == OccurrenceKind::crashed && !logged.name.empty();
-      const bool lasts = changed_files || logged.what == OccurrenceKind::damaged;
-      if ((logged.at < story_start && !lasts) || !subjects_.nodes.contains(logged.node)) {
+      const bool has_lasting_effect = changed_files || logged.what == OccurrenceKind::damaged;
+      if ((logged.at < story_start && !has_lasting_effect) ||
+          !subjects_.nodes.contains(logged.node)) {
         // A wrong answer points at no cause: any earlier fault of any node may have led to it.
-        if (is_about_history()) nominate(&logged, Relevance::distant_fault);
+        if (is_history_violation()) add_candidate_row(&logged, Relevance::distant_fault);
         continue;
       }
-      nominate(&logged,
-               &logged == trail_.crash ? Relevance::direct_cause : Relevance::involved_fault);
+      add_candidate_row(
+          &logged, &logged == trail_.crash ? Relevance::direct_cause : Relevance::involved_fault);
       add_crash_statement(logged);
     }
     // The trail speaks of this crash, however many have followed it.
@@ -527,7 +531,7 @@ class StorySelector {
         continue;
       }
       const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
-      if (end < story_start && !is_about_history()) continue;
+      if (end < story_start && !is_history_violation()) continue;
       faults.push_back(&fault);
     }
     if (faults.size() > max_fault_rows) faults.erase(faults.begin(), faults.end() - max_fault_rows);
@@ -537,22 +541,23 @@ class StorySelector {
   void select_rows() {
     // Within a level of relevance, later events win, because they are closer to the violation.
     std::vector<std::pair<Relevance, std::uint64_t>> ranked;
-    for (const auto& [number, relevance] : candidates_) ranked.emplace_back(relevance, number);
+    for (const auto& [number, relevance] : candidate_rows_) ranked.emplace_back(relevance, number);
     std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
-    const std::size_t room = StoryBuilder::max_rows - selection_.faults.size();
-    if (ranked.size() > room) {
-      selection_.rows_left_out = ranked.size() - room;
-      ranked.resize(room);
+    const std::size_t free_rows = StoryBuilder::max_rows - selection_.faults.size();
+    if (ranked.size() > free_rows) {
+      selection_.rows_left_out = ranked.size() - free_rows;
+      ranked.resize(free_rows);
     }
     std::set<std::uint64_t> chosen;
     for (const auto& [relevance, number] : ranked) chosen.insert(number);
     for (const std::uint64_t number : chosen) {
       const TraceRecord& logged = log_[number];
-      selection_.rows.push_back({.record = &logged,
-                                 .is_witness = candidates_.at(number) == Relevance::witness,
-                                 .is_named_operation = logged.fact && is_named_operation(logged),
-                                 .shows_state = rows_with_state_.contains(number),
-                                 .repeats = repeats_.contains(number) ? repeats_.at(number) : 0});
+      selection_.rows.push_back(
+          {.record = &logged,
+           .is_witness = candidate_rows_.at(number) == Relevance::witness,
+           .is_named_operation = logged.fact && is_named_operation(logged),
+           .shows_state = rows_with_state_.contains(number),
+           .repeats = repeats_by_row_.contains(number) ? repeats_by_row_.at(number) : 0});
     }
   }
 
@@ -562,16 +567,19 @@ class StorySelector {
   const RunOutcome& outcome_;
   const Violation& violation_;
   std::optional<FactSet> property_facts_;
+  // The nodes, terms, entries and requests that the story is about.
   Subjects subjects_;
+  // The witnesses are the events that together violate the property.
   std::vector<const TraceRecord*> witnesses_;
   // These steps produced the witnesses, or sent the answers that conflict.
   std::vector<EventId> conflicting_steps_;
+  // The path through the servers of the update that a wrong answer has missed.
   Trail trail_;
 
   // The keys of these three are positions in the log. select_rows() turns them into rows.
-  std::map<std::uint64_t, Relevance> candidates_;
+  std::map<std::uint64_t, Relevance> candidate_rows_;
   std::set<std::uint64_t> rows_with_state_;
-  std::map<std::uint64_t, std::uint64_t> repeats_;
+  std::map<std::uint64_t, std::uint64_t> repeats_by_row_;
 
   StorySelection selection_;
 };

@@ -22,24 +22,24 @@ class StallSelector {
         invoked != nullptr && log_.knows_answers())
       follow_request(*invoked);
     find_most_dropped();
-    show_last_progress();
-    show_repetitions();
+    add_last_progress_rows();
+    add_repeated_event_rows();
     return std::move(selection_);
   }
 
  private:
   using Attempt = StallSelection::Attempt;
-  using Wait = StallSelection::Wait;
+  using WaitReason = StallSelection::WaitReason;
 
   // A client may have tried every server, and each server that is told takes a line.
-  static constexpr std::size_t max_servers = 3;
+  static constexpr std::size_t max_described_servers = 3;
   // Messages can cause each other forever, and each step that is followed competes for a row.
-  static constexpr std::size_t max_steps = 12;
+  static constexpr std::size_t max_followed_steps = 12;
   // An event that recurs this often counts as part of a loop. A lower number would also promote
   // ordinary retries, and a higher one would miss slow loops.
   static constexpr std::uint64_t min_repeats_of_loop = 10;
 
-  void show(const TraceRecord* event, Relevance relevance) {
+  void add_row(const TraceRecord* event, Relevance relevance) {
     selection_.rows.push_back({event, relevance});
   }
 
@@ -72,7 +72,7 @@ class StallSelector {
   struct Exchange {
     const TraceRecord* last_sending = nullptr;
     // Points to the first arrival since the server's last reply or crash.
-    const TraceRecord* held = nullptr;
+    const TraceRecord* unanswered_arrival = nullptr;
     const TraceRecord* last_reply = nullptr;
   };
 
@@ -81,7 +81,8 @@ class StallSelector {
     const NodeId client = invoked.node;
     std::map<NodeId, Exchange> exchanges;
     for (const TraceRecord* event : events_) {
-      if (event->what == OccurrenceKind::crashed) exchanges[event->node].held = nullptr;
+      if (event->what == OccurrenceKind::crashed)
+        exchanges[event->node].unanswered_arrival = nullptr;
       if (event->request != request) continue;
       if (event->node == client && event->what == OccurrenceKind::sent) {
         exchanges[event->peer].last_sending = event;
@@ -89,31 +90,33 @@ class StallSelector {
       } else if (event->peer == client) {
         Exchange& exchange = exchanges[event->node];
         if (event->what == OccurrenceKind::sent) exchange = {exchange.last_sending, nullptr, event};
-        if (event->what == OccurrenceKind::received && exchange.held == nullptr)
-          exchange.held = event;
+        if (event->what == OccurrenceKind::received && exchange.unanswered_arrival == nullptr)
+          exchange.unanswered_arrival = event;
       }
     }
-    show(&invoked, Relevance::stalled_request);
+    add_row(&invoked, Relevance::stalled_request);
     selection_.oldest_request = &invoked;
     // The servers that hold the request matter most, so they come first.
-    for (const bool holders : {true, false}) {
+    for (const bool holds_request : {true, false}) {
       for (const auto& [server, exchange] : exchanges) {
-        if (exchange.last_sending == nullptr || (exchange.held != nullptr) != holders) continue;
-        if (selection_.attempts.size() == max_servers) return;
+        if (exchange.last_sending == nullptr ||
+            (exchange.unanswered_arrival != nullptr) != holds_request)
+          continue;
+        if (selection_.attempts.size() == max_described_servers) return;
         selection_.attempts.push_back(follow_attempt(server, exchange));
       }
     }
   }
 
   Attempt follow_attempt(NodeId server, const Exchange& exchange) {
-    if (exchange.held != nullptr) {
-      show(exchange.held, Relevance::stalled_request);
+    if (exchange.unanswered_arrival != nullptr) {
+      add_row(exchange.unanswered_arrival, Relevance::stalled_request);
       return {.kind = Attempt::Kind::held,
               .server = server,
-              .record = exchange.held,
-              .wait = waits_for(*exchange.held)};
+              .record = exchange.unanswered_arrival,
+              .wait = find_wait_reason(*exchange.unanswered_arrival)};
     }
-    const Fate fate = fate_of(*exchange.last_sending);
+    const MessageFate fate = fate_of(*exchange.last_sending);
     if (const TraceRecord* reply = exchange.last_reply;
         reply != nullptr && fate.dropped == nullptr) {
       return {Attempt::Kind::replied, server, reply, fate_of(*reply).dropped};
@@ -123,12 +126,12 @@ class StallSelector {
   }
 
   // A message has arrived or was dropped. While it is in flight, both pointers are null.
-  struct Fate {
+  struct MessageFate {
     const TraceRecord* arrival = nullptr;
     const TraceRecord* dropped = nullptr;
   };
-  Fate fate_of(const TraceRecord& sending) const {
-    for (const TraceRecord* event : after(sending)) {
+  MessageFate fate_of(const TraceRecord& sending) const {
+    for (const TraceRecord* event : events_after(sending)) {
       if (event->message != sending.message) continue;
       if (event->what == OccurrenceKind::received) return {event, nullptr};
       if (event->what == OccurrenceKind::dropped) return {nullptr, event};
@@ -136,7 +139,7 @@ class StallSelector {
     return {};
   }
 
-  std::span<const TraceRecord* const> after(const TraceRecord& event) const {
+  std::span<const TraceRecord* const> events_after(const TraceRecord& event) const {
     return std::span(events_).subspan(event.number - events_.front()->number + 1);
   }
 
@@ -144,7 +147,7 @@ class StallSelector {
   bool waits_for_disk(const TraceRecord& step) const {
     const std::vector<NodeId>& flushing = stall_.flushing;
     if (std::find(flushing.begin(), flushing.end(), step.node) == flushing.end()) return false;
-    for (const TraceRecord* event : after(step)) {
+    for (const TraceRecord* event : events_after(step)) {
       if (event->node == step.node && event->what == OccurrenceKind::flushed) return false;
     }
     return true;
@@ -152,24 +155,24 @@ class StallSelector {
 
   // Follows the messages that an arrival caused, breadth first, until they reach a disk that does
   // not flush or die out.
-  Wait waits_for(const TraceRecord& arrival) {
+  WaitReason find_wait_reason(const TraceRecord& arrival) {
     std::vector<const TraceRecord*> steps{&arrival};
     const TraceRecord* lost = nullptr;
-    for (std::size_t i = 0; i < steps.size() && i < max_steps; ++i) {
+    for (std::size_t i = 0; i < steps.size() && i < max_followed_steps; ++i) {
       const TraceRecord& step = *steps[i];
-      show(&step, Relevance::step_for_stalled_request);
-      if (waits_for_disk(step)) return {Wait::Kind::disk, &step};
-      for (const TraceRecord* event : after(step)) {
+      add_row(&step, Relevance::step_for_stalled_request);
+      if (waits_for_disk(step)) return {WaitReason::Kind::disk, &step};
+      for (const TraceRecord* event : events_after(step)) {
         if (event->what != OccurrenceKind::sent || event->cause != step.event) continue;
         const TraceRecord* next = fate_of(*event).arrival;
         if (next != nullptr && !names_.is_client(next->node)) steps.push_back(next);
         if (next == nullptr && lost == nullptr) lost = event;
       }
     }
-    if (lost != nullptr) return {Wait::Kind::lost_message, lost, fate_of(*lost).dropped};
-    if (steps.size() == 1) return {Wait::Kind::no_message};
-    if (steps.size() > max_steps) return {Wait::Kind::endless_exchange};
-    return {Wait::Kind::ended_exchange, steps.back()};
+    if (lost != nullptr) return {WaitReason::Kind::lost_message, lost, fate_of(*lost).dropped};
+    if (steps.size() == 1) return {WaitReason::Kind::no_message};
+    if (steps.size() > max_followed_steps) return {WaitReason::Kind::endless_exchange};
+    return {WaitReason::Kind::ended_exchange, steps.back()};
   }
 
   void find_most_dropped() {
@@ -186,7 +189,7 @@ class StallSelector {
   }
 
   // Shows the last answer, the last election, and each server's last fact before the stall.
-  void show_last_progress() {
+  void add_last_progress_rows() {
     std::map<NodeId, const TraceRecord*> last_fact;
     const TraceRecord* answer = nullptr;
     const TraceRecord* election = nullptr;
@@ -198,14 +201,14 @@ class StallSelector {
       if (event->at <= stall_.since && !names_.is_client(event->node))
         last_fact[event->node] = event;
     }
-    if (answer != nullptr) show(answer, Relevance::last_progress);
-    if (election != nullptr) show(election, Relevance::last_progress);
-    for (const auto& [node, event] : last_fact) show(event, Relevance::last_fact_before_stall);
+    if (answer != nullptr) add_row(answer, Relevance::last_progress);
+    if (election != nullptr) add_row(election, Relevance::last_progress);
+    for (const auto& [node, event] : last_fact) add_row(event, Relevance::last_fact_before_stall);
   }
 
   // Shows the first fact, timer and message of each kind at each server during the stall, with the
   // number of its repetitions.
-  void show_repetitions() {
+  void add_repeated_event_rows() {
     std::map<std::tuple<NodeId, OccurrenceKind, std::string_view>, std::size_t> rows;
     for (const TraceRecord* event : events_) {
       if (event->at < stall_.since || names_.is_client(event->node) || event->request) continue;
@@ -216,7 +219,8 @@ class StallSelector {
       const auto [row, is_new] =
           rows.try_emplace({event->node, event->what, kind}, selection_.rows.size());
       if (is_new) {
-        show(event, event->fact ? Relevance::first_fact_in_stall : Relevance::first_step_in_stall);
+        add_row(event,
+                event->fact ? Relevance::first_fact_in_stall : Relevance::first_step_in_stall);
       } else if (++selection_.rows[row->second].repeats == min_repeats_of_loop) {
         selection_.rows[row->second].relevance = Relevance::loop_in_stall;
       }

@@ -14,7 +14,7 @@ namespace ballast {
 // All pointers point into the EventLog.
 struct StallSelection {
   // Says where the work ended that a request caused at a server.
-  struct Wait {
+  struct WaitReason {
     enum class Kind {
       disk,              // `record` is a step of a node that has completed no flush since.
       lost_message,      // `record` is the sending of a message that has not arrived.
@@ -39,7 +39,7 @@ struct StallSelection {
     NodeId server;
     const TraceRecord* record;
     const TraceRecord* drop = nullptr;  // It is set if `record` sent a message that was dropped.
-    Wait wait = {};
+    WaitReason wait = {};
   };
 
   // A candidate for the timeline. It also stands for `repeats` later events of the same kind at the

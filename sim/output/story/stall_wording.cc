@@ -28,8 +28,8 @@ Sentence undelivered_phrase(const TraceRecord* drop) {
   return drop == nullptr ? "has not been delivered" : Sentence("was dropped ({})", drop->reason);
 }
 
-Sentence wait_phrase(const StallSelection::Wait& wait) {
-  using Kind = StallSelection::Wait::Kind;
+Sentence wait_phrase(const StallSelection::WaitReason& wait) {
+  using Kind = StallSelection::WaitReason::Kind;
   const TraceRecord* record = wait.record;
   switch (wait.kind) {
     case Kind::disk:
@@ -73,36 +73,40 @@ class StallWriter {
  public:
   StallWriter(const StallEvidence& stall, const Names& names) : stall_(stall), names_(names) {}
 
-  std::vector<StoryLine> write(const StallSelection& selection, std::vector<Sentence> outages) {
+  std::vector<StoryLine> write(const StallSelection& selection,
+                               std::vector<Sentence> active_faults) {
     for (const ActiveCondition& each : stall_.conditions) {
       // The cause must not be among the faults that are left out.
-      const bool blamed = !stall_.diagnosis.obstacles.empty() &&
-                          stall_.diagnosis.obstacles.front() == obstacle_of(each.what);
-      outages.insert(blamed ? outages.begin() : outages.end(), condition_sentence(each));
+      const bool is_cause = !stall_.diagnosis.obstacles.empty() &&
+                            stall_.diagnosis.obstacles.front() == obstacle_of(each.what);
+      active_faults.insert(is_cause ? active_faults.begin() : active_faults.end(),
+                           condition_sentence(each));
     }
-    tell_diagnosis(!outages.empty());
+    tell_diagnosis(!active_faults.empty());
     if (!stall_.damaged.empty()) {
-      say({"A damaged journal, which cannot be repaired, keeps {} from starting", stall_.damaged});
+      add_line(
+          {"A damaged journal, which cannot be repaired, keeps {} from starting", stall_.damaged});
     }
     tell_events(selection);
-    if (outages.empty()) say("All nodes are up and connected");
-    for (std::size_t i = 0; i < std::min(outages.size(), max_outages); ++i) say(outages[i]);
-    if (outages.size() > max_outages)
-      say({"Further faults in force: {}", outages.size() - max_outages});
+    if (active_faults.empty()) add_line("All nodes are up and connected");
+    for (std::size_t i = 0; i < std::min(active_faults.size(), max_listed_faults); ++i)
+      add_line(active_faults[i]);
+    if (active_faults.size() > max_listed_faults)
+      add_line({"Further faults in force: {}", active_faults.size() - max_listed_faults});
     return std::move(lines_);
   }
 
  private:
   // Each fault takes a line, and a large cluster can have many. The rest are only counted.
-  static constexpr std::size_t max_outages = 12;
+  static constexpr std::size_t max_listed_faults = 12;
 
   // A sentence that is about no single event has its place at the start of the stall.
-  void say(const Sentence& sentence, const TraceRecord* about = nullptr) {
+  void add_line(const Sentence& sentence, const TraceRecord* about = nullptr) {
     lines_.push_back({names_.brief(sentence) + ".", about ? about->at : stall_.since,
                       about ? about->event : EventId{}});
   }
 
-  void tell_diagnosis(bool any_outage) {
+  void tell_diagnosis(bool has_active_faults) {
     std::string obstacles;
     for (const Obstacle each : stall_.diagnosis.obstacles) {
       obstacles += (obstacles.empty() ? "" : " together with ") + std::string(name_of(each));
@@ -115,21 +119,22 @@ class StallWriter {
       case StallCause::Kind::none:
         break;
       case StallCause::Kind::transient:
-        say({"The stall is temporary: in a longer run, {} without any repair", recovery});
+        add_line({"The stall is temporary: in a longer run, {} without any repair", recovery});
         break;
       case StallCause::Kind::blocked:
-        say(
+        add_line(
             {"The cause is {}: {} in a copy of the run with all faults repaired, but not if these "
              "remain",
              obstacles, recovery});
         break;
       case StallCause::Kind::stuck:
-        if (!any_outage) break;
-        say({"{} in a copy of the run with all faults repaired",
-             stall_.awaits_leader ? "No leader stayed in office" : "Answers did not resume"});
+        if (!has_active_faults) break;
+        add_line({"{} in a copy of the run with all faults repaired",
+                  stall_.awaits_leader ? "No leader stayed in office" : "Answers did not resume"});
         break;
       case StallCause::Kind::after_faults:
-        say({"The cause is the earlier fault {}: a replay without it does not miss the deadline",
+        add_line(
+            {"The cause is the earlier fault {}: a replay without it does not miss the deadline",
              obstacles});
         break;
     }
@@ -137,18 +142,18 @@ class StallWriter {
 
   void tell_events(const StallSelection& selection) {
     if (const TraceRecord* invoked = selection.oldest_request) {
-      say({"The oldest unanswered request is {}, begun at {} and sent {}",
-           invoked->fact->get<Invoked>().request, invoked->at,
-           counted(selection.times_sent, "time")},
-          invoked);
+      add_line({"The oldest unanswered request is {}, begun at {} and sent {}",
+                invoked->fact->get<Invoked>().request, invoked->at,
+                counted(selection.times_sent, "time")},
+               invoked);
     }
     for (const StallSelection::Attempt& attempt : selection.attempts) {
-      say(attempt_sentence(attempt), attempt.record);
+      add_line(attempt_sentence(attempt), attempt.record);
     }
     if (const TraceRecord* sent = selection.dropped_most_often) {
-      say({"During the stall, {} from {} to {} was dropped {}", sent->name, sent->node, sent->peer,
-           counted(selection.times_dropped, "time")},
-          sent);
+      add_line({"During the stall, {} from {} to {} was dropped {}", sent->name, sent->node,
+                sent->peer, counted(selection.times_dropped, "time")},
+               sent);
     }
   }
 
@@ -159,9 +164,9 @@ class StallWriter {
 
 }  // namespace
 
-std::vector<StoryLine> word_stall(const StallEvidence& stall, const StallSelection& selection,
-                                  std::vector<Sentence> outages, const Names& names) {
-  return StallWriter(stall, names).write(selection, std::move(outages));
+std::vector<StoryLine> describe_stall(const StallEvidence& stall, const StallSelection& selection,
+                                      std::vector<Sentence> active_faults, const Names& names) {
+  return StallWriter(stall, names).write(selection, std::move(active_faults));
 }
 
 }  // namespace ballast

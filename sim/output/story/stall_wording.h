@@ -8,9 +8,9 @@
 
 namespace ballast {
 
-// Tells the diagnosis, then the selected events, and then the faults that are in force. `outages`
-// is the result of outages_at() for the time of the violation.
-std::vector<StoryLine> word_stall(const StallEvidence& stall, const StallSelection& selection,
-                                  std::vector<Sentence> outages, const Names& names);
+// Tells the diagnosis, then the selected events, and then the faults that are in force.
+// `active_faults` is the result of describe_active_faults() for the time of the violation.
+std::vector<StoryLine> describe_stall(const StallEvidence& stall, const StallSelection& selection,
+                                      std::vector<Sentence> active_faults, const Names& names);
 
 }  // namespace ballast

@@ -21,7 +21,7 @@ struct Statement {
     std::vector<Hop> hops;
   };
   // The record is an arrival of a request that was delivered twice.
-  struct Delivered {
+  struct DeliveredTwice {
     bool is_first;
   };
   // The record is the sending of one of the answers that conflict.
@@ -29,9 +29,9 @@ struct Statement {
     RequestId request;
   };
   // The record is the latest election before the wrong answer.
-  struct Led {
+  struct LeaderAtAnswer {
     std::uint64_t term;
-    bool has_answered;
+    bool gave_the_answer;
     // Shows what the leader knew when another server answered. It may be null.
     const TraceRecord* last_state = nullptr;
   };
@@ -65,20 +65,21 @@ struct Statement {
   struct UpdateReceived {
     NodeId reader;
     const TraceRecord* write;  // It is null if the reader never wrote the update to disk.
-    // After this crash or last carrier, the reader showed no sign of the update. It is null if the
-    // wrong answer itself carries the update.
+    // After this crash, message or disk write, the reader showed no sign of the update. It is null
+    // if the wrong answer itself carries the update.
     const TraceRecord* gone_after;
   };
   // The record is the arrival of the message on which the reader took its role, or else answered.
-  struct LastContact {
+  struct LastPeerMessage {
     const TraceRecord* sending;
     const TraceRecord* sender_trigger;
     bool sender_had_update;
   };
 
-  using Content = std::variant<CausalChain, Delivered, Answered, Led, Logged, Crashed, Restarted,
-                               UpdateNotDurable, UpdateAcknowledged, UpdateIgnored, UpdateNeverSent,
-                               UpdateUndelivered, UpdateReceived, LastContact>;
+  using Content =
+      std::variant<CausalChain, DeliveredTwice, Answered, LeaderAtAnswer, Logged, Crashed,
+                   Restarted, UpdateNotDurable, UpdateAcknowledged, UpdateIgnored, UpdateNeverSent,
+                   UpdateUndelivered, UpdateReceived, LastPeerMessage>;
 
   const TraceRecord* record;
   Content content;

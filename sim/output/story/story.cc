@@ -6,7 +6,7 @@
 namespace ballast {
 
 Story StoryBuilder::tell(const RunOutcome& outcome) const {
-  return word_story(select_story(scenario_, log_, outcome), scenario_, log_, outcome);
+  return story_in_words(select_story(scenario_, log_, outcome), scenario_, log_, outcome);
 }
 
 std::optional<Story> story_of(const Scenario& scenario) {

@@ -19,6 +19,7 @@ struct StoryRow {
   EventId event;
   // Identifies the step or the sending from which the event follows, or is 0.
   EventId cause = {};
+  // Whether the event is one of those that together violate the property.
   bool is_witness = false;
   // Holds the name of the fact, or else of the OccurrenceKind.
   std::string kind = "fault";
@@ -38,6 +39,7 @@ struct StoryLine {
   std::string summary = {};
 };
 
+// The explanation of one violation, in sentences and a timeline that are ready to print.
 struct Story {
   // These give the violated property's name, its meaning in one sentence, and where it is stated.
   std::string property;

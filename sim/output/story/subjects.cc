@@ -35,13 +35,13 @@ bool Subjects::contains(Subject subject) const {
   return false;
 }
 
-bool Subjects::concern(const Fact& fact) const {
+bool Subjects::is_relevant(const Fact& fact) const {
   const FactKind& kind = fact.kind();
   if (kind.in_stories != InStories::on_topic) return kind.in_stories == InStories::always;
-  return share_topic(fact);
+  return includes_topic_of(fact);
 }
 
-bool Subjects::share_topic(const Fact& fact) const {
+bool Subjects::includes_topic_of(const Fact& fact) const {
   // A key selects its operations, but an operation as a witness does not bring in its whole key.
   const auto* invoked = fact.get_if<Invoked>();
   if (invoked != nullptr && contains(KeyId{invoked->key})) return true;

@@ -24,10 +24,10 @@ class Subjects {
 
   bool contains(Subject subject) const;
   // Whether the fact belongs to a story with these subjects.
-  bool concern(const Fact& fact) const;
-  // Whether one of the fact's topics is a subject, or the fact has no topic. Unlike concern(), this
-  // ignores that some kinds of facts are always or never told.
-  bool share_topic(const Fact& fact) const;
+  bool is_relevant(const Fact& fact) const;
+  // Whether one of the fact's topics is a subject, or the fact has no topic. Unlike is_relevant(),
+  // this ignores that some kinds of facts are always or never told.
+  bool includes_topic_of(const Fact& fact) const;
 
  private:
   std::multimap<std::uint64_t, Subject> others_by_number_;

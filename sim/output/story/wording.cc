@@ -20,8 +20,8 @@ constexpr std::size_t max_state_bytes = 220;
 constexpr std::size_t max_final_state_bytes = 600;
 constexpr std::size_t max_quote_bytes = 110;
 // The list of what a crash did to files ends with the item that reaches this length.
-constexpr std::size_t file_changes_bytes = 400;
-constexpr std::size_t opaque_file_changes_bytes = 100;
+constexpr std::size_t file_changes_cutoff_bytes = 400;
+constexpr std::size_t real_server_file_changes_cutoff_bytes = 100;
 // A stall involves every server, however large the cluster is.
 constexpr std::size_t max_final_states = 9;
 // One step may answer a whole batch of requests, and its effects share one row.
@@ -103,8 +103,8 @@ class StoryWriter {
       story.earlier_violations.push_back(line_of(*earlier));
     }
     if (selection_.stall) {
-      story.causes = word_stall(*outcome_.stall, *selection_.stall,
-                                outages_at(log_.faults(), violation.at), names_);
+      story.causes = describe_stall(*outcome_.stall, *selection_.stall,
+                                    describe_active_faults(log_.faults(), violation.at), names_);
     }
     for (const Statement& cause : selection_.causes) story.causes.push_back(line_of(cause));
     for (const Statement& crash : selection_.crashes) story.crashes.push_back(line_of(crash));
@@ -125,8 +125,8 @@ class StoryWriter {
 
   StoryLine line_of(const Statement& statement) const {
     const TraceRecord& record = *statement.record;
-    const auto word = [&](const auto& content) { return sentence(record, content); };
-    return {std::visit(word, statement.content), record.at, record.event};
+    const auto to_sentence = [&](const auto& content) { return sentence(record, content); };
+    return {std::visit(to_sentence, statement.content), record.at, record.event};
   }
 
   // A chain reads: "n4 was elected leader of term 7 at 1.203 s, on receiving VoteReply (...) from
@@ -147,7 +147,8 @@ class StoryWriter {
     return text + ".";
   }
 
-  std::string sentence(const TraceRecord& arrival, const Statement::Delivered& delivered) const {
+  std::string sentence(const TraceRecord& arrival,
+                       const Statement::DeliveredTwice& delivered) const {
     return names_.brief(
         {"{} received {} from {} at {}{}.", arrival.node, *arrival.request, arrival.peer,
          arrival.at, delivered.is_first ? "" : ", its second delivery. " + outcome_.why_repeated});
@@ -159,15 +160,15 @@ class StoryWriter {
                      state_clause(", with ", answer.state));
   }
 
-  std::string sentence(const TraceRecord& election, const Statement::Led& led) const {
-    if (led.has_answered) {
+  std::string sentence(const TraceRecord& election, const Statement::LeaderAtAnswer& leader) const {
+    if (leader.gave_the_answer) {
       return formatted("{} was the leader then, elected in term {} at {}.",
-                       names_.of(election.node), led.term, to_brief_text(election.at));
+                       names_.of(election.node), leader.term, to_brief_text(election.at));
     }
     const std::string state =
-        led.last_state == nullptr ? "" : state_clause(", with ", led.last_state->state);
+        leader.last_state == nullptr ? "" : state_clause(", with ", leader.last_state->state);
     return formatted("The leader then was {}, elected in term {} at {}{}.",
-                     names_.of(election.node), led.term, to_brief_text(election.at), state);
+                     names_.of(election.node), leader.term, to_brief_text(election.at), state);
   }
 
   std::string sentence(const TraceRecord& line, Statement::Logged) const {
@@ -237,7 +238,8 @@ class StoryWriter {
     return names_.brief(text);
   }
 
-  std::string sentence(const TraceRecord& arrival, const Statement::LastContact& contact) const {
+  std::string sentence(const TraceRecord& arrival,
+                       const Statement::LastPeerMessage& contact) const {
     const std::string change = state_change(arrival.state, arrival.state_after, names_).text;
     return names_.brief(
         {"{} acted at {} {}{}. {} had sent that at {} {}, {} {}.", arrival.node, arrival.at,
@@ -292,8 +294,9 @@ class StoryWriter {
   // Says what a crash or damage destroyed. For a program, the record's name lists the changes to
   // its files.
   std::string loss_text(const TraceRecord& crash) const {
-    const std::size_t longest =
-        selection_.servers_are_opaque ? opaque_file_changes_bytes : file_changes_bytes;
+    const std::size_t longest = selection_.servers_are_opaque
+                                    ? real_server_file_changes_cutoff_bytes
+                                    : file_changes_cutoff_bytes;
     const std::size_t end = crash.name.find("; ", longest);
     if (!crash.name.empty())
       return formatted("{}{}", crash.name.substr(0, end),
@@ -363,9 +366,9 @@ class StoryWriter {
   }
 
   // Returns the opening and the state, or nothing at all if the node shows no state.
-  std::string state_clause(const char* opening, const std::string& state) const {
+  std::string state_clause(const char* prefix, const std::string& state) const {
     const std::string words = state_text(state, names_, max_state_bytes);
-    return words.empty() ? words : opening + words;
+    return words.empty() ? words : prefix + words;
   }
 
   std::string arrival_text(const TraceRecord& logged) const {
@@ -448,8 +451,8 @@ class StoryWriter {
 
 }  // namespace
 
-Story word_story(const StorySelection& selection, const Scenario& scenario, const EventLog& log,
-                 const RunOutcome& outcome) {
+Story story_in_words(const StorySelection& selection, const Scenario& scenario, const EventLog& log,
+                     const RunOutcome& outcome) {
   return StoryWriter(selection, scenario, log, outcome).write();
 }
 

@@ -7,7 +7,7 @@
 namespace ballast {
 
 // REQUIRES that the selection was made from this scenario, log and outcome.
-Story word_story(const StorySelection& selection, const Scenario& scenario, const EventLog& log,
-                 const RunOutcome& outcome);
+Story story_in_words(const StorySelection& selection, const Scenario& scenario, const EventLog& log,
+                     const RunOutcome& outcome);
 
 }  // namespace ballast

@@ -94,7 +94,7 @@ void mention_program_notes(const SweepResult& result, std::vector<Note>& notes) 
 void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& notes) {
   const CellTotals& sum = result.sum();
   const auto mention = [&](NoteCode code, std::string_view label, std::uint64_t runs,
-                           const Example& first) {
+                           const ExampleRun& first) {
     Note note = Note(code, count_with_example(runs, first)).labelled(label);
     notes.push_back(
         note.with("runs", runs).with("seed", first.seed).with("reason", first.reason_code));

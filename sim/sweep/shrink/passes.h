@@ -57,8 +57,8 @@ void drop_operations(Search& search);
 void drop_server_choices(Search& search);
 // Tries key 0, consecutive values and zero work in all operations.
 void simplify_values(Search& search);
-// Under random faults, the search lets a lost write become a stale read (see shows() in cause.h).
-// This repeats the last operation at the end of the run, which may prove the loss again.
+// Under random faults, the search lets a lost write become a stale read (see is_same_failure() in
+// cause.h). This repeats the last operation at the end of the run, which may prove the loss again.
 void confirm_lost_write(Search& search);
 
 // --- network.cc ----------------------------------------------------------------------------------

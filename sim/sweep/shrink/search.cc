@@ -78,8 +78,8 @@ Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
   result.kind = Evaluation::Kind::no_violation;
   if (found.verdict != Verdict::violated) return result;
 
-  const bool is_same = shows(cause_of(*candidate, found), original_.cause,
-                             /*may_blur=*/original_.has_only_random_faults);
+  const bool is_same = is_same_failure(cause_of(*candidate, found), original_.cause,
+                                       /*may_become_stale_read=*/original_.has_only_random_faults);
   result.kind = is_same ? Evaluation::Kind::same_cause : Evaluation::Kind::other_cause;
   result.run.outcome = std::move(found);
   if (is_same) result.run.scenario = std::move(*candidate);
@@ -88,14 +88,14 @@ Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
 
 std::vector<Evaluation> Search::evaluate_all(std::size_t count, const CandidateAt& candidate_at) {
   std::vector<Evaluation> results(count);
-  parallel_trials_.all(count, [&](std::size_t i) { results[i] = evaluate(candidate_at(i)); });
+  parallel_trials_.run_all(count, [&](std::size_t i) { results[i] = evaluate(candidate_at(i)); });
   return results;
 }
 
 std::optional<std::size_t> Search::try_each(std::size_t count, const CandidateAt& candidate_at) {
   if (out_of_events()) return std::nullopt;
   std::vector<Evaluation> results(count);
-  const std::optional<std::size_t> found = parallel_trials_.first(count, [&](std::size_t i) {
+  const std::optional<std::size_t> found = parallel_trials_.find_first(count, [&](std::size_t i) {
     results[i] = evaluate(candidate_at(i));
     return results[i].has_same_cause();
   });

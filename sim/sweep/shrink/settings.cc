@@ -110,7 +110,7 @@ void reset_workload_settings(Search& search) {
   const Workload& written = *search.original().user_scenario.workload;
   // Only a profile makes clients wait for ever, so that timeout cannot be the user's.
   try_value(&Workload::timeout,
-            written.timeout == longest_wait ? defaults.timeout : written.timeout);
+            written.timeout == max_estimated_wait ? defaults.timeout : written.timeout);
   try_value(&Workload::retry_after, written.retry_after);
 }
 

@@ -70,18 +70,19 @@ void script_operations(Search& search) {
 
 void script_healing(Search& search) {
   const RunOutcome& outcome = search.outcome();
-  if (outcome.stall || !outcome.healed || outcome.violations.front().at < *outcome.healed) return;
+  if (outcome.stall || !outcome.healed_at || outcome.violations.front().at < *outcome.healed_at)
+    return;
   Scenario candidate = search.scenario();
   use_script(*candidate.workload, record_operations(search.scenario()));
   // end_faults() ends the faults with the duration, so the run must end at the healing for now.
-  candidate.duration = *outcome.healed - Time{};
+  candidate.duration = *outcome.healed_at - Time{};
   end_faults(candidate, /*first=*/0);
   candidate.duration = outcome.ended - Time{};
   candidate.check.liveness.reset();
   candidate.budget.duration_events.reset();
-  for (const NodeId node : outcome.unhealed) {
+  for (const NodeId node : outcome.unhealed_servers) {
     candidate.faults.emplace_back().action = Isolate{Selector::of({node})};
-    candidate.faults.back().at = *outcome.healed;
+    candidate.faults.back().at = *outcome.healed_at;
     candidate.faults.back().optional = true;
   }
   search.try_scenario(std::move(candidate));
@@ -165,7 +166,7 @@ void simplify_values(Search& search) {
 void confirm_lost_write(Search& search) {
   const Scenario& base = search.scenario();
   const Cause& wanted = search.original().cause;
-  if (shows(cause_of(base, search.outcome()), wanted) || !has_script(base)) return;
+  if (is_same_failure(cause_of(base, search.outcome()), wanted) || !has_script(base)) return;
   for (NodeId server{1}; server.value <= base.server_count() && !search.out_of_time();
        server = server.next()) {
     Scenario candidate = base;

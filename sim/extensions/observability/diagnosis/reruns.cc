@@ -97,8 +97,8 @@ class Pairs {
   const std::vector<std::array<std::uint64_t, 2>>& first(std::uint64_t count, Measure measure) {
     const std::size_t done = results_.size();
     results_.resize(static_cast<std::size_t>(count));
-    trials_.all(2 * (results_.size() - done), [&](std::size_t i) {
-      SymptomCollector collector(experiment_.with, interval_);
+    trials_.run_all(2 * (results_.size() - done), [&](std::size_t i) {
+      SymptomCollector collector(experiment_.with_fault, interval_);
       const std::size_t pair = done + i / 2;
       experiment_.rerun(pair, /*has_fault=*/i % 2 == 0, collector, trials_.interrupted());
       results_[pair][i % 2] = measure(collector.telemetry());
@@ -131,7 +131,7 @@ void test_amplifier(FaultTest& test, const Scenario& happened, const Question& q
       better += bad_with < bad_without;
     }
     if (with <= 2 * without) return;
-    if (!shares_differ(worse, 1, better, 1)) continue;
+    if (!failure_rates_differ(worse, 1, better, 1)) continue;
     test.is_amplifier = true;
     test.bad_with = with / count;
     test.bad_without = without / count;
@@ -165,8 +165,8 @@ void run_pairs(FaultTest& test, const Scenario& happened, const Question& questi
     }
     if (test.with == both) break;
   }
-  test.confirmed =
-      test.without * 2 <= test.with && shares_differ(test.with - both, 1, test.without - both, 1);
+  test.confirmed = test.without * 2 <= test.with &&
+                   failure_rates_differ(test.with - both, 1, test.without - both, 1);
 }
 
 }  // namespace
