@@ -395,7 +395,8 @@ TEST_CASE("a step that breaks a rule sends no messages and states no facts") {
                            }),
                            {}}});
   sim.run_until(5_ms);
-  CHECK(sim.seen() == "0s n1 booted\n0s n1 assertion_failed stubs are silent\n0s n2 booted\n");
+  CHECK(sim.seen() ==
+        "0s n1 booted\n0s n1 assertion_failed ensure stubs are silent\n0s n2 booted\n");
   CHECK(sim.world.pools().in_use() == 0);
 }
 
@@ -411,21 +412,17 @@ TEST_CASE("an exception in a handler breaks a rule, whatever is thrown") {
         step.send(n2, Memo{7});
         throw std::out_of_range("no such key");
       }) ==
-      "0s n1 booted\n0s n1 assertion_failed on_recover and on_start throw no exception, but threw "
-      "std::out_of_range: no such key\n0s n2 booted\n");
-  CHECK(
-      seen([](StubNode&, Steps&) { throw 42; }) ==
-      "0s n1 booted\n0s n1 assertion_failed on_recover and on_start throw no exception, but threw "
-      "int\n0s n2 booted\n");
+      "0s n1 booted\n0s n1 assertion_failed exception_in_on_start std::out_of_range: no such key\n"
+      "0s n2 booted\n");
+  CHECK(seen([](StubNode&, Steps&) { throw 42; }) ==
+        "0s n1 booted\n0s n1 assertion_failed exception_in_on_start int\n0s n2 booted\n");
 }
 
 TEST_CASE("a message to a node that does not exist breaks a rule") {
   for (const NodeId nobody : {NodeId{}, NodeId{3}, NodeId{4'000'000'000}}) {
     TestWorld sim(
         {.stubs = {starting([=](StubNode&, Steps& step) { step.send(nobody, Memo{7}); }), {}}});
-    CHECK(sim.seen() ==
-          "0s n1 booted\n0s n1 assertion_failed a message is sent to a node that exists\n0s n2 "
-          "booted\n");
+    CHECK(sim.seen() == "0s n1 booted\n0s n1 assertion_failed no_such_receiver\n0s n2 booted\n");
     CHECK(sim.world.pools().in_use() == 0);
   }
 }

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "tests/support/checks.h"
+#include "tests/support/figures.h"
 
 namespace ballast {
 
@@ -54,6 +55,8 @@ class Claims {
   bool accepted() const { return checks_.violations().empty(); }
   // The first violation. Throws std::out_of_range if there is none.
   const Violation& violation() const { return checks_.violations().all().at(0); }
+  // The numbers, times and nodes in its sentence; see figures.h.
+  MessageFigures figures() const { return figures_in(violation().sentence); }
 
  private:
   Incarnation incarnation(NodeId node) const {

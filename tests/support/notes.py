@@ -42,6 +42,12 @@ def require_finding(summary, code, **expected):
     return require_values(summary["findings"], code, **expected)
 
 
+def missed_goals(summary):
+    """Returns the goals that a sweep should have reached and did not, as in "raft.split_vote"."""
+    return [f"{each['algorithm']}.{each['goal']}" for each in summary["coverage"]
+            if each["demanded"] and each["open"] and not each["runs"]]
+
+
 def observed_in(summary):
     """Returns the notes on what was observed in any outage of a run."""
     return [note for outage in summary["outages"] for note in outage["observed"]]

@@ -8,6 +8,7 @@
 
 #include "sim/base/read.h"
 #include "sim/scenario/json.h"
+#include "tests/support/errors.h"
 
 namespace ballast {
 
@@ -17,6 +18,10 @@ struct Reading {
   T value = {};
   // "line:column sentence [suggestion]", one line for each problem, in order.
   std::string problems = {};
+  // The same without wording and places; see codes_of().
+  std::string codes = {};
+  // The codes with their lines and columns.
+  std::string placed_codes = {};
 };
 
 inline std::string short_text(const Problems& problems) {
@@ -40,6 +45,8 @@ Reading<T> read_text(std::string_view text, const Limits& limits = {}, T start =
     out.good = read(*v, out.value, reader, limits);
   }
   out.problems = short_text(problems);
+  out.codes = codes_of(problems);
+  out.placed_codes = codes_of(problems, ErrorPlaces::shown);
   return out;
 }
 

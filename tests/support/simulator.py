@@ -57,6 +57,39 @@ def refusal(*words, code=64, **options):
     return error
 
 
+def require_entry(entries, text_key, *values, **fields):
+    """Returns the first entry that has these fields, and all `values` in its text.
+
+    The values are names and numbers. A test should not pass a phrase.
+    """
+    for entry in entries:
+        if fields.items() <= entry.items() and all(v in entry[text_key] for v in values):
+            return entry
+    raise AssertionError(f"nothing with {fields} and {values} in {entries}")
+
+
+def require_error(errors, code, *values, **fields):
+    """Returns the first error with this code, these values in its message, and fields such as
+    `line` or `suggestion`."""
+    return require_entry(errors, "message", *values, code=code, **fields)
+
+
+def violations_in(folder):
+    """Returns the first violation of the run in this folder, or of each failure of a sweep."""
+    folder = pathlib.Path(folder)
+    summary = json.loads((folder / "summary.json").read_text())
+    if "violations" in summary:
+        return summary["violations"][:1]
+    return [violation for failure in summary["failures"] if failure.get("directory")
+            for violation in violations_in(folder / failure["directory"])]
+
+
+def require_violation(folder, check, *values, **fields):
+    """Returns the one of violations_in(folder) that has this property, these values in its
+    sentence, and fields such as `code` or `node`."""
+    return require_entry(violations_in(folder), "sentence", *values, property=check, **fields)
+
+
 def wait_for_file(process, pattern, other_than=()):
     """Returns a path under the working directory that matches, once the process has created it.
 
@@ -108,6 +141,30 @@ class Case(unittest.TestCase):
         """Sweeps a scenario over the seeds from 1 to `seeds`, without shrinking."""
         return self.play(scenario, code, *parts, verb="sweep",
                          options=f"--seeds 1..{seeds} --shrink 0s {options}", **more)
+
+    def command_json(self, line, code, **options):
+        """Runs a command line with --json, requires an exit code, and returns the document."""
+        return json.loads(ballast(*shlex.split(line), "--json", code=code, **options).stdout)
+
+    def command_error(self, line, code, error, /, *values, **fields):
+        """Runs a command line with --json, requires the exit code and an error as require_error()
+        does, and returns that error."""
+        done = ballast(*shlex.split(line), "--json", code=code)
+        document = json.loads(done.stdout)
+        errors = [each for part in (document, *document.get("files", []))
+                  for each in part.get("errors", [])]
+        return require_error(errors, error, *values, **fields)
+
+    def play_error(self, scenario, error, *values, code=65, options="", verb="run", **more):
+        """Requires that play() ends with this error, and returns it as command_error() does."""
+        (self.folder / "s.json").write_text(json.dumps({"name": "s", **scenario, **more}))
+        return self.command_error(f"{verb} s.json --out out --allow-programs {options}", code,
+                                  error, *values)
+
+    def require_violation(self, check, *values, **fields):
+        """Requires this violation of the last play() or sweep(), and returns it, as in
+        `self.require_violation("linearizable", "n2", code="stale_read")`."""
+        return require_violation(self.folder / "out", check, *values, **fields)
 
     def summary(self):
         return json.loads((self.folder / "out/summary.json").read_text())

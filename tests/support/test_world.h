@@ -135,6 +135,8 @@ class Log final : public Observer {
       case OccurrenceKind::refused:
         return " " + std::to_string(seen.records);
       case OccurrenceKind::assertion_failed:
+        return " " + std::string(seen.broken_rule->rule.code) +
+               (seen.broken_rule->quote.empty() ? "" : " " + seen.broken_rule->quote);
       case OccurrenceKind::logged:
         return " " + std::string(seen.sentence);
       case OccurrenceKind::booted:
