@@ -3,6 +3,8 @@
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"
 #include "sim/base/type_info.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/read_text.h"
 
 namespace ballast::distribution_json_test {
@@ -38,31 +40,23 @@ TEST_CASE("each distribution is read in the forms of the scenario format") {
 }
 
 TEST_CASE("a misspelt, incomplete or invalid distribution is reported with its position") {
-  const auto problems = [](std::string_view text) { return problem_of<Distribution>(text); };
-  CHECK(problems("5") ==
-        "value is 5; expected a duration such as \"250ms\" or a distribution such as "
-        "{\"uniform\": [\"1ms\", \"20ms\"]}");
-  CHECK(problems("\"5\"") == "value is \"5\"; expected a duration such as \"250ms\"");
-  CHECK(problems(R"({"uniforn": ["1ms", "2ms"]})") ==
-        "value is \"uniforn\"; expected one of \"constant\", \"uniform\", \"exponential\", "
-        "\"normal\", \"lognormal\", \"pareto\", \"bimodal\", \"empirical\", "
-        "\"hyperexponential\" or \"recorded\" [uniform]");
-  CHECK(problems(R"({"uniform": ["2ms", "1ms"]})") ==
-        "uniform.range starts at 2ms and ends at 1ms; expected the smaller bound first");
-  CHECK(problems(R"({"normal": "1ms"})") == "missing key \"deviation\" in normal");
-  CHECK(problems(R"({"lognormal": {"median": "5ms", "sigma": 9}})") ==
-        "lognormal.sigma is 9; expected a ratio from 0 to 8, such as \"3/2\" or 1.5");
-  CHECK(problems(R"({"bimodal": {"fast": "1ms", "slow": "2ms", "slow_share": 2}})") ==
-        "bimodal.slow_share is 2; expected a probability from 0 to 1, such as \"2%\" or \"1/50\"");
-  CHECK(read_text<Distribution>(R"({"empirical": [["50%", 1], ["x", "9ms"], "2ms", ["1%"]]})")
-            .problems ==
-        "1:24 empirical.points[0][1] is 1; expected a duration such as \"250ms\"\n"
-        "1:29 empirical.points[1][0] is \"x\"; expected a probability from 0 to 1, such as "
-        "\"2%\" or \"1/50\"\n"
-        "1:42 empirical.points[2] is \"2ms\"; expected a quantile and its value, such as "
-        "[\"50%\", \"1ms\"]\n"
-        "1:49 empirical.points[3] is a list; expected a quantile and its value, such as "
-        "[\"50%\", \"1ms\"]\n");
+  ErrorTable table;
+  const auto errors = [&](std::string_view text) {
+    const auto reading = read_text<Distribution>(text);
+    table.add(text, reading.problems);
+    return reading.placed_codes;
+  };
+  CHECK(errors("5") == "1:1 wrong_value");
+  CHECK(errors("\"5\"") == "1:1 wrong_value");
+  CHECK(errors(R"({"uniforn": ["1ms", "2ms"]})") == "1:2 unknown_name [uniform]");
+  CHECK(errors(R"({"uniform": ["2ms", "1ms"]})") == "1:13 wrong_value");
+  CHECK(errors(R"({"normal": "1ms"})") == "1:12 missing_key");
+  CHECK(errors(R"({"lognormal": {"median": "5ms", "sigma": 9}})") == "1:42 wrong_value");
+  CHECK(errors(R"({"bimodal": {"fast": "1ms", "slow": "2ms", "slow_share": 2}})") ==
+        "1:58 wrong_value");
+  CHECK(errors(R"({"empirical": [["50%", 1], ["x", "9ms"], "2ms", ["1%"]]})") ==
+        "1:24 wrong_value, 1:29 wrong_value, 1:42 wrong_value, 1:49 wrong_value");
+  check_golden("base/distribution_json", table.text());
 }
 
 TEST_CASE("each distribution reports invalid parameters with its own message") {

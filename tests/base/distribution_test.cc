@@ -11,6 +11,8 @@
 
 #include "sim/base/fingerprint.h"
 #include "sim/base/random.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 namespace distribution_test {
 
@@ -413,37 +415,30 @@ TEST_CASE("a uniform distribution gives each of few values equally often") {
 }
 
 TEST_CASE("invalid parameters are reported") {
-  const auto problem = [](const Distribution::Parameters& p) { return Distribution::problem(p); };
-  CHECK(problem(distributions::Constant{{-1}}) == "value is negative: -1ns");
-  CHECK(problem(distributions::Uniform{{{5}, {4}}}) ==
-        "the lower bound is 5ns, which is more than the upper bound, 4ns");
-  CHECK(problem(distributions::Exponential{{-5}, {}, {}}) == "mean is negative: -5ns");
-  CHECK(problem(distributions::Exponential{{5}, {7}, Duration{6}}) ==
-        "min is 7ns, which is more than max, 6ns");
-  CHECK(problem(distributions::Normal{{5}, {0}, {}, {}}) == "deviation is 0s; it must be positive");
-  CHECK(problem(distributions::Normal{{5}, {1}, {15}, {}}) ==
-        "min and max leave less than one part in 10^12 of the distribution");
-  CHECK(problem(distributions::Normal{{50}, {1}, {}, Duration{40}}) ==
-        "min and max leave less than one part in 10^12 of the distribution");
-  CHECK(problem(distributions::Lognormal{{5}, {0, 1}, {}, {}}) ==
-        "sigma is 0; it must be positive");
-  CHECK(problem(distributions::Lognormal{{5}, {9, 1}, {}, {}}) == "sigma is 9; it is at most 8");
-  CHECK(problem(distributions::Pareto{{0}, {5}, {1, 1}}) == "min is 0s; it must be positive");
-  CHECK(problem(distributions::Pareto{{6}, {5}, {1, 1}}) ==
-        "min is 6ns, which is more than max, 5ns");
-  CHECK(problem(distributions::Pareto{{1}, {5}, {0, 1}}) ==
-        "alpha is 0; it must lie between 1/100 and 100");
-  CHECK(problem(distributions::Bimodal{{6}, {5}, {1, 2}}) ==
-        "fast is 6ns, which is more than slow, 5ns");
-  CHECK(problem(distributions::Bimodal{{1}, {5}, {3, 2}}) == "slow_share is 3/2, more than 1");
-  CHECK(problem(distributions::Empirical{}) == "there are no points");
-  CHECK(problem(distributions::Empirical{{{{1, 2}, {5}}, {{1, 4}, {6}}, {{1, 1}, {7}}}}) ==
-        "the quantile of point 2, 1/4, is less than the one before it, 1/2");
-  CHECK(problem(distributions::Empirical{{{{0, 1}, {5}}, {{1, 1}, {4}}}}) ==
-        "the value of point 2, 4ns, is less than the one before it, 5ns");
-  CHECK(problem(distributions::Empirical{{{{0, 1}, {5}}, {{1, 2}, {6}}}}) ==
-        "the last quantile is 1/2; it must be 1");
-  for (const Distribution& d : extremes()) CHECK(problem(d.parameters()).empty());
+  ErrorTable table;
+  const auto check_refused = [&](const Distribution::Parameters& parameters) {
+    table.add(to_json(parameters), Distribution::problem(parameters));
+  };
+  check_refused(distributions::Constant{{-1}});
+  check_refused(distributions::Uniform{{{5}, {4}}});
+  check_refused(distributions::Exponential{{-5}, {}, {}});
+  check_refused(distributions::Exponential{{5}, {7}, Duration{6}});
+  check_refused(distributions::Normal{{5}, {0}, {}, {}});
+  check_refused(distributions::Normal{{5}, {1}, {15}, {}});
+  check_refused(distributions::Normal{{50}, {1}, {}, Duration{40}});
+  check_refused(distributions::Lognormal{{5}, {0, 1}, {}, {}});
+  check_refused(distributions::Lognormal{{5}, {9, 1}, {}, {}});
+  check_refused(distributions::Pareto{{0}, {5}, {1, 1}});
+  check_refused(distributions::Pareto{{6}, {5}, {1, 1}});
+  check_refused(distributions::Pareto{{1}, {5}, {0, 1}});
+  check_refused(distributions::Bimodal{{6}, {5}, {1, 2}});
+  check_refused(distributions::Bimodal{{1}, {5}, {3, 2}});
+  check_refused(distributions::Empirical{});
+  check_refused(distributions::Empirical{{{{1, 2}, {5}}, {{1, 4}, {6}}, {{1, 1}, {7}}}});
+  check_refused(distributions::Empirical{{{{0, 1}, {5}}, {{1, 1}, {4}}}});
+  check_refused(distributions::Empirical{{{{0, 1}, {5}}, {{1, 2}, {6}}}});
+  check_golden("base/distribution_parameters", table.text());
+  for (const Distribution& d : extremes()) CHECK(Distribution::problem(d.parameters()).empty());
 }
 
 // A change of these hashes changes every run that uses the distribution: note it in the changelog.

@@ -9,6 +9,8 @@
 
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 namespace mixture_test {
 
@@ -121,12 +123,15 @@ TEST_CASE("each recorded value is equally likely, in the order of its size") {
 }
 
 TEST_CASE("impossible parameters of both distributions are named") {
-  CHECK(Distribution::problem(distributions::Hyperexponential{{5}, {1, 2}}) ==
-        "scv is 1/2; it must be at least 1, the value of the exponential distribution");
-  CHECK(Distribution::problem(distributions::Hyperexponential{{-5}, {2, 1}}) ==
-        "mean is negative: -5ns");
-  CHECK(Distribution::problem(distributions::Recorded{}) == "there are no values");
-  CHECK(Distribution::problem(distributions::Recorded{{{1}, {-1}}}) == "value 2 is negative: -1ns");
+  ErrorTable table;
+  const auto check_refused = [&](const Distribution::Parameters& parameters) {
+    table.add(to_json(parameters), Distribution::problem(parameters));
+  };
+  check_refused(distributions::Hyperexponential{{5}, {1, 2}});
+  check_refused(distributions::Hyperexponential{{-5}, {2, 1}});
+  check_refused(distributions::Recorded{});
+  check_refused(distributions::Recorded{{{1}, {-1}}});
+  check_golden("base/mixture_parameters", table.text());
 }
 
 }  // namespace mixture_test

@@ -5,6 +5,8 @@
 #include <array>
 
 #include "sim/base/random.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/read_text.h"
 
 namespace ballast::read_test {
@@ -89,9 +91,9 @@ struct Config {
 TEST_CASE("true and false are read, and nothing else is a boolean") {
   CHECK(read_text<bool>("true").value);
   CHECK_FALSE(read_text<bool>("false", {}, true).value);
-  CHECK(problem_of<bool>("1") == "value is 1; expected true or false");
-  CHECK(problem_of<bool>("\"true\"") == "value is \"true\"; expected true or false");
-  CHECK(problem_of<bool>("null") == "value is null; expected true or false");
+  CHECK(read_text<bool>("1").codes == "wrong_value");
+  CHECK(read_text<bool>("\"true\"").codes == "wrong_value");
+  CHECK(read_text<bool>("null").codes == "wrong_value");
 }
 
 TEST_CASE("integers reach to both ends of their type and no further") {
@@ -103,21 +105,18 @@ TEST_CASE("integers reach to both ends of their type and no further") {
   CHECK(read_text<std::int8_t>("-128").value == -128);
   CHECK(read_text<Slot>("7").value == Slot{7});
 
-  CHECK(problem_of<std::uint64_t>("18446744073709551616") ==
-        "value is 18446744073709551616; expected a whole number from 0 to 2^64-1");
-  CHECK(problem_of<std::int64_t>("9223372036854775808") ==
-        "value is 9223372036854775808; expected a whole number from -2^63 to 2^63-1");
-  CHECK(problem_of<std::uint8_t>("300") == "value is 300; expected a whole number from 0 to 255");
-  CHECK(problem_of<std::uint64_t>("-1") == "value is -1; expected a whole number from 0 to 2^64-1");
-  CHECK(problem_of<NodeId>("-1") == "value is -1; expected a whole number from 0 to 4294967295");
+  CHECK(read_text<std::uint64_t>("18446744073709551616").codes == "wrong_value");
+  CHECK(read_text<std::int64_t>("9223372036854775808").codes == "wrong_value");
+  CHECK(read_text<std::uint8_t>("300").codes == "wrong_value");
+  CHECK(read_text<std::uint64_t>("-1").codes == "wrong_value");
+  CHECK(read_text<NodeId>("-1").codes == "wrong_value");
 }
 
 TEST_CASE("an integer is never a fraction, an exponent, a string or infinite") {
   for (const std::string_view text :
        {"1.7", "1.0", "1e3", "1E2", "\"1\"", "true", "[1]", "1e400"}) {
     CAPTURE(text);
-    CHECK(problem_of<int>(text).find("expected a whole number from -2147483648 to 2147483647") !=
-          std::string::npos);
+    CHECK(read_text<int>(text).codes == "wrong_value");
   }
 }
 
@@ -125,36 +124,29 @@ TEST_CASE("limits narrow an integer, and those of a vector are those of its elem
   const Limits limits{1, 10};
   CHECK(read_text<int>("1", limits).good);
   CHECK(read_text<int>("10", limits).good);
-  CHECK(problem_of<int>("0", limits) == "value is 0; expected a whole number from 1 to 10");
-  CHECK(problem_of<std::uint64_t>("11", limits) ==
-        "value is 11; expected a whole number from 1 to 10");
-  CHECK(read_text<std::vector<std::uint8_t>>("[1, 0, 10, 11]", limits).problems ==
-        "1:5 value[1] is 0; expected a whole number from 1 to 10\n"
-        "1:12 value[3] is 11; expected a whole number from 1 to 10\n");
+  CHECK(read_text<int>("0", limits).codes == "wrong_value");
+  CHECK(read_text<std::uint64_t>("11", limits).codes == "wrong_value");
+  CHECK(read_text<std::vector<std::uint8_t>>("[1, 0, 10, 11]", limits).placed_codes ==
+        "1:5 wrong_value, 1:12 wrong_value");
 }
 
 TEST_CASE("a duration carries its unit, and a bare number is refused") {
   CHECK(read_text<Duration>("\"1.5s\"").value == 1500_ms);
   CHECK(read_text<Time>("\"3s\"").value == Time{(3_s).ns});
-  const std::string expected = "; expected a duration such as \"250ms\"";
-  CHECK(problem_of<Duration>("250") == "value is 250" + expected);
-  CHECK(problem_of<Time>("0") == "value is 0" + expected);
-  CHECK(problem_of<Duration>("\"250\"") == "value is \"250\"" + expected);
-  CHECK(problem_of<Duration>("\"250msec\"") == "value is \"250msec\"" + expected);
-  CHECK(problem_of<Duration>("[\"1ms\"]") == "value is a list" + expected);
-  CHECK(problem_of<Duration>("\"0.5ns\"") ==
-        "value is \"0.5ns\"" + expected + ", in whole nanoseconds and at most 292 years");
+  CHECK(read_text<Duration>("250").codes == "wrong_value");
+  CHECK(read_text<Time>("0").codes == "wrong_value");
+  CHECK(read_text<Duration>("\"250\"").codes == "wrong_value");
+  CHECK(read_text<Duration>("\"250msec\"").codes == "wrong_value");
+  CHECK(read_text<Duration>("[\"1ms\"]").codes == "wrong_value");
+  CHECK(read_text<Duration>("\"0.5ns\"").codes == "wrong_value");
 }
 
 TEST_CASE("a duration is negative only where its field says so, and stays within its limits") {
-  CHECK(problem_of<Duration>("\"-1ms\"") == "value is \"-1ms\"; expected a duration, not negative");
+  CHECK(read_text<Duration>("\"-1ms\"").codes == "wrong_value");
   CHECK(read_text<Duration>("\"-1ms\"", {-5'000'000, 0}).value == -(1_ms));
-  CHECK(problem_of<Duration>("\"-6ms\"", {-5'000'000, 0}) ==
-        "value is \"-6ms\"; expected a duration from -5ms to 0s");
-  CHECK(problem_of<Duration>("\"1ns\"", {-5'000'000, 0}) ==
-        "value is \"1ns\"; expected a duration from -5ms to 0s");
-  CHECK(problem_of<Duration>("\"0s\"", {1'000'000, Limits{}.max}) ==
-        "value is \"0s\"; expected a duration of at least 1ms");
+  CHECK(read_text<Duration>("\"-6ms\"", {-5'000'000, 0}).codes == "wrong_value");
+  CHECK(read_text<Duration>("\"1ns\"", {-5'000'000, 0}).codes == "wrong_value");
+  CHECK(read_text<Duration>("\"0s\"", {1'000'000, Limits{}.max}).codes == "wrong_value");
 }
 
 struct Clock {
@@ -176,18 +168,14 @@ TEST_CASE("a range has two bounds in order, or one duration for both") {
   CHECK(read_text<DurationRange>(R"(["150ms", "300ms"])").value == DurationRange{150_ms, 300_ms});
   CHECK(read_text<DurationRange>("\"5ms\"").value == DurationRange{5_ms, 5_ms});
   CHECK(read_text<DurationRange>(R"(["5ms", "5ms"])").good);
-  CHECK(problem_of<DurationRange>(R"(["2s", "1s"])") ==
-        "value starts at 2s and ends at 1s; expected the smaller bound first");
-  CHECK(problem_of<DurationRange>("5") ==
-        "value is 5; expected a range such as [\"150ms\", \"300ms\"] or one duration");
+  CHECK(read_text<DurationRange>(R"(["2s", "1s"])").codes == "wrong_value");
+  CHECK(read_text<DurationRange>("5").codes == "wrong_value");
   for (const std::string_view text : {"[]", "[\"1s\"]", "[\"1s\", \"2s\", \"3s\"]"}) {
     CAPTURE(text);
-    CHECK(problem_of<DurationRange>(text).find("[\"150ms\", \"300ms\"]: two durations") !=
-          std::string::npos);
+    CHECK(read_text<DurationRange>(text).placed_codes == "1:1 wrong_value");
   }
-  CHECK(read_text<DurationRange>("[1, \"-1s\"]").problems ==
-        "1:2 value[0] is 1; expected a duration such as \"250ms\"\n"
-        "1:5 value[1] is \"-1s\"; expected a duration, not negative\n");
+  CHECK(read_text<DurationRange>("[1, \"-1s\"]").placed_codes ==
+        "1:2 wrong_value, 1:5 wrong_value");
 }
 
 TEST_CASE("a ratio is a probability unless its field says otherwise") {
@@ -197,46 +185,40 @@ TEST_CASE("a ratio is a probability unless its field says otherwise") {
   }
   CHECK(read_text<Ratio>("1").value == Ratio{1, 1});
   CHECK(read_text<Ratio>("0.0").value == Ratio{0, 1});
-  const std::string expected = "; expected a probability from 0 to 1, such as \"2%\" or \"1/50\"";
-  CHECK(problem_of<Ratio>("1.5") == "value is 1.5" + expected);
-  CHECK(problem_of<Ratio>("-0.1") == "value is -0.1" + expected);
-  CHECK(problem_of<Ratio>("\"101%\"") == "value is \"101%\"" + expected);
-  CHECK(problem_of<Ratio>("\"often\"") == "value is \"often\"" + expected);
-  CHECK(problem_of<Ratio>("false") == "value is false" + expected);
-  CHECK(problem_of<Ratio>("1e400") ==
-        "value is 1e400" + expected + ", with numerator and denominator below 2^64");
+  CHECK(read_text<Ratio>("1.5").codes == "wrong_value");
+  CHECK(read_text<Ratio>("-0.1").codes == "wrong_value");
+  CHECK(read_text<Ratio>("\"101%\"").codes == "wrong_value");
+  CHECK(read_text<Ratio>("\"often\"").codes == "wrong_value");
+  CHECK(read_text<Ratio>("false").codes == "wrong_value");
+  CHECK(read_text<Ratio>("1e400").codes == "wrong_value");
 
   CHECK(read_text<Ratio>("\"150%\"", {0, 10}).value == Ratio{3, 2});
-  CHECK(problem_of<Ratio>("10.1", {1, 10}) ==
-        "value is 10.1; expected a ratio from 1 to 10, such as \"3/2\" or 1.5");
-  CHECK(problem_of<Ratio>("0.9", {1, 10}) ==
-        "value is 0.9; expected a ratio from 1 to 10, such as \"3/2\" or 1.5");
+  CHECK(read_text<Ratio>("10.1", {1, 10}).codes == "wrong_value");
+  CHECK(read_text<Ratio>("0.9", {1, 10}).codes == "wrong_value");
 }
 
 TEST_CASE("a rate is text with its unit of time") {
   CHECK(read_text<Rate>("\"50/s\"").value == Rate{50, 1_s});
-  CHECK(problem_of<Rate>("50") == "value is 50; expected a rate such as \"50/s\"");
-  CHECK(problem_of<Rate>("\"50\"") == "value is \"50\"; expected a rate such as \"50/s\"");
+  CHECK(read_text<Rate>("50").codes == "wrong_value");
+  CHECK(read_text<Rate>("\"50\"").codes == "wrong_value");
 }
 
 TEST_CASE("an enumeration takes one of its words and suggests the nearest") {
   CHECK(read_text<Mode>("\"reckless\"").value == Mode::reckless);
-  CHECK(problem_of<Mode>("\"carefull\"") ==
-        "value is \"carefull\"; expected one of \"fast\", \"careful\" or \"reckless\" [careful]");
-  CHECK(problem_of<Mode>("1") ==
-        "value is 1; expected one of \"fast\", \"careful\" or \"reckless\"");
+  CHECK(read_text<Mode>("\"carefull\"").codes == "unknown_name [careful]");
+  CHECK(read_text<Mode>("1").codes == "wrong_value");
 }
 
 TEST_CASE("text is text, an optional may be null, a list is a list") {
   CHECK(read_text<std::string>("\"a\\u00e9\\n\"").value == "a\xC3\xA9\n");
-  CHECK(problem_of<std::string>("5") == "value is 5; expected text in double quotes");
+  CHECK(read_text<std::string>("5").codes == "wrong_value");
   using Maybe = std::optional<int>;
   CHECK_FALSE(read_text<Maybe>("null", {}, 5).value.has_value());
   CHECK(read_text<Maybe>("6", {}, 5).value == 6);
-  CHECK(problem_of<Maybe>("11", {0, 10}) == "value is 11; expected a whole number from 0 to 10");
+  CHECK(read_text<Maybe>("11", {0, 10}).codes == "wrong_value");
   CHECK(read_text<std::vector<bool>>("[true, false]").value == std::vector<bool>{true, false});
   CHECK(read_text<std::vector<int>>("[]", {}, {1, 2}).value.empty());
-  CHECK(problem_of<std::vector<int>>("5") == "value is 5; expected a list");
+  CHECK(read_text<std::vector<int>>("5").codes == "wrong_value");
 }
 
 // --- Structs -----------------------------------------------------------------------------------
@@ -260,7 +242,7 @@ TEST_CASE("comment keys are skipped at every level") {
 }
 
 TEST_CASE("all errors of a document are reported at once, each with its position") {
-  const auto reading = read_text<Config>(R"({
+  const std::string_view document = R"({
   "mode": "carefull", "loss": 1.5,
   "sede": 7,
   "retry": {"wait": 250, "attempts": 11, "atempts": 1, "wait": "1s"},
@@ -268,33 +250,26 @@ TEST_CASE("all errors of a document are reported at once, each with its position
   "groups": [[1, 2], [0], 3],
   "arrivals": {"poison": "50/s"},
   "election_timeout": ["300ms", "0.5ms"]
-})");
+})";
+  const auto reading = read_text<Config>(document);
   CHECK_FALSE(reading.good);
-  CHECK(reading.problems ==
-        "2:11 mode is \"carefull\"; expected one of \"fast\", \"careful\" or \"reckless\" "
-        "[careful]\n"
-        "2:31 loss is 1.5; expected a probability from 0 to 1, such as \"2%\" or \"1/50\"\n"
-        "3:3 unknown key \"sede\" in value [seed]\n"
-        "4:21 retry.wait is 250; expected a duration such as \"250ms\"\n"
-        "4:38 retry.attempts is 11; expected a whole number from 1 to 10\n"
-        "4:42 unknown key \"atempts\" in retry [attempts]\n"
-        "4:56 key \"wait\" appears twice (first at 4:13)\n"
-        "5:32 retries[1].attempts is -1; expected a whole number from 1 to 10\n"
-        "5:37 retries[2] is 3; expected an object\n"
-        "6:23 groups[1][0] is 0; expected a whole number from 1 to 4294967295\n"
-        "6:27 groups[2] is 3; expected a list\n"
-        "7:16 arrivals is \"poison\"; expected one of \"silent\", \"poisson\" or \"closed\" "
-        "[poisson]\n"
-        "8:33 election_timeout[1] is \"0.5ms\"; expected a duration of at least 1ms\n");
+  CHECK(reading.placed_codes ==
+        "2:11 unknown_name [careful], 2:31 wrong_value, 3:3 unknown_key [seed], "
+        "4:21 wrong_value, 4:38 wrong_value, 4:42 unknown_key [attempts], 4:56 duplicate, "
+        "5:32 wrong_value, 5:37 wrong_value, 6:23 wrong_value, 6:27 wrong_value, "
+        "7:16 unknown_name [poisson], 8:33 wrong_value");
+  check_golden("base/read_document", formatted("{}\n{}", document, reading.problems));
 }
 
 TEST_CASE("a value that must be an object is reported once, without its members") {
-  CHECK(read_text<Config>("[]").problems == "1:1 value is an empty list; expected an object\n");
-  CHECK(read_text<Poisson>("5").problems == "1:1 value is 5; expected an object\n");
+  CHECK(read_text<Config>("[]").placed_codes == "1:1 wrong_value");
+  CHECK(read_text<Poisson>("5").placed_codes == "1:1 wrong_value");
 }
 
 TEST_CASE("a missing required member is reported at the object") {
-  CHECK(read_text<Poisson>("\n {}").problems == "2:2 missing key \"rate\" in value\n");
+  const auto reading = read_text<Poisson>("\n {}");
+  CHECK(reading.placed_codes == "2:2 missing_key");
+  CHECK(has_tokens(reading.problems, {"\"rate\""}));
 }
 
 struct Lease {
@@ -309,10 +284,10 @@ struct Lease {
 
 TEST_CASE("problem() is called only after all members were read without error") {
   CHECK(read_text<Lease>(R"({"lease": "9s"})").good);
-  CHECK(read_text<Lease>(R"({"lease": "11s"})").problems ==
-        "1:1 value: the lease outlasts the session\n");
-  CHECK(read_text<Lease>(R"({"lease": "11s", "session": 5})").problems ==
-        "1:29 session is 5; expected a duration such as \"250ms\"\n");
+  const auto too_long = read_text<Lease>(R"({"lease": "11s"})");
+  CHECK(too_long.placed_codes == "1:1 invalid_config");
+  CHECK(has_tokens(too_long.problems, {Lease{11_s}.problem()}));
+  CHECK(read_text<Lease>(R"({"lease": "11s", "session": 5})").placed_codes == "1:29 wrong_value");
 }
 
 // --- Variants ----------------------------------------------------------------------------------
@@ -331,18 +306,56 @@ TEST_CASE("a variant that cannot be read keeps its value") {
 }
 
 TEST_CASE("a variant that is none of its alternatives, or several, is refused") {
-  const std::string expected = "expected one of \"silent\", \"poisson\" or \"closed\"";
-  CHECK(problem_of<Arrivals>("5") == "value is 5; " + expected);
-  CHECK(problem_of<Arrivals>("{}") == "value is an empty object; " + expected);
-  CHECK(problem_of<Arrivals>("[]") == "value is an empty list; " + expected);
-  CHECK(problem_of<Arrivals>("[\"closed\"]") == "value is a list; " + expected);
-  CHECK(problem_of<Arrivals>(R"({"closed": 1, "silent": {}})") == "value has 2 keys; " + expected);
-  CHECK(problem_of<Arrivals>("\"closd\"") == "value is \"closd\"; " + expected + " [closed]");
-  CHECK(problem_of<Arrivals>("\"poisson\"") == "missing key \"rate\" in poisson");
-  CHECK(problem_of<Arrivals>(R"({"poisson": 5})") ==
-        "poisson.rate is 5; expected a rate such as \"50/s\"");
-  CHECK(problem_of<Arrivals>(R"({"silent": 5})") ==
-        "silent is 5; expected an object without members");
+  CHECK(read_text<Arrivals>("5").codes == "wrong_value");
+  CHECK(read_text<Arrivals>("{}").codes == "wrong_value");
+  CHECK(read_text<Arrivals>("[]").codes == "wrong_value");
+  CHECK(read_text<Arrivals>("[\"closed\"]").codes == "wrong_value");
+  CHECK(read_text<Arrivals>(R"({"closed": 1, "silent": {}})").codes == "wrong_value");
+  CHECK(read_text<Arrivals>("\"closd\"").codes == "unknown_name [closed]");
+  CHECK(read_text<Arrivals>("\"poisson\"").codes == "missing_key");
+  CHECK(read_text<Arrivals>(R"({"poisson": 5})").codes == "wrong_value");
+  CHECK(read_text<Arrivals>(R"({"silent": 5})").codes == "wrong_value");
+}
+
+// --- Wording -----------------------------------------------------------------------------------
+
+template <class T>
+void add_errors(ErrorTable& table, std::initializer_list<std::string_view> texts,
+                const Limits& limits = {}) {
+  for (const std::string_view text : texts) table.add(text, read_text<T>(text, limits).problems);
+}
+
+TEST_CASE("an error says what was found, and what the type and its limits allow") {
+  ErrorTable table;
+  add_errors<bool>(table, {"1", "\"true\"", "null"});
+  add_errors<std::uint64_t>(table, {"18446744073709551616", "-1"});
+  add_errors<std::int64_t>(table, {"9223372036854775808"});
+  add_errors<std::uint8_t>(table, {"300"});
+  add_errors<NodeId>(table, {"-1"});
+  add_errors<int>(table, {"0"}, {1, 10});
+  add_errors<std::uint64_t>(table, {"11"}, {1, 10});
+  add_errors<Duration>(table,
+                       {"250", "\"250\"", "\"250msec\"", "[\"1ms\"]", "\"0.5ns\"", "\"-1ms\""});
+  add_errors<Time>(table, {"0"});
+  add_errors<Duration>(table, {"\"-6ms\"", "\"1ns\""}, {-5'000'000, 0});
+  add_errors<Duration>(table, {"\"0s\""}, {1'000'000, Limits{}.max});
+  add_errors<DurationRange>(
+      table, {R"(["2s", "1s"])", "5", "[]", R"(["1s"])", R"(["1s", "2s", "3s"])", R"([1, "-1s"])"});
+  add_errors<Ratio>(table, {"1.5", "-0.1", "\"101%\"", "\"often\"", "false", "1e400"});
+  add_errors<Ratio>(table, {"10.1", "0.9"}, {1, 10});
+  add_errors<Rate>(table, {"50", "\"50\""});
+  add_errors<Mode>(table, {"\"carefull\"", "1"});
+  add_errors<std::string>(table, {"5"});
+  add_errors<std::optional<int>>(table, {"11"}, {0, 10});
+  add_errors<std::vector<int>>(table, {"5"});
+  add_errors<Arrivals>(
+      table, {"5", "{}", "[]", "[\"closed\"]", R"({"closed": 1, "silent": {}})", "\"closd\"",
+              "\"poisson\"", R"({"poisson": 5})", R"({"silent": 5})"});
+  add_errors<int>(table, {"1.7", "1e3", "true", "1e400"});
+  add_errors<std::vector<std::uint8_t>>(table, {"[1, 0, 10, 11]"}, {1, 10});
+  add_errors<Poisson>(table, {"[]", "5", "{}"});
+  add_errors<Lease>(table, {R"({"lease": "11s"})"});
+  check_golden("base/read_values", table.text());
 }
 
 // --- Reading by hand ---------------------------------------------------------------------------
@@ -372,11 +385,9 @@ TEST_CASE("objects and names that the author chose are read by hand in the same 
   CHECK(object.take("check") == nullptr);
   CHECK_FALSE(object.finish());
   CHECK(seen == "a.b=1 c=0 ");
-  CHECK(short_text(problems) ==
-        "1:1 missing key \"name\" in scenario\n"
-        "1:11 count is 5; expected a whole number from 1 to 4\n"
-        "1:49 nodes.c is \"x\"; expected a whole number from -2147483648 to 2147483647\n"
-        "1:55 unknown key \"chek\" in scenario [check]\n");
+  CHECK(codes_of(problems, ErrorPlaces::shown) ==
+        "1:1 missing_key, 1:11 wrong_value, 1:49 wrong_value, 1:55 unknown_key [check]");
+  CHECK(has_tokens(short_text(problems), {"\"name\"", "scenario", "count", "nodes.c", "\"chek\""}));
 }
 
 TEST_CASE("a name of any length and content leaves sentences readable") {

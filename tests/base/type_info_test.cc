@@ -4,6 +4,8 @@
 
 #include <array>
 
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/read_text.h"
 
 namespace ballast::type_info_test {
@@ -66,30 +68,12 @@ struct Config {
 };
 
 TEST_CASE("the rows of options name type, default and meaning, nested options by their path") {
-  std::string text = "\n";
+  std::string text;
   for (const OptionRow& row : option_rows(type_info<Config>())) {
     text += row.path + "|" + row.type + "|" + row.usual + "|" + row.meaning.substr(0, 9) + "|" +
             std::string(row.topic) + "\n";
   }
-  CHECK(text == R"(
-mode|"fast" or "careful"|"careful"|How to go|
-loss|probability|"1/50"|The share|
-slowdown|ratio from 0 to 100|"1"||
-timeout|range of durations of at least 1ms|["150ms","300ms"]|The range|
-offset|duration from -1s to 1s|"0s"||
-retry|object||How to tr|Retries
-retry.wait|duration of at least 1us|"5ms"|The time |Retries
-retry.attempts|whole number from 1 to 10|7|How often|Retries
-arrivals|{"poisson": ...} or {"closed": ...}|{"closed":{"clients":2}}|When requ|
-arrivals.poisson|object or rate|||
-arrivals.poisson.rate|rate|required|Requests |
-arrivals.closed|object or whole number|||
-arrivals.closed.clients|whole number|1|How many |
-members|list of: whole number of at least 1|[]||
-seed|whole number or null|null||
-title|text|required||
-durable|true or false|true||
-)");
+  check_golden("base/option_rows", text);
 }
 
 // The part of a schema that follows `"key": ` on one level of indentation or deeper.
@@ -156,9 +140,9 @@ TEST_CASE("a schema contains a definition once, however often it is used") {
 TEST_CASE("a tree composed by hand describes named alternatives as the reader takes them") {
   const TypeInfo checks =
       TypeInfo::one_of({TypeInfo::word({"agreement"}), TypeInfo::named(type_info<Closed>())});
-  CHECK(to_text(checks) == "\"agreement\" or {\"closed\": ...}");
-  CHECK(to_text(TypeInfo::list_of(checks)) == "list of: \"agreement\" or {\"closed\": ...}");
-  CHECK(to_text(TypeInfo::map_of(type_info<Rate>())) == "object of names, each with: rate");
+  check_golden("base/composed_types", formatted("alternatives: {}\nlist_of: {}\nmap_of: {}",
+                                                to_text(checks), to_text(TypeInfo::list_of(checks)),
+                                                to_text(TypeInfo::map_of(type_info<Rate>()))));
   REQUIRE(checks.parts.size() == 3);
   CHECK(checks.parts[2].words == std::vector<std::string>{"closed"});
   // "poisson" alone would leave a required member out.
@@ -205,8 +189,8 @@ TEST_CASE("a registry reads the body of a named thing in each of its forms") {
   Reader reader(problems, "check");
   std::any config = spec.defaults;
   CHECK_FALSE(spec.read_body(*read_named(*v, "", reader), config, reader));
-  CHECK(short_text(problems) ==
-        "1:12 clients is \"x\"; expected a whole number from 0 to 4294967295\n");
+  CHECK(codes_of(problems, ErrorPlaces::shown) == "1:12 wrong_value");
+  CHECK(has_tokens(short_text(problems), {"clients", "\"x\"", "4294967295"}));
 }
 
 }  // namespace

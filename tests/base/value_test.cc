@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "tests/support/golden.h"
+
 namespace ballast::value_test {
 namespace {
 
@@ -56,8 +58,8 @@ TEST_CASE("error messages describe values briefly") {
   CHECK(to_text(Value{}) == "null");
   CHECK(to_text(number("1.50")) == "1.50");
   CHECK(to_text(string("x")) == "\"x\"");
-  CHECK(to_text(object({})) == "an empty object");
-  CHECK(to_text(object({member("a", Value{})})) == "an object");
+  check_golden("base/objects_in_errors", "{}: " + to_text(object({})) + "\n{\"a\": null}: " +
+                                             to_text(object({member("a", Value{})})));
   CHECK(to_text(number(std::string(5000, '1'))) == std::string(60, '1') + "...");
 }
 

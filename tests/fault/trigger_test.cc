@@ -4,6 +4,7 @@
 #include "sim/base/read.h"
 #include "sim/scenario/json.h"
 #include "tests/fault/fixture.h"
+#include "tests/support/errors.h"
 
 using namespace ballast;
 
@@ -54,15 +55,14 @@ TEST_CASE("gaps that are always below a microsecond are rejected, with their pos
     Fault read_back;
     const bool good = read(*value, read_back, reader);
     CHECK(good == problems.empty());
-    return problems.to_text();
+    return codes_of(problems, ErrorPlaces::shown);
   };
   CHECK(mistake("\"1us\"") == "");
   CHECK(mistake(R"({"exponential":"1ms"})") == "");
   for (const std::string never : {"\"0s\"", "\"999ns\"", R"({"uniform":["0s","1ns"]})",
                                   R"({"exponential":"0s"})", R"({"recorded":["0s"]})"}) {
-    const std::string text = mistake(never);
-    CAPTURE(text);
-    CHECK(text.starts_with("f:1:24: error: every is never more than "));
+    CAPTURE(never);
+    CHECK(mistake(never) == "1:24 wrong_value");
   }
 }
 
@@ -158,12 +158,11 @@ TEST_CASE("the role trigger is valid only in a triggered fault") {
     Fault fault;
     const bool good = read(*value, fault, reader);
     CHECK(good == problems.empty());
-    return problems.to_text();
+    return codes_of(problems, ErrorPlaces::shown);
   };
   CHECK(mistake(R"({"when":"crashed","crash":"trigger"})") == "");
-  CHECK(mistake(R"({"at":"1s","crash":"trigger"})").find("it needs \"when\"") != std::string::npos);
-  CHECK(mistake(R"({"when":{"what":"sent","node":"trigger"},"crash":1})")
-            .find("not known before the event") != std::string::npos);
+  CHECK(mistake(R"({"at":"1s","crash":"trigger"})") == "1:20 conflict");
+  CHECK(mistake(R"({"when":{"what":"sent","node":"trigger"},"crash":1})") == "1:31 conflict");
 }
 
 TEST_CASE("a fault follows another one's end, or its start, after a delay") {

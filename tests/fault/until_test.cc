@@ -2,7 +2,10 @@
 #include <doctest/doctest.h>
 
 #include "sim/trials/random_faults.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/needs.h"
+#include "tests/support/read_text.h"
 #include "tests/support/recorded.h"
 
 namespace until_test {
@@ -85,26 +88,27 @@ TEST_CASE("a triggered fault that finds no target can be read back") {
 }
 
 TEST_CASE("an until that cannot work is refused") {
-  const auto errors = [](const std::string& fault) {
+  ErrorTable table;
+  const auto errors = [&](const std::string& fault) {
     Problems problems;
     const std::optional<Value> value = parse_json(text_with(fault), "s", problems);
     CHECK(!read_scenario(*value, problems));
-    return problems.to_text();
+    table.add(fault, short_text(problems));
+    return codes_of(problems);
   };
-  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": "2s" })").find("gives a duration") !=
-        std::string::npos);
-  CHECK(errors(R"({ "at": "1s", "restart": 1, "until": "any" })").find("has no \"until\"") !=
-        std::string::npos);
-  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "stated", "of": "electd" } })")
-            .find("elected") != std::string::npos);
-  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "any", "of": "Vote" } })")
-            .find("has no \"of\"") != std::string::npos);
-  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "any", "node": "trigger" } })")
-            .find("needs \"when\"") != std::string::npos);
-  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "leaderless", "node": 2 } })")
-            .find("is a state of the whole group") != std::string::npos);
-  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "any", "node": 9 } })")
-            .find("no node 9") != std::string::npos);
+  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": "2s" })") == "wrong_value");
+  CHECK(errors(R"({ "at": "1s", "restart": 1, "until": "any" })") == "unknown_key");
+  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "stated", "of": "electd" } })") ==
+        "unknown_name [elected]");
+  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "any", "of": "Vote" } })") ==
+        "unknown_key");
+  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "any", "node": "trigger" } })") ==
+        "conflict");
+  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "leaderless", "node": 2 } })") ==
+        "unknown_key");
+  CHECK(errors(R"({ "at": "1s", "pause": 1, "until": { "what": "any", "node": 9 } })") ==
+        "unknown_name");
+  check_golden("fault/until_errors", table.text());
 }
 
 TEST_CASE("event-driven and combined faults replay as an ordinary scenario" * needs({"epaxos"})) {

@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace pacer_test {
@@ -204,15 +206,16 @@ TEST_CASE("arrivals depend on the seed, and a late start sees the rest of the cu
 }
 
 TEST_CASE("invalid arrival processes are reported") {
-  CHECK(Bursts{{0, 1_s}, {0, 1_s}, {}, {}}.problem() ==
-        "rate and base_rate are both 0: nothing would ever come");
-  CHECK(Mmpp{{{{1, 1_s}, 1_s}}}.problem() == "there are fewer than two states; poisson has one");
-  CHECK(curve({{2_s, {1, 1_s}}, {1_s, {1, 1_s}}}).problem() ==
-        "point 2 is at 1s, before the one before it at 2s");
-  CHECK(curve({{0_s, {0, 1_s}}}).problem() ==
-        "every point has a rate of 0: nothing would ever come");
-  CHECK(Replay{{{2_s, {}, {}}, {1_s, {}, {}}}}.problem() ==
-        "request 2 is at 1s, before the one before it at 2s");
+  ErrorTable table;
+  const auto check_refused = [&](const auto& arrivals) {
+    table.add(to_json(arrivals), arrivals.problem());
+  };
+  check_refused(Bursts{{0, 1_s}, {0, 1_s}, {}, {}});
+  check_refused(Mmpp{{{{1, 1_s}, 1_s}}});
+  check_refused(curve({{2_s, {1, 1_s}}, {1_s, {1, 1_s}}}));
+  check_refused(curve({{0_s, {0, 1_s}}}));
+  check_refused(Replay{{{2_s, {}, {}}, {1_s, {}, {}}}});
+  check_golden("load/invalid_arrivals", table.text());
 }
 
 }  // namespace pacer_test

@@ -10,6 +10,8 @@
 #include "sim/base/text.h"
 #include "tests/measure/queue.h"
 #include "tests/measure/stations.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 using namespace ballast;
 
@@ -93,15 +95,17 @@ TEST_CASE("an overloaded queue never settles, and is not called converged") {
   spec.precision = Ratio{20, 100};
   const StatisticsReport report = after(mm1(3, 120), 60'000, spec);
   CHECK_FALSE(report.converged);
-  CHECK(report.shortfall().starts_with("NOT CONVERGED: the mean"));
-  CHECK(all_of(report.problems).find("warm-up does not end") != std::string::npos);
+  // Only the text says that the warm-up does not end.
+  check_golden("measure/overloaded_queue", report.shortfall());
 }
 
 TEST_CASE("a heavy tail is distinguished from a light one") {
   const Distribution gap = Distribution::exponential({2'000'000});
   const Distribution heavy = Distribution::pareto({120'000}, {120'000'000'000}, {11, 10});
-  const std::string problems = all_of(after(Lindley(5, gap, heavy), 300'000).problems);
-  CHECK(problems.find("heavy tail") != std::string::npos);
+  const StatisticsReport report = after(Lindley(5, gap, heavy), 300'000);
+  CHECK(report.greatest_batch_milli > 200);
+  CHECK(has_tokens(all_of(report.problems),
+                   {fixed_point(static_cast<std::int64_t>(report.greatest_batch_milli), 1)}));
   CHECK(after(mm1(5, 50), 300'000).hill_index_milli > 3'000);
 }
 
@@ -227,7 +231,10 @@ TEST_CASE("a run of fixed length says that it is too short for its interval") {
   Stations stations(1, 100, 95);
   SteadyState seen{StatisticsSpec{}};
   while (stations.arrived() < 20'000) stations.arrive(seen);
-  CHECK(all_of(seen.report().problems).find("the run is short") != std::string::npos);
+  const StatisticsReport report = seen.report();
+  CHECK(report.measured < report.needed);
+  CHECK(has_tokens(all_of(report.problems),
+                   {with_commas(report.measured), with_commas(report.needed)}));
   // At half load nothing waits, and 100,000 requests are plenty.
   Stations easy(1, 100, 50);
   SteadyState settled{StatisticsSpec{}};

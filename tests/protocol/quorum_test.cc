@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "tests/support/figures.h"
 #include "tests/support/print.h"
 
 using namespace ballast;
@@ -97,15 +98,15 @@ TEST_CASE("weighted quorums meet if together they weigh more than all members") 
 }
 
 TEST_CASE("a system that does not suit the members says why") {
-  CHECK(problem_of(quorum::Sizes{6, 1}, 5).unsuitable == "takes 6 members; there are 5");
-  CHECK(problem_of(quorum::Grid{2}, 5).unsuitable == "has rows of 2, which 5 members do not fill");
-  CHECK(problem_of(quorum::Weights{{1, 1}, 1, 1}, 3).unsuitable == "has 2 weights for 3 members");
-  CHECK(problem_of(quorum::Weights{{1, 1}, 3, 1}, 2).unsuitable ==
-        "takes 3 units of weight; there are 2");
-  CHECK(
-      problem_of(quorum::Sizes{2, 3}, 5).unsafe ==
-      "a quorum of phase 1 (2) and one of phase 2 (3) need not share a member: together they must "
-      "be more than 5 members");
+  const auto unsuitable = [](const QuorumSystem& system, std::size_t members) {
+    return MessageFigures(problem_of(system, members).unsuitable);
+  };
+  CHECK(unsuitable(quorum::Sizes{6, 1}, 5) == "size 6, members 5");
+  CHECK(unsuitable(quorum::Grid{2}, 5) == "row 2, members 5");
+  CHECK(unsuitable(quorum::Weights{{1, 1}, 1, 1}, 3) == "weights 2, members 3");
+  CHECK(unsuitable(quorum::Weights{{1, 1}, 3, 1}, 2) == "needed 3, total 2");
+  CHECK(MessageFigures(problem_of(quorum::Sizes{2, 3}, 5).unsafe) ==
+        "phase 1: 2, phase 2: 3, members 5");
 }
 
 TEST_CASE("duplicates and non-members do not count towards a quorum") {

@@ -5,6 +5,8 @@
 #include <fstream>
 
 #include "sim/scenario/json.h"
+#include "tests/support/errors.h"
+#include "tests/support/figures.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
@@ -85,42 +87,46 @@ TEST_CASE("every bad line of a recording is named with its file and line") {
       "3ms,-3ms,1\n"
       "4ms,one,1\n");
   CHECK(!recorded.read());
-  const std::string text = recorded.problems.to_text();
-  CAPTURE(text);
-  const auto names = [&](int line, const std::string& what) {
-    const std::size_t at = text.find(recorded.path() + ":" + std::to_string(line) + ":");
-    return at != std::string::npos && text.find(what, at) != std::string::npos;
+  INFO(recorded.problems.to_text());
+  const std::vector<ErrorReport> errors = recorded.problems.to_error().reports;
+  const auto reports = [&](std::uint32_t line, ErrorCode code,
+                           std::initializer_list<std::string_view> tokens) {
+    return std::ranges::any_of(errors, [&](const ErrorReport& error) {
+      return error.source == recorded.path() && error.line == line && error.code == code &&
+             has_tokens(error.message, tokens);
+    });
   };
-  CHECK(names(3, "soon"));
-  CHECK(names(4, "the line has 2 fields, the header 3"));
-  CHECK(names(5, "-3ms"));
-  CHECK(names(6, "one"));
+  CHECK(reports(3, ErrorCode::wrong_value, {"soon"}));
+  CHECK(reports(4, ErrorCode::syntax, {"2", "3"}));  // The line and the header differ in length.
+  CHECK(reports(5, ErrorCode::wrong_value, {"-3ms"}));
+  CHECK(reports(6, ErrorCode::wrong_value, {"one"}));
 }
 
 TEST_CASE("a recording that is missing, empty or of something else is refused") {
   Recorded missing("at\n");
   CHECK(!missing.read("nowhere.csv"));
   CHECK(missing.problems.to_text().find("scenario.json:3:") != std::string::npos);
-  CHECK(missing.problems.to_text().find("cannot read the recording") != std::string::npos);
+  CHECK(missing.problems.has(ErrorCode::cannot_read));
 
   Recorded empty("\n");
   CHECK(!empty.read());
-  CHECK(empty.problems.to_text().find("the file is empty") != std::string::npos);
-  CHECK(empty.problems.to_text().find("expected a list") == std::string::npos);
+  CHECK(empty.problems.has(ErrorCode::no_data));
+  CHECK_FALSE(empty.problems.has(ErrorCode::wrong_value));
 
   Recorded other("name,age\nann,7\n");
   CHECK(!other.read());
-  CHECK(other.problems.to_text().find("the first line names no known column; expected one of "
-                                      "\"at\"") != std::string::npos);
+  CHECK(other.problems.has(ErrorCode::syntax));
+  CHECK(has_tokens(other.problems.sorted().back().sentence, {"\"at\""}));
 
   Recorded without("at\n1ms\n");
   CHECK(!without.read());
-  CHECK(without.problems.to_text().find("no column is called \"service\"") != std::string::npos);
+  CHECK(without.problems.has(ErrorCode::missing_key));
+  CHECK(has_tokens(without.problems.sorted().back().sentence, {"\"service\""}));
 }
 
 TEST_CASE("a replayed key that does not exist is refused") {
   Recorded recorded("at,service,key\n1ms,1ms,10\n");
   CHECK(!recorded.read());
-  CHECK(recorded.problems.to_text().find("a replayed request is about key 10, but keys is 10") !=
-        std::string::npos);
+  CHECK(codes_of(recorded.problems) == "invalid_config");
+  CHECK(MessageFigures(recorded.problems.sorted().at(0).sentence) == "key 10, keys 10");
 }

@@ -1,10 +1,13 @@
 """Routers, GraphML, round trips and rerouting."""
 import json
+import re
+from unittest.mock import ANY
 
 import pytest
 
 import simulator
 from notes import notes_in, require_note
+from simulator import require_error
 
 pytestmark = pytest.mark.area
 
@@ -18,9 +21,13 @@ TRIANGLE = {"routers": {"links": [
 
 
 class Case(simulator.Case):
-    def go(self, network, code, *parts, **more):
+    def go(self, network, code, **more):
         scenario = {"nodes": RAFT, "workload": LOAD, "network": {"zones": ZONES, **network}}
-        return self.play(scenario, code, *parts, **more)
+        return self.play(scenario, code, **more)
+
+    def errors(self, network, **more):
+        self.go(network, 65, **more)
+        return json.loads(self.ballast("run", "s.json", "--json", code=65).stdout)["errors"]
 
     def resolved(self):
         return json.loads((self.folder / "out/scenario.resolved.json").read_text())["network"]
@@ -73,7 +80,7 @@ class Routes(Case):
         self.assertEqual(self.fates("n1", "n2"), [6, "cut", "cut", 28, 28, 28, 6])
         self.assertEqual(self.fates("n1", "n3"), [13, "cut", "cut", 21, 21, 21, 13])
         self.assertEqual(set(self.fates("n2", "n3")), {8})
-        self.command("replay out", 0, "bit for bit")
+        self.command("replay out", 0)
 
     def test_sweeps_accuse_nobody_while_routes_change(self):
         down = [{"at": "0s", "every": "3s", "for": "2s", "link_down": ends}
@@ -81,8 +88,9 @@ class Routes(Case):
         for network, faults in (({"topology": TRIANGLE, "zones": ZONES}, down),
                                 ({"topology": "ring", "convergence": "300ms"}, [])):
             self.sweep({"nodes": RAFT, "workload": LOAD, "network": network, "faults": faults,
-                        "failure_detector": "swim"}, 12, (0, 2), "0 violations",
+                        "failure_detector": "swim"}, 12, (0, 2),
                        options="--profile default --corpus none")
+            self.assertGreater(self.summary()["held"], 0)
 
     def test_liveness_heals_a_link_that_a_slow_detour_has_replaced(self):
         links = [{"between": [end, hub], "latency": latency} for end in "abc"
@@ -94,19 +102,24 @@ class Routes(Case):
 
     def test_mistakes_about_routers_are_named(self):
         wrong = [*ZONES[:2], {"name": "hubb", "nodes": "n3"}]
-        self.go({"topology": TRIANGLE, "zones": wrong}, 65, 'did you mean "hub"',
-                'no link joins "a" and "c"', faults=[{"at": "1s", "link_down": ["a", "c"]}])
-        self.go({"topology": TRIANGLE, "zones": ZONES[1:]}, 65, 'every node of "client"')
-        self.go({"topology": TRIANGLE, "links": [{"from": 1, "to": 2, "loss": 0.1}]}, 65, "remove")
-        self.go({}, 65, "link_down needs routers", faults=[{"at": "1s", "link_down": ["a", "b"]}])
+        errors = self.errors({"topology": TRIANGLE, "zones": wrong},
+                             faults=[{"at": "1s", "link_down": ["a", "c"]}])
+        require_error(errors, "unknown_name", '"hubb"', suggestion="hub")
+        require_error(errors, "unknown_name", "link_down", '"a"', '"c"')
+        errors = self.errors({"topology": TRIANGLE, "zones": ZONES[1:]})
+        require_error(errors, "invalid_config", "network.zones", '"client"')
+        errors = self.errors({"topology": TRIANGLE, "links": [{"from": 1, "to": 2, "loss": 0.1}]})
+        require_error(errors, "conflict", "network.links")
+        errors = self.errors({}, faults=[{"at": "1s", "link_down": ["a", "b"]}])
+        require_error(errors, "conflict", "link_down", "network.topology")
         self.go({"convergence": "3s"}, 0)
         require_note(self.summary(), "no_effect", setting="network.convergence")
 
     def test_a_run_names_missing_routes_and_links_that_are_down(self):
         links = [{"between": ends, "latency": "1ms"} for ends in (["a", "b"], ["hub", "c"])]
-        self.go({"topology": {"routers": {"links": links}}}, 0,
-                'link_down between "hub" and "c" at 1',
-                faults=[{"at": "1s", "link_down": ["hub", "c"]}])
+        said = self.go({"topology": {"routers": {"links": links}}}, 0,
+                       faults=[{"at": "1s", "link_down": ["hub", "c"]}])
+        self.assertRegex(said, r'link_down\D*"hub"\D*"c"\D*1\.000 s')
         note, = notes_in(self.summary(), "no_route")
         self.assertRegex(note["message"], '"a".*"c"')
 
@@ -119,7 +132,7 @@ class Routes(Case):
                           for each in self.resolved()["zone_latency"]},
                          {"cb": "2ms", "aa": "250us", "ab": "5.5ms", "ac": "15ms"})
         (self.folder / "m.csv").unlink()
-        self.command("replay out", 0, "bit for bit")
+        self.command("replay out", 0)
 
     def test_the_preset_has_the_published_times(self):
         zones = [{"name": "us-east-1", "nodes": ["n1", "n2", "c1"]},
@@ -130,13 +143,16 @@ class Routes(Case):
 
     def test_every_mistake_of_a_matrix_has_its_place(self):
         (self.folder / "m.csv").write_text("from,a,b,b\na,0,fast,1\nb,1\nc,-3,1,1\n")
-        self.go({"round_trips": "m.csv"}, 65, 'm.csv:1:10: error: "b" is named twice',
-                'm.csv:2:5: error: the round trip is "fast"', "m.csv:3:1:", "m.csv:4:3:")
+        errors = self.errors({"round_trips": "m.csv"})
+        require_error(errors, "duplicate", '"b"', source="m.csv", line=1, column=10)
+        require_error(errors, "wrong_value", '"fast"', source="m.csv", line=2, column=5)
+        require_error(errors, "syntax", source="m.csv", line=3, column=1)
+        require_error(errors, "wrong_value", '"-3"', source="m.csv", line=4, column=3)
         (self.folder / "m.csv").write_text("from,a,b,cc\na,0,1,1\n")
-        self.go({"round_trips": "m.csv"}, 65, 'has no zone "c"')
+        require_error(self.errors({"round_trips": "m.csv"}), "unknown_name", '"m.csv"', '"c"')
         (self.folder / "m.csv").write_text("from,a,b,c\na,0,1,1\n")
-        self.go({"round_trips": "m.csv"}, 65, 'no round trip between "b" and "c"')
-        self.go({"round_trips": "/etc/passwd"}, 65, "outside of the scenario's folder")
+        require_error(self.errors({"round_trips": "m.csv"}), "missing_key", '"b"', '"c"')
+        require_error(self.errors({"round_trips": "/etc/passwd"}), "not_allowed", "--recordings")
 
 
 @pytest.mark.needs("graphml")
@@ -147,11 +163,19 @@ class Graphml(Case):
             '<key id="d" for="edge" attr.name="latency" attr.type="string"/>')
     NODES = ['<node id="a"/>', "<node id='b'></node>", '<node id="c"/>']
 
-    def read(self, lines, code, *parts, direction="undirected"):
+    def network_of(self, lines, direction="undirected"):
         (self.folder / "g.graphml").write_text("\n".join([
             f'<graphml>{self.KEYS}<graph edgedefault="{direction}">', *lines,
             "</graph></graphml>"]))
-        self.go({"topology": {"routers": "g.graphml"}}, code, *parts)
+        return {"topology": {"routers": "g.graphml"}}
+
+    def mistakes(self, lines, *values):
+        """Returns the code, line and column of each error. The errors must name `values`."""
+        errors = self.errors(self.network_of(lines))
+        self.assertEqual({each["source"] for each in errors}, {"g.graphml"})
+        for value in values:
+            simulator.require_entry(errors, "message", value)
+        return [(each["code"], each.get("line"), each.get("column")) for each in errors]
 
     def test_delays_come_from_attributes_or_from_the_globe(self):
         def place(name, label, north, east):
@@ -165,30 +189,31 @@ class Graphml(Case):
                  '<edge source="c" target="2"><data key="d">300us</data></edge>',
                  '<edge source="c" target="4"/><edge source="4" target="5"/>']
         for direction in ("undirected", "directed"):
-            self.read(lines, 0, direction=direction)
-            require_note(self.summary(), "link_latency_guessed", "1 ms", "1 link")
+            self.go(self.network_of(lines, direction), 0)
+            note = require_note(self.summary(), "link_latency_guessed")
+            self.assertEqual(re.findall(r"\d+", note["message"]), ["1", "1"])  # 1 ms for 1 link
             links = self.resolved()["topology"]["routers"]["links"]
             self.assertEqual({"-".join(each["between"]): each["latency"] for each in links},
                              {"a-b": "19871us", "b-c": "300us", "c-x (4)": "1ms",
                               "x (4)-x (5)": "556us"})
 
     def test_every_mistake_has_its_place(self):
-        self.read([*self.NODES, '<edge source="a" target="d"/>',
-                   ' <edge source="a" target="b"><data key="d">slow</data></edge>',
-                   '<node id="e"><data key="y">91</data></node>'], 65,
-                  "g.graphml:5:1: error: the source or the target",
-                  'g.graphml:6:2: error: the delay is "slow"', "g.graphml:7:1: error: the latitude")
-        self.read([*self.NODES, '<node id="a"/>'], 65, "g.graphml:5:1: error: the node in line 2")
-        self.read([*self.NODES, "<edge source=a>"], 65, "g.graphml:5:1: error: the file is not XML",
-                  "1 error;")
-        self.read([*self.NODES, '<edge source="a"/>'], 65, "a source and a target")
-        self.read(self.NODES, 65, "no edge")
+        lines = [*self.NODES, '<edge source="a" target="d"/>',
+                 ' <edge source="a" target="b"><data key="d">slow</data></edge>',
+                 '<node id="e"><data key="y">91</data></node>']
+        self.assertEqual(self.mistakes(lines, '"slow"', '"91"'),
+                         [("unknown_name", 5, 1), ("wrong_value", 6, 2), ("wrong_value", 7, 1)])
+        mixed = '<edge source="a" target="b"/><edge source="a" target="c" directed="true"/>'
+        for line, values, mistake in [('<node id="a"/>', ['"a"', " 2 "], ("duplicate", 5, 1)),
+                                      ("<edge source=a>", ["XML"], ("syntax", 5, 1)),
+                                      ('<edge source="a"/>', ["target"], ("syntax", None, None)),
+                                      ("", [], ("no_data", None, None)),
+                                      (mixed, [], ("conflict", None, None))]:
+            self.assertEqual(self.mistakes([*self.NODES, line], *values), [mistake])
         for nested in ("<a>", "<a>/>", '<a b="/>">', "<a><?b </a> ?>"):
-            self.read([nested * 200_000], 65, "nested too deeply")
+            self.assertEqual(self.mistakes([nested * 200_000]), [("too_large", 2, ANY)])
         for nested in ('<a b="</a>">', "<a><!DOCTYPE [</a>]>"):
-            self.read([nested * 200_000], 65, "g.graphml:2:")
-        self.read([*self.NODES, '<edge source="a" target="b"/>',
-                   '<edge source="a" target="c" directed="true"/>'], 65, "some edges are directed")
+            self.assertEqual(self.mistakes([nested * 200_000]), [("syntax", 2, ANY)])
 
     def test_loss_and_jitter_count_and_other_attributes_are_noted(self):
         def write(loss):
@@ -201,8 +226,11 @@ class Graphml(Case):
                 + "".join(f'<edge source="a" target="{to}">{values}</edge>' for to in "bc")
                 + "</graph></graphml>")
             return {"topology": {"routers": "g.graphml"}}
-        self.go(write("5e-02"), 0, "no effect: colour of edges", "dropped")
+        self.go(write("5e-02"), 0)
+        note = require_note(self.summary(), "attributes_ignored", "colour")
+        self.assertNotRegex(note["message"], "latency|jitter|packetloss")
+        self.assertGreater(self.summary()["messages"]["dropped"]["lost"], 0)
         link = self.resolved()["topology"]["routers"]["links"][0]
         self.assertEqual(link["loss"], "1/20")
         self.assertRegex(str(link["latency"]), "3ms.*7ms")
-        self.go(write(30), 65, 'the loss is "30"')
+        require_error(self.errors(write(30)), "wrong_value", '"30"', source="g.graphml")

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/shipped.h"
 
@@ -25,18 +26,19 @@ Scenario on_etcd(const std::vector<std::string>& settings) {
 
 TEST_CASE("a preset says where a scenario leaves its measurements" * needs({"epaxos"})) {
   CHECK(preset_scope(Scenario{}).empty());
-  CHECK(preset_scope(on_etcd({})) ==
-        "the costs of the preset etcd were fitted to raft on 3 servers, with reads by read_index "
-        "and writes of 256 bytes");
+  std::string text = preset_scope(on_etcd({})) + "\n";
   CHECK(beyond_preset(on_etcd({})).empty());
   CHECK(beyond_preset(on_etcd({"workload.operations.read=1", "nodes.s.config.reads=read_index"}))
             .empty());
-  CHECK(beyond_preset(
-            on_etcd({"workload.operations.read=1", "nodes.s.config.max_batch=1", "cpu.cores=2"})) ==
-        Phrases{"reads by log", "batches of 1", "another CPU"});
-  CHECK(beyond_preset(on_etcd(
-            {"nodes.s.algorithm=epaxos", "nodes.s.count=5", "workload.value_size=16000"})) ==
-        Phrases{"epaxos", "5 servers", "values of 16,000 bytes"});
+  // Each of these settings is one departure.
+  for (const Phrases& settings :
+       {Phrases{"workload.operations.read=1", "nodes.s.config.max_batch=1", "cpu.cores=2"},
+        Phrases{"nodes.s.algorithm=epaxos", "nodes.s.count=5", "workload.value_size=16000"}}) {
+    const Phrases beyond = beyond_preset(on_etcd(settings));
+    REQUIRE(beyond.size() == settings.size());
+    for (std::size_t i = 0; i < beyond.size(); ++i) text += settings[i] + ": " + beyond[i] + "\n";
+  }
+  check_golden("scenario/preset_scope", text);
 }
 
 TEST_CASE("a balancer does not get the CPU costs of a preset" * needs({"balancing"})) {

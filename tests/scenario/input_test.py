@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from commands import SMALL, OutputCase
-from simulator import BALLAST
+from simulator import BALLAST, require_error
 
 
 class NamesOfChecksAndFacts(OutputCase):
@@ -80,15 +80,13 @@ class Streams(OutputCase):
                           ["sweep", path, "--seeds", "1"], ["diff", path, path],
                           ["run", self.small, "--profile", path]):
                 with self.subTest(words=words):
-                    result = self.ballast(*words, code=64 if "--profile" in words else 66,
-                                          timeout=20)
-                    self.assertNotIn("internal error", result.stderr)
+                    self.ballast(*words, code=64 if "--profile" in words else 66, timeout=20)
         shutil.copy(self.folder / self.small, self.folder / "scenarios")
         os.mkfifo(self.folder / "scenarios/pipe")
         piped = json.dumps({**SMALL, "workload": {"arrivals": {"replay": "pipe"}}})
         self.write("scenarios/x.json", piped)
-        self.assertIn("named pipe", self.ballast("run", "scenarios/x.json", code=65,
-                                                 timeout=20).stderr)
+        told = self.ballast("run", "scenarios/x.json", "--json", code=65, timeout=20).stdout
+        require_error(json.loads(told)["errors"], "cannot_read", "scenarios/pipe")
 
     def test_untrusted_results_may_hold_pipes(self):
         self.ballast("run", self.small, "--out", "run")

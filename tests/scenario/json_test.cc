@@ -8,6 +8,8 @@
 #include <fstream>
 
 #include "sim/base/random.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/read_text.h"
 
 namespace ballast {
@@ -17,10 +19,16 @@ namespace fs = std::filesystem;
 
 const fs::path bad_files = fs::path(__FILE__).parent_path() / "bad";
 
-std::string problems_in(std::string_view text) {
+Problems problems_in(std::string_view text) {
   Problems problems;
   parse_limited_json(text, "test.json", problems);
-  return short_text(problems);
+  return problems;
+}
+
+void check_too_large(std::string_view text, const std::string& place, std::string_view limit) {
+  const Problems problems = problems_in(text);
+  REQUIRE(codes_of(problems, ErrorPlaces::shown) == place + " too_large");
+  CHECK(has_tokens(problems.sorted()[0].sentence, {limit}));
 }
 
 std::string compact(const Value& v) {
@@ -96,10 +104,11 @@ TEST_CASE("of duplicate keys the first is kept, and each later one is reported")
   const auto v = parse_json("{\"a\":1,\"b\":{\"c\":1,\"c\":2},\n\"a\":3,\"a\":4}", "t", problems);
   REQUIRE(v);
   CHECK(compact(*v) == "{\"a\":1,\"b\":{\"c\":1}}");
-  CHECK(short_text(problems) ==
-        "1:19 key \"c\" appears twice (first at 1:13)\n"
-        "2:1 key \"a\" appears twice (first at 1:2)\n"
-        "2:7 key \"a\" appears twice (first at 1:2)\n");
+  REQUIRE(codes_of(problems, ErrorPlaces::shown) == "1:19 duplicate, 2:1 duplicate, 2:7 duplicate");
+  const std::vector<Problem> all = problems.sorted();
+  CHECK(has_tokens(all[0].sentence, {"\"c\"", "1:13"}));
+  CHECK(has_tokens(all[1].sentence, {"\"a\"", "1:2"}));
+  CHECK(has_tokens(all[2].sentence, {"\"a\"", "1:2"}));
 }
 
 // --- Malformed input ---------------------------------------------------------------------------
@@ -110,62 +119,56 @@ struct Bad {
 };
 
 constexpr std::array<Bad, 37> bad = {{
-    {"bad_escape.json", "1:15 not JSON: invalid string: forbidden character after backslash\n"},
-    {"binary.json", "1:8 this is not text: it contains a zero byte\n"},
-    {"blank.json", "1:1 the text is empty; expected a JSON object\n"},
-    {"broken_byte_order_mark.json", "1:2 not JSON: invalid BOM; must be 0xEF 0xBB 0xBF if given\n"},
-    {"capital_literal.json", "1:9 not JSON: invalid literal\n"},
-    {"closing_bracket.json", "1:1 not JSON: unexpected ']'; expected a value\n"},
-    {"control_character.json",
-     "1:13 not JSON: invalid string: control character U+0007 (BEL) must be escaped to \\u0007\n"},
-    {"duplicate_keys.json",
-     "3:27 key \"loss\" appears twice (first at 3:16)\n"
-     "4:3 key \"seed\" appears twice (first at 2:3)\n"
-     "5:3 key \"seed\" appears twice (first at 2:3)\n"},
-    {"empty.json", "1:1 the text is empty; expected a JSON object\n"},
-    {"fraction_without_digits.json", "1:13 not JSON: invalid number; expected digit after '.'\n"},
-    {"half_comment.json",
-     "2:4 not JSON: invalid comment; expecting '/' or '*' after '/'; expected a key in double "
-     "quotes\n"},
-    {"hexadecimal.json", "1:12 not JSON: invalid literal; expected ',' or '}'\n"},
-    {"huge_exponent.json", "1:11 not JSON: a number this large fits no value\n"},
-    {"huge_integer.json", "1:11 not JSON: a number this large fits no value\n"},
-    {"invalid_utf8.json", "1:15 not JSON: this character is not UTF-8\n"},
-    {"leading_zero.json", "1:12 not JSON: unexpected number literal; expected ',' or '}'\n"},
-    {"lone_surrogate.json",
-     "1:18 not JSON: invalid string: surrogate U+D800..U+DBFF must be followed by "
-     "U+DC00..U+DFFF\n"},
-    {"mismatched_brackets.json", "1:18 not JSON: unexpected '}'; expected ',' or ']'\n"},
-    {"missing_colon.json", "1:10 not JSON: unexpected number literal; expected ':'\n"},
-    {"missing_comma.json", "3:3 not JSON: unexpected string literal; expected ',' or '}'\n"},
-    {"newline_in_string.json",
-     "1:15 not JSON: invalid string: control character U+000A (LF) must be escaped to \\u000A or "
-     "\\n\n"},
-    {"not_a_number.json", "1:11 not JSON: invalid literal\n"},
-    {"only_comma.json", "1:2 not JSON: unexpected ','; expected a value\n"},
-    {"only_comment.json", "1:1 the text is empty; expected a JSON object\n"},
-    {"overlong_utf8.json", "1:12 not JSON: this character is not UTF-8\n"},
-    {"plus_sign.json", "1:11 not JSON: invalid literal\n"},
-    {"single_quotes.json", "1:3 not JSON: invalid literal; expected a key in double quotes\n"},
-    {"trailing_comma.json", "3:1 not JSON: there is a comma before the closing '}'\n"},
-    {"trailing_comma_in_list.json", "1:20 not JSON: there is a comma before the closing ']'\n"},
-    {"truncated.json", "3:29 not JSON: the text ends too early; expected a key in double quotes\n"},
-    {"truncated_string.json", "1:19 not JSON: invalid string: missing closing quote\n"},
-    {"two_documents.json", "2:1 not JSON: unexpected '{'; expected nothing more\n"},
-    {"unquoted_key.json", "1:3 not JSON: invalid literal; expected a key in double quotes\n"},
-    {"unterminated_comment.json", "2:3 not JSON: a comment without an end\n"},
-    {"utf16.json", "1:1 the text is UTF-16; expected UTF-8\n"},
-    {"utf16_without_mark.json", "1:1 this is not text: it contains a zero byte\n"},
-    {"zero_byte.json", "2:13 this is not text: it contains a zero byte\n"},
+    {"bad_escape.json", "1:15 syntax"},
+    {"binary.json", "1:8 syntax"},
+    {"blank.json", "1:1 syntax"},
+    {"broken_byte_order_mark.json", "1:2 syntax"},
+    {"capital_literal.json", "1:9 syntax"},
+    {"closing_bracket.json", "1:1 syntax"},
+    {"control_character.json", "1:13 syntax"},
+    {"duplicate_keys.json", "3:27 duplicate, 4:3 duplicate, 5:3 duplicate"},
+    {"empty.json", "1:1 syntax"},
+    {"fraction_without_digits.json", "1:13 syntax"},
+    {"half_comment.json", "2:4 syntax"},
+    {"hexadecimal.json", "1:12 syntax"},
+    {"huge_exponent.json", "1:11 syntax"},
+    {"huge_integer.json", "1:11 syntax"},
+    {"invalid_utf8.json", "1:15 syntax"},
+    {"leading_zero.json", "1:12 syntax"},
+    {"lone_surrogate.json", "1:18 syntax"},
+    {"mismatched_brackets.json", "1:18 syntax"},
+    {"missing_colon.json", "1:10 syntax"},
+    {"missing_comma.json", "3:3 syntax"},
+    {"newline_in_string.json", "1:15 syntax"},
+    {"not_a_number.json", "1:11 syntax"},
+    {"only_comma.json", "1:2 syntax"},
+    {"only_comment.json", "1:1 syntax"},
+    {"overlong_utf8.json", "1:12 syntax"},
+    {"plus_sign.json", "1:11 syntax"},
+    {"single_quotes.json", "1:3 syntax"},
+    {"trailing_comma.json", "3:1 syntax"},
+    {"trailing_comma_in_list.json", "1:20 syntax"},
+    {"truncated.json", "3:29 syntax"},
+    {"truncated_string.json", "1:19 syntax"},
+    {"two_documents.json", "2:1 syntax"},
+    {"unquoted_key.json", "1:3 syntax"},
+    {"unterminated_comment.json", "2:3 syntax"},
+    {"utf16.json", "1:1 syntax"},
+    {"utf16_without_mark.json", "1:1 syntax"},
+    {"zero_byte.json", "2:13 syntax"},
 }};
 
 TEST_CASE("each malformed file is refused with its place and reason") {
+  ErrorTable table;
   for (const Bad& each : bad) {
     CAPTURE(each.file);
     const FileText file = read_file((bad_files / each.file).string());
     REQUIRE(file.status == FileStatus::complete);
-    CHECK(problems_in(file.text) == each.problems);
+    const Problems problems = problems_in(file.text);
+    CHECK(codes_of(problems, ErrorPlaces::shown) == each.problems);
+    table.add(each.file, short_text(problems));
   }
+  check_golden("scenario/malformed_json", table.text());
 }
 
 TEST_CASE("no malformed file is left untried") {
@@ -179,21 +182,20 @@ TEST_CASE("nesting is limited, and a hundred thousand brackets are no danger") {
     return std::string(depth, '[') + std::string(depth, ']');
   };
   CHECK(problems_in(nested(64)).empty());
-  CHECK(problems_in(nested(65)) == "1:65 lists and objects nest more than 64 deep\n");
-  CHECK(problems_in(nested(100'000)) == "1:65 lists and objects nest more than 64 deep\n");
+  check_too_large(nested(65), "1:65", "64");
+  check_too_large(nested(100'000), "1:65", "64");
   std::string objects;
   for (int i = 0; i < 100'000; ++i) objects += "{\"a\":";
-  CHECK(problems_in(objects) == "1:321 lists and objects nest more than 64 deep\n");
+  check_too_large(objects, "1:321", "64");
 }
 
 TEST_CASE("the number of values and the length of a text are limited") {
   std::string many = "[1";
   for (std::size_t i = 2; i < json_max_values; ++i) many += ",1";
   CHECK(problems_in(many + "]").empty());
-  CHECK(problems_in(many + ",1]") == "1:2000000 more than 1,000,000 values in one document\n");
+  check_too_large(many + ",1]", "1:2000000", "1,000,000");
   CHECK(problems_in(std::string(json_max_bytes - 2, ' ') + "[]").empty());
-  CHECK(problems_in(std::string(json_max_bytes - 1, ' ') + "[]") ==
-        "1:1 the text is longer than 16 MiB\n");
+  check_too_large(std::string(json_max_bytes - 1, ' ') + "[]", "1:1", "16 MiB");
 }
 
 TEST_CASE("a truncated or altered document is read or refused, without a crash") {
@@ -253,21 +255,25 @@ TEST_CASE("an option replaces or adds one value, which is JSON or else text") {
 }
 
 TEST_CASE("an option with an unknown path is an error") {
-  const std::string_view document = R"({"a":{"b":1,"c":[1]}})";
+  ErrorTable table;
   const auto error = [&](std::string_view assignment) {
-    const std::string text = after_setting(document, assignment);
-    return text.substr(0, text.find('\n'));
+    Problems problems;
+    auto v = parse_json(R"({"a":{"b":1,"c":[1]}})", "t", problems);
+    REQUIRE(v);
+    set_value(*v, assignment, problems);
+    const std::string text = problems.to_text();
+    table.add(assignment, text.substr(0, text.find('\n')));
+    return codes_of(problems);
   };
-  CHECK(error("a.c.1=2") == "--set a.c.1: error: no element \"1\" in a list of 1, numbered from 0");
-  CHECK(error("a.c.x=2") == "--set a.c.x: error: no element \"x\" in a list of 1, numbered from 0");
-  CHECK(error("a.c.-1=2") ==
-        "--set a.c.-1: error: no element \"-1\" in a list of 1, numbered from 0");
-  CHECK(error("a.b.c=2") == "--set a.b.c: error: no member \"c\" in 1");
-  CHECK(error("a") == "--set a: error: expected path=value, such as network.loss=2%");
-  CHECK(error("=1") == "--set : error: expected path=value, such as network.loss=2%");
-  CHECK(error("a..b=1") == "--set a..b: error: no empty name in a path");
-  CHECK(error(R"(a.b={"x":1,"x":2})") ==
-        "--set a.b: error: key \"x\" appears twice (first at 1:2)");
+  CHECK(error("a.c.1=2") == "unknown_key");
+  CHECK(error("a.c.x=2") == "unknown_key");
+  CHECK(error("a.c.-1=2") == "unknown_key");
+  CHECK(error("a.b.c=2") == "unknown_key");
+  CHECK(error("a") == "syntax");
+  CHECK(error("=1") == "syntax");
+  CHECK(error("a..b=1") == "syntax");
+  CHECK(error(R"(a.b={"x":1,"x":2})") == "duplicate");
+  check_golden("scenario/wrong_assignments", table.text());
 }
 
 TEST_CASE("an error in an option's value names the option") {
@@ -281,10 +287,10 @@ TEST_CASE("an error in an option's value names the option") {
   Duration wait;
   object.may_have("wait", wait);
   CHECK_FALSE(object.finish());
-  CHECK(problems.to_text() ==
-        "--set wait: error: wait is 5; expected a duration such as \"250ms\"\n"
-        "--set wiat: error: unknown key \"wiat\" in scenario; did you mean \"wait\"?\n"
-        "2 errors; nothing was run.\n");
+  REQUIRE(codes_of(problems, ErrorPlaces::shown) == "0:0 wrong_value, 0:0 unknown_key [wait]");
+  const std::vector<ErrorReport> errors = problems.to_error().reports;
+  CHECK(errors[0].source == "--set wait");
+  CHECK(errors[1].source == "--set wiat");
 }
 
 TEST_CASE("an overridden key keeps its position in the file") {
@@ -294,7 +300,7 @@ TEST_CASE("an overridden key keeps its position in the file") {
   CHECK(set_value(*v, "wiat=2ms", problems));
   Reader reader(problems, "scenario");
   CHECK_FALSE(ObjectReader(*v, reader).finish());
-  CHECK(short_text(problems) == "2:3 unknown key \"wiat\" in scenario\n");
+  CHECK(codes_of(problems, ErrorPlaces::shown) == "2:3 unknown_key");
 }
 
 // --- Files -------------------------------------------------------------------------------------
@@ -322,12 +328,11 @@ TEST_CASE("a file is read whole, byte for byte") {
 TEST_CASE("a missing file and an unreadable file give different errors") {
   const FileText missing = read_file("no/such/file.json");
   CHECK(missing.status == FileStatus::missing);
-  CHECK(missing.why == "no/such/file.json: No such file or directory");
   const FileText below_a_file = read_file(std::string(__FILE__) + "/x.json");
   CHECK(below_a_file.status == FileStatus::missing);
-  const FileText directory = read_file(fs::temp_directory_path().string());
+  const FileText directory = read_file(".");
   CHECK(directory.status == FileStatus::unreadable);
-  CHECK(directory.why.find("a directory; expected a file") != std::string::npos);
+  check_golden("scenario/unreadable_files", missing.why + "\n" + directory.why);
 }
 
 TEST_CASE("a file of 100 MB is refused by its size") {
@@ -340,7 +345,7 @@ TEST_CASE("a file of 100 MB is refused by its size") {
   const FileText read = read_file(file.path.string());
   CHECK(read.status == FileStatus::too_large);
   CHECK(read.text.empty());
-  CHECK(read.why == file.path.string() + ": the file is larger than 16 MiB");
+  CHECK(has_tokens(read.why, {file.path.string(), "16 MiB"}));
 }
 
 }  // namespace

@@ -258,9 +258,10 @@ class NotesAreTrue(NotesCase):
         listed = self.ballast("list", "policies").stdout.splitlines()
         policies = [line.split()[0] for line in listed if line[:2] == "  " and line[2] != " "]
         self.assertIn("round_robin", policies)
+        routers = {"llm_d", "prefix_hash", "production_stack_loadaware", "session_affinity",
+                   "sglang_cache_aware", "tensorrt_llm", "vllm_data_parallel"}
         for policy in policies:
-            is_router = any(f" {policy} " in line and "For inference" in line for line in listed)
-            without = changed(ROUTER if is_router else BALANCER,
+            without = changed(ROUTER if policy in routers else BALANCER,
                               {".policy": {policy: needs.get(policy, {})}})
             history = self.history(without)
             for path, value in (".weights", [1, 9, 3, 1]), (".slow_start", {"window": "9s"}):
@@ -344,8 +345,8 @@ class Sentences(NotesCase):
 
     def test_an_expected_property_must_exist(self):
         scenario = changed(RAFT, {"expect": {"verdict": "violated", "property": "agrement"}})
-        self.assertIn('mean "agreement"',
-                      self.ballast("validate", self.file(scenario), code=65).stderr)
+        self.command_error(f"validate {self.file(scenario)}", 65, "unknown_name", "expect.property",
+                           suggestion="agreement")
 
 
 class Commands(NotesCase):
@@ -405,10 +406,11 @@ class Recordings(NotesCase):
 
 
 class Variants(NotesCase):
-    def error(self, scenario, config):
+    def error(self, scenario, config, code, *values):
         first = 8 if scenario is CONTROLLER else 1
         scenario = changed(scenario, {"nodes.a.variants": [{"nodes": first, "config": config}]})
-        return self.ballast("validate", self.file(scenario), code=65).stderr
+        self.command_error(f"validate {self.file(scenario)}", 65, code, *values,
+                           source="x.json", line=1)
 
     def test_a_variant_cannot_change_an_option_of_the_whole_group(self):
         for scenario, option, value in [
@@ -419,12 +421,12 @@ class Variants(NotesCase):
                 (REPLICA, "scheme", "chain"), (SHARDS, "shards", 3),
                 (CONTROLLER, "toleration", "2s"), (CONTROLLER, "unhealthy_percent", 100)]:
             with self.subTest(option=option):
-                self.assertRegex(self.error(scenario, {option: value}),
-                                 rf"x.json:1:\d+: .*config.{option} must be the same on all nodes")
+                self.error(scenario, {option: value}, "conflict", f"variants[0].config.{option} ",
+                           "nodes.a.config")
 
     def test_a_variant_must_suit_the_members(self):
-        self.assertIn("variants.0.config.weights has 2 weights for 4 endpoints",
-                      self.error(BALANCER, {"weights": [1, 2]}))
+        self.error(BALANCER, {"weights": [1, 2]}, "invalid_config", "variants.0.config.weights",
+                   " 2 ", " 4 ")
 
     def test_liveness_waits_for_the_timeouts_of_a_variant(self):
         slow = {"nodes": [1, 2, 3], "config": {"election_timeout": ["60s", "90s"]}}
@@ -434,5 +436,8 @@ class Variants(NotesCase):
 
     @pytest.mark.needs("balancing")
     def test_describe_marks_the_options_of_the_whole_group(self):
-        shown = " ".join(self.ballast("describe", "quorum_store").stdout.split())
-        self.assertIn("The number of replicas of each key. The same for the whole group.", shown)
+        shown = self.ballast("describe", "quorum_store").stdout
+        last_sentence = {option: " ".join(text.split()).split(". ")[-1]
+                         for option, text in re.findall(r"(?m)^(\w+):.*\n((?: .*\n)+)", shown)}
+        self.assertEqual(last_sentence["n"], last_sentence["w"])
+        self.assertNotEqual(last_sentence["n"], last_sentence["ask_all"])

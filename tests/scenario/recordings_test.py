@@ -7,7 +7,7 @@ import pytest
 
 from commands import Case
 from notes import require_note
-from simulator import ROOT
+from simulator import ROOT, require_error
 
 pytestmark = pytest.mark.area
 
@@ -41,8 +41,9 @@ class RecordingCase(Case):
                  names.get(each["key"], each["key"]))
                 for each in workload["arrivals"]["replay"]["requests"]]
 
-    def error(self, *arguments, **options):
-        return self.ballast("validate", self.scenario(*arguments, **options), code=65).stderr
+    def errors(self, *arguments, **options):
+        done = self.ballast("validate", self.scenario(*arguments, **options), "--json", code=65)
+        return json.loads(done.stdout)["files"][0]["errors"]
 
     def invoked(self):
         lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
@@ -77,14 +78,14 @@ class Csv(RecordingCase):
         rows = self.play(f"at\n2025-01-31T13:00:01.5+01:00\n{EPOCH}.25\n2025-01-31 12:00:02Z\n"
                          f"{EPOCH}750ms\n2025-01-31T06:30:03-0530\n")
         self.assertEqual([row[0] for row in rows], [0, 500, 1250, 1750, 2750])
-        self.assertIn("others do not", self.error(f"at\n1s\n{EPOCH}\n"))
-        self.assertIn("r.log:2:1", self.error("at\n15\n"))
+        require_error(self.errors(f"at\n1s\n{EPOCH}\n"), "conflict", "1970", source="r.log")
+        require_error(self.errors("at\n15\n"), "wrong_value", source="r.log", line=2, column=1)
 
     def test_speed(self):
         self.play("at\n2s\n100s\n", workload={"speed": 4, "clients": 2})
         self.assertEqual([each["time"] for each in self.invoked()], [500 * MS, 25_000 * MS])
         self.assertEqual(self.resolved["duration"], "30s")
-        self.assertIn("speed is 0", self.error("at\n2s\n", workload={"speed": 0}))
+        require_error(self.errors("at\n2s\n", workload={"speed": 0}), "invalid_config", "speed")
 
     def test_a_long_recording_is_packed_and_replayed(self):
         text = "at,service,key\n" + "".join(f"{i}ms,{i % 7}us,k{i % 9}\n" for i in range(1500))
@@ -98,7 +99,7 @@ class Csv(RecordingCase):
         self.assertEqual(self.read("again", "summary.json")["operations"]["ok"], 1500)
         for row in ("1,1", "1,1,x", f"{2**63},1,1"):
             self.write("bad.json", resolved.replace("1000000,1000,1", row, 1))
-            self.assertIn("row 2 is invalid", self.ballast("validate", "bad.json", code=65).stderr)
+            self.command_error("validate bad.json", 65, "invalid_config", "replay.requests", " 2 ")
 
     def test_shrinking_keeps_the_names_of_keys(self):
         bug = self.read(ROOT / "scenarios/bugs/balancing_crashed_requests_vanish.json")
@@ -121,7 +122,7 @@ class Logs(RecordingCase):
                 '10.0.0.3:7 [31/Jan/2025:12:00:01.050] in b/s1 0/0/-1/-1/0 503 2 - - SC-- '
                 '1/1/0/0/0 0/0 "GET /a HTTP/1.1"\n')
         self.assertEqual(self.play(http), [(0, 5, "/b"), (60, 69, "/a"), (1000, None, "/a")])
-        require_note(self.validated, "log_lines_skipped", " 1 ", "4 lines", '"r.log"', "line 3")
+        require_note(self.validated, "log_lines_skipped", " 1 ", " 4 ", '"r.log"', " 3")
         require_note(self.validated, "log_includes_waiting")
         for key, keys in (("uri", ["/b", "/a?x=1", "/a"]), ("none", [None] * 3),
                           ("client", ["::1", "10.0.0.1", "10.0.0.3"])):
@@ -147,15 +148,15 @@ class Logs(RecordingCase):
         text = "".join(NGINX.format(1, second, "/", 200, "") for second in (1, 1, 1, 1, 3, 3))
         self.assertEqual([row[0] for row in self.play(text)], [0, 250, 500, 750, 2000, 2500])
         require_note(self.validated, "log_without_response_times", "log_format")
-        self.assertIn("log_format", self.error(text, {"recorded": "r.log"}))
+        require_error(self.errors(text, {"recorded": "r.log"}), "missing_response_times",
+                      "log_format")
         timed = text.replace("\n", " 0.020\n")
         self.assertEqual(self.play(timed)[1], (250, 20, "/"))
-        self.assertIn("workers needs times finer than seconds", self.error(timed, workers=1))
+        require_error(self.errors(timed, workers=1), "wrong_value", "workers", "$msec")
 
     def test_a_file_of_mostly_other_lines_is_refused(self):
-        error = self.error(NGINX.format(1, 0, "/", 200, "") + "one\ntwo\n")
-        self.assertIn("r.log:2:1", error)
-        self.assertIn("2 of the 3 lines", error)
+        errors = self.errors(NGINX.format(1, 0, "/", 200, "") + "one\ntwo\n")
+        require_error(errors, "syntax", "2 ", " 3 ", source="r.log", line=2, column=1)
 
     def test_the_waiting_is_taken_out(self):
         for workers in (1, 3):
@@ -215,5 +216,5 @@ class Others(RecordingCase):
         self.ballast("replay", "out")
         self.assertEqual(scaled, history([[0, "0s"], ["50%", "20ms"], [1, "100ms"]]))
         self.assertNotEqual(scaled, history(points))
-        self.assertIn("cannot be scaled", self.error(
-            "at\n1s\n", {"empirical": {"points": [[1, "0s"]], "mean": "1s"}}))
+        errors = self.errors("at\n1s\n", {"empirical": {"points": [[1, "0s"]], "mean": "1s"}})
+        require_error(errors, "invalid_config", "service.empirical", " 0 ", "mean")

@@ -2,7 +2,10 @@
 #include <algorithm>
 
 #include "sim/sweep/shrink/recorded_items.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
+#include "tests/support/read_text.h"
 #include "tests/support/recorded.h"
 
 using namespace ballast;
@@ -45,12 +48,12 @@ Lines watch(const Scenario& scenario) {
   return lines;
 }
 
-std::string problems_of(std::string_view text, const std::vector<std::string>& settings) {
+Problems problems_of(std::string_view text, const std::vector<std::string>& settings) {
   Problems problems;
   std::optional<Value> value = parse_json(text, "test.json", problems);
   for (const std::string& setting : settings) set_value(*value, setting, problems);
   read_scenario(*value, problems);
-  return problems.to_text();
+  return problems;
 }
 
 TEST_CASE("clients send exactly the scripted operations, at the scripted times") {
@@ -96,15 +99,16 @@ TEST_CASE("each state machine gets its own operations and its own history model"
 
 TEST_CASE("the error for an unsupported operation names a machine or model that supports it") {
   const std::string asked = R"(workload.script=[{"at": "1s", "enqueue": 5}])";
-  const std::string served = problems_of(scripted, {asked});
-  CHECK(served.find("workload.script asks for \"enqueue\", which raft does not serve; it serves "
-                    "one of \"read\", \"write\", \"cas\" or \"administer\"; with \"machine\": "
-                    "\"queue\" it would") != std::string::npos);
-  const std::string judged = problems_of(scripted, {asked, "nodes.server.config.machine=queue",
-                                                    R"(check=[{"linearizable": "register"}])"});
-  CHECK(judged.find("linearizable uses the model \"register\", which does not know "
-                    "\"enqueue\" of workload.script; the model \"queue\" does") !=
-        std::string::npos);
+  const Problems served = problems_of(scripted, {asked});
+  CHECK(codes_of(served) == "unsupported");
+  CHECK(has_tokens(served.sorted().at(0).sentence,
+                   {"workload.script", "\"enqueue\"", "raft", "\"read\"", "\"write\"", "\"cas\"",
+                    "\"administer\"", R"("machine": "queue")"}));
+  const Problems judged = problems_of(scripted, {asked, "nodes.server.config.machine=queue",
+                                                 R"(check=[{"linearizable": "register"}])"});
+  CHECK(codes_of(judged) == "conflict");
+  CHECK(has_tokens(judged.sorted().at(0).sentence, {"linearizable", "\"register\"", "\"enqueue\"",
+                                                    "workload.script", "\"queue\""}));
 }
 
 TEST_CASE("a client skips the operations scheduled while it is down") {
@@ -154,22 +158,25 @@ TEST_CASE("the third RequestVote is lost, and only that") {
 }
 
 TEST_CASE("errors in scripts and messages are reported") {
-  CHECK(problems_of(scripted, {"workload.clients=1"}).find("names client 2") != std::string::npos);
-  CHECK(problems_of(scripted, {"duration=1100ms"}).find("after the end") != std::string::npos);
-  CHECK(problems_of(scripted, {R"(workload.script=[{"at": "1s", "work": 1}])"})
-            .find("does not serve") != std::string::npos);
-  CHECK(problems_of(scripted, {R"(workload.script=[{"at": "1s", "raed": 1}])"})
-            .find("did you mean \"read\"") != std::string::npos);
-  CHECK(problems_of(scripted, {R"(workload.script=[{"at": "1s", "read": 1, "write": 1}])"})
-            .find("one entry is one operation") != std::string::npos);
-  const auto message = [](const std::string& rest) {
-    return problems_of(scripted, {R"(network.messages=[{"from": 1, "message": "X")" + rest + "}]"});
+  ErrorTable table;
+  const auto errors = [&](const std::string& setting) {
+    const Problems problems = problems_of(scripted, {setting});
+    table.add(setting, short_text(problems));
+    return codes_of(problems);
   };
-  CHECK(message(R"(, "to": 9, "lost": true)").find("no node 9") != std::string::npos);
-  CHECK(message(R"(, "to": "server", "lost": true)").find("one node") != std::string::npos);
-  CHECK(message(R"(, "to": 2)").find("either lost, or delay or copy") != std::string::npos);
-  CHECK(message(R"(, "to": 2, "lost": true, "copy": "1ms")").find("either lost, or") !=
-        std::string::npos);
+  CHECK(errors("workload.clients=1") == "unknown_name");
+  CHECK(errors("duration=1100ms") == "conflict, conflict");
+  CHECK(errors(R"(workload.script=[{"at": "1s", "work": 1}])") == "unsupported");
+  CHECK(errors(R"(workload.script=[{"at": "1s", "raed": 1}])") == "unknown_key [read]");
+  CHECK(errors(R"(workload.script=[{"at": "1s", "read": 1, "write": 1}])") == "conflict");
+  const auto message = [&](const std::string& rest) {
+    return errors(R"(network.messages=[{"from": 1, "message": "X")" + rest + "}]");
+  };
+  CHECK(message(R"(, "to": 9, "lost": true)") == "unknown_name");
+  CHECK(message(R"(, "to": "server", "lost": true)") == "wrong_value");
+  CHECK(message(R"(, "to": 2)") == "invalid_config");
+  CHECK(message(R"(, "to": 2, "lost": true, "copy": "1ms")") == "invalid_config");
+  check_golden("scenario/script_errors", table.text());
 }
 
 }  // namespace

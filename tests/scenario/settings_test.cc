@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "tests/support/errors.h"
 #include "tests/support/recorded.h"
 
 namespace ballast::settings_test {
@@ -12,6 +13,7 @@ struct Edited {
   std::string path;      // of the last assignment
   std::string resolved;  // empty if there are errors
   std::string errors;
+  std::string codes;
 };
 
 Edited edit(std::string_view file, const std::vector<std::string>& assignments) {
@@ -23,6 +25,7 @@ Edited edit(std::string_view file, const std::vector<std::string>& assignments) 
   }
   const std::optional<Scenario> scenario = editor.scenario(problems);
   edited.errors = problems.to_text();
+  edited.codes = codes_of(problems);
   if (problems.empty()) edited.resolved = resolved_json(*scenario);
   return edited;
 }
@@ -83,24 +86,26 @@ TEST_CASE("settings: a later assignment never undoes an earlier one in silence")
 }
 
 TEST_CASE("settings: an error in the file is not blamed on a short name") {
-  const std::string errors =
-      edit(R"({"name": "x", "sede": 1, "nodes": {"a": {"algorithm": "raft"}}})", {"loss=1%"})
-          .errors;
-  CHECK_MESSAGE(errors.find("while the file has errors") != std::string::npos, errors);
+  const Edited edited =
+      edit(R"({"name": "x", "sede": 1, "nodes": {"a": {"algorithm": "raft"}}})", {"loss=1%"});
+  // Only "sede" is called unknown.
+  CHECK(edited.codes == "ambiguous, unknown_key [seed]");
 }
 
 TEST_CASE("settings: an unknown or ambiguous name is an error") {
-  const auto says = [](const std::string& assignment, std::string_view words) {
-    const std::string errors = edit(cluster, {assignment}).errors;
-    CHECK_MESSAGE(errors.find(words) != std::string::npos, errors);
+  const auto check_refused = [](const std::string& assignment, const std::string& code,
+                                std::initializer_list<std::string_view> tokens) {
+    const Edited edited = edit(cluster, {assignment});
+    INFO(edited.errors);
+    CHECK(edited.codes == code);
+    CHECK(has_tokens(edited.errors, tokens));
   };
-  says("los=1%", "--set los: error: the scenario has no such setting");
-  says("los=1%", "did you mean \"loss\"");
-  says("netwrk.loss=1%", "did you mean \"network.loss\"");
-  says("oss=1%", "no such setting");
-  says("fifo=true", "expected one of network.fifo, network.links.0.fifo");
-  says("loss", "expected path=value");
-  says("workload.arrivals.poisson.rat=1/s", "no member \"rat\"");
+  check_refused("los=1%", "unknown_key [loss]", {"--set los:"});
+  check_refused("netwrk.loss=1%", "unknown_key [network.loss]", {"--set netwrk.loss:"});
+  check_refused("oss=1%", "unknown_key [loss]", {"--set oss:"});
+  check_refused("fifo=true", "ambiguous", {"network.fifo", "network.links.0.fifo"});
+  check_refused("loss", "syntax", {"--set loss:"});
+  check_refused("workload.arrivals.poisson.rat=1/s", "unknown_key", {"\"rat\""});
 }
 
 TEST_CASE("settings: no key of a scenario is taken for a short name") {
