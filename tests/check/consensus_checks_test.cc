@@ -33,8 +33,7 @@ TEST_CASE("agreement: two nodes that decide differently for one slot are named")
   const EventId second = claims.state(n3, decided(2, 8));
   const Violation& violation = claims.violation();
   CHECK(violation.property == "agreement");
-  CHECK(violation.sentence.text() ==
-        "two values are decided for slot 2: n1 decided 6 at 0.002 s, n3 decided 8 at 0.004 s");
+  CHECK(claims.figures() == "slot 2: n1 6 at 0.002, n3 8 at 0.004");
   CHECK(violation.witnesses == std::vector<EventId>{first, second});
   CHECK(violation.node == n3);
   CHECK(violation.at == Time{4'000'000});
@@ -45,10 +44,7 @@ TEST_CASE("agreement: holds over all time, and across the incarnations of a node
   claims.state(n1, decided(1, 5));
   claims.crash(n1);
   claims.state(n1, decided(1, 6));
-  CHECK(claims.violation().sentence.text() ==
-        "two values are decided for slot 1: n1 decided 5 at 0.001 s in its incarnation 1, n1 "
-        "decided 6 at "
-        "0.002 s in its incarnation 2");
+  CHECK(claims.figures() == "slot 1: n1 5 at 0.001 incarnation 1, n1 6 at 0.002 incarnation 2");
 }
 
 TEST_CASE("agreement: slots may be skipped, come late, or lie far ahead") {
@@ -86,19 +82,16 @@ TEST_CASE("validity: a value that nobody proposed may not be decided") {
   claims.state(n2, decided(1, 5));
   SUBCASE("a small one, which is the value itself") {
     claims.state(n3, decided(1, 6));
-    CHECK(claims.violation().sentence.text() ==
-          "n3 decided 6 for slot 1 at 0.003 s, which nobody had proposed");
+    CHECK(claims.figures() == "slot 1: n3 6 at 0.003");
   }
   SUBCASE("zero") { claims.state(n3, decided(1, 0)); }
   SUBCASE("a hash, which is shown as one") {
     claims.state(n3, decided(1, 0xABCDEF0123456789u));
-    CHECK(claims.violation().sentence.text() ==
-          "n3 decided #abcdef0123456789 for slot 1 at 0.003 s, which nobody had proposed");
+    CHECK(claims.figures() == "slot 1: n3 #abcdef0123456789 at 0.003");
   }
   SUBCASE("a negative one") {
     claims.state(n3, decided(1, static_cast<std::uint64_t>(-4)));
-    CHECK(claims.violation().sentence.text() ==
-          "n3 decided -4 for slot 1 at 0.003 s, which nobody had proposed");
+    CHECK(claims.figures() == "slot 1: n3 -4 at 0.003");
   }
   CHECK(claims.violation().property == "validity");
 }
@@ -127,8 +120,7 @@ TEST_CASE(
   claims.state(n2, decided(3, 5));
   const Violation& violation = claims.violation();
   CHECK(violation.property == "integrity");
-  CHECK(violation.sentence.text() ==
-        "n2 decided slot 3 twice in one incarnation: 5 at 0.001 s, 5 at 0.003 s");
+  CHECK(claims.figures() == "n2 slot 3: 5 at 0.001, 5 at 0.003");
   CHECK(violation.witnesses == std::vector<EventId>{{1}, {3}});
 }
 
@@ -139,8 +131,7 @@ TEST_CASE("integrity: a node may not change its decision in a later incarnation"
   claims.state(n2, decided(3, 5));
   claims.crash(n2);
   claims.state(n2, decided(3, 6));
-  CHECK(claims.violation().sentence.text() ==
-        "n2 decided slot 3 differently in two incarnations: 5 at 0.002 s, 6 at 0.003 s");
+  CHECK(claims.figures() == "n2 slot 3: 5 at 0.002, 6 at 0.003");
   CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}});
 }
 
@@ -148,23 +139,22 @@ TEST_CASE("integrity: the earlier decision is named exactly, however far it is f
   Claims claims("integrity", trio);
   claims.state(n1, decided(1, 5));
   std::uint64_t value = 5;
-  std::string earlier = "5 at 0.002 s,";
+  std::string earlier = "5 at 0.002";
   SUBCASE("close to it") {}
   SUBCASE("minutes later") {
     claims.wait(Duration{100'000'000'000});
-    earlier = "5 at 100.002 s,";
+    earlier = "5 at 100.002";
   }
   SUBCASE("many incarnations later") {
     for (int i = 0; i < 300; ++i) claims.crash(n2);
   }
   SUBCASE("with another value") {
     value = 6;
-    earlier = "6 at 0.002 s,";
+    earlier = "6 at 0.002";
   }
   claims.state(n2, decided(1, value));
   claims.state(n2, decided(1, value));
-  CHECK(claims.violation().sentence.text().starts_with(
-      "n2 decided slot 1 twice in one incarnation: " + earlier));
+  CHECK(claims.figures().include(formatted("n2 slot 1: {}, then {}", earlier, value)));
   CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}});
 }
 

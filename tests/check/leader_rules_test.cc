@@ -31,10 +31,6 @@ void append_on(Claims& claims, const std::vector<NodeId>& nodes, std::uint64_t f
   }
 }
 
-bool mentions(const Claims& claims, std::string_view words) {
-  return claims.violation().sentence.text().find(words) != std::string::npos;
-}
-
 }  // namespace
 
 TEST_CASE("never commit entries of earlier terms: a leader commits by one of its own term") {
@@ -47,7 +43,7 @@ TEST_CASE("never commit entries of earlier terms: a leader commits by one of its
   SUBCASE("by the one before it") {
     claims.state(n1, committed(2, 4));
     CHECK(claims.violation().property == "never_commit_entry_prev_terms");
-    CHECK(mentions(claims, "leader of term 4, committed entry 2 of term 2"));
+    CHECK(claims.figures().include("n1 term 4: entry 2 term 2"));
   }
   SUBCASE("by its own") {
     claims.state(n1, committed(3, 4));
@@ -92,7 +88,7 @@ TEST_CASE("max one reconfiguration: a change begins only after the previous one 
   SUBCASE("before") {
     claims.state(n1, Reconfigured{LogIndex{3}, 31, 0, 0});
     CHECK(claims.violation().property == "max_one_reconfiguration");
-    CHECK(mentions(claims, "while entry 2"));
+    CHECK(claims.figures().include("n1: entry 3, open entry 2"));
   }
   SUBCASE("after") {
     claims.state(n1, committed(2, 1));
@@ -114,7 +110,7 @@ TEST_CASE("mono log: terms never fall along a log") {
   REQUIRE(claims.accepted());
   claims.state(n1, appended(3, 1));
   CHECK(claims.violation().property == "mono_log");
-  CHECK(mentions(claims, "entry 3 of term 1"));
+  CHECK(claims.figures() == "n1 at 0.005: entry 3 term 1, after term 2");
 }
 
 TEST_CASE("candidate term not in log: a new leader has never held an entry of its term") {
@@ -126,7 +122,7 @@ TEST_CASE("candidate term not in log: a new leader has never held an entry of it
   REQUIRE(claims.accepted());
   claims.state(n2, elected(2));
   CHECK(claims.violation().property == "candidate_term_not_in_log");
-  CHECK(mentions(claims, "n2 was elected in term 2"));
+  CHECK(claims.figures().include("n2 term 2"));
 }
 
 TEST_CASE("candidate term not in log: the entry may directly follow a snapshot of its term") {
@@ -150,7 +146,7 @@ TEST_CASE("leader term durable: followers may append before Elected, but not bef
   SUBCASE("the candidate's term is not") {
     claims.state(n3, VoteGranted{Term{2}, n3});  // a rival without votes is no excuse
     append_on(claims, {n2}, 2, {2});
-    CHECK(mentions(claims, "the disk of the candidate n1 still has term 1"));
+    CHECK(claims.figures().include("n1 term 1"));
   }
 }
 
@@ -163,23 +159,21 @@ TEST_CASE("quorum log: a committed entry is on the disks of a majority") {
   REQUIRE(claims.accepted());
   SUBCASE("a minority is not enough") {
     claims.state(n1, committed(2, 1));
-    CHECK(claims.violation().sentence.text() ==
-          "n1 stated entry 2 of term 1 to be committed at 0.008 s, but only n1 and n2 of 5 nodes "
-          "have it on disk");
+    CHECK(claims.figures() == "n1 at 0.008: entry 2 term 1, holders n1 n2 of 5");
   }
   SUBCASE("nodes that have removed the entry do not count") {
     append_on(claims, {n4}, 1, {1, 1});
     claims.state(n2, truncated(1));
     claims.state(n1, committed(2, 1));
-    CHECK(mentions(claims, "only n1 and n4 of 5 nodes have it on disk"));
+    CHECK(claims.figures() == "n1 at 0.011: entry 2 term 1, holders n1 n4 of 5");
   }
   SUBCASE("the committing node must hold the entry") {
     claims.state(n4, committed(2, 1));
-    CHECK(mentions(claims, "none of 5 nodes has it on disk"));
+    CHECK(claims.figures() == "n4 at 0.008: entry 2 term 0, no holder of 5");
   }
   SUBCASE("nodes that all lack the entry are not a quorum for it") {
     claims.state(n1, committed(9, 1));
-    CHECK(mentions(claims, "none of 5 nodes has it on disk"));
+    CHECK(claims.figures() == "n1 at 0.008: entry 9 term 0, no holder of 5");
   }
   SUBCASE("a late fact about an old commitment is not checked again") {
     append_on(claims, {n4}, 1, {1, 1});
@@ -210,12 +204,12 @@ TEST_CASE("quorum log: a leader may count by a change that no follower has heard
     append_on(claims, {n2}, 2, {1});
     claims.state(n1, truncated(1));
     claims.state(n2, committed(2, 1));
-    CHECK(mentions(claims, "only n2 and n3 of 3 nodes have it on disk"));
+    CHECK(claims.figures() == "n2 at 0.013: entry 2 term 1, holders n2 n3 of 3");
   }
   SUBCASE("every quorum of the follower's configuration must include a holder") {
     claims.state(n1, truncated(1));
     claims.state(n3, committed(2, 1));
-    CHECK(mentions(claims, "only n3 of 3 nodes has it on disk"));
+    CHECK(claims.figures() == "n3 at 0.011: entry 2 term 1, holder n3 of 3");
   }
 }
 
@@ -236,7 +230,8 @@ TEST_CASE("quorum log: a snapshot undoes a change of the voters that was not com
   CHECK(claims.accepted());
   append_on(claims, {n3}, 4, {3});
   claims.state(n3, committed(4, 3));
-  CHECK(mentions(claims, "only n3 of 3 nodes has it on disk"));
+  CHECK(claims.figures() ==
+        formatted("n3 at {}: entry 4 term 3, holder n3 of 3", claims.violation().at));
 }
 
 TEST_CASE("max one reconfiguration: a snapshot undoes a change that was not committed") {

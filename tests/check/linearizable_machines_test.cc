@@ -9,6 +9,8 @@
 #include "sim/base/random.h"
 #include "sim/check/linearizable.h"
 #include "sim/scenario/model_option.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace linearizable_machines_test {
@@ -149,10 +151,6 @@ ClientOperation seen(Operation operation, std::int64_t value, std::int64_t resul
   return op;
 }
 
-std::string violation(const Operations& operations, ModelOption model) {
-  return check_linearizable(operations, 1'000'000, model_of(model)).explanation;
-}
-
 }  // namespace
 
 TEST_CASE("for every machine, every answer is the one that trying all orders gives") {
@@ -221,7 +219,7 @@ TEST_CASE("a violation names the holder of a lock as a client") {
                         seen(Operation::acquire, 0, 2, 2, 3, 2)};
   const std::string why =
       check_linearizable(both, 1000, history::Model::fenced_lock, 7).explanation;
-  CHECK(why.find("session 1 of c2") != std::string::npos);
+  CHECK(figures_in(why).include("session 1, c2, token 1"));
 }
 
 TEST_CASE("0 is a value that can be decided") {
@@ -237,38 +235,32 @@ TEST_CASE("0 is a value that can be decided") {
 }
 
 TEST_CASE("a violation is described in the terms of its model") {
-  CHECK(violation({seen(Operation::add, 5, 5, 0, 1), seen(Operation::read, 0, 4, 2, 3)},
-                  ModelOption::counter) ==
-        "key 0: read -> 4 (0.000000002 s to 0.000000003 s) returned 4, but the additions until "
-        "then sum to 5");
-  CHECK(violation({seen(Operation::enqueue, 5, 0, 0, 1), seen(Operation::dequeue, 0, 5, 2, 3),
-                   seen(Operation::dequeue, 0, 5, 4, 5)},
-                  ModelOption::queue) ==
-        "key 0: dequeue -> 5 (0.000000002 s to 0.000000003 s) and dequeue -> 5 "
-        "(0.000000004 s to 0.000000005 s) both took 5, which was enqueued once");
-  CHECK(
-      violation({seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 2)},
-                ModelOption::lock) ==
-      "key 0: acquire -> 2 (0.000000002 s to 0.000000003 s) cannot be explained by any "
-      "order of the operations around it; before it the object could be held by "
-      "\"session 1 of n9\" under token 1");
-  CHECK(
-      violation({seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 1)},
-                ModelOption::lock) ==
-      "key 0: acquire -> 2 (0.000000002 s to 0.000000003 s) cannot be explained by any "
-      "order of the operations around it; before it the object could be held by "
-      "\"session 1 of n9\" under token 1");
-  CHECK(violation({seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 0, 2, 3)},
-                  ModelOption::kv) ==
-        "key 0: delete (found nothing) (0.000000002 s to 0.000000003 s) returned nothing, "
-        "but no operation had emptied the object, and write 5 (0.000 s to 0.000000001 "
-        "s) came after that and had completed before the read began at 0.000000002 s");
-  CHECK(violation({seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 1, 2, 3),
-                   seen(Operation::delete_, 0, 1, 4, 5)},
-                  ModelOption::kv) ==
-        "key 0: delete (found something) (0.000000004 s to 0.000000005 s) cannot be "
-        "explained by any order of the operations around it; before it the object could "
-        "be nothing");
+  std::string texts;
+  const auto explain = [&](const char* label, const Operations& operations, ModelOption model) {
+    const auto result = check_linearizable(operations, 1'000'000, model_of(model));
+    CHECK(result.answer == Linearizability::no);
+    texts += formatted("{}: {}\n", label, result.explanation);
+  };
+  explain("a wrong sum", {seen(Operation::add, 5, 5, 0, 1), seen(Operation::read, 0, 4, 2, 3)},
+          ModelOption::counter);
+  explain("dequeued twice",
+          {seen(Operation::enqueue, 5, 0, 0, 1), seen(Operation::dequeue, 0, 5, 2, 3),
+           seen(Operation::dequeue, 0, 5, 4, 5)},
+          ModelOption::queue);
+  explain("two holders",
+          {seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 2)},
+          ModelOption::lock);
+  explain("one holder with two tokens",
+          {seen(Operation::acquire, 0, 1, 0, 1, 1), seen(Operation::acquire, 0, 2, 2, 3, 1)},
+          ModelOption::lock);
+  explain("a delete misses a write",
+          {seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 0, 2, 3)},
+          ModelOption::kv);
+  explain("deleted twice",
+          {seen(Operation::write, 5, 0, 0, 1), seen(Operation::delete_, 0, 1, 2, 3),
+           seen(Operation::delete_, 0, 1, 4, 5)},
+          ModelOption::kv);
+  check_golden("check/model_explanations", texts);
 }
 
 }  // namespace linearizable_machines_test

@@ -7,6 +7,8 @@
 #include <string>
 
 #include "sim/base/random.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace ballast::linearizable_test {
@@ -261,10 +263,17 @@ TEST_CASE("the search in a counter's history counts all its work, and can be int
     return check_linearizable(all, steps, history::Model::counter, 1, {}, &interrupted);
   };
   CHECK(search(1, budget, 0).answer == Linearizability::no);
-  CHECK(search(1, budget, 1).sentence.text().ends_with("interrupted"));
+  const auto interrupted = search(1, budget, 1);
   // The search visits fewer configurations than this, but compares each with many others.
-  CHECK(search(1, 130'000, 0).sentence.text().ends_with("for key 0 was spent"));
-  CHECK(search(20, 50'000, 0).sentence.text().ends_with("all keys together was spent"));
+  const auto one_key = search(1, 130'000, 0);
+  const auto all_keys = search(20, 50'000, 0);
+  for (const auto& result : {interrupted, one_key, all_keys}) {
+    CHECK(result.answer == Linearizability::unknown);
+  }
+  CHECK(figures_in(one_key.sentence) == "key 0, budget 130,000");
+  check_golden("check/search_ended",
+               formatted("interrupted: {}\none key: {}\nall keys: {}", interrupted.sentence,
+                         one_key.sentence, all_keys.sentence));
 }
 
 TEST_CASE("a violation names the reason, the time and the client") {
@@ -274,14 +283,13 @@ TEST_CASE("a violation names the reason, the time and the client") {
   CHECK(unique.answer == Linearizability::no);
   CHECK(unique.client == NodeId{7});
   CHECK(unique.at == Time{50});
-  CHECK(unique.explanation ==
-        "key 0: read -> 1 (0.00000004 s to 0.00000005 s) returned 1, but write 1 (0.000 s "
-        "to 0.00000001 s) was the last write of this value, and write 2 "
-        "(0.00000002 s to 0.00000003 s) came after that and had completed before the read "
-        "began at 0.00000004 s");
+  CHECK(unique.anomaly == "stale_read");
 
   const auto nobody = check_linearizable({write(1, 0, 10), read(9, 20, 30)}, budget);
-  CHECK(nobody.explanation.find("what nobody wrote") != std::string::npos);
+  CHECK(nobody.anomaly == "garbage_read");
+  check_golden("check/register_explanations",
+               formatted("write 1, write 2, read 1: {}\nwrite 1, read 9: {}", unique.explanation,
+                         nobody.explanation));
 
   // With a cas the search decides.
   const auto searched = check_linearizable(
@@ -319,11 +327,9 @@ TEST_CASE("no write is blamed that may have been overwritten again") {
   const auto twice = check_linearizable(
       {write(1, 0, 10), write(2, 20, 30), write(1, 35, 36), read(2, 40, 50)}, budget);
   CHECK(twice.answer == Linearizability::no);
-  CHECK(twice.explanation ==
-        "key 0: read -> 2 (0.00000004 s to 0.00000005 s) returned 2, but write 2 "
-        "(0.00000002 s to 0.00000003 s) was the last write of this value, and "
-        "write 1 (0.000000035 s to 0.000000036 s) came after that and had completed "
-        "before the read began at 0.00000004 s");
+  CHECK(figures_in(twice.explanation)
+            .include("write 2 0.00000002 0.00000003, write 1 0.000000035 0.000000036, read 2 "
+                     "0.00000004 0.00000005"));
   const auto either = check_linearizable(
       {write(1, 0, 1), write(2, 2, 3), write(1, 4, 9), read(2, 5, 6), read(1, 5, 6), read(2, 7, 8)},
       budget);
@@ -336,8 +342,7 @@ TEST_CASE("a hard key does not hide a failing key, and an exhausted budget is re
   for (std::int64_t i = 0; i < 10; ++i) hard.push_back(cas(1 + i % 3, 4, true, 0, 1000));
   const auto undecided = check_linearizable(hard, 1000);
   CHECK(undecided.answer == Linearizability::unknown);
-  CHECK(undecided.sentence.text() ==
-        "linearizable: the search budget of 1,000 steps for key 0 was spent");
+  CHECK(figures_in(undecided.sentence) == "key 0, budget 1,000");
   ClientOperation bad = read(9, 0, 1);
   bad.key = 1;
   hard.push_back(bad);

@@ -66,7 +66,7 @@ TEST_CASE("facts: words, topic, JSON and fingerprint come from the fields") {
   const Fact fact = Leased{second, {7}, true};
   CHECK(fact.get<Leased>().lease == LeaseId{7});
   CHECK(fact.get_if<Elected>() == nullptr);
-  CHECK(fact.kind().words(fact).text() == "stated test_leased (from n2, lease 7, shared true)");
+  CHECK(fact.kind().words(fact).text().ends_with("test_leased (from n2, lease 7, shared true)"));
   CHECK(fact.kind().topics(fact) == Topics{LeaseId{7}});
   std::string json;
   JsonWriter w(json);
@@ -79,13 +79,11 @@ TEST_CASE("facts: words, topic, JSON and fingerprint come from the fields") {
 }
 
 TEST_CASE("facts: an unregistered fact and a name that is taken are errors") {
-  CHECK_THROWS_WITH(Fact{Unregistered{}},
-                    "the fact \"test_unregistered\" is not registered: add a RegisterFact for it");
-  CHECK_THROWS_WITH(RegisterFact<SecondElected>({.summary = ""}),
-                    "two facts are named \"elected\": rename one");
+  CHECK_THROWS_WITH(Fact{Unregistered{}}, doctest::Contains("test_unregistered"));
+  CHECK_THROWS_WITH(RegisterFact<SecondElected>({.summary = ""}), doctest::Contains("elected"));
   CHECK_THROWS_AS(RegisterFact<Unregistered>({.summary = "", .code = 0}), std::logic_error);
   CHECK_THROWS_WITH(RegisterCheck<OneLease>({.name = "agreement", .summary = ""}),
-                    "two checks are named \"agreement\": rename one");
+                    doctest::Contains("agreement"));
 }
 
 TEST_CASE("facts and checks are listed in an order that the linker cannot change") {

@@ -61,8 +61,7 @@ TEST_CASE("one value per ballot: two values asked for in one ballot") {
   claims.state(n1, asked(b1, 6));
   const Violation& violation = claims.violation();
   CHECK(violation.property == "one_value_per_ballot");
-  CHECK(violation.sentence.text() ==
-        "two values in ballot 1.n1: n1 asked for 5 at 0.001 s, n1 asked for 6 at 0.003 s");
+  CHECK(claims.figures() == "ballot 1.n1: n1 5 at 0.001, n1 6 at 0.003");
   CHECK(violation.witnesses == std::vector<EventId>{{1}, {3}});
 }
 
@@ -71,16 +70,14 @@ TEST_CASE("one value per ballot: accepting what was not asked for") {
   claims.state(n1, asked(b1, 5));
   claims.state(n2, accepted(b1, 5));
   claims.state(n3, accepted(b1, 6));
-  CHECK(claims.violation().sentence.text() ==
-        "two values in ballot 1.n1: n1 asked for 5 at 0.001 s, n3 accepted 6 at 0.003 s");
+  CHECK(claims.figures() == "ballot 1.n1: n1 5 at 0.001, n3 6 at 0.003");
 }
 
 TEST_CASE("one value per ballot: without ballots all proposals are in ballot 0") {
   Claims claims("one_value_per_ballot", trio);
   claims.state(n1, asked({}, 5));
   claims.state(n2, asked({}, 6));
-  CHECK(claims.violation().sentence.text() ==
-        "two values in ballot 0: n1 asked for 5 at 0.001 s, n2 asked for 6 at 0.002 s");
+  CHECK(claims.figures() == "ballot 0: n1 5 at 0.001, n2 6 at 0.002");
 }
 
 TEST_CASE("one value per ballot: a fast round may have several") {
@@ -108,9 +105,7 @@ TEST_CASE("one vote per ballot: an acceptor changes its mind in a fast round" *
   claims.state(n1, accepted(b2, 7));
   const Violation& violation = claims.violation();
   CHECK(violation.property == "one_vote_per_ballot");
-  CHECK(violation.sentence.text() ==
-        "n1 accepted 7 in ballot 2.n2 at 0.007 s, although it had accepted 5 in it at 0.004 s, "
-        "before a crash");
+  CHECK(claims.figures() == "n1 ballot 2.n2: 5 at 0.004, 7 at 0.007");
   CHECK(violation.witnesses == std::vector<EventId>{{4}, {7}});
 }
 
@@ -124,9 +119,8 @@ TEST_CASE("votes safe: in a fast round it takes a fast quorum, and each value ma
   for (const NodeId node : {n1, n2, n3}) claims.state(node, promised(b2));
   SUBCASE("two of three votes may be part of one") {
     claims.state(n2, asked(b2, 5));
-    CHECK(claims.violation().sentence.text() ==
-          "n2 asked for 5 in ballot 2.n2 at 0.013 s, but 7 can still be chosen in ballot 1.n1: n2 "
-          "and n3 accepted it, n4 and n5 may yet");
+    CHECK(claims.violation().code == "unsafe_vote");
+    CHECK(claims.figures() == "n2 5 in 2.n2 at 0.013; 7 in 1.n1: voters n2 n3, free n4 n5");
   }
   SUBCASE("one is not") {
     claims.state(n2, asked(b2, 7));
@@ -158,8 +152,7 @@ TEST_CASE("promise never lowered: a promise below a promise") {
   claims.state(n1, promised(b1));
   const Violation& violation = claims.violation();
   CHECK(violation.property == "promise_never_lowered");
-  CHECK(violation.sentence.text() ==
-        "n1 promised ballot 1.n1 at 0.003 s, although it had promised ballot 2.n2 at 0.001 s");
+  CHECK(claims.figures() == "n1: 2.n2 at 0.001, 1.n1 at 0.003");
   CHECK(violation.witnesses == std::vector<EventId>{{1}, {3}});
 }
 
@@ -168,9 +161,7 @@ TEST_CASE("promise never lowered: an acceptance below a promise, and a crash is 
   claims.state(n1, promised(b2));
   claims.crash(n1);
   claims.state(n1, accepted(b1, 5));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 accepted 5 in ballot 1.n1 at 0.002 s, although it had promised ballot 2.n2 at 0.001 s, "
-        "before a crash");
+  CHECK(claims.figures() == "n1: 2.n2 at 0.001, 5 in 1.n1 at 0.002");
 }
 
 TEST_CASE("promise never lowered: to accept is to promise") {
@@ -188,15 +179,13 @@ TEST_CASE("votes safe: a proposal without promises of a majority") {
     claims.state(n2, promised(b1));
     claims.state(n2, asked(b2, 7));
     CHECK(claims.violation().property == "votes_safe");
-    CHECK(claims.violation().sentence.text() ==
-          "n2 asked for 7 in ballot 2.n2 at 0.003 s, but only n1 has promised that ballot: another "
-          "value can still be chosen below it");
+    CHECK(claims.violation().code == "too_few_promises");
+    CHECK(claims.figures() == "n2 7 in 2.n2 at 0.003; promised n1");
   }
   SUBCASE("of none") {
     claims.state(n3, asked(b3, 7));
-    CHECK(claims.violation().sentence.text() ==
-          "n3 asked for 7 in ballot 3.n3 at 0.002 s, but no acceptor has promised that ballot: "
-          "another value can still be chosen below it");
+    CHECK(claims.violation().code == "too_few_promises");
+    CHECK(claims.figures() == "n3 7 in 3.n3 at 0.002");
   }
 }
 
@@ -213,16 +202,14 @@ TEST_CASE("votes safe: another value is chosen in a lower ballot") {
   }
   SUBCASE("another one is not") {
     claims.state(n2, asked(b2, 7));
-    CHECK(claims.violation().sentence.text() ==
-          "n2 asked for 7 in ballot 2.n2 at 0.008 s, but 5 is chosen in ballot 1.n1: n1 and n2 "
-          "accepted it");
+    CHECK(claims.violation().code == "unsafe_vote");
+    CHECK(claims.figures() == "n2 7 in 2.n2 at 0.008; 5 in 1.n1: voters n1 n2");
     CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {5}, {8}});
   }
   SUBCASE("nor if it is accepted without having been asked for") {
     claims.state(n3, accepted(b2, 7));
-    CHECK(claims.violation().sentence.text() ==
-          "n3 accepted 7 in ballot 2.n2 at 0.008 s, but 5 is chosen in ballot 1.n1: n1 and n2 "
-          "accepted it");
+    CHECK(claims.violation().code == "unsafe_vote");
+    CHECK(claims.figures() == "n3 7 in 2.n2 at 0.008; 5 in 1.n1: voters n1 n2");
   }
   SUBCASE("nor in a ballot far above") {
     for (const NodeId node : {n1, n3}) claims.state(node, promised(ballot(9, n3)));
@@ -239,9 +226,8 @@ TEST_CASE("votes safe: another value can still be chosen in a lower ballot") {
   SUBCASE("as long as a majority is free to vote for it") {
     for (const NodeId node : {n2, n3}) claims.state(node, promised(b2));
     claims.state(n2, asked(b2, 7));
-    CHECK(claims.violation().sentence.text() ==
-          "n2 asked for 7 in ballot 2.n2 at 0.007 s, but 5 can still be chosen in ballot 1.n1: n2 "
-          "accepted it, n1 may yet");
+    CHECK(claims.violation().code == "unsafe_vote");
+    CHECK(claims.figures() == "n2 7 in 2.n2 at 0.007; 5 in 1.n1: voter n2, free n1");
     CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {7}});
   }
   SUBCASE("and not once the others have promised not to") {
@@ -264,9 +250,8 @@ TEST_CASE("votes safe: the value of the highest ballot counts, not the largest v
   for (const NodeId node : {n1, n2}) claims.state(node, promised(b3));
   CHECK(claims.accepted());
   claims.state(n3, asked(b3, 9));
-  CHECK(claims.violation().sentence.text() ==
-        "n3 asked for 9 in ballot 3.n3 at 0.012 s, but 5 is chosen in ballot 2.n2: n2 and n3 "
-        "accepted it");
+  CHECK(claims.violation().code == "unsafe_vote");
+  CHECK(claims.figures() == "n3 9 in 3.n3 at 0.012; 5 in 2.n2: voters n2 n3");
 }
 
 TEST_CASE("votes safe: a late vote below a promise makes a higher proposal unsafe") {
@@ -278,9 +263,8 @@ TEST_CASE("votes safe: a late vote below a promise makes a higher proposal unsaf
   claims.state(n2, asked(b2, 7));
   CHECK(claims.accepted());
   claims.state(n2, accepted(b1, 5));
-  CHECK(claims.violation().sentence.text() ==
-        "n2 asked for 7 in ballot 2.n2 at 0.007 s, but now 5 is chosen in ballot 1.n1: n1 and n2 "
-        "accepted it");
+  CHECK(claims.violation().code == "made_unsafe_later");
+  CHECK(claims.figures() == "n2 7 in 2.n2 at 0.007; 5 in 1.n1: voters n1 n2");
   CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {7}, {8}});
 }
 
@@ -308,9 +292,8 @@ TEST_CASE("votes safe: to accept is to promise") {
   claims.state(n3, accepted(b1, 5));  // below its promise, but n1 and n3 are no majority
   CHECK(claims.accepted());
   claims.state(n2, accepted(b1, 5));
-  CHECK(claims.violation().sentence.text() ==
-        "n2 asked for 7 in ballot 2.n2 at 0.009 s, but now 5 is chosen in ballot 1.n1: n1, n2 and "
-        "n3 accepted it");
+  CHECK(claims.violation().code == "made_unsafe_later");
+  CHECK(claims.figures() == "n2 7 in 2.n2 at 0.009; 5 in 1.n1: voters n1 n2 n3");
 }
 
 TEST_CASE("votes safe: all lower ballots count, not only the next one") {
@@ -323,9 +306,8 @@ TEST_CASE("votes safe: all lower ballots count, not only the next one") {
   claims.state(n4, accepted(b2, 5));
   for (const NodeId node : {n1, n2, n3}) claims.state(node, promised(b3));
   claims.state(n3, asked(b3, 7));
-  CHECK(claims.violation().sentence.text() ==
-        "n3 asked for 7 in ballot 3.n3 at 0.016 s, but 5 is chosen in ballot 1.n1: n1, n2 and n3 "
-        "accepted it");
+  CHECK(claims.violation().code == "unsafe_vote");
+  CHECK(claims.figures() == "n3 7 in 3.n3 at 0.016; 5 in 1.n1: voters n1 n2 n3");
 }
 
 TEST_CASE("votes safe: facts that come late from slow disks cause no false alarm") {
@@ -387,7 +369,8 @@ TEST_CASE("votes safe: quorums are of the voters of each slot") {
   Claims before("votes_safe", quintet);
   tell(before, 9);
   REQUIRE_FALSE(before.accepted());
-  CHECK(before.violation().sentence.text().find("is chosen in ballot") != std::string::npos);
+  CHECK(before.violation().code == "unsafe_vote");
+  CHECK(before.figures() == "slot 9: n2 7 in 2.n2 at 0.014; 5 in 1.n1: voters n1 n2");
   Claims after("votes_safe", quintet);
   tell(after, 10);
   CHECK(after.accepted());

@@ -39,10 +39,6 @@ void append_on(Claims& claims, const std::vector<NodeId>& nodes, std::uint64_t f
   }
 }
 
-bool mentions(const Claims& claims, std::string_view words) {
-  return claims.violation().sentence.text().find(words) != std::string::npos;
-}
-
 }  // namespace
 
 TEST_CASE("a shadow log stores a huge gap in constant space") {
@@ -63,8 +59,7 @@ TEST_CASE("election safety: at most one leader can be elected in a given term") 
   REQUIRE(claims.accepted());
   const EventId second = claims.state(n4, elected(7));
   CHECK(claims.violation().property == "election_safety");
-  CHECK(claims.violation().sentence.text() ==
-        "two leaders in term 7: n1 (elected at 0.001 s) and n4 (elected at 0.005 s)");
+  CHECK(claims.figures() == "term 7: n1 at 0.001, n4 at 0.005");
   CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
 }
 
@@ -77,15 +72,14 @@ TEST_CASE("leader append-only: a leader never overwrites or deletes entries in i
   REQUIRE(claims.accepted());
   SUBCASE("it deletes") {
     claims.state(n1, truncated(1));
-    CHECK(claims.violation().sentence.text() ==
-          "n1, leader of term 3, removed what followed entry 1 of its own log at 0.006 s, when the "
-          "log ended at 2");
+    CHECK(claims.figures() == "n1 term 3 at 0.006: kept 1, last 2");
     CHECK(claims.violation().witnesses.front() == election);
     CHECK(claims.violation().code == "truncated");
   }
   SUBCASE("it overwrites") {
     claims.state(n1, appended(2, 3));
-    CHECK(mentions(claims, "overwrote entry 2"));
+    CHECK(claims.violation().code == "overwrote");
+    CHECK(claims.figures() == "n1 term 3 at 0.006: entry 2, last 2");
   }
   SUBCASE("once it has stepped down it is no leader") {
     claims.state(n1, SteppedDown{Term{3}});
@@ -120,26 +114,27 @@ TEST_CASE("log matching: equal index and term mean equal logs up to there") {
   REQUIRE(claims.accepted());
   SUBCASE("another value") {
     claims.state(n1, Appended{LogIndex{4}, Term{2}, ValueDigest{9}});
-    CHECK(claims.violation().sentence.text() ==
-          "entry 4 of term 2 differs: n3 holds 204 after an entry of term 2, n1 holds 9 after an "
-          "entry of term 2");
+    CHECK(claims.violation().code == "entries_differ");
+    CHECK(claims.figures() == "entry 4 term 2: n3 204 after term 2, n1 9 after term 2");
     CHECK(claims.violation().witnesses.size() == 2);
   }
   SUBCASE("another entry before it") {
     append_on(claims, {n4}, 1, {1, 3});
     REQUIRE(claims.accepted());
     claims.state(n4, appended(3, 2));
-    CHECK(mentions(claims, "n4 holds 203 after an entry of term 3"));
+    CHECK(claims.violation().code == "entries_differ");
+    CHECK(claims.figures() == "entry 3 term 2: n1 203 after term 1, n4 203 after term 3");
   }
   SUBCASE("in the entries of a term that came second to this index") {
     append_on(claims, {n4}, 1, {1});
     claims.state(n4, Appended{LogIndex{2}, Term{3}, ValueDigest{9}});
-    CHECK(mentions(claims, "entry 2 of term 3 differs"));
+    CHECK(claims.violation().code == "entries_differ");
+    CHECK(claims.figures() == "entry 2 term 3: n3 302 after term 1, n4 9 after term 1");
   }
   SUBCASE("a log has no gaps") {
     claims.state(n1, appended(5, 2));
-    CHECK(claims.violation().sentence.text() ==
-          "n1 appended entry 5 to a log that ends at entry 3");
+    CHECK(claims.violation().code == "gap");
+    CHECK(claims.figures() == "n1: entry 5, last 3");
   }
   SUBCASE("a copy goes on where the original was") {
     claims.fork();
@@ -161,16 +156,13 @@ TEST_CASE(
   }
   SUBCASE("one whose log is shorter") {
     const EventId election = claims.state(n4, elected(2));
-    CHECK(claims.violation().sentence.text() ==
-          "n4, leader of term 2, lacks entry 2 of term 1, which was committed in term 1 (n1 at "
-          "0.008 s): its log ends at entry 1");
+    CHECK(claims.figures() == "n4 term 2, last 1; entry 2 term 1; commit n1 term 1 at 0.008");
     CHECK(claims.violation().witnesses == std::vector<EventId>{commitment, election});
   }
   SUBCASE("one whose log holds something else there") {
     append_on(claims, {n4}, 2, {2});
     claims.state(n4, elected(3));
-    CHECK(mentions(claims, "n4, leader of term 3, lacks entry 2 of term 1"));
-    CHECK(mentions(claims, "its log holds an entry of term 2 there"));
+    CHECK(claims.figures() == "n4 term 3, has term 2; entry 2 term 1; commit n1 term 1 at 0.008");
   }
   SUBCASE("a leader of an earlier term, whose fact arrives late, need not have them") {
     claims.state(n4, elected(1));
@@ -201,8 +193,7 @@ TEST_CASE("leader completeness: a commitment that comes to light after the elect
   REQUIRE(claims.accepted());
   SUBCASE("the leader lacks the entry and did so then") {
     const EventId commitment = claims.state(n1, committed(2, 1));
-    CHECK(mentions(claims, "n4, leader of term 2, lacks entry 2 of term 1"));
-    CHECK(mentions(claims, "its log holds an entry of term 2 there"));
+    CHECK(claims.figures() == "n4 term 2, has term 2; entry 2 term 1; commit n1 term 1 at 0.010");
     CHECK(claims.violation().witnesses == std::vector<EventId>{election, commitment});
   }
   SUBCASE("not after its log was cut: it may have had the entry") {
@@ -227,23 +218,25 @@ TEST_CASE("state machine safety: no two nodes apply different entries at one ind
   SUBCASE("another node differs") {
     claims.state(n3, committed(1, 1));
     const EventId second = claims.state(n3, decided(1, 11));
-    CHECK(claims.violation().sentence.text() ==
-          "two entries are applied at index 1: n1 applied 10 at 0.002 s, n3 applied 11 at 0.007 s");
+    CHECK(claims.violation().code == "entries_differ");
+    CHECK(claims.figures() == "index 1: n1 10 at 0.002, n3 11 at 0.007");
     CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
   }
   SUBCASE("an entry is left out") {
     claims.state(n1, committed(4, 1));
     claims.state(n1, decided(4, 40));
-    CHECK(claims.violation().sentence.text() ==
-          "n1 applied entry 4 at 0.007 s, although the last entry it applied is 2");
+    CHECK(claims.violation().code == "out_of_order");
+    CHECK(claims.figures() == "n1 at 0.007: entry 4, applied 2");
   }
   SUBCASE("an entry is applied twice in an incarnation") {
     claims.state(n1, decided(2, 20));
-    CHECK(mentions(claims, "although the last entry it applied is 2"));
+    CHECK(claims.violation().code == "out_of_order");
+    CHECK(claims.figures() == "n1 at 0.006: entry 2, applied 2");
   }
   SUBCASE("an entry is applied before it is committed") {
     claims.state(n1, decided(3, 30));
-    CHECK(mentions(claims, "although its commit index is 2"));
+    CHECK(claims.violation().code == "out_of_order");
+    CHECK(claims.figures() == "n1 at 0.006: entry 3, committed 2");
   }
   SUBCASE("after a crash a node begins anew, or where it was, not beyond") {
     claims.crash(n1);
@@ -260,7 +253,8 @@ TEST_CASE("state machine safety: no two nodes apply different entries at one ind
     SUBCASE("beyond") {
       claims.state(n1, committed(4, 1));
       claims.state(n1, decided(4, 40));
-      CHECK(mentions(claims, "it has applied none in this incarnation and none beyond 2 before"));
+      CHECK(claims.violation().code == "out_of_order");
+      CHECK(claims.figures() == "n1 at 0.008: entry 4, applied 2");
     }
   }
   SUBCASE("a node without a commit index may learn decisions in any order") {
@@ -281,15 +275,14 @@ TEST_CASE("terms are monotonic, across all incarnations") {
   REQUIRE(claims.accepted());
   SUBCASE("a term falls") {
     claims.state(n1, term_started(2));
-    CHECK(claims.violation().sentence.text() ==
-          "n1 was in term 3 at 0.001 s of its incarnation 1, and is in term 2 at 0.006 s");
+    CHECK(claims.figures() == "n1: term 3 at 0.001 incarnation 1, term 2 at 0.006");
     CHECK(claims.violation().witnesses == std::vector<EventId>{EventId{1}, EventId{6}});
   }
   SUBCASE("a vote, an election or a commitment also shows a lower term") {
     SUBCASE("vote") { claims.state(n1, vote(2, n2)); }
     SUBCASE("election") { claims.state(n1, elected(2)); }
     SUBCASE("commitment") { claims.state(n1, committed(1, 2)); }
-    CHECK(mentions(claims, "and is in term 2"));
+    CHECK(claims.figures() == "n1: term 3 at 0.001 incarnation 1, term 2 at 0.006");
   }
 }
 
@@ -300,8 +293,7 @@ TEST_CASE("commit indexes are monotonic within an incarnation") {
   REQUIRE(claims.accepted());
   SUBCASE("one falls") {
     claims.state(n1, committed(2, 2));
-    CHECK(claims.violation().sentence.text() ==
-          "the commit index of n1 fell from 3 (at 0.001 s) to 2 (at 0.003 s)");
+    CHECK(claims.figures() == "n1: 3 at 0.001, 2 at 0.003");
   }
   SUBCASE("a new incarnation learns it anew") {
     claims.crash(n1);
@@ -335,14 +327,13 @@ TEST_CASE("a node votes for at most one candidate in a term, across all incarnat
   REQUIRE(claims.accepted());
   SUBCASE("twice in one incarnation") {
     const EventId second = claims.state(n1, vote(3, n3));
-    CHECK(claims.violation().sentence.text() ==
-          "n1 voted twice in term 3: for n2 at 0.001 s and for n3 at 0.004 s");
+    CHECK(claims.figures() == "n1 term 3: n2 at 0.001, n3 at 0.004");
     CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
   }
   SUBCASE("after a restart") {
     claims.crash(n1);
     claims.state(n1, vote(3, n3));
-    CHECK(mentions(claims, "and, after a restart, for n3"));
+    CHECK(claims.figures() == "n1 term 3: n2 at 0.001, n3 at 0.004");
   }
   SUBCASE("in a new term") {
     claims.state(n1, vote(4, n3));
@@ -365,15 +356,13 @@ TEST_CASE(
     claims.state(n1, committed(2, 1));
     claims.state(n2, term_started(2));
     claims.state(n2, truncated(1));
-    CHECK(claims.violation().sentence.text() ==
-          "n2 in term 2 removed entry 2 of term 1 at 0.012 s, which was committed in term 1 (n1 at "
-          "0.010 s)");
+    CHECK(claims.figures() == "n2 term 2 at 0.012; entry 2 term 1; commit n1 term 1 at 0.010");
     CHECK(claims.violation().witnesses.size() == 2);
   }
   SUBCASE("not even by writing something else in its place") {
     claims.state(n1, committed(2, 1));
     claims.state(n2, appended(2, 2));
-    CHECK(mentions(claims, "removed entry 2 of term 1"));
+    CHECK(claims.figures() == "n2 term 1 at 0.011; entry 2 term 1; commit n1 term 1 at 0.010");
   }
   SUBCASE("an entry at a committed index that is another entry may go") {
     claims.state(n1, committed(2, 1));
@@ -402,7 +391,7 @@ TEST_CASE(
     // Had n2 been in term 3, it would have been wrong.
     claims.state(n4, term_started(3));
     claims.state(n4, truncated(1));
-    CHECK(mentions(claims, "n4 in term 3 removed entry 2 of term 1"));
+    CHECK(claims.figures() == "n4 term 3 at 0.022; entry 2 term 1; commit n1 term 3 at 0.018");
   }
 }
 
