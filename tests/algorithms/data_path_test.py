@@ -27,9 +27,9 @@ class Case(simulator.Case):
             scenario["nodes"][key].setdefault("config", {}).update(options)
         return self.play(scenario, code, *parts, **more)
 
-    def refused(self, nodes, reason, **more):
+    def refused(self, nodes, *values, **more):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", "nodes": nodes, **more}))
-        self.command("validate s.json", 65, reason)
+        return self.command_error("validate s.json", 65, "invalid_config", *values)
 
     def records(self, name, what="stated", **match):
         lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
@@ -62,7 +62,8 @@ class Shards(Case):
                     nodes[name + "_monitor"] = group("replica_monitor", replicas=name)
                 faults = [{"at": f"{3 * n}s", "crash": [n, n + 3], "for": "2s"} for n in (1, 2, 3)]
                 self.play({"duration": "12s", "nodes": nodes, "workload": self.LOAD}, 0,
-                          "checked linearizable", faults=faults)
+                          faults=faults)
+                self.assertGreater(self.summary()["checks"]["linearizable"], 0)
                 self.assertEqual(self.failed(), 0)
 
     def test_requests_wait_for_a_lost_leader_until_the_router_suspects_it(self):
@@ -91,9 +92,9 @@ class Shards(Case):
 
     def test_what_is_no_shard_is_refused(self):
         self.refused({"web": group("endpoint", 2), "router": group("shard_router", 1, ["web"])},
-                     'members that each store a shard, such as groups of raft, but "web" runs')
+                     "nodes.router", '"web"', "endpoint")
         self.refused({"a": group("replica", 2), "b": group("replica", 2),
-                      "monitor": group("replica_monitor")}, "the option replicas to name one")
+                      "monitor": group("replica_monitor")}, "nodes.monitor", "replica_monitor")
 
 
 class Members(Case):
@@ -136,7 +137,7 @@ class Members(Case):
         self.assertEqual(list(last.values()), [{"incarnation": 2, "status": "alive"}] * 5)
 
     def test_a_detector_beside_an_algorithm_has_no_spares(self):
-        self.refused({"log": group("raft", 3)}, "spares needs swim as a group's algorithm",
+        self.refused({"log": group("raft", 3)}, "failure_detector.swim.spares",
                      failure_detector={"swim": {"spares": 1}})
 
 
@@ -181,9 +182,9 @@ class Locks(Case):
         nodes = simulator.shipped("locks/zookeeper_recipe")["nodes"]
         load = {"target": "app", "operations": {"work": 1}}
         self.refused(nodes | {"database": group("quorum_store", 3)},
-                     "job.resource must name a group that serves read and cas", workload=load)
+                     "nodes.app.config.job.resource", "fenced_resource", workload=load)
         self.refused(nodes | {"database": group("balancer", members=["store"])},
-                     "keeps its data there too", workload=load)
+                     "nodes.cell.config.store", '"app"', workload=load)
 
 
 class Controller(Case):
@@ -239,15 +240,17 @@ class Controller(Case):
         nodes = {"log": group("replica", 3), "monitor": group("replica_monitor"),
                  "store": group("cluster_store", machines="log")}
         self.refused(nodes | {"controller": group("controller", directory="log")},
-                     "directory must name a group that adds and removes the machines")
+                     "nodes.controller.config.directory", "shard_directory")
         self.refused(nodes | {"other": group("raft", 3),
                               "controller": group("controller", directory="other")},
-                     "directory must name a group that adds and removes the machines")
-        self.refused(nodes | {"controller": group("controller", balancer="monitor")},
-                     'balancers that has "log" in its members')
-        self.refused(nodes | {"front": group("balancer", members=["log"]),
-                              "controller": group("controller", balancer="front")},
-                     'could disable the node of "log" that leads')
+                     "nodes.controller.config.directory", "shard_directory")
+        values = "nodes.controller.config.balancer", '"log"'
+        no_balancer = self.refused(
+            nodes | {"controller": group("controller", balancer="monitor")}, *values, "members")
+        has_leader = self.refused(nodes | {"front": group("balancer", members=["log"]),
+                                           "controller": group("controller", balancer="front")},
+                                  *values)
+        self.assertNotEqual(has_leader["message"], no_balancer["message"])
 
 
 class Clients(Case):

@@ -40,8 +40,9 @@ def order(at, command, node):
 
 class Bounds(simulator.Case):
     def test_a_missed_bound_is_exit_code_3(self):
-        self.play(REPLICAS, 0, "HELD, as expected",
+        self.play(REPLICAS, 0,
                   expect={"lost_writes": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
+        self.assertTrue(self.summary()["as_expected"])
         self.play(REPLICAS, 3, "MISSED",
                   expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
         self.assertFalse(self.summary()["as_expected"])
@@ -57,13 +58,19 @@ class Bounds(simulator.Case):
                        value=None)
 
     def test_mistakes_have_a_place_and_a_suggestion(self):
-        self.play(REPLICAS, 65, "s.json:1:", 'did you mean "lost_writes"', "expect.p99",
-                  "expect.mean", expect={"lost_write": 0, "p99": "<50", "mean": "5ms"})
-        self.play(RAFT, 65, 'unknown key "stale_reads"', expect={"stale_reads": 0})
+        wrong = REPLICAS | {"expect": {"lost_write": 0, "p99": "<50", "mean": "5ms"}}
+        typo = self.play_error(wrong, "unknown_key")
+        self.assertEqual((typo["source"], typo["line"], typo["suggestion"]),
+                         ("s.json", 1, "lost_writes"))
+        for setting in "expect.p99", "expect.mean":
+            self.play_error(wrong, "wrong_value", setting)
+        self.play_error(RAFT, "unknown_key", '"stale_reads"', expect={"stale_reads": 0})
 
     def test_a_sweep_judges_bounds_only_without_random_faults(self):
         expect = {"p50": "<1ns"}
-        self.sweep(REPLICAS, 2, 3, "MISSED p50 is", options="--profile none", expect=expect)
+        self.sweep(REPLICAS, 2, 3, "MISSED", options="--profile none", expect=expect)
+        self.assertEqual(self.summary()["missed"], 2)
+        self.assertIn("p50", self.summary()["claim"])
         self.assertIn("<failure", (self.folder / "out/junit.xml").read_text())
         self.sweep(REPLICAS, 1, (0, 2), options="--profile default", expect=expect)
         require_note(self.summary(), "bounds_need_own_faults")
@@ -77,8 +84,8 @@ class Checks(simulator.Case):
     def finds(self, name, scenario, group, bug, **more):
         """The scenario holds without the mutant. The seeds choose the core that is healed."""
         self.sweep(scenario, 12, 0, options="--profile none", **more)
-        self.sweep(configured(scenario, group, bug=bug), 12, 1, f"{name} after",
-                   options="--profile none", **more)
+        self.sweep(configured(scenario, group, bug=bug), 12, 1, options="--profile none", **more)
+        self.require_violation(name)
 
     def test_a_dead_primary_is_replaced(self):
         self.finds("liveness", REPLICAS, "monitor", "never_promotes", check=["liveness"])
@@ -112,8 +119,9 @@ class Checks(simulator.Case):
             (self.folder / "node.sh").write_text(
                 f"read -r e; echo '{hello}'; while read -r e; do echo '{answer}'; done")
             nodes = {"server": {"count": 2, "program": "sh node.sh"}}
-            text = self.play({"duration": "1s", "nodes": nodes}, (0, 2) if may else 1)
-            self.assertEqual("VIOLATED only_voters_stand" in text, not may)
+            self.play({"duration": "1s", "nodes": nodes}, (0, 2) if may else 1)
+            if not may:
+                self.require_violation("only_voters_stand")
 
     def test_a_confirmed_command_takes_effect(self):
         self.finds("command_takes_effect", configured(RAFT, "server", voters=3), "server",

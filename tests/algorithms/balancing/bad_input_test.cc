@@ -2,10 +2,12 @@
 // that the option comes from.
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/errors.h"
 #include "tests/support/print.h"
 
 using namespace ballast;
@@ -28,19 +30,20 @@ std::string balanced_json(const Balanced& b) {
     "network": { "latency": "100us" }, "workload": { )" +
          b.workload + " } }";
 }
-std::string balanced_problems(const Balanced& b) {
+Problems balanced_problems(const Balanced& b) {
   Problems problems;
   if (const auto value = parse_json(balanced_json(b), "input.json", problems)) {
     read_scenario(*value, problems);
   }
-  return problems.to_text();
+  return problems;
 }
-bool complains(const Balanced& b, const std::string& of) {
-  const std::string text = balanced_problems(b);
-  INFO(text);
-  const bool said = text.find(of) != std::string::npos;
-  CHECK(said);
-  return said;
+void check_refused(const Balanced& b, ErrorCode code,
+                   std::initializer_list<std::string_view> tokens) {
+  const Problems problems = balanced_problems(b);
+  INFO(codes_of(problems), "\n", problems.to_text());
+  CHECK(std::ranges::any_of(problems.sorted(), [&](const Problem& problem) {
+    return problem.code == code && has_tokens(problem.sentence, tokens);
+  }));
 }
 RunOutcome balanced_run(const Balanced& b) {
   Problems problems;
@@ -54,52 +57,52 @@ RunOutcome balanced_run(const Balanced& b) {
 }  // namespace
 
 TEST_CASE("weights that are zero, and weights that are not one for each endpoint, are errors") {
-  CHECK(complains({R"("policy": "weighted_random", "weights": [0, 0, 0])"},
-                  "weights[2] is 0; expected a whole number from 1 to 1000000"));
-  CHECK(complains({R"("policy": "weighted_random", "weights": [1, 1])"},
-                  "nodes.balancer.config.weights has 2 weights for 3 endpoints"));
-  CHECK(complains({R"("policy": "weighted_random", "weights": [1, 1, 1, 1])"},
-                  "weights has 4 weights for 3 endpoints"));
-  CHECK(balanced_problems({R"("policy": "weighted_random", "weights": [1, 2, 3])"}) == "");
+  check_refused({R"("policy": "weighted_random", "weights": [0, 0, 0])"}, ErrorCode::wrong_value,
+                {"weights[2]", "1000000"});
+  check_refused({R"("policy": "weighted_random", "weights": [1, 1])"}, ErrorCode::invalid_config,
+                {"nodes.balancer.config.weights", "2", "3"});
+  check_refused({R"("policy": "weighted_random", "weights": [1, 1, 1, 1])"},
+                ErrorCode::invalid_config, {"config.weights", "4", "3"});
+  CHECK(balanced_problems({R"("policy": "weighted_random", "weights": [1, 2, 3])"}).empty());
 }
 
 TEST_CASE("a pool without endpoints is an error") {
-  CHECK(complains({R"("policy": "random")", "", "[]"},
-                  "policy has no endpoint to pick: members names no group but its own"));
-  CHECK(complains({R"("policy": "random")", "", R"(["endpoint"])", "0"},
-                  "count is 0; expected a whole number from 1"));
+  check_refused({R"("policy": "random")", "", "[]"}, ErrorCode::invalid_config, {"config.policy"});
+  check_refused({R"("policy": "random")", "", R"(["endpoint"])", "0"}, ErrorCode::wrong_value,
+                {"endpoint.count", "0", "1"});
 }
 
 TEST_CASE("hash tables of size zero, or too small, are errors") {
-  CHECK(complains(
-      {R"("policy": {"ring_hash": {"dialect": "nginx"}}, "weights": [1000000, 1, 1])"},
-      "nodes.balancer.config.policy.ring_hash: nginx lays 160 points for each unit of weight"));
-  CHECK(complains({R"("policy": {"ring_hash": {"min_ring_size": 0}})"},
-                  "min_ring_size is 0; expected a whole number from 1"));
-  CHECK(complains({R"("policy": {"ring_hash": {"max_ring_size": 0}})"},
-                  "max_ring_size is 0; expected a whole number from 1"));
-  CHECK(complains({R"("policy": {"ring_hash": {"min_ring_size": 9, "max_ring_size": 3}})"},
-                  "min_ring_size is larger than max_ring_size"));
-  CHECK(complains({R"("policy": {"bounded_load": {"min_ring_size": 0}})"}, "min_ring_size is 0"));
-  CHECK(complains({R"("policy": {"maglev": {"table_size": 0}})"}, "table_size is 0"));
-  CHECK(complains({R"("policy": {"maglev": {"table_size": 100}})"},
-                  "table_size must be a prime number"));
-  CHECK(complains({R"("policy": {"maglev": {"table_size": 2}})"},
-                  "the table is smaller than the number of endpoints"));
+  check_refused({R"("policy": {"ring_hash": {"dialect": "nginx"}}, "weights": [1000000, 1, 1])"},
+                ErrorCode::invalid_config, {"nodes.balancer.config.policy.ring_hash", "160"});
+  check_refused({R"("policy": {"ring_hash": {"min_ring_size": 0}})"}, ErrorCode::wrong_value,
+                {"ring_hash.min_ring_size", "0", "1"});
+  check_refused({R"("policy": {"ring_hash": {"max_ring_size": 0}})"}, ErrorCode::wrong_value,
+                {"ring_hash.max_ring_size", "0", "1"});
+  check_refused({R"("policy": {"ring_hash": {"min_ring_size": 9, "max_ring_size": 3}})"},
+                ErrorCode::invalid_config, {"min_ring_size", "max_ring_size"});
+  check_refused({R"("policy": {"bounded_load": {"min_ring_size": 0}})"}, ErrorCode::wrong_value,
+                {"bounded_load.min_ring_size", "0"});
+  check_refused({R"("policy": {"maglev": {"table_size": 0}})"}, ErrorCode::wrong_value,
+                {"maglev.table_size", "0"});
+  check_refused({R"("policy": {"maglev": {"table_size": 100}})"}, ErrorCode::invalid_config,
+                {"maglev", "table_size"});
+  check_refused({R"("policy": {"maglev": {"table_size": 2}})"}, ErrorCode::invalid_config,
+                {"policy.maglev"});
 }
 
 TEST_CASE("impossible service times are errors, and huge ones never finish") {
   const auto service = [](const std::string& distribution) {
     return Balanced{R"("policy": "random")", "\"service\": " + distribution};
   };
-  CHECK(complains(service(R"("-5ms")"), "expected a duration, not negative"));
-  CHECK(complains(service(R"({"hyperexponential": {"mean": "10ms", "scv": 0.5}})"),
-                  "scv is 0.5; expected a ratio from 1"));
-  CHECK(complains(service(R"({"pareto": {"min": "10ms", "max": "1ms", "alpha": 2}})"),
-                  "min is 10ms, which is more than max, 1ms"));
-  CHECK(complains(service(R"({"empirical": []})"), "there are no points"));
-  CHECK(complains({R"("policy": "random")", R"("speed": 0)"},
-                  "speed must be more than 0, or no request is ever done"));
+  check_refused(service(R"("-5ms")"), ErrorCode::wrong_value, {"config.service", "-5ms"});
+  check_refused(service(R"({"hyperexponential": {"mean": "10ms", "scv": 0.5}})"),
+                ErrorCode::wrong_value, {"scv", "0.5", "1"});
+  check_refused(service(R"({"pareto": {"min": "10ms", "max": "1ms", "alpha": 2}})"),
+                ErrorCode::invalid_config, {"pareto", "10ms", "1ms"});
+  check_refused(service(R"({"empirical": []})"), ErrorCode::invalid_config, {"empirical"});
+  check_refused({R"("policy": "random")", R"("speed": 0)"}, ErrorCode::invalid_config,
+                {"endpoint.config", "speed", "0"});
   const RunOutcome never = balanced_run(service(R"({"exponential": "2562047h"})"));
   CHECK(never.ok == 0);
   CHECK(never.verdict == Verdict::inconclusive);

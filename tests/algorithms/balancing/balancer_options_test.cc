@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tests/algorithms/balancing/balancer_bench.h"
+#include "tests/support/errors.h"
 #include "tests/support/peers.h"
 
 namespace ballast::balancer_options_test {
@@ -225,8 +226,9 @@ TEST_CASE("the rate limit of a balancer rejects what exceeds it") {
   BalancerBench balancer(R"({"rate_limit": {"rate": "1/s"}})");
   CHECK(balancer.ask_for(1).stated<Routed>() == 1);
   CHECK(rejected(balancer.ask_for(2)));
-  CHECK(problem_of<BalancerConfig>(R"({"rate_limit": {"rate": "0/s"}})") ==
-        "rate_limit: rate must be more than 0");
+  const auto zero = read_text<BalancerConfig>(R"({"rate_limit": {"rate": "0/s"}})");
+  CHECK(zero.codes == "invalid_config");
+  CHECK(has_tokens(zero.problems, {"rate_limit", "0"}));
 }
 
 TEST_CASE("a balancer whose circuit is open rejects without asking an endpoint") {

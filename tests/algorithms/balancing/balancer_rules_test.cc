@@ -2,6 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "tests/algorithms/balancing/balancer_bench.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/peers.h"
 
 namespace ballast::balancer_rules_test {
@@ -164,14 +166,16 @@ TEST_CASE("an endpoint that is marked down keeps its requests, unless on_marked_
 }
 
 TEST_CASE("options that do not fit the endpoints are known before anything runs") {
-  CHECK(config(R"({"weights": [1, 2]})").validate(with_members(4)) ==
-        "weights has 2 weights for 4 endpoints");
-  CHECK(config(R"({"policy": {"priority": {"levels": [0]}}})").validate(with_members(2)) ==
-        "policy.priority.levels has values for 1 endpoints, but there are 2");
-  CHECK(config(R"({"weights": [1, 2]})").validate(with_members(3)) ==
-        "weights has 2 weights for 3 endpoints");
-  CHECK(config("{}").validate(with_members(0)) ==
-        "policy has no endpoint to pick: members names no group but its own");
+  ErrorTable table;
+  const auto refuse = [&](const char* options, std::uint32_t endpoints) {
+    table.add(formatted("{}, {} endpoints", options, endpoints),
+              config(options).validate(with_members(endpoints)));
+  };
+  refuse(R"({"weights": [1, 2]})", 4);
+  refuse(R"({"policy": {"priority": {"levels": [0]}}})", 2);
+  refuse(R"({"weights": [1, 2]})", 3);
+  refuse("{}", 0);
+  check_golden("algorithms/balancing/unfit_options", table.text());
   CHECK(config("{}").validate(with_members(3)) == "");
 }
 

@@ -4,6 +4,8 @@
 
 #include "algorithms/balancing/balancer.h"
 #include "tests/support/bench.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/read_text.h"
 
@@ -82,10 +84,10 @@ TEST_CASE("the options of a balancer are read strictly") {
   CHECK(to_json(reading.value)
             .starts_with(
                 R"({"policy":"weighted_random","weights":[3,1],"timeout":"2s","retries":1,)"));
-  CHECK(problem_of<BalancerConfig>(R"({"weights": [1, 0]})") ==
-        "weights[1] is 0; expected a whole number from 1 to 1000000");
-  CHECK(problem_of<BalancerConfig>(R"({"policy": "randon"})").find("[random]") !=
-        std::string::npos);
+  const auto zero = read_text<BalancerConfig>(R"({"weights": [1, 0]})");
+  CHECK(zero.placed_codes == "1:17 wrong_value");
+  CHECK(has_tokens(zero.problems, {"weights[1]", "1000000"}));
+  CHECK(read_text<BalancerConfig>(R"({"policy": "randon"})").codes == "unknown_name [random]");
 }
 
 TEST_CASE("a balancer starts by stating its rule and its endpoints, and probes them all") {
@@ -109,8 +111,9 @@ TEST_CASE("a balancer starts by stating its rule and its endpoints, and probes t
 TEST_CASE("a balancer needs one weight for each endpoint, or none") {
   BalancerConfig config;
   config.weights = {1, 1};
-  CHECK(BalancerBench(config).start().broken ==
-        "a balancer that is given weights is given one for each of its endpoints");
+  const std::string rule(BalancerBench(config).start().broken);
+  REQUIRE_FALSE(rule.empty());
+  check_golden("algorithms/balancing/rule_of_weights", rule);
 }
 
 TEST_CASE("a request is admitted, routed as the policy says, and sent on") {

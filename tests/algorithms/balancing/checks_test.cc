@@ -6,6 +6,8 @@
 #include "algorithms/balancing/facts.h"
 #include "sim/base/random.h"
 #include "tests/support/claims.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace ballast::balancing_checks_test {
@@ -46,8 +48,7 @@ TEST_CASE("ejects outliers: three failures in a row, while all endpoints are up"
     REQUIRE(claims.accepted());
     serve(n3, Ending::completed);
     serve(n2, Ending::timed_out);
-    CHECK(claims.violation().sentence.text() ==
-          "n1 has not ejected n2 at 0.016 s, although 3 requests in a row failed there");
+    CHECK(claims.figures() == "n1: n2 at 0.016, 3 failures");
     return;
   }
   SUBCASE("the endpoint is ejected") {
@@ -99,9 +100,9 @@ TEST_CASE("conservation: two endings") {
   const EventId first = claims.state(n1, ended(2, Ending::lost));
   const EventId second = claims.state(n1, ended(2, Ending::completed));
   CHECK(claims.violation().property == "conservation");
-  CHECK(claims.violation().sentence.text() ==
-        "n1 ended request 2 of n9 (ticket 2) at 0.005 s as completed, although it had ended "
-        "before, as lost at 0.004 s");
+  CHECK(claims.violation().code == "ended_twice");
+  CHECK(claims.figures() == "n1: request 2 of n9, ticket 2, at 0.005 and 0.004");
+  CHECK(has_tokens(claims.violation().sentence.text(), {"completed", "lost"}));
   CHECK(claims.violation().witnesses == std::vector<EventId>{first, second});
 }
 
@@ -110,27 +111,24 @@ TEST_CASE("conservation: an ending long after the first") {
   claims.state(n1, admitted(1));
   claims.state(n1, ended(1, Ending::timed_out));
   claims.state(n1, ended(1, Ending::timed_out));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 ended request 1 of n9 (ticket 1) at 0.003 s as timed_out, although it had ended long "
-        "before");
+  CHECK(claims.violation().code == "ended_twice");
+  CHECK(claims.figures() == "n1: request 1 of n9, ticket 1, at 0.003");
 }
 
 TEST_CASE("conservation: a request ends that was never admitted") {
   Conserved claims;
   claims.state(n1, admitted(1));
   claims.state(n1, ended(2, Ending::rejected));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 ended request 2 of n9 (ticket 2) at 0.002 s as rejected, although it had never "
-        "admitted it");
+  CHECK(claims.violation().code == "never_admitted");
+  CHECK(claims.figures() == "n1: request 2 of n9, ticket 2, at 0.002");
 }
 
 TEST_CASE("conservation: a request ends under another request's ticket") {
   Conserved claims;
   claims.state(n1, admitted(1));
   claims.state(n1, Ended{{1}, id(7), Ending::rejected});
-  CHECK(claims.violation().sentence.text() ==
-        "n1 ended request 7 of n9 (ticket 1) at 0.002 s as rejected, although it had admitted "
-        "another request under this ticket");
+  CHECK(claims.violation().code == "wrong_ticket");
+  CHECK(claims.figures() == "n1: request 7 of n9, ticket 1, at 0.002");
 }
 
 TEST_CASE("conservation: only what was sent to an endpoint is completed or lost") {
@@ -138,9 +136,9 @@ TEST_CASE("conservation: only what was sent to an endpoint is completed or lost"
     Conserved claims;
     claims.state(n1, admitted(1));
     claims.state(n1, ended(1, ending));
-    CHECK(claims.violation().sentence.text() ==
-          "n1 ended request 1 of n9 (ticket 1) at 0.002 s as " + std::string(name_of(ending)) +
-              ", although it had sent it to no endpoint");
+    CHECK(claims.violation().code == "never_routed");
+    CHECK(claims.figures() == "n1: request 1 of n9, ticket 1, at 0.002");
+    CHECK(has_tokens(claims.violation().sentence.text(), {name_of(ending)}));
   }
 }
 
@@ -149,16 +147,16 @@ TEST_CASE("conservation: only a request in flight may be routed") {
   claims.state(n1, admitted(1));
   claims.state(n1, ended(1, Ending::timed_out));
   claims.state(n1, routed(1, n2));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 sent request 1 of n9 (ticket 1) at 0.003 s to n2, although it is not in charge of it");
+  CHECK(claims.violation().code == "routed_without_admission");
+  CHECK(claims.figures() == "n1: request 1 of n9, ticket 1, at 0.003, to n2");
 }
 
 TEST_CASE("conservation: tickets are given out in order") {
   Conserved claims;
   claims.state(n1, admitted(1));
   claims.state(n1, admitted(3));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 admitted request 3 of n9 (ticket 3) at 0.002 s, although its next ticket is 2");
+  CHECK(claims.violation().code == "ticket_out_of_order");
+  CHECK(claims.figures() == "n1: request 3 of n9, ticket 3, at 0.002, next 2");
 }
 
 TEST_CASE("conservation: a request that is never ended") {
@@ -174,9 +172,8 @@ TEST_CASE("conservation: a request that is never ended") {
     claims.finish();
   }
   const Violation& violation = claims.violation();
-  CHECK(violation.sentence.text() ==
-        "n1 admitted request 1 of n9 at 0.001 s with a deadline of 1s, sent it to n2 and has not "
-        "ended it by 6.004 s");
+  CHECK(violation.code == "overdue");
+  CHECK(claims.figures() == "n1: request 1 of n9 at 0.001, deadline 1s, to n2, now 6.004");
   CHECK(violation.witnesses.front() == admission);
 }
 
@@ -243,8 +240,7 @@ TEST_CASE("healthy picks: a pick of an endpoint that the balancer considers down
   SUBCASE("") {
     const EventId pick = claims.state(n1, routed(3, n2));
     CHECK(claims.violation().property == "healthy_picks");
-    CHECK(claims.violation().sentence.text() ==
-          "n1 sent request 3 of n9 to n2 at 0.007 s, which it has held to be down since 0.004 s");
+    CHECK(claims.figures() == "n1: request 3 of n9 to n2 at 0.007, down 0.004");
     CHECK(claims.violation().witnesses == std::vector<EventId>{down, pick});
   }
   SUBCASE("but not once it is up again") {
@@ -283,9 +279,7 @@ TEST_CASE("least loaded: a pick of an endpoint with more unfinished requests tha
   REQUIRE(claims.accepted());
   claims.send(5, n3);
   CHECK(claims.violation().property == "picks_least_loaded");
-  CHECK(claims.violation().sentence.text() ==
-        "n1 picks the least loaded, but sent request 5 of n9 at 0.015 s to n3, which had 2 "
-        "unfinished, while n2, also up, had 0");
+  CHECK(claims.figures() == "n1: request 5 of n9 at 0.015; n3 has 2, n2 has 0");
   // Where n3 got its second request, where n2 lost its last, and the pick.
   CHECK(claims.violation().witnesses == std::vector<EventId>{end.previous(), end, {15}});
 }
@@ -362,9 +356,7 @@ TEST_CASE("weights honoured: turns are equal, to within one pick") {
   SUBCASE("one too many") {
     claims.picks("cc");
     CHECK(claims.violation().property == "weights_honoured");
-    CHECK(claims.violation().sentence.text() ==
-          "n1 sent n4 more requests than its share: 4 of 8 since its endpoints last changed, for a "
-          "weight of 1 in 3. It is 1.33 ahead; turns never differ by more than 0.66");
+    CHECK(claims.figures() == "n1 to n4: 4 of 8, weight 1 of 3, off 1.33, bound 0.66");
   }
   SUBCASE("one left out") {
     claims.picks("abab");
@@ -385,9 +377,7 @@ TEST_CASE("weights honoured: smooth turns") {
 TEST_CASE("weights honoured: turns that ignore the weights") {
   Weights claims(PickRule::weighted_round_robin, {5, 1, 1});
   claims.picks("ab");
-  CHECK(claims.violation().sentence.text() ==
-        "n1 sent n3 more requests than its share: 1 of 2 since its endpoints last changed, for a "
-        "weight of 1 in 7. It is 0.71 ahead; turns never differ by more than 0.57");
+  check_golden("algorithms/balancing/above_share", claims.violation().sentence.text());
 }
 
 TEST_CASE("weights honoured: turns that come in a row instead of being spread") {
@@ -405,9 +395,7 @@ TEST_CASE("weights honoured: a heavy endpoint that waits for all the light ones"
   claims.picks("abcdefghijklmnopqrst");  // none of them has got more than its share
   CHECK(claims.accepted());
   claims.picks("u");
-  CHECK(claims.violation().sentence.text() ==
-        "n1 sent n2 fewer requests than its share: 1 of 21 since its endpoints last changed, for a "
-        "weight of 20 in 40. It is 9.50 behind; turns never differ by more than 2.62");
+  check_golden("algorithms/balancing/below_share", claims.violation().sentence.text());
 }
 
 TEST_CASE("weights honoured: smooth turns carry over from one set of endpoints to the next") {
@@ -468,10 +456,8 @@ TEST_CASE("weights honoured: a late bias is checked against the whole run") {
   claims.picks(drawn(4, "ab", 3'000));
   REQUIRE(claims.accepted());
   claims.picks(drawn(5, "aab", 6'000));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 sent n3 fewer requests than its share: 2703 of 6656 since its endpoints last changed, "
-        "for a weight of 1 in 2. It is 601.00 behind; chance exceeds this in less than one run in "
-        "10^9: 600.00");
+  CHECK(claims.figures() ==
+        "n1 to n3: 2703 of 6656, weight 1 of 2, off 601.00, bound 600.00 at 10^9");
 }
 
 TEST_CASE("weights honoured: the end of the run is checked too") {

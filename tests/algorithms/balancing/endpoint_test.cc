@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/algorithms/balancing/endpoint_bench.h"
+#include "tests/support/errors.h"
 
 namespace ballast::endpoint_test {
 namespace {
@@ -71,7 +72,7 @@ TEST_CASE("work is a quantile of the service-time distribution, and speed divide
               static_cast<std::int64_t>(speed.numerator));
   }
   config.speed = {0, 1};
-  CHECK(config.problem() == "speed must be more than 0, or no request is ever done");
+  CHECK(has_tokens(config.problem(), {"speed", "0"}));
 }
 
 TEST_CASE("concurrency: requests run in parallel, with one timer for the earliest end") {

@@ -35,7 +35,8 @@ class AnyGroup(Case):
             with self.subTest(algorithm):
                 self.play(before(algorithm, EAGER), 0)
                 self.assertTrue(self.checked())
-                self.sweep(before(algorithm, EAGER), 30, (0, 2), " 0 violated")  # 2: missed goals
+                self.sweep(before(algorithm, EAGER), 30, (0, 2))  # 2: missed goals
+                self.assertEqual(self.summary()["violated"], 0)
 
     def test_every_shipped_service_works_behind_one_and_two_tiers(self):
         for name in ("placement/sharding", "replication/chain", "paxos/grid",
@@ -131,7 +132,7 @@ class AnyGroup(Case):
                     "workload": {"start": "10s", "operations": {"work": 1}}}
         self.play(scenario, 0)
         nodes["log"]["algorithm"] = "endpoint"
-        self.play(scenario, 65, "store must name a group that serves read and cas")
+        self.play_error(scenario, "invalid_config", "nodes.cell.config.store", "multi_paxos")
 
     def test_a_monitor_counts_the_requests_that_a_balancer_sends(self):
         for metric in ("requests_total", "responses_total", "request_duration_seconds_count"):
@@ -146,11 +147,11 @@ class AnyGroup(Case):
 
 
 class Wiring(Case):
-    def refused(self, part, nodes, **workload):
-        self.play({"duration": "1s", "nodes": nodes, "workload": workload}, 65, part)
+    def refused(self, nodes, error, *values, **workload):
+        self.play_error({"duration": "1s", "nodes": nodes, "workload": workload}, error, *values)
 
     def test_members_must_serve_the_workload(self):
-        self.refused('"work", which raft does not serve', before("raft", {})["nodes"],
+        self.refused(before("raft", {})["nodes"], "unsupported", "workload.operations", '"work"',
                      operations={"work": 1})
 
     def test_either_order_of_the_groups_says_what_is_missing(self):
@@ -161,35 +162,36 @@ class Wiring(Case):
         scenario["nodes"] = dict(reversed(scenario["nodes"].items()))
         self.play(scenario, 0)
         require_note(self.summary(), "group_gets_no_requests", setting="nodes.front")
-        self.play(scenario, 0, "1 crash", workload={**READ_WRITE, "target": "front"})
+        self.play(scenario, 0, workload={**READ_WRITE, "target": "front"})
+        self.assertEqual(self.summary()["nodes"]["crashes"], 1)
         self.assertEqual(self.summary()["notes"], [])
 
     def test_a_store_is_not_scaled(self):
-        self.refused("autoscale needs members that serve jobs",
-                     before("raft", {"autoscale": {}})["nodes"], **READ_WRITE)
+        self.refused(before("raft", {"autoscale": {}})["nodes"], "invalid_config",
+                     "nodes.front.config.autoscale", '"store"', **READ_WRITE)
 
     def test_a_cluster_is_one_group(self):
         for algorithm in STORES:
             half = {"count": 2, "algorithm": algorithm, "members": ["a", "b"]}
-            self.refused("must be one group", {"a": half, "b": half})
+            self.refused({"a": half, "b": half}, "conflict", "nodes.a.members", '"variants"')
 
     def test_members_must_understand_each_other(self):
-        self.refused("epaxos does not understand the messages of raft", {
-            "a": {"algorithm": "raft", "members": ["a", "b"]}, "b": {"algorithm": "epaxos"}})
+        nodes = {"a": {"algorithm": "raft", "members": ["a", "b"]}, "b": {"algorithm": "epaxos"}}
+        self.refused(nodes, "conflict", "nodes.a.members", '"b"', "epaxos", "raft")
 
     def test_requests_must_not_circle(self):
         app = {"algorithm": "endpoint"}
-        self.refused("in circles", {"a": balancer(["b"]), "b": balancer(["a", "e"]), "e": app})
-        self.refused("round in circles", {"a": balancer(["a", "e"], 2), "e": app})
+        for nodes in ({"a": balancer(["b"]), "b": balancer(["a", "e"]), "e": app},
+                      {"a": balancer(["a", "e"], 2), "e": app}):
+            self.refused(nodes, "conflict", "nodes.a.members", '"a"')
 
     def test_answers_take_one_way_back(self):
-        self.refused("and also a proxy before it", {
-            "a": balancer(["b", "e"], mode="direct"), "b": balancer(["e"]),
-            "e": {"algorithm": "endpoint"}})
+        self.refused({"a": balancer(["b", "e"], mode="direct"), "b": balancer(["e"]),
+                      "e": {"algorithm": "endpoint"}}, "conflict", "nodes.a.members", '"e"')
 
     def test_a_direct_balancer_cannot_retry(self):
-        self.refused("retries needs the mode proxy",
-                     before("raft", {"mode": "direct", "retries": 1})["nodes"])
+        self.refused(before("raft", {"mode": "direct", "retries": 1})["nodes"], "invalid_config",
+                     "nodes.front.config.retries", "proxy")
 
 
 class Shipped(Case):

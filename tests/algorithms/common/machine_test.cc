@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "tests/support/errors.h"
 #include "tests/support/print.h"
 
 namespace machine_test {
@@ -84,8 +85,8 @@ TEST_CASE("a machine serves its own operations only") {
       CHECK((user.ask(operation).outcome == Outcome::ok) == serves(kind, operation));
     }
   }
-  CHECK(support_by(MachineKind::kv, Operation::dequeue).advice ==
-        "with \"machine\": \"queue\" it would");
+  CHECK(has_tokens(support_by(MachineKind::kv, Operation::dequeue).advice,
+                   {R"("machine": "queue")"}));
   CHECK(support_by(MachineKind::kv, Operation::propose).advice.empty());
 }
 

@@ -23,9 +23,7 @@ TEST_CASE("elected by quorum: only votes for the leader in its own term count") 
   claims.state(n1, VoteGranted{{2}, n1});
   SUBCASE("not of an earlier term") {
     claims.state(n1, Elected{{2}});
-    CHECK(claims.violation().sentence.text() ==
-          "n1 became leader of term 2 at 0.004 s, but only n1 voted for it in that term, which is "
-          "no quorum");
+    CHECK(claims.figures() == "n1: term 2 at 0.004, voters n1");
     CHECK(claims.violation().witnesses == std::vector<EventId>{{3}, {4}});
   }
   SUBCASE("not those that another candidate got") {

@@ -44,10 +44,7 @@ TEST_CASE("promise reports vote: the highest ballot and its value") {
   }
   SUBCASE("reporting no vote is a violation") {
     claims.state(n1, promise(b3));
-    CHECK(
-        claims.violation().sentence.text() ==
-        "n1 promised ballot 3.n3 at 0.006 s and reported no vote, although it had cast a vote for "
-        "7 in ballot 2.n2 at 0.004 s");
+    CHECK(claims.figures() == "n1: promise 3.n3 at 0.006, vote 7 in 2.n2 at 0.004");
     CHECK(claims.violation().witnesses == std::vector<EventId>{{4}, {6}});
   }
   SUBCASE("reporting another vote is a violation") {
@@ -82,10 +79,7 @@ TEST_CASE("asked as promised: the value of the highest vote that the promises re
     claims.state(n3, ask(b3, 9));
     REQUIRE_FALSE(claims.accepted());
     CHECK(claims.violation().property == "asked_as_promised");
-    CHECK(
-        claims.violation().sentence.text() ==
-        "n3 asked for 9 in ballot 3.n3 at 0.008 s, but what n1 and n2 promised does not allow it: "
-        "n1 had accepted 5 in ballot 1.n1");
+    CHECK(claims.figures() == "n3: 9 in 3.n3 at 0.008; promises n1, n2; n1: 5 in 1.n1");
     return;
   }
   CHECK(claims.accepted());
@@ -180,10 +174,7 @@ TEST_CASE("decided by quorum: votes in two ballots choose nothing") {
   claims.state(n2, accept(b2, 5));
   SUBCASE("though they are for one value") {
     claims.state(n3, Decided{Slot{1}, {5}});
-    CHECK(
-        claims.violation().sentence.text() ==
-        "n3 decided 5 at 0.004 s, but no quorum has accepted that in one ballot: n1 accepted 5 in "
-        "ballot 1.n1, n2 accepted 5 in ballot 2.n2");
+    CHECK(claims.figures() == "n3: 5 at 0.004; n1: 5 in 1.n1; n2: 5 in 2.n2");
     CHECK(claims.violation().witnesses == std::vector<EventId>{{2}, {3}, {4}});
   }
   SUBCASE("two votes in one ballot choose a value permanently") {

@@ -91,5 +91,6 @@ class SnapshotSize(Case):
     def test_a_slow_download_is_no_violation(self):
         for algorithm in LOGS:
             scenario = lagging(algorithm, snapshot_size=2_000_000_000, chunk_size=100_000)
-            self.sweep(scenario, 100, (0, 2), "0 violated", faults=[], duration="4s",
+            self.sweep(scenario, 100, (0, 2), faults=[], duration="4s",
                        workload={"arrivals": {"poisson": "50/s"}})
+            self.assertEqual(self.summary()["violated"], 0)

@@ -39,15 +39,15 @@ TEST_CASE("state matches facts: a node changes its state without a fact") {
   SUBCASE("its term") {
     held.term = {3};
     claims.hold(n1, held);
-    CHECK(claims.violation().sentence.text() ==
-          "n1 has term 3 at 0.006 s, but has stated term 2 at 0.001 s");
+    CHECK(claims.violation().code == "while_running");
+    CHECK(claims.figures() == "n1: holds 3 at 0.006, stated 2 at 0.001");
     CHECK(claims.violation().witnesses == std::vector<EventId>{{1}, {6}});
   }
   SUBCASE("its vote") {
     held.voted_for = {};
     claims.hold(n1, held);
-    CHECK(claims.violation().sentence.text() ==
-          "n1 has no vote in term 2 at 0.006 s, but has stated a vote for n2 in term 2 at 0.002 s");
+    CHECK(claims.violation().code == "while_running");
+    CHECK(claims.figures() == "n1: none in term 2 at 0.006, n2 in term 2 at 0.002");
   }
   SUBCASE("its log") { held.last_index = {2}; }
   SUBCASE("its commit index") { held.commit_index = {3}; }
@@ -81,9 +81,8 @@ TEST_CASE("state matches facts: the state after a restart") {
     held.commit_index = {};
     held.voted_for = {};
     claims.hold(n1, held);
-    CHECK(claims.violation().sentence.text() ==
-          "n1 restarted with no vote in term 2 at 0.007 s, although it had stated a vote for n2 in "
-          "term 2 at 0.002 s");
+    CHECK(claims.violation().code == "after_restart");
+    CHECK(claims.figures() == "n1: none in term 2 at 0.007, n2 in term 2 at 0.002");
   }
 }
 

@@ -44,8 +44,8 @@ TEST_CASE("atomicity: decisions agree, and a commit needs every vote") {
     claims.state(first, TxnPrepared{txn});
     claims.state(second, TxnPrepared{{second, 7}});
     claims.state(first, TxnDecided{txn, true});
-    CHECK(claims.violation().sentence.text() ==
-          "n1 committed transaction 7 of n1 with 1 of 2 votes");
+    CHECK(claims.violation().code == "missing_votes");
+    CHECK(claims.figures() == "n1: transaction 7 of n1, votes 1 of 2");
   }
   SUBCASE("a node may not reverse its decision after a crash") {
     claims.state(second, TxnPrepared{txn});
@@ -53,8 +53,8 @@ TEST_CASE("atomicity: decisions agree, and a commit needs every vote") {
     CHECK(claims.accepted());
     claims.crash(first);
     claims.state(first, TxnDecided{txn, false});
-    CHECK(claims.violation().sentence.text() ==
-          "n1 committed transaction 7 of n1, but n1 aborted it");
+    CHECK(claims.violation().code == "split_decision");
+    CHECK(claims.figures() == "transaction 7 of n1: commit n1, abort n1");
   }
 }
 

@@ -6,9 +6,8 @@ import re
 import pytest
 
 import simulator
-from simulator import ROOT
-
-pytestmark = pytest.mark.area
+from golden import check_golden
+from simulator import ROOT, require_violation
 
 PLAIN = ROOT / "scenarios/two_phase_commit/three_shards.json"
 RECOVERS = ROOT / "scenarios/two_phase_commit/coordinator_recovers.json"
@@ -45,27 +44,30 @@ class TwoPhaseCommit(simulator.Case):
         return [row for row in rows if row["verdict"] == "violated"]
 
     def assert_blocked(self):
-        """Returns a participant in doubt, its cut-off coordinator, and the transaction number."""
+        """Returns a participant in doubt and its cut-off coordinator."""
         story = self.read("run/violation.md")
-        core = re.search(r"the core (.*?) was healed", story)[1].split(" and ")
-        for node, (coordinator, number) in in_doubt(self.trace()).items():
+        core = re.findall(r"\bn\d+", require_violation("run", "liveness")["sentence"])
+        for node, (coordinator, _) in in_doubt(self.trace()).items():
             if node in core and coordinator not in core:
-                return node, coordinator, number
+                return node, coordinator
         self.fail(f"no participant waits for a lost coordinator:\n{story}")
 
+    @pytest.mark.area
     def test_list_and_describe_know_the_facts_and_the_check(self):
         self.assertIn("two_phase_commit", self.ballast("list", "algorithms").stdout)
         self.assertIn("atomicity", self.ballast("list", "checks").stdout)
         for fact in ("txn_begun", "txn_prepared", "txn_decided"):
             self.assertIn(fact, self.ballast("list", "facts").stdout)
             self.assertIn(fact, self.ballast("describe", "check", "atomicity").stdout)
-            self.assertIn("Checks: atomicity", self.ballast("describe", "fact", fact).stdout)
+            self.assertIn("atomicity", self.ballast("describe", "fact", fact).stdout)
 
+    @pytest.mark.area
     def test_the_simulator_names_none_of_them(self):
         for path in [*ROOT.glob("sim/**/*.h"), *ROOT.glob("sim/**/*.cc")]:
             self.assertNotRegex(path.read_text(encoding="utf-8"),
                                 r'(?i)two_phase_commit|txn_?(begun|prepared|decided)|"atomicity"')
 
+    @pytest.mark.area
     def test_participants_stay_in_doubt_until_the_coordinator_recovers(self):
         self.ballast("run", RECOVERS, "--out", "run")
         trace = self.trace()
@@ -76,6 +78,7 @@ class TwoPhaseCommit(simulator.Case):
                           if line.get("what") == "stated" and line["fields"] == aborted},
                          {"n1", "n2", "n3"})
 
+    @pytest.mark.area
     def test_every_failure_of_the_default_sweep_is_the_blocking(self):
         for row in self.sweep():
             with self.subTest(seed=row["seed"]):
@@ -84,33 +87,32 @@ class TwoPhaseCommit(simulator.Case):
                              "--out", "run", code=1)
                 self.assert_blocked()
 
+    @pytest.mark.area
     def test_the_same_faults_stall_nothing_if_participants_do_not_wait(self):
         # Naming another safety check turns atomicity off. The sweep still checks liveness.
         self.sweep(*HEURISTIC, "--set", 'check=["agreement"]', code=0)
         self.assertEqual(json.loads(self.read("sweep/summary.json"))["recovery_ns"]["runs"], 60)
 
     def test_the_shrunk_failure_still_needs_the_coordinator_gone(self):
-        failure = "sweep/failures/" + self.sweep("--fail-fast")[0]["failure"]
-        self.ballast("shrink", failure)
+        failure = "sweep/failures/" + self.sweep("--fail-fast", "-j1")[0]["failure"]
+        self.ballast("shrink", failure, "--for", "5m")
         self.ballast("run", f"{failure}/shrunk.json", "--out", "run", code=1)
-        node, coordinator, number = self.assert_blocked()
+        node, coordinator = self.assert_blocked()
         story = self.read(f"{failure}/shrunk.md")
-        self.assertIn("The cause is cut links", story)
-        self.assertIn(f"- {coordinator} has been cut off", story)
-        self.assertIn(f"| {node} | took its lock for transaction {number} of {coordinator}", story)
-        self.assertIn(f"| {node} | timer in_doubt fired", story)
         self.assertIn(f"- {node}: locked_by (coordinator", story)
         self.assertIn(f"- {coordinator}: locked_by none", story)
+        check_golden("algorithms/two_phase_commit_blocked", story[story.index("## "):])
 
     def test_a_heuristic_abort_breaks_atomicity_and_the_story_shows_both_decisions(self):
-        row = self.sweep(*HEURISTIC, "--fail-fast")[0]
+        row = self.sweep(*HEURISTIC, "--fail-fast", "-j1")[0]
         self.assertEqual(row["property"], "atomicity")
+        violation = require_violation("sweep", "atomicity", code="split_decision")
         story = self.read(f"sweep/failures/{row['failure']}/violation.md")
-        self.assertRegex(story, r"n\d committed transaction \d+ of n\d, but n\d aborted it")
-        for words in ("**committed transaction", "**aborted transaction", "took its lock for",
-                      'its timer "in_doubt" fired'):
-            self.assertIn(words, story)
+        bold_events = re.findall(r"\*\* \| (\d+) \|", story)
+        self.assertEqual(list(map(int, bold_events)), violation["witnesses"])
+        check_golden("algorithms/two_phase_commit_split", story)
 
+    @pytest.mark.area
     def test_atomicity_holds_with_more_participants_and_slow_disks(self):
         violated = self.sweep("--set", "nodes.shard.count=5", "--set", "disk.flush=2ms",
                               "--set", "nodes.shard.config.participants=3",

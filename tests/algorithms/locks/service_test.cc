@@ -12,6 +12,7 @@
 #include "sim/sweep/bug_catalogue.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/effort.h"
+#include "tests/support/errors.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::locks {
@@ -26,16 +27,20 @@ Scenario example(const std::string& name, const Settings& settings = {}) {
 }
 
 // Empty if the scenario is valid.
-std::string errors_of(const std::string& name, const Settings& settings) {
+Problems errors_of(const std::string& name, const Settings& settings) {
   Problems problems;
   const auto path = root / "scenarios/locks" / (name + ".json");
   Value value = *parse_json(read_file(path.string()).text, "test", problems);
   for (const std::string& setting : settings) set_value(value, setting, problems);
-  return read_scenario(value, problems) ? "" : problems.to_text();
+  read_scenario(value, problems);
+  return problems;
 }
 
-bool refuses(const std::string& name, const std::string& setting, const std::string& words) {
-  return errors_of(name, {setting}).find(words) != std::string::npos;
+bool refuses(const std::string& name, const std::string& setting,
+             std::initializer_list<std::string_view> tokens) {
+  return std::ranges::any_of(errors_of(name, {setting}).sorted(), [&](const Problem& problem) {
+    return problem.code == ErrorCode::invalid_config && has_tokens(problem.sentence, tokens);
+  });
 }
 
 std::string broken(const RunOutcome& outcome) {
@@ -119,24 +124,25 @@ TEST_CASE("a reference to the wrong group is an error that names the option") {
   for (const std::string option :
        {"nodes.cell.config.store", "nodes.app.config.cell", "nodes.app.config.job.resource"}) {
     for (const char* group : {"=app", "=missing"}) {
-      CHECK(refuses("chubby", option + group, option + " must name a group"));
+      CHECK(refuses("chubby", option + group, {option}));
     }
   }
 }
 
 TEST_CASE("a scenario in which correct code would break its promises is an error") {
-  CHECK(refuses("zookeeper", "workload.target=store", "the workload reaches"));
-  CHECK(refuses("zookeeper", "workload={}", "the workload reaches"));
-  CHECK(refuses("two_cells", "nodes.west.config.store=east_store", "a store of its own"));
-  CHECK(
-      refuses("two_cells", "nodes.app.config.job.resource=west_storage", "a resource of its own"));
-  CHECK(refuses("chubby", "nodes.cell.config.max_drift=1", "at most 50%"));
+  CHECK(refuses("zookeeper", "workload.target=store", {"config.store", "workload.target"}));
+  CHECK(refuses("zookeeper", "workload={}", {"config.store", "workload.target"}));
+  CHECK(refuses("two_cells", "nodes.west.config.store=east_store",
+                {"west.config.store", "\"east\""}));
+  CHECK(refuses("two_cells", "nodes.app.config.job.resource=west_storage",
+                {"config.job.resource", "\"app\""}));
+  CHECK(refuses("chubby", "nodes.cell.config.max_drift=1", {"max_drift", "50%"}));
   for (const char* name : {"chubby", "redlock_pause"}) {
-    CHECK(errors_of(name, {"clock.drift_ppm=5025"}) == "");
-    CHECK(refuses(name, "clock.drift_ppm=5026", "within max_drift"));
-    CHECK(refuses(name, "nodes.app.clock.drift_ppm=10001", "within max_drift"));
+    CHECK(errors_of(name, {"clock.drift_ppm=5025"}).empty());
+    CHECK(refuses(name, "clock.drift_ppm=5026", {"max_drift", "5026"}));
+    CHECK(refuses(name, "nodes.app.clock.drift_ppm=10001", {"max_drift", "10001"}));
   }
-  CHECK(errors_of("clock_drift", {"clock.drift_ppm=50000"}) == "");
+  CHECK(errors_of("clock_drift", {"clock.drift_ppm=50000"}).empty());
 }
 
 TEST_CASE("readers work side by side, and do not starve a writer") {
@@ -367,7 +373,7 @@ TEST_CASE("with checkpoints, a session ends although the master keeps changing")
   CHECK(metric(run(example("holder_crash", settings)), "expired_sessions") == 0);
   settings.emplace_back("nodes.cell.config.lease_checkpoint=2s");
   CHECK(metric(run(example("holder_crash", settings)), "expired_sessions") == 1);
-  CHECK(refuses("chubby", "nodes.cell.config.lease_checkpoint=2s", "needs the style"));
+  CHECK(refuses("chubby", "nodes.cell.config.lease_checkpoint=2s", {"config.lease_checkpoint"}));
 }
 
 TEST_CASE("oracle: a write waits one lease for a reader that has just crashed") {

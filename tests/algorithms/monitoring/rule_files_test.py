@@ -5,7 +5,8 @@ import textwrap
 import pytest
 
 import simulator
-from notes import require_finding, require_note
+from notes import codes_of, require_finding, require_note
+from simulator import require_error
 
 pytestmark = [pytest.mark.area, pytest.mark.needs("yaml")]
 
@@ -24,8 +25,7 @@ class Case(simulator.Case):
     def setUp(self):
         self.out = self.folder / "out"
 
-    def simulate(self, rules=DOWN, faults=(), code=0, nodes=RAFT, duration="3m", **monitor):
-        """Returns the output, with single spaces."""
+    def write_scenario(self, rules=DOWN, faults=(), nodes=RAFT, duration="3m", **monitor):
         (self.folder / "rules.yml").write_text(textwrap.dedent(rules))
         config = {"interval": "10s", "rule_files": ["rules.yml"], **monitor}
         (self.folder / "s.json").write_text(json.dumps({
@@ -33,7 +33,15 @@ class Case(simulator.Case):
             "nodes": {**nodes, "monitor": {"algorithm": "monitor", "config": config}},
             "workload": WRITES if nodes is RAFT else {"arrivals": {"periodic": "5/s"}},
             "faults": list(faults)}))
-        return self.command("run s.json --out out --trace full", code)
+
+    def simulate(self, *arguments, **options):
+        """Returns the output, with single spaces."""
+        self.write_scenario(*arguments, **options)
+        return self.command("run s.json --out out --trace full", 0)
+
+    def errors(self, rules=DOWN, **monitor):
+        self.write_scenario(rules, **monitor)
+        return json.loads(self.ballast("run", "s.json", "--json", code=65).stdout)["errors"]
 
     def rounds(self):
         entries = (json.loads(line) for line in (self.out / "trace.jsonl").read_text().splitlines()
@@ -49,6 +57,12 @@ class Case(simulator.Case):
         self.assertNotIn("rule_files.0", text)
         return [{labels.get(label): float(value) for labels, value in result}
                 for result in self.rounds()[-1]["results"][-len(queries):]]
+
+    def require_crashes_seen(self, seen, of, min_seconds, max_seconds, alerts=("Down",)):
+        told = require_finding(self.summary(), "faults_seen", fault="crash", seen=seen, of=of,
+                               alerts=list(alerts))
+        self.assertAlmostEqual(told["min_delay_ns"] / 1e9, min_seconds, delta=0.05)
+        self.assertAlmostEqual(told["max_delay_ns"] / 1e9, max_seconds, delta=0.05)
 
 
 class Files(Case):
@@ -84,18 +98,18 @@ class Files(Case):
         (self.folder / "more.yml").write_text(
             "kind: ConfigMap\n---\nkind: List\nitems:\n- kind: PrometheusRule\n  spec:\n    "
             + DOWN.replace("Down", "Gone") + "\n---\n")
-        text = self.simulate(faults=[{"at": "35s", "crash": 2}], rule_files=["*.yml"])
-        self.assertIn("Down after 30.0 s, Gone after 30.0 s", text)
-        self.assertIn('no file matches "*.yaml"', self.simulate(code=65, rule_files=["*.yaml"]))
+        self.simulate(faults=[{"at": "35s", "crash": 2}], rule_files=["*.yml"])
+        self.require_crashes_seen(1, 1, 30, 30, alerts=["Down", "Gone"])
+        require_error(self.errors(rule_files=["*.yaml"]), "cannot_read", "*.yaml")
 
     def test_a_result_replays_without_the_file(self):
         self.simulate(faults=[{"at": "35s", "crash": 2}], metrics_like=["etcd"],
                       metric_names={"a{b='c'}": "up"})
         (self.folder / "rules.yml").unlink()
-        self.assertIn("bit for bit", simulator.ballast("replay", self.out).stdout)
+        self.assertTrue(json.loads(self.ballast("replay", self.out, "--json").stdout)["reproduced"])
 
     def test_mistakes_have_their_place_in_the_file(self):
-        text = self.simulate("""\
+        errors = self.errors("""\
             groups:
               - name: g
                 rules:
@@ -103,36 +117,39 @@ class Files(Case):
                     expr: rtae(up[1m])
                   - alert: B
                     exp: up
-            """, code=65)
-        for words in "rules.yml:5:15:", 'did you mean "rate"', "rules.yml:7:9:", 'mean "expr"':
-            self.assertIn(words, text)
+            """)
+        require_error(errors, "syntax", '"rate"', source="rules.yml", line=5, column=15)
+        require_error(errors, "unknown_key", source="rules.yml", line=7, column=9,
+                      suggestion="expr")
         bomb = "a0: &a0 [x, x]\n" + "".join(
             f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for n in range(1, 40))
-        for rules, words in [("groups: [\n", "invalid YAML"), ("a: 1\na: 2", "2:1: error"),
-                             ("&a [*a]", "contains itself"), (bomb, "too large"),
-                             ("[" * 5000, "invalid YAML"), ("rules: []", 'unknown key "rules"'),
-                             ("- a", "expected an object"), (",", "invalid YAML"),
-                             (DOWN.replace("up == 0", '"count_values(`a\\0b`, up)"'), "a label")]:
-            self.assertIn(words, self.simulate(rules, code=65))
+        bad_label = DOWN.replace("up == 0", '"count_values(`a\\0b`, up)"')
+        for rules, code, line, column, *values in [
+                ("groups: [\n", "syntax", 2, 1, "YAML"), ("a: 1\na: 2", "duplicate", 2, 1),
+                ("&a [*a]", "syntax", 1, 5), ("rules: []", "unknown_key", 1, 1, '"rules"'),
+                ("- a", "wrong_value", 1, 1), (",", "syntax", 1, 1, "YAML"),
+                (bad_label, "syntax", 1, 48, "rules[0].expr", "23")]:
+            require_error(self.errors(rules), code, *values, line=line, column=column)
+        for rules in bomb, "[" * 5000:
+            require_error(self.errors(rules), "too_large", source="rules.yml")
 
     def test_files_outside_the_folder_are_not_read(self):
         for name in "/etc/passwd", "../*":
-            self.assertIn("lies outside", self.simulate(code=65, rule_files=[name]))
-        self.assertIn("none.yml", self.simulate(code=65, rule_files=["none.yml"]))
+            require_error(self.errors(rule_files=[name]), "not_allowed", name)
+        require_error(self.errors(rule_files=["none.yml"]), "cannot_read", "none.yml")
 
     def test_hidden_files_are_not_read(self):
         (self.folder / ".ssh").mkdir()
         (self.folder / "link").symlink_to(".env")
         for name in (".env", ".ssh/key", "link"):
             (self.folder / name).write_text("token: [secret\n")
-            text = self.simulate(code=65, rule_files=[name])
-            self.assertIn("is hidden", text)
-            self.assertNotIn("secret", text)
+            require_error(self.errors(rule_files=[name]), "not_allowed", name)
+            self.assertNotIn("secret", self.command("run s.json", 65))
 
     def test_the_limit_of_yaml_holds_for_all_files_together(self):
         large = f"a: &a {'x' * 2**20}\nb: [{', '.join(['*a'] * 100)}]\n"
-        self.assertNotIn("too large", self.simulate(large, code=65))
-        self.assertIn("too large", self.simulate(large, code=65, rule_files=["rules.yml"] * 50))
+        self.assertNotIn("too_large", codes_of(self.errors(large)))
+        require_error(self.errors(large, rule_files=["rules.yml"] * 50), "too_large")
 
     def test_rules_that_read_nothing_are_listed_and_never_fire(self):
         self.simulate("""
@@ -167,7 +184,7 @@ class Metrics(Case):
             self.values(['boss{job="db", kind="x"}'], metric_names={"boss{kind='x'}": "is_leader"},
                         target_labels=[{"nodes": [1, 2], "labels": {"job": "db"}}]),
             [{"n1": 1, "n2": 0}])
-        self.assertIn("expected a metric", self.simulate(code=65, metric_names={"a+b": "up"}))
+        require_error(self.errors(metric_names={"a+b": "up"}), "wrong_value", "metric_names.a+b")
 
     def test_a_leader_that_is_cut_off(self):
         has_leader, changes, failed, lag, unreachable = self.values(
@@ -206,12 +223,6 @@ class Metrics(Case):
 
 
 class Coverage(Case):
-    def require_crashes_seen(self, seen, of, min_seconds, max_seconds):
-        told = require_finding(self.summary(), "faults_seen", fault="crash", seen=seen, of=of,
-                               alerts=["Down"])
-        self.assertAlmostEqual(told["min_delay_ns"] / 1e9, min_seconds, delta=0.05)
-        self.assertAlmostEqual(told["max_delay_ns"] / 1e9, max_seconds, delta=0.05)
-
     def require_unseen(self, fault, node, seconds, pending=(), firing=()):
         require_finding(self.summary(), "fault_unseen", fault=fault, nodes=[node], at=seconds * 1e9,
                         pending=list(pending), firing=list(firing))

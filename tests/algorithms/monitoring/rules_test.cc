@@ -8,6 +8,7 @@
 
 #include "algorithms/monitoring/monitor.h"
 #include "tests/support/bench.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace rules_test {
@@ -91,7 +92,8 @@ TEST_CASE("monitor: an increase includes all that was counted since a counter's 
     if (bug == correct) {
       CHECK(step.fact<AlertChanged>().firing);
     } else {
-      CHECK(std::string(step.broken) == "an increase includes all that was counted since a reset");
+      REQUIRE_FALSE(step.broken.empty());
+      check_golden("algorithms/monitoring/rule_of_increase", std::string(step.broken));
     }
   }
 }

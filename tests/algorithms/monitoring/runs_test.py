@@ -7,8 +7,8 @@ import sys
 import pytest
 
 import simulator
-from notes import require_note
-from simulator import ROOT, call
+from notes import require_note, require_reason
+from simulator import ROOT, call, require_entry, require_error, require_violation
 
 pytestmark = pytest.mark.area
 
@@ -20,17 +20,15 @@ class Case(simulator.Case):
     def setUp(self):
         self.out = self.folder / "run"
 
-    def simulate(self, name, faults=None, pager=None, trace="facts", error=None, more=(),
-                 **options):
+    def simulate(self, name, faults=None, pager=None, trace="facts", code=0, more=(), **options):
+        """Returns the metrics, and keeps all that the run printed in `self.told`."""
         settings = {f"nodes.monitor.config.{key}": value for key, value in options.items()}
         settings.update({"faults": faults, "nodes.pager.config": pager, "expect": {}, **dict(more)})
         given = {key: value for key, value in settings.items() if value is not None}
         done = self.ballast("run", SCENARIOS / f"{name}.json", "--out", self.out, "--trace", trace,
-                            *simulator.settings(given, {}), code=None)
-        self.assertEqual(done.returncode != 0, bool(error), done.stdout + done.stderr)
-        if error:
-            return self.assertIn(error, simulator.one_line(done))
-        return json.loads((self.out / "summary.json").read_text())["metrics"]
+                            *simulator.settings(given, {}), "--json", code=code)
+        self.told = json.loads(done.stdout)
+        return self.told.get("metrics")
 
     def pages(self):
         lines = (self.out / "trace.jsonl").read_text().splitlines()
@@ -54,7 +52,8 @@ class Runs(Case):
 
     def test_a_slight_drift_does_not_excuse_a_second_page(self):
         drift = {"at": "0s", "clock_drift": {"nodes": "monitor", "ppm": 50}}
-        self.simulate("crash", faults=[drift, CRASH], bug="log_not_shared", error="page_once")
+        self.simulate("crash", faults=[drift, CRASH], bug="log_not_shared", code=1)
+        require_violation(self.out, "page_once", code="duplicate_page")
 
     def test_restarted_monitors_remember_their_page(self):
         self.simulate("crash", [CRASH, {"at": "140s", "crash": "monitor", "for": "5s"}])
@@ -66,12 +65,15 @@ class Runs(Case):
 
     def test_separated_monitors_page_twice(self):
         faults = [CRASH, {"at": "60s", "partition": [[4], [5]]}]
-        self.simulate("crash", faults, error="paged twice")
+        self.simulate("crash", faults, code=1)
+        require_violation(self.out, "fault_alerted", code="paged_twice")
         self.assertEqual(self.simulate("crash", faults, {})["duplicate_alerts"], 1)
 
     def test_an_expectation_fails_without_its_page_or_its_fault(self):
-        self.simulate("crash", route={"group_wait": "80s"}, error="not paged within 120s")
-        self.simulate("crash", [], error="no such fault")
+        self.simulate("crash", route={"group_wait": "80s"}, code=1)
+        require_violation(self.out, "fault_alerted", "120s", code="paged_late")
+        self.simulate("crash", [], code=2)
+        require_reason(self.told, "expected_fault_missing", check="fault_alerted")
 
     def test_alerts_share_a_page_and_are_repeated(self):
         figures = self.simulate("crash", [{"at": "50s", "crash": [1, 2]}],
@@ -99,21 +101,25 @@ class Runs(Case):
     def test_the_dead_mans_switch_needs_only_one_monitor(self):
         self.simulate("dead_mans_switch")
         self.assertEqual([news for _, _, news in self.pages()], ["firing", "resolved"])
-        self.simulate("dead_mans_switch", [{"at": "1m", "crash": 4}], error="not paged")
+        self.simulate("dead_mans_switch", [{"at": "1m", "crash": 4}], code=1)
+        require_violation(self.out, "fault_alerted", code="never_paged")
 
     def test_mistakes_are_named(self):
-        self.simulate("crash", rules=[{"alert": "A", "expr": "rtae(up[1m])"}], error='mean "rate"')
-        self.simulate("crash", rules=[{"alert": "A", "expr": "up"}], error='names "InstanceDown"')
-        self.simulate("crash", targets=["stor"], error='names "stor"')
-        self.simulate("crash", route={"group_by": ["job, zone"]}, error="expected one label name")
-        self.simulate("crash", target_labels=[{"nodes": [1], "labels": {"instance": "x"}}],
-                      error="choose another label")
+        for options, error, *values in [
+                ({"rules": [{"alert": "A", "expr": "rtae(up[1m])"}]}, "syntax", '"rate"'),
+                ({"rules": [{"alert": "A", "expr": "up"}]}, "invalid_config", '"InstanceDown"'),
+                ({"targets": ["stor"]}, "invalid_config", "config.targets", '"stor"'),
+                ({"route": {"group_by": ["job, zone"]}}, "invalid_config", '"job, zone"'),
+                ({"target_labels": [{"nodes": [1], "labels": {"instance": "x"}}]},
+                 "invalid_config", "target_labels[0]", "__name__")]:
+            self.simulate("crash", code=65, **options)
+            require_error(self.told["errors"], error, *values)
 
     def test_rules_that_cannot_work_are_noted(self):
         for rule, code, value in [
                 ({"expr": "request_total > 0"}, "series_not_exported", '"requests_total"'),
                 ({"expr": "errors / calls"}, "series_not_exported", "calls"),
-                ({"expr": "up ^ 0.5"}, "rule_unsupported", "exponent"),
+                ({"expr": "up ^ 0.5"}, "rule_unsupported", "rules.0.expr"),
                 ({"labels": {"a": "{{ $value }}"}}, "template_not_expanded", "$labels")]:
             rules = json.dumps([{"alert": "InstanceDown", "expr": "up", **rule}])
             done = self.ballast("run", SCENARIOS / "crash.json", "--out", self.out,
@@ -123,28 +129,29 @@ class Runs(Case):
 
     def test_a_rule_that_cannot_be_evaluated_accuses_nobody(self):
         expect = {"expect": [{"fault": "crash", "alert": "A", "within": "1s"}]}
-        for rule, error in [
-                ({"expr": "up / on (job) up"}, 'rule A, an operator finds several partners'),
-                ({"expr": "up / on () sum(up)"}, "needs group_left"),
-                ({"expr": "sum(abs({__name__=~'messages.*'}))"}, "several results"),
-                ({"labels": {"instance": "x"}}, "several alerts"),
-                ({"alert": "", "record": "a", "labels": {"instance": "x"}}, "several results")]:
-            self.simulate("crash", pager={} if "record" in rule else expect, error=error,
+        for rule, *values in [
+                ({"expr": "up / on (job) up"}, " A", '{"job":"store"}'),
+                ({"expr": "up / on () sum(up)"}, "group_left"),
+                ({"expr": "sum(abs({__name__=~'messages.*'}))"}, '{"instance":"n'),
+                ({"labels": {"instance": "x"}}, '{"alertname":"A","instance":"x"'),
+                ({"alert": "", "record": "a", "labels": {"instance": "x"}}, '{"__name__":"a"')]:
+            self.simulate("crash", pager={} if "record" in rule else expect, code=2,
                           rules=[{"alert": "A", "expr": "up", **rule}])
-            summary = (self.out / "summary.json").read_text()
-            self.assertEqual(json.loads(summary)["verdict"], "inconclusive")
-            self.assertNotIn("threw", summary)
+            reason = require_entry(self.told["reasons"], "message", *values, code="wrong_setting")
+            self.assertEqual(self.told["verdict"], "inconclusive")
+            self.assertEqual((self.told["reasons"], self.told["violations"]), ([reason], []))
 
     def test_rules_as_people_write_them(self):
         names = ["PrometheusTargetIsMissingBriefly", "PrometheusTargetIsMissingForLong"]
         rules = [{"alert": name, "expr": "MIN BY (instance) (up{job=~'^(store|db)$'}) == 0",
                   "for": wait, "annotations": {"summary": "{{ $labels.instance }} is down"}}
                  for name, wait in zip(names, ["1m15s", "1d"])]
-        for name, error in zip(names, [None, "not paged"]):
+        for name, code in zip(names, [0, 1]):
             pager = {"expect": [{"fault": "crash", "alert": name, "within": "3m"}]}
-            self.simulate("crash", [{"at": "50s", "crash": [1, 2]}], pager, error=error,
+            self.simulate("crash", [{"at": "50s", "crash": [1, 2]}], pager, code=code,
                           rules=rules, route={"repeat_interval": "1w"})
             self.assertEqual([at for at, _, _ in self.pages()], [172, 172])
+        require_violation(self.out, "fault_alerted", names[1], code="never_paged")
 
     def test_three_dots_group_by_all_labels(self):
         figures = self.simulate("crash", [{"at": "50s", "crash": [1, 2]}],

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "algorithms/placement/facts.h"
+#include "tests/support/figures.h"
 
 namespace ballast::placement {
 namespace {
@@ -35,9 +36,9 @@ struct Judge {
     hear(server, KeyServed{{n3, session, 1}, {7}, {7}, {0}, {epoch}});
   }
   bool silent() const { return checks.violations().empty(); }
-  bool says(const char* words) const {
-    return !silent() &&
-           checks.violations().all().back().sentence.text().find(words) != std::string::npos;
+  const Violation& latest() const {
+    REQUIRE_FALSE(silent());
+    return checks.violations().all().back();
   }
 
   Checks checks;
@@ -52,12 +53,13 @@ TEST_CASE("shard_ownership rejects a second owner, an overlap and a reused epoch
   judge.serve(n1, 1, 1);
   CHECK(judge.silent());
   judge.serve(n2, 1, 1);
-  CHECK(judge.says("does not own"));
+  CHECK(judge.latest().code == "not_owner");
   judge.place(5, 2, n2);
   judge.hear(n3, MapPublished{{2}});
-  CHECK(judge.says("overlap"));
+  CHECK(judge.latest().code == "overlap");
   judge.place(5, 2, n1);
-  CHECK(judge.says("had reached epoch 2"));
+  CHECK(judge.latest().code == "epoch_went_back");
+  CHECK(figures_in(judge.latest().sentence).include("epoch 2 after 2"));
 }
 
 TEST_CASE("shard_fencing allows a late answer, but not to a new request") {
@@ -69,7 +71,7 @@ TEST_CASE("shard_fencing allows a late answer, but not to a new request") {
   CHECK(judge.silent());
   judge.invoke(3);
   judge.serve(n1, 3, 1);
-  CHECK(judge.says("before that request began"));
+  CHECK(judge.latest().code == "stale_owner");
 }
 
 TEST_CASE("copies_kept requires the last batch of a copy") {
@@ -89,7 +91,7 @@ TEST_CASE("replicas_apart rejects a missing replica only while a server could ta
   CHECK(judge.silent());
   judge.hear(n3, ServerMarked{n2, {1}, true, true});
   judge.hear(n3, PlacementSettled{3});
-  CHECK(judge.says("1 of 2 possible servers"));
+  CHECK(figures_in(judge.latest().sentence).include("servers 1 of 2"));
 }
 
 }  // namespace ballast::placement

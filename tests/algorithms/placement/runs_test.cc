@@ -7,6 +7,7 @@
 #include "algorithms/placement/config.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/effort.h"
+#include "tests/support/errors.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::placement {
@@ -163,12 +164,13 @@ TEST_CASE("options that cannot work are errors") {
     Value value = *parse_json(resolved_json(shipped("sharding", {})), "sharding", problems);
     set_value(value, setting, problems);
     read_scenario(value, problems);
-    return problems.to_text();
+    REQUIRE(codes_of(problems) == "invalid_config");
+    return problems.sorted().front().sentence;
   };
-  CHECK(error(option + "spares=4").find("more than the 6 servers") != std::string::npos);
-  CHECK(error(option + "sharding=hash").find("must be \"range\"") != std::string::npos);
-  CHECK(error(option + "scatter_width=1").find("at least replicas - 1") != std::string::npos);
-  CHECK(error("nodes.directory.count=2").find("lock must name a group") != std::string::npos);
+  CHECK(has_tokens(error(option + "spares=4"), {"config.replicas", "4", "6"}));
+  CHECK(has_tokens(error(option + "sharding=hash"), {"config.sharding", "\"range\""}));
+  CHECK(has_tokens(error(option + "scatter_width=1"), {"config.scatter_width"}));
+  CHECK(has_tokens(error("nodes.directory.count=2"), {"config.lock", "lock_client"}));
 }
 
 }  // namespace ballast::placement

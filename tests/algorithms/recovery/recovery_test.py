@@ -135,14 +135,15 @@ class Behaviour(unittest.TestCase):
             Run(scenario, bug=bug, faults=[{"at": "200s", "crash": 3}])
 
     def test_bad_options_are_explained(self):
-        for settings, words in [({"nodes.store.count": 2}, "exactly one node"),
-                                ({"nodes.store.config.machines": "wroker"}, 'one of "worker"'),
-                                ({"nodes.spare": {"algorithm": "worker"}}, "would get no tasks"),
-                                ({"controller": {"grace": "5s"}}, "monitor_period: 15s"),
-                                ({"controller": {"directory": "worker"}}, "adds and removes"),
-                                ({"services": [{"tasks": 6000}] * 2}, "at most 10000 tasks")]:
-            done = simulate("node_crash", settings)
-            self.assertIn(words, done.stdout + done.stderr)
+        for settings, *values in [
+                ({"nodes.store.count": 2}, "nodes.store", "cluster_store"),
+                ({"nodes.store.config.machines": "wroker"}, '"wroker"', '"worker"'),
+                ({"nodes.spare": {"algorithm": "worker"}}, "config.machines", '"spare"'),
+                ({"controller": {"grace": "5s"}}, "config.grace", "monitor_period", "15s"),
+                ({"controller": {"directory": "worker"}}, "config.directory", "shard_directory"),
+                ({"services": [{"tasks": 6000}] * 2}, "config.services", "10000")]:
+            errors = json.loads(simulate("node_crash", settings, "--json").stdout)["errors"]
+            simulator.require_error(errors, "invalid_config", *values)
 
 
 @pytest.mark.long

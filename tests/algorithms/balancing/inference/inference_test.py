@@ -10,7 +10,7 @@ import pytest
 import models
 import simulator
 from models import PROMPT_TOKEN, RUNNING_REQUEST, STEP
-from simulator import ROOT
+from simulator import ROOT, require_error
 
 pytestmark = pytest.mark.area
 
@@ -28,6 +28,11 @@ COSTS = {"step": f"{STEP}ns", "prompt_token": f"{PROMPT_TOKEN}ns", "context_toke
 def simulate(command, scenario, settings, *more, code=0):
     return simulator.ballast(command, SCENARIOS / f"{scenario}.json",
                              *simulator.settings(settings, PATHS), *more, code=code)
+
+
+def errors_of(settings, *more):
+    done = simulate("run", "formula", settings, *more, "--json", code=65)
+    return json.loads(done.stdout)["errors"]
 
 
 class Run(dict):
@@ -194,14 +199,14 @@ class Behaviour(unittest.TestCase):
     def test_unusable_trace_files_are_explained(self):
         header, row = "TIMESTAMP,ContextTokens,GeneratedTokens\n", "2023-11-16 18:17:03,9,9\n"
         file = self.folder / "trace"
-        for text, words in [(header + row.replace("-11-", "-13-"), "expected a time"),
-                            (header + row.replace(",9,", ",,"), '""'),
-                            (header, "no requests"),
-                            ("\ufeff" + json.dumps(line(0, 9, 9)) + "\n{", "trace:2:")]:
+        for text, code, at_line, column in [
+                (header + row.replace("-11-", "-13-"), "wrong_value", 2, 1),
+                (header + row.replace(",9,", ",,"), "wrong_value", 2, 21),
+                (header, "no_data", 1, 1),
+                ("\ufeff" + json.dumps(line(0, 9, 9)) + "\n{", "syntax", 2, 2)]:
             file.write_text(text, encoding="utf-8")
-            done = simulate("run", "formula", {"inference": {"trace": str(file)}},
-                            "--recordings", self.folder, code=65)
-            self.assertIn(words, done.stderr)
+            errors = errors_of({"inference": {"trace": str(file)}}, "--recordings", self.folder)
+            require_error(errors, code, source=str(file), line=at_line, column=column)
 
     def test_a_run_that_ends_in_its_warmup_is_explained(self):
         for command, *more in [
@@ -212,14 +217,15 @@ class Behaviour(unittest.TestCase):
             self.assertIn("warmup", done.stdout)
 
     def test_mistakes_are_explained(self):
-        for settings, words in [
-                ({"inference": None}, "needs a job model"),
-                ({"nodes.gpu": {"algorithm": "endpoint"}}, "cannot serve the jobs"),
-                ({"gpu": {"decode_pool": "router"}}, "a further group"),
-                ({"gpu": {"token_budget": 9}}, "at least max_batch"),
-                ({"inference": {"answer": {"uniform": [9, 1]}}}, "[100, 300]"),
-                ({"inference": {"trace": [line(5, 1, 1), line(4, 1, 1)]}}, "sort the trace")]:
-            self.assertIn(words, simulate("run", "formula", settings, code=65).stderr)
+        for settings, code, *values in [
+                ({"inference": None}, "missing_key", "nodes.gpu", '"inference"'),
+                ({"nodes.gpu": {"algorithm": "endpoint"}}, "conflict", "workload.inference"),
+                ({"gpu": {"decode_pool": "router"}}, "invalid_config", "decode_pool", '"router"'),
+                ({"gpu": {"token_budget": 9}}, "invalid_config", "token_budget", "max_batch"),
+                ({"inference": {"answer": {"uniform": [9, 1]}}}, "wrong_value", "answer.uniform"),
+                ({"inference": {"trace": [line(5, 1, 1), line(4, 1, 1)]}}, "invalid_config",
+                 "workload.inference", "2", "timestamp")]:
+            require_error(errors_of(settings), code, *values)
 
 
 def formula_error(load, requests, gpus=1, answer=200):

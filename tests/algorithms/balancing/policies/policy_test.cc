@@ -2,6 +2,8 @@
 
 #include "sim/protocol/register.h"
 #include "tests/algorithms/balancing/policies/picker.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 namespace ballast::balancing::policy_test {
 namespace {
@@ -44,42 +46,40 @@ TEST_CASE("a policy is chosen by its name, or with options, and written as it wa
 }
 
 TEST_CASE("every mistake in the choice of a policy is reported, with what was meant") {
-  CHECK(problem_of<PolicyChoice>(R"("leest_loaded")").find("[least_loaded]") != std::string::npos);
-  CHECK(problem_of<PolicyChoice>("5").find("value is 5; expected the name of a policy") == 0);
-  const std::string both =
-      read_text<PolicyChoice>(R"({"least_request": {"choises": 2, "replacement": 5, "bias": -1}})")
-          .problems;
-  CHECK(both.find("choises") != std::string::npos);
-  CHECK(both.find("[choices]") != std::string::npos);
-  CHECK(both.find("least_request.replacement is 5") != std::string::npos);
-  CHECK(both.find("least_request.bias is -1") != std::string::npos);
-  CHECK(problem_of<PolicyChoice>(R"({"ring_hash": {"min_ring_size": 0}})") ==
-        "ring_hash.min_ring_size is 0; expected a whole number from 1 to 8388608");
-  CHECK(problem_of<PolicyChoice>(R"({"ring_hash": {"min_ring_size": 9, "max_ring_size": 8}})") ==
-        "ring_hash: min_ring_size is larger than max_ring_size");
-  CHECK(problem_of<PolicyChoice>(R"({"maglev": {"table_size": 65536}})") ==
-        "maglev: table_size must be a prime number");
-  CHECK(problem_of<PolicyChoice>(R"("priority")").find("levels") != std::string::npos);
+  ErrorTable table;
+  const auto codes = [&](std::string_view text) {
+    const auto reading = read_text<PolicyChoice>(text);
+    table.add(text, reading.problems);
+    return reading.codes;
+  };
+  CHECK(codes(R"("leest_loaded")") == "unknown_name [least_loaded]");
+  CHECK(codes("5") == "wrong_value");
+  CHECK(codes(R"({"least_request": {"choises": 2, "replacement": 5, "bias": -1}})") ==
+        "unknown_key [choices], wrong_value, wrong_value");
+  CHECK(codes(R"({"ring_hash": {"min_ring_size": 0}})") == "wrong_value");
+  CHECK(codes(R"({"ring_hash": {"min_ring_size": 9, "max_ring_size": 8}})") == "invalid_config");
+  CHECK(codes(R"({"maglev": {"table_size": 65536}})") == "invalid_config");
+  CHECK(codes(R"("priority")") == "missing_key");
+  check_golden("algorithms/balancing/policies/wrong_choices", table.text());
 }
 
 TEST_CASE("a policy rejects a per-endpoint option of the wrong length") {
   const auto validate = [](std::string_view text, std::size_t endpoints) {
     return make_policy(choice(text))->validate(endpoints, endpoints);
   };
-  CHECK(validate(R"({"priority": {"levels": [0, 1]}})", 3) ==
-        "priority.levels has values for 2 endpoints, but there are 3");
-  CHECK(validate(R"({"zone_aware": {"zones": [0, 1, 2], "balancers": [1, 1]}})", 3) ==
-        "zone_aware.balancers leaves out a zone that has endpoints");
-  CHECK(validate(R"({"locality_load": {"zones": [0, 1], "zone": 2}})", 2) ==
-        "locality_load.zone has no endpoint");
-  CHECK(validate(R"({"maglev": {"table_size": 7}})", 8) ==
-        "maglev: the table is smaller than the number of endpoints");
+  ErrorTable table;
+  const auto refuse = [&](std::string_view text, std::size_t endpoints) {
+    table.add(formatted("{}, {} endpoints", text, endpoints), validate(text, endpoints));
+  };
+  refuse(R"({"priority": {"levels": [0, 1]}})", 3);
+  refuse(R"({"zone_aware": {"zones": [0, 1, 2], "balancers": [1, 1]}})", 3);
+  refuse(R"({"locality_load": {"zones": [0, 1], "zone": 2}})", 2);
+  refuse(R"({"maglev": {"table_size": 7}})", 8);
   for (const std::string_view name : policy_names()) CHECK(validate(usable(name), 3) == "");
   const auto nginx = make_policy(choice(R"({"ring_hash": {"dialect": "nginx"}})"));
   CHECK(nginx->validate(1, 52'428) == "");
-  CHECK(nginx->validate(1, 52'429) ==
-        "ring_hash: nginx lays 160 points for each unit of weight; 52,429 units are more than the "
-        "8,388,608 points that a ring may have");
+  table.add("the ring of nginx, total weight 52429", nginx->validate(1, 52'429));
+  check_golden("algorithms/balancing/policies/unfit_options", table.text());
 }
 
 TEST_CASE("every policy picks among those that are up, as they come and go") {

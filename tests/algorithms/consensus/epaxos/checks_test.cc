@@ -69,8 +69,7 @@ TEST_CASE("nontriviality: a command that nobody proposed; a no-op is none") {
   claims.state(n2, committed(second, 0));
   CHECK(claims.accepted());
   claims.state(n2, committed({n3, 1}, 11));
-  CHECK(claims.violation().sentence.text() ==
-        "n2 committed 11 in instance n3.1 at 0.004 s, which nobody had proposed");
+  CHECK(claims.figures() == "n2: 11 in n3.1 at 0.004");
 }
 
 TEST_CASE("stability: a replica commits something else, or accepts again, after a crash") {
@@ -95,9 +94,8 @@ TEST_CASE("consistency: two commands in an instance, or two sets of attributes")
   claims.state(n3, committed(first, 10));
   CHECK(claims.accepted());
   claims.state(n2, committed(first, 0));
-  CHECK(claims.violation().sentence.text() ==
-        "two commands are committed in instance n1.1: n1 committed 10 at 0.001 s, n2 committed a "
-        "no-op at 0.004 s");
+  CHECK(claims.violation().code == "commands_differ");
+  CHECK(claims.figures() == "instance n1.1; n1: 10 at 0.001; n2: no-op at 0.004");
   Claims attributes("consistency", trio);
   attributes.state(n1, committed(first, 10, 5));
   attributes.state(n2, committed(first, 10, 6));
@@ -130,9 +128,8 @@ TEST_CASE("execution consistency: a read among changes, and what does not interf
   claims.state(n2, changed({n1, 2}, 2, 2));
   CHECK(claims.accepted());
   claims.state(n2, read({n1, 3}, 3, 1));
-  CHECK(claims.violation().sentence.text() ==
-        "two orders for key 1: n1 executed instance n1.3 at 0.006 s after 1 change of it, n2 "
-        "executed instance n1.3 at 0.008 s after 0 changes of it");
+  CHECK(claims.violation().code == "two_orders");
+  CHECK(claims.figures() == "key 1; n1: n1.3 at 0.006 after 1; n2: n1.3 at 0.008 after 0");
 }
 
 TEST_CASE("execution consistency: an executed command is uncommitted, or committed differently") {
@@ -154,9 +151,7 @@ TEST_CASE("ballot monotonic: a replica goes back to a lower ballot, for one inst
   CHECK(claims.accepted());
   claims.crash(n1);
   claims.state(n1, accepted(first, 10, 5, later));
-  CHECK(claims.violation().sentence.text() ==
-        "n1 accepted 10 in ballot 1.n3 at 0.005 s for instance n1.1, although it had accepted 10 "
-        "in ballot 2.n2 at 0.004 s, before a crash");
+  CHECK(claims.figures() == "n1, instance n1.1: 10 in 1.n3 at 0.005, 10 in 2.n2 at 0.004");
 }
 
 TEST_CASE(

@@ -8,6 +8,8 @@
 
 #include "tests/algorithms/consensus/fast_paxos/bench.h"
 #include "tests/support/claims.h"
+#include "tests/support/errors.h"
+#include "tests/support/figures.h"
 #include "tests/support/peers.h"
 
 namespace fast_paxos_test {
@@ -348,13 +350,15 @@ TEST_CASE("fast paxos 3.4.1: (a) N > 2F and (b) N > 2E + F, or the options are r
   config.fast_quorum = 4;
   CHECK(config.validate(with_members(5)).empty());
   config.fast_quorum = 3;
-  CHECK(config.validate(with_members(5)) ==
-        "fast_quorum: two fast quorums of 3 and a third quorum need not share a member: "
-        "these classic quorums require 4 of 5; \"unsafe_quorums\": true shows what then happens");
+  const std::string too_small = config.validate(with_members(5));
+  CHECK(has_tokens(too_small, {"fast_quorum", "unsafe_quorums"}));
+  CHECK(figures_in(too_small) == "given 3, needed 4 of 5");
   config.unsafe_quorums = true;
   CHECK(config.validate(with_members(5)).empty());
   config.fast_quorum = 6;
-  CHECK(config.validate(with_members(5)) == "fast_quorum: needs 6 members; there are 5");
+  const std::string too_large = config.validate(with_members(5));
+  CHECK(has_tokens(too_large, {"fast_quorum"}));
+  CHECK(figures_in(too_large) == "6 of 5");
 }
 
 TEST_CASE("fast paxos 3.4.2: any names the quorum to be used for uncoordinated recovery") {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "tests/algorithms/consensus/raft/bench.h"
+#include "tests/support/errors.h"
 
 namespace raft_ticks_test {
 
@@ -107,9 +108,9 @@ TEST_CASE("raft ticks: under leases a node also waits for its clock, since a tic
 TEST_CASE("raft ticks: too few ticks are refused, and sweeps never draw them") {
   Config config = ticking();
   config.election_timeout = {299_ms, 1000_ms};
-  CHECK(config.problem().starts_with("ticks needs"));
+  CHECK(has_tokens(config.problem(), {"ticks", "election_timeout"}));
   config.election_timeout = {300_ms, 499_ms};
-  CHECK(config.problem().starts_with("ticks needs"));
+  CHECK(has_tokens(config.problem(), {"ticks", "election_timeout"}));
   config.election_timeout = {300_ms, 500_ms};
   CHECK(config.problem().empty());
   Stream random(1, Purpose::choice, 0);
