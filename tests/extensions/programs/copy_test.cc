@@ -34,17 +34,17 @@ World world_after_restart(const std::string& flaw) {
 struct FirstFailedAssertion final : Observer {
   OccurrenceMask wants() const override { return mask_of(OccurrenceKind::assertion_failed); }
   void see(const Occurrence& seen, const World&) override {
-    if (text.empty()) text = seen.broken_rule->text();
+    if (!broken) broken = *seen.broken_rule;
   }
-  std::string text;
+  std::optional<BrokenRule> broken;
 };
 
-std::string run_on(World& world) {
+std::optional<BrokenRule> run_on(World& world) {
   FirstFailedAssertion rule;
   world.observe(&rule);
-  while (rule.text.empty() && world.step(Time{} + 1_s)) continue;
+  while (!rule.broken && world.step(Time{} + 1_s)) continue;
   world.observe(nullptr);
-  return rule.text;
+  return rule.broken;
 }
 
 TEST_CASE("a copy of a world with a program goes on as the original does") {
@@ -52,7 +52,7 @@ TEST_CASE("a copy of a world with a program goes on as the original does") {
   World copy = original;
   World reseeded = copy;
   reseeded.reseed(99);
-  for (World* world : {&reseeded, &original, &copy}) CHECK(run_on(*world) == "");
+  for (World* world : {&reseeded, &original, &copy}) CHECK(!run_on(*world));
   CHECK(copy.process({1}).journal_size() > 50);
   CHECK(copy.fingerprint() == original.fingerprint());
   CHECK(reseeded.fingerprint() != original.fingerprint());
@@ -61,10 +61,12 @@ TEST_CASE("a copy of a world with a program goes on as the original does") {
 TEST_CASE("a copy finds the first event that a program answers differently") {
   const World original = world_after_restart("random");
   World copy = original;
-  const std::string rule = run_on(copy);
-  CHECK(rule.starts_with(R"(the program is not deterministic: to the event {"event":"timer")"));
-  CHECK(rule.find(R"("monotonic":100000000,)") != std::string::npos);
-  CHECK_MESSAGE(run_on(copy) == "", "a failed program is not started again for each event");
+  const std::optional<BrokenRule> broken = run_on(copy);
+  REQUIRE(broken);
+  CHECK(broken->rule.code == "not_deterministic");
+  CHECK(broken->text().find(R"({"event":"timer")") != std::string::npos);
+  CHECK(broken->text().find(R"("monotonic":100000000,)") != std::string::npos);
+  CHECK_MESSAGE(!run_on(copy), "a failed program is not started again for each event");
 }
 
 }  // namespace

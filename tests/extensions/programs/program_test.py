@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import select
 import shlex
 import shutil
@@ -13,7 +14,7 @@ import pytest
 
 import simulator
 import wrong_answers as wrong
-from simulator import BALLAST
+from simulator import BALLAST, require_violation
 
 pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
 
@@ -91,7 +92,7 @@ class Protocol(Case):
         for part in ('"Tick"', '"fields":{"odd":0}', '{"Command":{"request":[', '{"count":1}',
                      f'"value":{digest}'):
             self.assertIn(part, trace)
-        self.command("replay ../out", 0, "bit for bit", cwd=self.mine)
+        self.assertTrue(self.command_json("replay ../out", 0, cwd=self.mine)["reproduced"])
 
     def test_a_lock_service_is_judged(self):
         self.service(operations=("acquire", "release"))
@@ -151,19 +152,11 @@ class Protocol(Case):
     def test_facts_reach_the_checks(self):
         self.canned({"effects": [{"do": "observe", "fact": {"elected": {"term": 3}}}]}, count=2,
                     hello={"name": "raft"}, check=["election_safety"])
-        self.play(1, "election_safety", "term 3", "raft (program)")
+        self.play(1, "raft (program)")
+        require_violation("out", "election_safety", " 3", "n1", "n2")
 
 
 class Mistakes(Case):
-    def test_every_wrong_answer_is_a_violation(self):
-        facts = [({"do": "observe", "fact": fact}, part) for fact, part in wrong.FACTS]
-        effects = [({"effects": [effect]}, part)
-                   for effect, part in wrong.EFFECTS + wrong.EFFECTS_IN_CONTEXT + facts]
-        for answer, part in wrong.LINES + wrong.ANSWERS + effects:
-            with self.subTest(part):
-                self.canned(answer)
-                self.play(1, "VIOLATED assertion", part)
-
     def test_each_mistake_in_an_answer_has_its_own_code(self):
         for answer, code in [({"efects": []}, "unknown_answer_key"),
                              ({"effects": {}}, "effects_not_a_list"),
@@ -186,60 +179,35 @@ class Mistakes(Case):
         self.command("run mine/s.json --set expect.verdict=violated --set expect.property=ensure",
                      0, "VIOLATED assertion")
 
-    def test_every_wrong_hello_is_an_invalid_scenario(self):
-        for hello, part in [*wrong.HELLOS, ({"error": "batch is 0"}, "scenario: batch is 0"),
-                            ({"max_timeout": 2**62}, "max_timeout is")]:
-            with self.subTest(part):
-                self.canned(hello=hello)
-                self.command("validate mine/s.json", 65, "mine/s.json:1:", part)
-
-    def test_every_wrong_group_is_an_invalid_scenario(self):
-        for group, part in [
-                ({"program": "./absent"}, "cannot be started: ./absent: No such file"),
-                ({"program": "./service.py"}, "chmod +x"),
-                ({"program": "service.py"}, "is written ./service.py"),
-                ({"program": " "}, "the command is empty"),
-                ({"program": "sh 'a"}, "closing quote"),
-                ({"program": ["sh"]}, "expected text"),
-                ({"program": "true"}, "ended with exit code 0"),
-                ({"program": "sleep 9", "timeout": "1ms"}, "does not flush"),
-                ({"program": "cat /dev/zero"}, "over 64 MiB"),
-                ({"program": "true", "directory": "absent"}, "there is no directory"),
-                ({"program": "true", "protocol": "balast"}, 'did you mean "ballast"'),
-                ({"program": "true", "algorithm": "raft"}, "keep one"),
-                ({"program": SERVICE, "config": {"flaws": 1}}, 'did you mean "flaw"')]:
-            with self.subTest(part):
-                self.scenario(group)
-                self.command("validate mine/s.json", 65, part)
-
     def test_the_last_words_of_each_language(self):
         for sample in (HERE / "last_words.txt").read_text().split("\n=== ")[1:]:
             words, log = sample.split("\n", 1)
             with self.subTest(words):
                 self.canned(log.replace("\\t", "\t").encode(), on_boot="cat answer >&2; exit 2")
                 self.play(1)
-                said = json.loads(self.result("summary.json"))["violations"][0]["sentence"]
-                self.assertEqual(" ".join(said.split()),
-                                 "the program ended with exit code 2: " + words)
+                said = require_violation("out", "assertion", code="program_ended")["sentence"]
+                pattern = re.escape(words).replace("…", "[A-Za-z ]+")
+                self.assertRegex(" ".join(said.split()), rf"^[^:]* 2: {pattern}$")
 
     def test_the_ways_to_end(self):
-        for log, end, part in [
-                ("log\nAssertion failed.", "kill -9 $$", "signal (Killed): Assertion failed."),
-                ("", "sleep 99 & exit 3", "exit code 3, and wrote nothing")]:
-            with self.subTest(part):
+        for log, end, values in [
+                ("log\nAssertion failed.", "kill -9 $$", ["Killed", ": Assertion failed."]),
+                ("", "sleep 99 & exit 3", [" 3"])]:
+            with self.subTest(end):
                 self.canned(log.encode(), on_boot="cat answer >&2; " + end)
-                self.play(1, part)
+                self.play(1)
+                require_violation("out", "assertion", *values, code="program_ended")
 
     def test_last_words_may_differ_in_a_replay(self):
         self.canned(on_boot="echo process $$ gives up >&2; exit 1")
         self.play(1)
-        self.command("replay out", 0, "bit for bit")
+        self.assertTrue(self.command_json("replay out", 0)["reproduced"])
 
     def test_an_inherited_signal_action_does_not_hide_the_end(self):
         self.canned(on_boot="exit 3")
-        done = self.ballast("run", "mine/s.json", code=None,
-                            preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
-        self.assertIn("ended with exit code 3", done.stdout)
+        self.command("run mine/s.json --out out", 1,
+                     preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
+        require_violation("out", "assertion", " 3", code="program_ended")
 
     def test_a_process_that_cannot_be_started_is_no_violation(self):
         # The program removes its interpreter at a given boot; shrink has threads by then.
@@ -248,18 +216,15 @@ class Mistakes(Case):
             self.scenario({"program": f"./shell canned.sh {boots}"}, faults=CRASHES)
             (self.mine / "boots").write_text("")
             (self.mine / "shell").symlink_to("/bin/sh")
-            self.command(words + " --jobs 2", 65, "ballast: the program cannot be started")
-
-    def test_a_story_leaves_out_a_state_that_the_program_does_not_show(self):
-        self.canned({"effects": [{"do": "observe", "fact": {"elected": {"term": 3}}}]}, count=2)
-        self.play(1)
-        self.assertNotRegex(self.result("violation.md"), r"(?m)(n\d|started): *(\||$)|Final state")
+            error = self.command_error(words + " --jobs 2", 65, "program_failed", "./shell")
+            self.assertNotIn("line", error)  # The scenario itself was valid.
 
     def test_a_panic_shrinks_although_its_numbers_change(self):
         self.service(faults=CRASHES, nodes={"server": {
             "program": SERVICE, "variants": [{"nodes": 1, "config": {"flaw": "panics"}}]}})
-        self.assertNotIn("tocommit(1)", self.play(
-            1, "exit code 1: IndexError: tocommit(", "started again at 0.450 s."))
+        self.assertNotIn("tocommit(1)", self.play(1))
+        require_violation("out", "assertion", "1: IndexError: tocommit(", code="program_ended",
+                          time=450_000_000)
         self.assertIn("n1 ! Traceback", self.result("program.log"))
         self.command("shrink out --jobs 1", 0)
         self.command("run out/shrunk.json --out small", (0, 1), "tocommit(1) is out of range")
@@ -269,21 +234,23 @@ class Mistakes(Case):
         self.scenario({"program": SERVICE, "timeout": "1s", "config": {"flaw": "hangs_once"}})
         self.play((0, 2))
         self.assertEqual(len(self.events("timer")), 10)
-        self.play(1, "has not answered for 1s", 'the event was {"event":"timer","now":100000000',
-                  options="--set nodes.server.config.flaw=hangs")
+        self.play(1, options="--set nodes.server.config.flaw=hangs")
+        require_violation("out", "assertion", " 1s", '{"event":"timer","now":100000000',
+                          code="no_answer")
 
     def test_a_lack_of_determinism_is_told_with_the_event_and_both_answers(self):
-        parts = ('to the event {"event":"timer"', "one process answered {", "and another {",
-                 "the real clock", "hash map", "random generator", "threads")
         self.service({"flaw": "random"})
-        self.command("sweep mine/s.json --seeds 20..20 --profile none --out sweep", 4, *parts)
         self.play(0)
-        self.command("replay out", 4, "not reproduced", *parts)
+        for line in "sweep mine/s.json --seeds 20..20 --profile none --out sweep", "replay out":
+            text = self.command(line, 4, '{"event":"timer"')
+            self.assertEqual(len(set(re.findall(r'"odd": \d+', text))), 2)
+        self.assertFalse(self.command_json("replay out", 4)["reproduced"])
 
     def test_processes_are_reused_unless_the_program_objects(self):
         self.service({"flaw": "leaks"}, faults=CRASHES[:1])
         check = "--set nodes.server.check_determinism=true"
-        self.play((1, 4), '"odd": 2', '"odd": 1', "survives `boot`", options=check)
+        self.play((1, 4), '"odd": 2', '"odd": 1', options=check)
+        require_violation("out", "assertion", code="not_deterministic")
         self.play(0, options=check + " --set nodes.server.config.reuse=false")
 
 
@@ -300,12 +267,6 @@ class Search(Case):
         self.assertEqual({each.get("mode") for each in seen}, {None, "a", "b"})
         batches = {each["batch"] for each in seen if "batch" in each}
         self.assertTrue(len(batches) > 2 and batches <= set(range(10)), batches)
-
-    def test_wrong_offers_are_refused(self):
-        for vary, part in (({"batch": []}, "a list of values"), ({"bach": [1]}, "not among"),
-                           ({"batch": {"min": 5, "max": 4}}, "max")):
-            self.canned(hello={"vary": vary, "options": {"batch": "A size."}})
-            self.play(65, part)
 
     def test_a_program_may_hear_of_a_failed_write(self):
         write = {"effects": [{"do": "persist", "type": "Up", "body": 1}]}
@@ -352,14 +313,6 @@ class Search(Case):
 
 
 class Commands(Case):
-    def test_describe_and_validate(self):
-        self.service()
-        self.command("validate mine/s.json", 0, "answers as service")
-        self.command("describe program " + shlex.quote(SERVICE), 0, "Serves: read, write",
-                     "flaw: any value The mistake", cwd=self.mine)
-        self.command("describe program ./absent", 65, "cannot be started")
-        self.command("validate --directory absent --program sh", 64, "a directory that exists")
-
     def test_a_listing_starts_no_program(self):
         self.scenario({"program": "touch started"})
         self.mine.rename(self.top / "scenarios")
@@ -372,7 +325,8 @@ class Commands(Case):
         name = "scenario.resolved.json"
         forged = self.result(name).replace("sh canned.sh", "touch started")
         (self.top / "out" / name).write_text(forged)
-        self.command("replay out", 4, name + " is not what this run writes")
+        altered, = self.command_json("replay out", 4)["altered"]
+        self.assertEqual(altered["file"], name)
         self.assertFalse((self.mine / "started").exists())
 
     def test_the_option_replaces_an_algorithm(self):
@@ -387,14 +341,14 @@ class Commands(Case):
         other = self.top / "other"
         other.mkdir()
         self.mine.rename(other / "mine")
-        self.command("replay out", 65, "there is no directory", "--program")
-        self.assertNotIn("another", self.command("replay ../out", 0, "bit for bit", cwd=other))
-        self.command("replay ../../out", 0, "bit for bit", cwd=other / "mine")
+        self.command_error("replay out", 65, "cannot_read", "$PWD/mine", "--program")
+        for folder, cwd in ("../out", other), ("../../out", other / "mine"):
+            told = self.command_json("replay " + folder, 0, cwd=cwd)
+            self.assertEqual((told["reproduced"], told.get("same_program", True)), (True, True))
         script = other / "mine/canned.sh"
         script.write_text(script.read_text().replace("cat answer", "echo {}"))
         for words, cwd in [("../out", other), ("out --program 'sh other/mine/canned.sh'", None)]:
-            text = self.command("replay " + words, 4, "another program than the one", cwd=cwd)
-            self.assertNotRegex(text, "not reproduced|not deterministic")
+            self.assertFalse(self.command_json("replay " + words, 4, cwd=cwd)["same_program"])
 
     def test_shards_merge_if_their_programs_are_equal(self):
         self.service()
@@ -406,7 +360,7 @@ class Commands(Case):
             self.command(f"sweep s.json --seeds 1..2 --profile none --shard {shard}/2 --out part",
                          0, cwd=self.top / folder)
         self.command("merge a/part b/part --out whole", 0, "HELD")
-        self.command("merge a/part changed/part --out mixed", 2, "has another scenario")
+        self.command("merge a/part changed/part --out mixed", 2, "changed/part:", "s.json")
 
     def test_no_descendant_survives(self):
         # The program and its child hold a named pipe, which ends when both are dead.

@@ -33,7 +33,7 @@ class Schema(Case):
         self.accepts(self.result("program.log"))
 
     def test_wrong_lines(self):
-        for line in ([{**HELLO, **hello} for hello, _ in wrong.HELLOS]
+        for line in ([{**HELLO, **hello} for hello in wrong.HELLOS]
                      + [answer for answer, _ in wrong.ANSWERS]
-                     + [{"effects": [effect]} for effect, _ in wrong.EFFECTS]):
+                     + [{"effects": [effect]} for effect in wrong.EFFECTS]):
             self.assertFalse(VALIDATOR.is_valid(line), line)

@@ -106,9 +106,8 @@ class Rafts(simulator.Case):
         self.check_adapter(str(ROOT / os.environ["ETCD_ADAPTER"]) + " --async")
 
     def test_mistakes_are_refused(self):
-        for program, sentence in ((LIBRAFT, "whole number"), (ETCD, "whole number"),
-                                  (HASHICORP, "whole number"),
-                                  (ETCD + " --async", "3.6"), (ETCD + " --write=x", "atomic")):
-            done = self.run_external("five_nodes", "--program", program,
+        for program, value in ((LIBRAFT, "voters"), (ETCD, "voters"), (HASHICORP, "voters"),
+                               (ETCD + " --async", "3.6"), (ETCD + " --write=x", "atomic")):
+            done = self.run_external("five_nodes", "--program", program, "--json",
                                      "--set", "nodes.server.config.voters=-1", code=65)
-            self.assertIn(sentence, simulator.one_line(done))
+            simulator.require_error(json.loads(done.stdout)["errors"], "program_failed", value)

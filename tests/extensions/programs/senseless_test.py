@@ -61,6 +61,7 @@ def observe(name, fields):
 
 
 def mistakes(effect):
+    """Returns what the simulator says about an effect, without its quotation of the effect."""
     pathlib.Path("answer").write_text(json.dumps({"effects": [effect]}) + "\n")
     script = 'read e; echo "$0"; while read e; do cat answer; done'
     program = shlex.join(["sh", "-c", script, '{"protocol":1,"name":"probe"}'])
@@ -68,30 +69,36 @@ def mistakes(effect):
         {"name": "probe", "duration": "1ms",
          "nodes": {"p": {"program": program},
                    "s": {"count": PROBED_NODES - 1, "algorithm": "echo"}}}))
-    return judged("run", "probe.json", "--trace", "none", "--out", "probe", "-q")
+    judged("run", "probe.json", "--trace", "none", "--out", "probe", "-q")
+    return "".join(each["sentence"].partition('{"do"')[0]
+                   for each in simulator.violations_in("probe") if each["code"] == "wrong_effect")
 
 
 def shape(name, put):
     """The range of a field: "node", a tuple of values, or a list of shapes. `put` fills it."""
-    found = re.search(r"is an empty object; expected (.*?);", mistakes(observe(name, put({}))))
-    expected = found[1] if found else "a whole number from 0 to 0"  # no program can set the field
-    if size := re.match(r"a list of its (\d+)", expected):
-        places = range(int(size[1]))
+    # No field takes 0.5. The clause after it has the names, the two ends, or the length of a list.
+    found = re.search(r"0\.5; (.*?);", mistakes(observe(name, put(0.5))))
+    if not found:
+        return (0,)  # no program can set the field
+    if names := re.findall('"(.*?)"', found[1]):
+        return tuple(names)
+    numbers = [eval(each.replace("^", "**"), {}) for each in re.findall(r"-?\d[\d^-]*", found[1])]
+    if len(numbers) == 1:
+        places = range(numbers[0])
         return [shape(name, lambda v, i=i: put([v if j == i else 0 for j in places]))
                 for i in places]
-    if ends := re.match(r"a whole number from (\S+) to (\S+)", expected):
-        low, high = (eval(end.replace("^", "**"), {}) for end in ends.groups())
-        return "node" if high == PROBED_NODES else extremes(low, high)
-    return (True, False) if "true or false" in expected else tuple(re.findall('"(.*?)"', expected))
+    if numbers:
+        return "node" if numbers[1] == PROBED_NODES else extremes(*numbers)
+    return (True, False)
 
 
 @functools.cache
 def facts():
     """The shapes of the fields of each fact, and the facts that each check hears."""
-    listed = simulator.ballast("list", "facts").stdout
+    listed = json.loads(simulator.ballast("list", "facts", "--json").stdout)["facts"]
     shapes, heard = {}, {}
-    for name in sorted(set(re.findall(r"(?m)^  (\w+)", listed)) - {"invoked", "returned"}):
-        keys = set(re.findall(r'missing key "(\w+)"', mistakes(observe(name, {}))))
+    for name in sorted({fact["name"] for fact in listed} - {"invoked", "returned"}):
+        keys = set(re.findall(r'"(\w+)"', mistakes(observe(name, {}))))
         shapes[name] = {key: shape(name, lambda v, key=key: {key: v}) for key in sorted(keys)}
         for check in judged("describe", "fact", name).partition("Checks: ")[2].split(", "):
             heard.setdefault(check, []).append(name)
@@ -136,10 +143,11 @@ class World:
         plan = {"answers": answers, "within": self.within}
         pathlib.Path("plan.json").write_text(json.dumps(plan))
         shutil.rmtree("out", ignore_errors=True)
-        text = judged(*words, "s.json", "--out", "out")
-        text += "".join(path.read_text() for path in pathlib.Path("out").rglob("summary.json"))
+        judged(*words, "s.json", "--out", "out")
+        text = "".join(path.read_text() for path in pathlib.Path("out").rglob("summary.json"))
         # An exception is a mistake of Ballast, and a refused answer has tested nothing.
-        wrong = re.search("(threw|the program (asked|ended)|sends a program).{0,300}", text)
+        codes = r"exception_in_\w+|meter_failed|wrong_effect|program_ended|message_to_program"
+        wrong = re.search(rf'(?s)"({codes})".{{0,300}}', text)
         assert not wrong, wrong[0]
 
     def sweep(self, answers, round_):

@@ -9,6 +9,7 @@ import sys
 import pytest
 
 import simulator
+from notes import notes_in
 
 pytestmark = pytest.mark.area
 
@@ -119,15 +120,15 @@ class New(Case):
                 self.assertIn(old, source)
                 file.write_text(source.replace(old, new), encoding="utf-8")
                 self.json_of("run", "x/x.json")
-                done = self.ballast("sweep", "x/x.json", "--seeds", "1..40", "--jobs", "1",
-                                    "--shrink", "0s", code=1)
-                self.assertIn("two values are decided", done.stdout)
+                self.command("sweep x/x.json --seeds 1..40 --jobs 1 --shrink 0s --out out", 1)
+                self.require_violation("agreement")
 
     def test_each_scenario_holds_without_a_note_and_its_commands_work(self):
         for kind in ("raft", "regions", "balancer", "curve", "platform"):
             with self.subTest(kind):
                 self.ballast("new", "scenario", kind)
-                self.assertNotIn("note:", self.ballast("validate", f"{kind}.json").stdout)
+                file, = self.json_of("validate", f"{kind}.json")["files"]
+                self.assertEqual(notes_in(file), [])
                 self.assertIn("\nHELD", self.ballast("run", f"{kind}.json").stdout)
                 text = (self.folder / f"{kind}.json").read_text(encoding="utf-8")
                 commands = re.findall(r"(?m)^//   ballast (.+?)(?:  |$)", text)
@@ -154,22 +155,22 @@ class New(Case):
             self.assertTrue(mine.is_symlink() or mine.read_bytes() == b"")
 
     def test_a_wrong_command_line_writes_nothing(self):
-        for words, hint in ((["nod", "x"], "did you mean node?"),
-                            (["node", "x", "--language", "pyton"], "did you mean python?"),
-                            (["node", "x", "--format", "xml"], "--json"),
-                            (["raft", "x", "--language", "c"], "python"),
-                            (["scenario", "regoins"], "did you mean regions?"),
-                            (["scenario", "maelstrom", "--program", "x"], "--workload"),
-                            (["scenario", "maelstrom", "--program", "x", "--workload", "kafak"],
-                             "did you mean kafka?"),
-                            (["scenario", "raft", "--program", "x"], "scenario maelstrom"),
-                            (["node", "x", "--threads", "--language", "c"], "go"),
-                            (["node", "x", "--kit", "6.584"], "6.5840"),
-                            (["raft", "x", "--threads"], "new node"),
-                            *((["node", name, "--language", "cpp"], "NAME")
-                              for name in ("raft", "my-node")),
-                            *((["node", name], "NAME") for name in ("", "/", "..", 'a"b', "1a"))):
-            self.assertIn(hint, self.ballast("new", *words, code=64).stderr)
+        for words, suggestion in (("nod x", "node"), ("node x --language pyton", "python"),
+                                  ("scenario regoins", "regions"), ("node x --kit 6.584", "6.5840"),
+                                  ("scenario maelstrom --program x --workload kafak", "kafka")):
+            self.command_error("new " + words, 64, "unknown_name", suggestion=suggestion)
+        self.command_error("new node x --format xml", 64, "unknown_option", suggestion="--json")
+        for words, *error in (
+                ("raft x --language c", "wrong_value", "--language", '"c"', "go"),
+                ("scenario maelstrom --program x", "missing_argument", "--workload"),
+                ("scenario raft --program x", "conflict", "--program", "maelstrom"),
+                ("node x --threads --language c", "wrong_value", "--language", "--threads", "go"),
+                ("raft x --threads", "conflict", "--threads", "new node"),
+                ("node ''", "missing_argument", "NAME"),
+                *((f"node {name} --language cpp", "wrong_value", "NAME")
+                  for name in ("raft", "my-node")),
+                *((f"node '{name}'", "wrong_value", "NAME") for name in ("/", "..", 'a"b', "1a"))):
+            self.command_error("new " + words, 64, *error)
         self.assertEqual(list(self.folder.iterdir()), [])
 
 
@@ -195,16 +196,20 @@ class Validate(Case):
         self.assertIn("linearizable", some["checked"])
 
     def test_the_first_mistake_is_explained_after_its_event(self):
-        for old, new, event, words in (
-                ("node = None", "print('up', flush=True)", "hello", "belongs to the protocol"),
-                ('timer="heartbeat"', 'timer="hartbeat"', "election", "did you mean"),
-                ('record["body"]', 'record["bdy"]', '"journal":[{', "KeyError: 'bdy'"),
-                ("value=result", "value=result // (sequence != 9)", ",0,9]", "ZeroDivisionError"),
-                ('"role": self.role', '"pid": __import__("os").getpid()', "boot", "deterministic"),
-                ('self.observe("proposed", ', "dict(", "request", "proposed")):
+        for old, new, event, check, pattern in (
+                ("node = None", "print('up', flush=True)", "hello", "hello", '"up"'),
+                ('timer="heartbeat"', 'timer="hartbeat"', "election", "assertion",
+                 '"hartbeat".*"heartbeat"'),
+                ('record["body"]', 'record["bdy"]', '"journal":[{', "assertion", "KeyError: 'bdy'"),
+                ("value=result", "value=result // (sequence != 9)", ",0,9]", "assertion",
+                 "ZeroDivisionError"),
+                ('"role": self.role', '"pid": __import__("os").getpid()', "boot", "assertion",
+                 '"pid".*"pid"'),
+                ('self.observe("proposed", ', "dict(", "request", "validity", "n1")):
             with self.subTest(new):
                 result = self.talk(old=old, new=new, code=1)
-                self.assertIn(words, result["sentence"])
+                self.assertEqual(result["property"], check)
+                self.assertRegex(result["sentence"], pattern)
                 self.assertIn(event, result["exchanges"][-1]["event"])
 
     def test_the_printed_scenario_repeats_the_mistake(self):
@@ -215,7 +220,8 @@ class Validate(Case):
 
     def test_a_node_that_serves_nobody_does_not_hold(self):
         result = self.talk(old="self.on_request(event)", new="pass", code=2)
-        self.assertIn("served 0 of", result["sentence"])
+        self.assertEqual(result["verdict"], "inconclusive")
+        self.assertRegex(result["sentence"], r"\b0\b")  # the number of served requests
 
     def test_standard_error_is_shown(self):
         shown = self.ballast("validate", "--program", "sh -c 'read x; echo sorry >&2'",

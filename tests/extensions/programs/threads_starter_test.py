@@ -56,11 +56,10 @@ class Case(simulator.Case):
         (self.node / name).write_text(text.replace(old, new), encoding="utf-8")
 
     def sweep(self, seeds, *words, code=0, shrink="0s"):
-        """Returns the output as one line."""
-        done = self.ballast("sweep", self.node / "my-own.json", "--seeds", f"1..{seeds}",
-                            "--jobs", "1", "--fail-fast", "--shrink", shrink, "--out", "out",
-                            *words, code=code)
-        return " ".join(done.stdout.split())
+        """Returns the summary."""
+        self.ballast("sweep", self.node / "my-own.json", "--seeds", f"1..{seeds}", "--jobs", "1",
+                     "--fail-fast", "--shrink", shrink, "--out", "out", *words, code=code)
+        return self.summary()
 
     def failure(self, name):
         [file] = self.folder.glob(f"out/failures/*/{name}")
@@ -72,16 +71,20 @@ class Threads(Case):
 
     def test_the_node_holds_and_repeats(self):
         self.assertEqual(self.build(), "")
-        line = self.commands["run"] + " --profile default --seed 2"
-        runs = [simulator.call("sh", "-c", line).stdout for _ in range(2)]
-        self.assertRegex(runs[0], r"(?s)1 decision.*\nHELD\n  fingerprint")
+        line = self.commands["run"] + " --profile default --seed 2 --json"
+        runs = [json.loads(simulator.call("sh", "-c", line).stdout) for _ in range(2)]
+        self.assertEqual((runs[0]["verdict"], runs[0]["nodes"]["decisions"]), ("held", 1))
         self.assertEqual(runs[0], runs[1])
-        self.assertRegex(self.sweep(10), r"10 held.* [1-9]\d* crashes")
+        swept = self.sweep(10)
+        self.assertEqual(swept["held"], 10)
+        self.assertGreater(swept["crashes"], 1)
 
     def test_a_data_race_is_a_violation(self):
         self.replace("node.go", "int {\n\tn.mu.Lock()\n\tdefer n.mu.Unlock()\n", "int {\n")
         self.build()
-        self.assertRegex(self.sweep(20, code=1), "data race of .*newBallot")
+        self.sweep(20, code=1)
+        # Go's race detector ends a program with the exit code 66.
+        self.require_violation("assertion", " 66", "newBallot", code="program_ended")
 
     def test_only_the_overlay_finds_a_gap_between_two_locks(self):
         self.replace("node.go", '\tobserve("decided", object{"slot": 1, "value": value})\n', "")
@@ -92,14 +95,16 @@ class Threads(Case):
         self.sweep(10, *crowd)
         self.replace("node.go", "// no gap", "n.mu.Unlock(); n.mu.Lock()")
         self.build()
-        self.assertIn("twice in one incarnation", self.sweep(40, *crowd, code=1))
+        self.sweep(40, *crowd, code=1)
+        self.require_violation("integrity")
         simulator.call("sh", "-c", 'cd "$0" && go build -buildvcs=false -o node', self.node)
         self.sweep(20, *crowd)
 
     def test_a_missing_fsync_is_found_and_shrunk(self):
         self.replace("node.go", "\tmust(file.Sync())\n", "")
         self.build()
-        self.assertRegex(self.sweep(20, code=1, shrink="60s"), "end of JSON input|invalid char")
+        failure, = self.sweep(20, code=1, shrink="60s")["failures"]
+        self.assertRegex(failure["sentence"], "end of JSON input|invalid char")  # Go's own words
         repro = json.loads(self.failure("shrunk.repro.json").read_text(encoding="utf-8"))
         self.assertEqual(len(repro["scenario"]["faults"]), 1)
         self.assertIn("crash", json.dumps(repro["scenario"]["faults"]))
@@ -108,14 +113,14 @@ class Threads(Case):
         (self.folder / "probe.go").write_text(PROBE, encoding="utf-8")
         done = simulator.call("env", "CC=no-such-cc", "sh", self.node / "build.sh", "-o", "probe",
                               "probe.go")
-        self.assertIn("C compiler", done.stderr)
+        self.assertIn("no-such-cc", done.stderr)
         self.assertEqual(simulator.call("./probe").stdout, "1")
 
     def test_the_script_refuses_a_go_that_it_cannot_patch(self):
         (self.folder / "src/sync").mkdir(parents=True)
         (self.folder / "src/sync/mutex.go").write_text("package sync\n", encoding="utf-8")
         done = simulator.call("env", f"GOROOT={self.folder}", "sh", self.node / "build.sh", code=1)
-        self.assertIn("has no method Mutex.Lock", done.stderr)
+        self.assertRegex(done.stderr, r"mutex\.go .* Mutex\.Lock")
 
 
 class Kit(Case):
@@ -125,18 +130,21 @@ class Kit(Case):
         (self.node / "raft/raft.go").write_text(RAFT, encoding="utf-8")
 
     def test_the_build_asks_for_a_raft(self):
-        self.assertIn("Copy your files", self.build(code=1))
+        self.assertIn("cp LAB/src/raft*/*.go", self.build(code=1))
 
     def test_a_correct_raft_holds(self):
         self.copy_raft()
         self.build()
-        self.assertRegex(self.sweep(6), r"6 held.* [1-9]\d* elections, [1-9]\d* crashes")
+        swept = self.sweep(6)
+        self.assertEqual(swept["held"], 6)
+        self.assertGreater(min(swept["elections"], swept["crashes"]), 1)
 
     def test_a_raft_that_votes_twice_has_two_leaders(self):
         self.copy_raft()
         self.replace("raft/raft.go", "rf.Vote == args.From", "true")
         self.build()
-        self.assertIn("two leaders in term", self.sweep(60, code=1))
+        self.sweep(60, code=1)
+        self.require_violation("election_safety")
 
     def test_a_raft_of_2022_catches_up_by_a_snapshot(self):
         self.copy_raft()
@@ -154,7 +162,7 @@ class Kit(Case):
             self.replace("raft/raft.go", old, new)
         for name, text in (("persister.go", "type Persister struct {}"), ("test_test.go", "?")):
             (self.node / "raft" / name).write_text(f"package raft\n{text}\n", encoding="utf-8")
-        self.assertIn("leaving out raft/persister.go", self.build())
+        self.assertIn("raft/persister.go", self.build())
         self.ballast("run", self.node / "my-own.json", "--out", "out", "--set",
                      'faults=[{"at": "1s", "crash": "leader", "for": "3s"}]')
         self.assertIn("asked to install",

@@ -131,8 +131,9 @@ class Consent(Case):
             "export": "found --to perfetto", "diagnose": "found",
             "curve": "node/cell.json", "fit": "node/cell.json none.csv"}
         for verb, rest in refusing.items():
-            self.command(f"{verb} {rest}", 65, "sh cell.sh (in node)", "--allow-programs")
-        self.command("validate node/cell.json", 0, "sh cell.sh was not started")
+            self.command_error(f"{verb} {rest}", 65, "not_allowed", "sh cell.sh", " node)",
+                               "--allow-programs")
+        self.command("validate node/cell.json", 0, "sh cell.sh", "--allow-programs")
         self.assertFalse(self.has_started())
         verbs = [each["name"] for each in json.loads(self.command("help --json", 0))["commands"]]
         reading = {verb for verb in verbs if "--program " in self.command("help " + verb, 0)}
@@ -144,7 +145,7 @@ class Consent(Case):
         self.assertFalse(self.has_started())
         self.cell([{"at": "0s", "add": 1}])
         self.command("validate node/cell.json", 0)
-        self.command("validate node/cell.json --allow-programs", 65, "does not serve")
+        self.command_error("validate node/cell.json --allow-programs", 65, "unsupported", '"add"')
 
     def test_a_refusal_escapes_the_command(self):
         self.cell(program="sh cell.sh \x1b[2K\rls")
@@ -159,7 +160,7 @@ class Consent(Case):
         typed = "run node/cell.json --program 'sh node/cell.sh'"
         self.command(typed, 0, "--program 'sh node/cell.sh'")
         self.cell(environment=["SECRET"])
-        self.command(typed, 65, "with your SECRET")
+        self.command_error(typed, 65, "not_allowed", "SECRET")
         (self.here / "node/cell.json").write_text(json.dumps({"name": "two", "nodes": {
             "a": {"program": "true"}, "b": {"program": "touch second"}}}))
         self.command(typed, 65, "touch second")
@@ -190,7 +191,8 @@ class Consent(Case):
 
     def test_new_allows_what_it_writes(self):
         self.command("new node mine", 0)
-        self.command("validate mine/mine.json", 0, "answers as mine")
+        file, = self.command_json("validate mine/mine.json", 0)["files"]
+        self.assertRegex(file["groups"][0], r"node\.py .*\bmine\b")  # The name is from its hello.
 
     def test_job_scripts_allow_programs_only_if_the_sweep_has_one(self):
         self.double_vote()
@@ -211,7 +213,7 @@ class Consent(Case):
         self.assertEqual(names & {"SECRET", "WANTED", "PATH"}, {"WANTED", "PATH"})
         self.assertNotIn("77", (self.here / "node/open").read_text().split())
         self.cell(environment=["LD_PRELOAD=evil.so"])
-        self.command("validate node/cell.json", 65, "without its value")
+        self.command_error("validate node/cell.json", 65, "wrong_value", "environment[0]")
 
 
 class Corpus(Case):
@@ -224,35 +226,40 @@ class Corpus(Case):
         self.entry.parent.mkdir(parents=True)
         shutil.copy(self.here / "found/repro.json", self.entry)
 
+    def result_of_entry(self, line, code, **options):
+        entry, = self.command_json(line, code, **options)["corpus"]
+        return entry["result"]
+
     def test_an_entry_tests_the_checkout_that_is_swept(self):
         shutil.copytree(self.here, self.folder / "fixed")
         (self.folder / "fixed/node/forgets").unlink()
-        self.command(self.SWEEP, 0, "1 as expected", cwd=self.folder / "fixed")
-        self.command(self.SWEEP, 1, "is back")
+        self.assertEqual(self.result_of_entry(self.SWEEP, 0, cwd=self.folder / "fixed"), "held")
+        self.assertEqual(self.result_of_entry(self.SWEEP, 1), "regression")
 
     def test_an_entry_never_starts_its_own_command(self):
         self.entry.write_text(self.entry.read_text().replace("sh cell.sh", "touch forged"))
-        self.command(self.SWEEP, 1, "is back")
+        self.assertEqual(self.result_of_entry(self.SWEEP, 1), "regression")
         self.double_vote()
-        self.command("sweep vote.json --seeds 5 --shrink 0s --allow-programs", 1, "skipped")
+        sweep = "sweep vote.json --seeds 5 --shrink 0s --allow-programs"
+        self.assertEqual(self.result_of_entry(sweep, 1), "skipped")
         self.assertEqual(list(self.folder.rglob("forged")), [])
 
     def test_an_entry_of_another_program_is_skipped(self):
         shutil.copytree(self.here / "node", self.here / "lock")
         (self.here / "lock/forgets").unlink()
         self.cell(name="lock", folder="lock")
-        self.command(self.SWEEP.replace("node/", "lock/"), 0, "skipped")
+        self.assertEqual(self.result_of_entry(self.SWEEP.replace("node/", "lock/"), 0), "skipped")
 
     def test_an_entry_of_another_program_in_the_same_folder_is_skipped(self):
         shutil.copy(self.here / "node/cell.sh", self.here / "node/other.sh")
         (self.here / "node/forgets").unlink()
         self.cell(name="other", program="sh other.sh")
-        self.command(self.SWEEP, 0, "skipped")
+        self.assertEqual(self.result_of_entry(self.SWEEP, 0), "skipped")
 
     def test_an_entry_is_no_link(self):
         self.entry.unlink()
         self.entry.symlink_to(self.here / "found/repro.json")
-        self.command(self.SWEEP, 66, "symbolic link")
+        self.command_error(self.SWEEP, 66, "cannot_read", "tests/corpus/lost.repro.json")
 
 
 class Results(Case):
@@ -269,7 +276,7 @@ class Results(Case):
                     :2 if path.name == "manifest.json" else 3]:
                 self.assertNotIn(absolute, path.read_text(), path)
         folder = next((self.here / "out/failures").iterdir())
-        self.command("replay . --allow-programs", 0, "bit for bit", cwd=folder)
+        self.assertTrue(self.command_json("replay . --allow-programs", 0, cwd=folder)["reproduced"])
         self.command("run shrunk.json --allow-programs --out ../../../again", 1, "VIOLATED",
                      cwd=folder)
 
@@ -288,8 +295,8 @@ class Results(Case):
         (self.here / "report/shrunk.repro.json").touch()
         (self.here / "report/shrunk.md").symlink_to(notes)
         for verb in ("shrink", "replay", "show"):
-            self.command(verb + " report", 66, "shrunk.md is a symbolic link")
-        self.command("shrink report/repro.json", 73, "shrunk.md is a symbolic link")
+            self.command_error(verb + " report", 66, "cannot_read", "report/shrunk.md")
+        self.command_error("shrink report/repro.json", 73, "cannot_create", "report/shrunk.md")
         self.assertEqual(notes.read_text(), "# my notes\n")
 
     def test_links_below_results_are_refused(self):
@@ -298,9 +305,9 @@ class Results(Case):
         (self.here / "results").mkdir()
         for name in ("vote", "export"):
             (self.here / "results" / name).symlink_to(self.folder / "outside")
-        for words in ("run vote.json", "sweep vote.json --seeds 1", "shrink vote.json",
-                      "export vote.json --to perfetto"):
-            self.command(words, 73, "symbolic link")
+        for words in ("run vote.json", "sweep vote.json --seeds 1", "shrink vote.json"):
+            self.command_error(words, 73, "cannot_create", "results/vote")
+        self.command_error("export vote.json --to perfetto", 73, "cannot_create", "results/export")
         self.assertEqual(list((self.folder / "outside").iterdir()), [])
 
     def parts(self):
@@ -314,11 +321,11 @@ class Results(Case):
         (self.folder / "secrets").mkdir()
         link = next(self.here.glob("parts/*/failures/*")) / "more"
         link.symlink_to(self.folder / "secrets")
-        self.command("merge parts --out merged", 2, "more is a symbolic link")
+        self.command("merge parts --out merged", 2, str(link.relative_to(self.here)))
         link.unlink()
         (self.here / "parts/1").rename(self.folder / "elsewhere")
         (self.here / "parts/1").symlink_to(self.folder / "elsewhere")
-        self.command("merge parts --out merged", 2, "1 is a symbolic link")
+        self.command("merge parts --out merged", 2, "parts/1")
         self.command("merge parts/1 parts/2 --out merged", 1)  # the user names this link
 
     def test_a_part_cannot_forge_a_command(self):
@@ -331,7 +338,7 @@ class Results(Case):
                 path.write_text(json.dumps(part))
 
         forge(arguments=["--allow-programs", "--quiet"])
-        self.command("merge parts --out merged", 2, "unknown arguments")
+        self.command("merge parts --out merged", 2, "parts/1/part.json", "parts/2/part.json")
         forge(arguments=["--program", "touch forged"])
         self.command("merge parts --out merged", 1)
         for name in ("summary.json", "summary.md", "junit.xml", "report.html"):

@@ -44,7 +44,7 @@ class Crashes(Case):
 
     def test_an_append_is_lost_or_kept_or_keeps_only_its_size(self):
         self.assertEqual(self.outcomes(EMPTY + "os.write(f, b'ab')"), {"", "ab", "\0\0"})
-        self.assertIn("bytes 0..1 of a, which kept its new size", self.told)
+        self.assertRegex(self.told, r"0\.\.1 .*\ba\b")
 
     def test_sectors_survive_in_any_order_but_each_as_a_whole(self):
         change = "f = new('a'); os.write(f, b'o' * 1024); os.sync(); os.pwrite(f, b'n' * 1024, 0)"
@@ -57,9 +57,10 @@ class Crashes(Case):
         self.assertEqual(self.outcomes(change + "; sync('d')", "read('d/a')", seeds=4), {"x"})
 
     def test_a_rename_is_atomic_and_may_be_undone(self):
-        change = EMPTY + "os.write(new('b'), b'x'); sync('b'); os.rename('b', 'a')"
-        self.assertEqual(self.outcomes(change), {"", "x"})
-        self.assertIn("the rename to a", self.told)
+        change = ("new('a.db'); os.sync(); "
+                  "os.write(new('b'), b'x'); sync('b'); os.rename('b', 'a.db')")
+        self.assertEqual(self.outcomes(change, "read('a.db')"), {"", "x"})
+        self.assertIn("a.db", self.told)
 
     def test_the_story_tells_the_sync_and_the_crash_that_lost_the_write(self):
         node = NODE.replace("0 if writes else 1", "0")
@@ -69,9 +70,9 @@ class Crashes(Case):
         self.play({"duration": "10s", "nodes": {"server": server}}, 1, workload={"script": script},
                   faults=[POWER_LOSS | {"at": f"{at}s"} for at in range(1, 9)])
         story = (self.folder / "out/violation.md").read_text().replace("\\", "")
-        self.assertRegex(story, "acknowledged write 7 .* on returning from fsync")
+        self.assertRegex(story, r"(?m)^- n1 .* 7 .* fsync")
         for second in 4, 7, 8:  # the last ones may have done the harm, if the first was a kill
-            self.assertRegex(story, rf"n1 crashed.* at {second}\.000 s and")
+            self.assertRegex(story, rf"(?m)^- n1 \D*{second}\.000 s")
         self.assertNotIn("host_synced", story)
 
     def test_a_renamed_folder_takes_its_files_along(self):
@@ -80,11 +81,11 @@ class Crashes(Case):
         self.assertEqual(self.outcomes(change, "read('d/a')", seeds=4), {"x"})
 
     def test_a_kill_loses_nothing_until_the_power_fails(self):
-        change = "os.write(new('a'), b'x')"
-        self.assertEqual(self.outcomes(change, faults=[KILL, KILL | {"at": "2s"}], seeds=4), {"x"})
+        change, look = "os.write(new('a.db'), b'x')", "read('a.db')"
+        self.assertEqual(self.outcomes(change, look, [KILL, KILL | {"at": "2s"}], seeds=4), {"x"})
         for at in "1050ms", "2s":
-            self.assertIn(None, self.outcomes(change, faults=[KILL, POWER_LOSS | {"at": at}]))
-            self.assertIn("the creation of a", self.told)
+            self.assertIn(None, self.outcomes(change, look, [KILL, POWER_LOSS | {"at": at}]))
+            self.assertIn("a.db", self.told)
 
     def test_old_data_is_safe_also_in_mapped_memory(self):
         change = EMPTY + "os.ftruncate(f, 1); os.sync(); m = mmap.mmap(f, 1); m[0] = 120"
@@ -124,13 +125,12 @@ while ctypes.memset(page, 120, 1) and c.fsync(f): pass"""
             self.assertEqual(self.outcomes(start + moves, look, seeds=6), {1}, moves)
 
     def test_the_story_names_the_file_that_a_later_step_trips_over(self):
-        program = python("-c", NODE, "new('a')", "os.path.getsize('a')")
+        program = python("-c", NODE, "new('a.db')", "os.path.getsize('a.db')")
         self.play({"duration": "9s", "nodes": {"server": {"program": program, "threads": True}}}, 1,
                   verb="sweep", options="--seeds 1..4 --shrink 0s", faults=[POWER_LOSS],
                   workload={"script": [{"at": "500ms", "write": 1}, {"at": "8s", "read": 0}]})
         story, = self.folder.glob("out/failures/*/violation.md")
-        self.assertIn("undid the creation of a", story.read_text())
-        self.assertIn("needs a sync of its folder", story.read_text())
+        self.assertRegex(story.read_text(), r"(?m)^- n1 \D*1\.000 s.* a\.db")
 
     def test_corruption_flips_a_bit(self):
         rot = {"nodes": 1, "on_recovery": "undetected", "bounded": False}

@@ -22,6 +22,8 @@ pytestmark = [pytest.mark.area, pytest.mark.needs("host")]
 
 HERE = pathlib.Path(__file__).resolve().parent
 NOBODY = 65534
+# The command in the advice for a program that starts a process.
+EXEC_ADVICE = "python3 node.py"
 
 # A node for unique-ids whose id is what its argument, a piece of Python, leaves in `result`.
 PROBE = """import ctypes, json, os, select, signal, sys, threading, time
@@ -89,6 +91,10 @@ class Case(simulator.Case):
         self.play(maelstrom(python("-c", PROBE, code), **dict(group)), exit_code, *parts, **more)
         return results_in(self.folder / "out")
 
+    def require_not_covered(self, *values):
+        simulator.require_entry(self.summary()["reasons"], "message", *values,
+                                code="wrong_setting", values={"rule": "not_covered"})
+
     def log(self):
         return (self.folder / "out/program.log").read_text()
 
@@ -130,11 +136,12 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
                          [[1000, 2, "node", "/ballast/1/2/node", False, "/tmp"]])
 
     def test_what_has_no_virtual_counterpart_ends_the_run(self):
-        for code, sentence in [("ctypes.CDLL(None).shmget(0, 0, 0)", "system call shmget"),
-                               ("ctypes.CDLL(None).syscall(499)", "system call 499"),
-                               ("os.system('true')", "it starts a process")]:
+        for code, value in [("ctypes.CDLL(None).shmget(0, 0, 0)", "shmget"),
+                            ("ctypes.CDLL(None).syscall(499)", "499"),
+                            ("os.system('true')", EXEC_ADVICE)]:
             with self.subTest(code):
-                self.probe(code, 2, "cannot simulate this program", sentence)
+                self.probe(code, 2)
+                self.require_not_covered(value)
 
     def test_the_network_is_out_of_bounds(self):
         self.probe("import socket; socket.socket()", 1, "Address family not supported")
@@ -149,20 +156,22 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
         self.assertEqual(len(set(ends)), 1)
         self.play(maelstrom("./node 50000 -1"), 0)
         self.assertLess(results_in(self.folder / "out")[0] % 100_000_000, 2_000_000)
-        self.play(maelstrom("./node 1500000 0"), 1, "spun for more than a second", "thread 3",
-                  "await_flag in node")
-        self.play(maelstrom("./node 50000 1", timeout="300ms"), 1, "thread 3 runs without",
-                  "await_flag in node")
+        for scenario, code in [(maelstrom("./node 1500000 0"), "spinning"),
+                               (maelstrom("./node 50000 1", timeout="300ms"), "no_answer")]:
+            self.play(scenario, 1)
+            said = self.require_violation("assertion", code=code)["sentence"]
+            self.assertRegex(said, r"\b3\b.*await_flag.* node\b")  # thread, function and file
 
     def test_a_loop_that_sends_without_a_pause_ends_the_run(self):
         send = """os.write(1, b'{"src":"n0","dest":"lin-tso","body":{"type":"ts"}}\\n')"""
-        self.probe(f"while True: {send}", 1, "sends in a loop that never waits", "lin-tso")
+        self.probe(f"while True: {send}", 1)
+        self.require_violation("assertion", "lin-tso", code="endless_sending")
 
     def test_the_last_words_may_come_before_a_sleep(self):
         self.probe("os.write(2, b'fatal error: why\\n\\n'); time.sleep(.002); sys.exit('stack')", 1,
                    "fatal error: why")
-        self.probe("os.write(2, b'fatal error: old\\n'); time.sleep(1); sys.exit('new')", 1,
-                   "exit code 1: new")
+        self.probe("os.write(2, b'fatal error: old\\n'); time.sleep(1); sys.exit('new')", 1)
+        self.require_violation("assertion", "1: new", code="program_ended")
 
     def test_a_script_may_start_the_node(self):
         (self.folder / "sub").mkdir()
@@ -178,9 +187,9 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
         for text in ("while :; do :; done; exec true", ": >real; touch real  # no exec here",
                      "exec 2> /dev/null; echo executing >&2; touch real"):
             script.write_text(f"#!/bin/sh\n{text}\n")
-            self.play(maelstrom("./start", timeout="200ms"), 65, "exec python3 node.py")
-        self.play(maelstrom("sh -c 'cd . && touch real'"), 65, "exec python3 node.py")
-        self.play(maelstrom("env -i touch real"), 65, "options of env")
+            self.play_error(maelstrom("./start", timeout="200ms"), "program_failed", EXEC_ADVICE)
+        self.play_error(maelstrom("sh -c 'cd . && touch real'"), "program_failed", EXEC_ADVICE)
+        self.play_error(maelstrom("env -i touch real"), "program_failed", "env", "NAME=VALUE")
         self.assertFalse((self.folder / "real").exists())
 
     def test_a_cpu_clock_counts_no_waiting(self):
@@ -196,8 +205,9 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
     def test_without_the_host_only_threads_are_refused(self):
         with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
             self.assertEqual(self.probe("time.sleep(1); result = int(time.time())"), [1704067201])
-            self.probe("threading.Thread().start()", 2, "it starts a thread", "BALLAST_NO_HOST")
-            self.play(counter("locked"), 65, '"threads" needs the host', "BALLAST_NO_HOST")
+            self.probe("threading.Thread().start()", 2)
+            self.require_not_covered("BALLAST_NO_HOST")
+            self.play_error(counter("locked"), "program_failed", '"threads"', "BALLAST_NO_HOST")
 
 
 class Files(Case):
@@ -207,9 +217,10 @@ class Files(Case):
     def store(self, style, fault, code):
         scenario = maelstrom(python(HERE / "store.py", style), "g-set", disk={"flush": "1ms"})
         script = [{"at": f"{at}ms", "add": at} for at in (100, 200, 300, 400, 1500)]
-        return self.play(scenario, code, *["lacks an element"][:code], faults=fault, verb="sweep",
-                         options="--seeds 1..6 --shrink 0s --profile none",
-                         workload={"script": script})
+        self.sweep(scenario, 6, code, options="--profile none", faults=fault,
+                   workload={"script": script})
+        if code:
+            self.require_violation("workload", code="lost_element")
 
     def test_only_what_was_synced_is_sure_to_survive_a_power_loss(self):
         for style, code in [("append", 0), ("rename", 0), ("rewrite", 0),
@@ -286,7 +297,7 @@ b.write(b"+"); os.fsync(b.fileno())""", workload=self.TWICE, faults=[self.CRASH]
         for name in ("README.md", "other.py", "results/a", "x" * 200):
             (self.folder / name).parent.mkdir(exist_ok=True)
             (self.folder / name).touch()
-            self.command("replay out --allow-programs", 0, "bit for bit")
+            self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
 
     def test_the_disk_of_a_node_has_a_size(self):
         code = """result = []
@@ -376,7 +387,7 @@ class Threads(Case):
         self.sweep(counter("locked"), 5, 0, faults=self.STALLS)
         self.sweep(counter("racy"), 5, 1, "linearizable", faults=self.STALLS)
         failure = min(self.folder.glob("out/**/repro.json")).parent
-        self.command(f"replay {failure} --allow-programs", 0, "bit for bit")
+        self.assertTrue(self.command_json(f"replay {failure} --allow-programs", 0)["reproduced"])
         self.command(f"shrink {failure} --out small.json --for 10s --allow-programs", 0)
         small = (self.folder / "small.json").read_text()
         self.assertEqual(small.count('"stall_thread"'), 1)
@@ -436,7 +447,9 @@ for event in map(json.loads, sys.stdin):
         say(do="reply", request=event["request"])"""
         scenario = counter("locked")
         scenario["nodes"]["server"]["program"] = python("-c", node)
-        self.assertRegex(self.play(scenario, 1, check=["liveness"]), r"none for [12]\d{4}ms")
+        self.play(scenario, 1, check=["liveness"])
+        said = self.require_violation("liveness", code="no_answer")["sentence"]
+        self.assertRegex(said, r"\b[12]\d{4}ms")
 
     def test_a_program_without_threads_needs_no_change(self):
         self.command("new raft x", 0)
@@ -446,7 +459,7 @@ for event in map(json.loads, sys.stdin):
     def test_a_deadlock_shows_where_each_thread_waits(self):
         self.play(counter("deadlocked"), 1, "liveness", check=["liveness"])
         require_note(self.summary(), "thread_waits_logged")
-        self.assertRegex(self.log(), r"thread \d+ waits in futex")
+        self.assertRegex(self.log(), r" \d+ .* futex")
         self.assertRegex(self.log(), r"line \d+ in deadlocked")
 
 

@@ -22,18 +22,18 @@ pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
 
 HERE = pathlib.Path(__file__).resolve().parent
 
-# Each workload, with what Ballast says about nodes that share no state.
+# Each workload, with the violation of nodes that share no state: its property, code and values.
 WORKLOADS = {
     "echo": None,
-    "unique-ids": "the id 1 was given out twice",
-    "broadcast": "lacks an element",
-    "g-set": "lacks an element",
-    "g-counter": "the acknowledged deltas add up to",
-    "pn-counter": "the acknowledged deltas add up to",
-    "kafka": "an offset has two messages",
-    "lin-kv": "linearizable",
-    "txn-list-append": "not strict-serializable",
-    "txn-rw-register": "not strict-serializable",
+    "unique-ids": ("workload", "", " 1 ", "n1", "n2"),
+    "broadcast": ("workload", "lost_element"),
+    "g-set": ("workload", "lost_element"),
+    "g-counter": ("workload", "", "13.0"),  # the time of the final reads
+    "pn-counter": ("workload", "", "13.0"),
+    "kafka": ("workload", "inconsistent_offsets"),
+    "lin-kv": ("linearizable", "stale_read"),
+    "txn-list-append": ("workload", "isolation", "strict-serializable"),
+    "txn-rw-register": ("workload", "isolation", "strict-serializable"),
 }
 
 # Nodes for unique-ids in other languages. Each sleeps a second, and answers [random number, time].
@@ -79,6 +79,10 @@ class Case(simulator.Case):
     def play(self, code, *words):
         return simulator.one_line(self.ballast("run", "s.json", "--out", "out", *words, code=code))
 
+    def violates(self, check, code, *values):
+        self.play(1)
+        self.require_violation(check, *values, code=code)
+
     def results(self):
         lines = map(json.loads, (self.folder / "out/history.jsonl").read_text().splitlines())
         return [line["value"] for line in lines if line["type"] == "ok"]
@@ -106,10 +110,13 @@ class Runs(Case):
                 self.play(0)
 
     def test_nodes_that_share_no_state_fail(self):
-        for kind, sentence in WORKLOADS.items():
+        for kind, violation in WORKLOADS.items():
             with self.subTest(kind):
                 self.write(kind, node(kind, "memory"), 2)
-                self.assertIn(sentence or "HELD", self.play(1 if sentence else 0))
+                if violation:
+                    self.violates(*violation)
+                else:
+                    self.play(0)
 
     def test_latency_delays_services_but_no_client(self):
         workload = {"script": [{"at": "1s", "read": 0}]}
@@ -138,43 +145,45 @@ reply["id"] = [os.urandom(8).hex() + open("/dev/urandom", "rb").read(8).hex(), t
 
     def test_mistakes_in_the_scenario(self):
         self.write("brodcast", "./none", config={"setle": "1s"})
-        text = self.play(65)
-        self.assertIn('"broadcast"?', text)
-        self.assertIn('"settle"?', text)
+        self.command_error("run s.json", 65, "unknown_name", suggestion="broadcast")
+        self.command_error("run s.json", 65, "unknown_key", suggestion="settle")
         self.write("echo", "./none")
-        self.assertIn("cannot be started", self.play(65))
+        self.command_error("run s.json", 65, "program_failed", "./none")
         self.write("echo", node("echo", "memory"), workload=None)
-        self.assertIn("needs clients", self.play(65))
+        self.command_error("run s.json", 65, "missing_key", '"workload"', '"clients"')
 
 
 @pytest.mark.long
 class Sweeps(Case):
     def test_each_spoilt_reply_is_named(self):
         polls = "for log in reply.get('msgs', {}).values(): "
-        for kind, change, sentence in [
-                ("echo", "reply['echo'] = 7", "has 7 instead of"),
-                ("echo", "del reply['echo']", 'expected the member "echo"'),
-                ("echo", "reply['type'] = 'ok'", "expected the type echo_ok or error"),
-                ("echo", "reply['in_reply_to'] = -1", 'as "in_reply_to"'),
-                ("echo", "print('got here')", "standard output belongs to the protocol"),
-                ("echo", "send('n1', {})", 'a node from n0 to n0'),
-                ("echo", "1 / 0", "ZeroDivisionError"),
-                ("g-set", "reply['value'] = [-5]", "which no client has added"),
-                ("g-set", "reply['value'] = ['a']", "a list of whole numbers"),
-                ("kafka", polls + "del log[:1]", "skips to offset"),
-                ("kafka", polls + "log += log", "goes back to offset"),
-                ("kafka", polls + "log.clear()", "a message is lost"),
-                ("kafka", polls + "log.append([999, -5])", "no client has sent it"),
-                ("kafka", "reply['offset'] = 999 + body['msg_id']", "another offset too"),
-                ("kafka", "reply.update(offset=999 - body['msg_id'], msgs={})", "although earlier"),
+        malformed = "assertion", "malformed_reply"
+        for kind, change, *violation in [
+                ("echo", "reply['echo'] = 7", "workload", "", " 7", '"text 1"'),
+                ("echo", "del reply['echo']", *malformed, '"echo"'),
+                ("echo", "reply['type'] = 'ok'", *malformed, "echo_ok"),
+                ("echo", "reply['in_reply_to'] = -1", *malformed, '"in_reply_to"'),
+                ("echo", "print('got here')", "assertion", "stray_output", "got here"),
+                ("echo", "send('n1', {})", "assertion", "unknown_destination", '"n1"', "n0"),
+                ("echo", "1 / 0", "assertion", "program_ended", "ZeroDivisionError"),
+                ("g-set", "reply['value'] = [-5]", "workload", "unexpected_element", "-5"),
+                ("g-set", "reply['value'] = ['a']", *malformed, ' "value"'),
+                ("kafka", polls + "del log[:1]", "workload", "poll_skip"),
+                ("kafka", polls + "log += log", "workload", "nonmonotonic_poll"),
+                ("kafka", polls + "log.clear()", "workload", "lost_message"),
+                ("kafka", polls + "log.append([999, -5])", "workload", "unexpected_message"),
+                ("kafka", "reply['offset'] = 999 + body['msg_id']",
+                 "workload", "duplicate_message"),
+                ("kafka", "reply.update(offset=999 - body['msg_id'], msgs={})",
+                 "workload", "nonmonotonic_send"),
                 ("kafka", "reply.update(offsets={'0': 999, '1': 999}, msgs={})",
-                 "no client has committed"),
-                ("txn-list-append", "reply['txn'].pop()", "the request's steps"),
+                 "workload", "uncommitted_offset"),
+                ("txn-list-append", "reply['txn'].pop()", *malformed, ' "txn"'),
                 ("txn-list-append", "if body['msg_id'] < 9: reply.update(type='error', code=30)",
-                 "G1a")]:
+                 "workload", "isolation", "G1a")]:
             with self.subTest(change):
                 self.write(kind, node(kind, "memory", change))
-                self.assertIn(sentence, self.play(1))
+                self.violates(*violation)
 
     def test_an_indefinite_error_may_take_effect(self):
         change = "if (n := body['msg_id']) < 9: reply.update(type='error', code=n % 2 * 13 or None)"
@@ -240,10 +249,6 @@ for m in map(json.loads, sys.stdin):
         self.play(0)
         self.assertEqual(len(self.results()), 3)
 
-    def test_a_silent_node_gets_advice(self):
-        self.write("echo", "sh -c 'read a; read b'")
-        self.assertIn("flush its standard output", self.play(1))
-
     def test_c_runs_and_needs_the_host_only_if_it_is_static(self):
         build = [COMPILER, "-x", "c", "-", "-o", self.folder / "node"]
         subprocess.run(build, input=IN_C, text=True, check=True)
@@ -255,7 +260,7 @@ for m in map(json.loads, sys.stdin):
             self.play(0)
         self.write("unique-ids", "./node", group={"timeout": "300ms"})
         with mock.patch.dict(os.environ, BALLAST_NO_HOST="1"):
-            self.assertIn("linked statically", self.play(65))
+            self.command_error("run s.json", 65, "program_failed", "LD_PRELOAD", "BALLAST_NO_HOST")
 
     @unittest.skipUnless(shutil.which("node"), "no Node.js")
     def test_javascript_runs(self):
@@ -270,15 +275,18 @@ for m in map(json.loads, sys.stdin):
     def test_the_faults_of_maelstrom_never_cut_off_a_service(self):
         self.write("echo", node("echo", "lin-kv"), 3, duration="8s")
         for seed in "123456":
-            self.assertIn(" 0 dropped", self.play(0, "--profile", "maelstrom", "--seed", seed))
+            self.play(0, "--profile", "maelstrom", "--seed", seed)
+            self.assertEqual(sum(self.summary()["messages"]["dropped"].values()), 0)
 
     def test_a_crash_is_shrunk_and_replayed(self):
         self.write("pn-counter", node("pn-counter", "memory"), faults=[
             {"at": "200ms", "pause": 1, "for": "100ms"}, {"at": "1s", "crash": 1, "for": "100ms"}])
         self.play(1)
-        self.command("replay out", 0, "bit for bit")
+        self.assertTrue(self.command_json("replay out", 0)["reproduced"])
         self.ballast("shrink", "out", "--out", "small.json", "--for", "200s")
         small = json.loads(re.sub(r"(?m)^//.*", "", (self.folder / "small.json").read_text()))
         self.assertEqual(["crash" in fault for fault in small["faults"]], [True])
         self.assertEqual(["add" in each for each in small["workload"]["script"]], [True])
-        self.command("run small.json --out out", 1, "has the value 0")
+        self.command("run small.json --out out", 1)
+        self.require_violation("workload")
+        self.assertEqual(self.results()[-1], 0)

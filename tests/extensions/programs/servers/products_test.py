@@ -31,7 +31,7 @@ FAULTS = [{"at": "3s", "loss": "5%", "for": "2s"}, {"at": "3200ms", "isolate": 2
 @pytest.mark.needs_tool("nats-server", "--servers")
 class Products(ServerCase):
     def starter(self, name, **more):
-        self.command(f"new scenario {name}", 0, "apt install")
+        self.assertRegex(self.command_json(f"new scenario {name}", 0)["commands"]["needs"], "^apt ")
         text = (self.folder / f"{name}.json").read_text()
         return json.loads(re.sub(r"(?m)^\s*//.*", "", text)) | more
 
@@ -106,15 +106,18 @@ class Products(ServerCase):
         for name in "etcd", "redis-sentinel":
             scenario = self.starter(name, duration="6s")
             scenario["workload"] |= {"operations": {"read": 1, "cas": 2}}
-            self.play(scenario, 0, " 0 % failed")
+            self.play(scenario, 0)
+            self.assertEqual(self.summary()["metrics"]["failed"], 0)
             self.assertRegex((self.folder / "out/history.jsonl").read_text(),
                              r'"type":"ok","f":"cas"')
 
     def test_a_command_for_each_connection_must_succeed(self):
-        for command, code, part in ("AUTH secret", 0, " 0 % failed"), ("AUTH x", 2, "WRONGPASS"):
+        for command, code, *parts in ("AUTH secret", 0), ("AUTH x", 2, "WRONGPASS"):
             group = {"server": "redis-server --requirepass secret",
                      "client": {"like": "redis", "on_connect": [command]}}
-            self.play({"nodes": {"r": group}, "workload": {}}, code, part)
+            self.play({"nodes": {"r": group}, "workload": {}}, code, *parts)
+            if code == 0:
+                self.assertEqual(self.summary()["metrics"]["failed"], 0)
 
     def test_correct_servers_are_not_accused(self):
         redis = "redis-server --protected-mode no --appendonly yes --appendfsync always"
@@ -131,7 +134,8 @@ class Products(ServerCase):
         if "3.4.23" not in subprocess.check_output(["etcd", "--version"], text=True):
             self.skipTest("the bugs are those of etcd 3.4.23")
         sweep = f"sweep --allow-programs --shrink 0s {shlex.quote(str(HERE))}/etcd_"
-        self.command(sweep + "20418.json --seeds 1..60 --fail-fast", 1, "Stale read")
+        self.command(sweep + "20418.json --seeds 1..60 --fail-fast --out out", 1)
+        self.require_violation("linearizable", code="stale_read")
         self.command(sweep + "20418.json --seeds 1..10 --set faults.0.for=400ms", 0)
         self.command(sweep + "14370.json --seeds 1..10", 0)
 
@@ -156,5 +160,9 @@ class Products(ServerCase):
         (self.folder / "nginx.conf").write_text("""events {}
 http { upstream app { server localhost:8001; server app.example:80; server app.example:81; }
        server { listen 8080; server_name shop; location /api/ { proxy_pass http://app; } } }""")
-        self.command("compare nginx.conf --real --seeds 1..2 --until 5s --allow-programs", 0,
-                     "is within 20 % of the real proxy")
+        told = self.command_json("compare nginx.conf --real --seeds 1..2 --until 5s "
+                                 "--allow-programs", 0)
+        self.assertRegex(told["headline"], "20 %.*p50.*p99")
+        for metric in "failed", "p50_ns", "p99_ns":
+            model, real = (each[metric]["value"] for each in told["values"])
+            self.assertAlmostEqual(model, real, delta=real / 5)

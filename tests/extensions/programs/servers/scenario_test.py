@@ -6,9 +6,12 @@ import pytest
 
 from python_server import CLIENT, PYTHON, RESTART, SCRIPT, USUAL, ServerCase, server, store
 from notes import notes_in, require_note
+from simulator import require_entry
 
 pytestmark = pytest.mark.area
 
+# The line of a story in which n1 answers the write of SCRIPT.
+ANSWER_TO_THE_WRITE = r"n1 \D*c1\D* 7\b"
 OWN_CLIENT = """import json, socket, sys
 for event in map(json.loads, sys.stdin):
     if event["event"] == "hello":
@@ -37,55 +40,69 @@ class Templates(ServerCase):
             "n1=198.18.0.1+n2=10.0.0.1+n3=192.168.0.9 n1",
             "<n2>", "<n3>", " 192.168.0.9 n2"])
         (self.folder / "t").unlink()
-        self.command("replay out --allow-programs", 0, "bit for bit")
+        self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
 
     def test_every_mistake_has_its_error(self):
-        self.play(store(roles={"a": "("}, facts={"elected": "x", "electd": "x"}, vary={"v": []},
-                        consistency="firm", files={"../x": []},
-                        client={"protocol": "resp", "headers": ["x"],
-                                "operations": {"read": {"send": "GET"}, "put": {}}}), 65,
-                  "regular expression", "(?P<term>...)", '"electd"', "at least one value", '"firm"',
-                  '"../x"', "mixes protocols", 'read needs "value"', '"put"')
-        self.play(store(hosts={"a": "n9", "a b": "n1", "127.0.0.1": "n1"}, config={"unused": 1},
-                        files={"f": ["{each t: x}"]}), 65, '"n9"', "IPv4", "add a port", '"unused"',
-                  "expected a group", "transport tcp", network={"transport": "datagram"})
-        self.play(store(files={"f": "/etc/passwd"}), 65, "outside of the scenario's folder")
-        self.play(store(client=None), 65, 'a server with a "client"')
-        self.play(store(count=2), 65, 'needs "roles"', "remove workload.value_size",
-                  workload={"value_size": 100}, faults=[{"at": "1s", "crash": "leader"}])
+        wrong = store(roles={"a": "("}, facts={"elected": "x", "electd": "x"}, vary={"v": []},
+                      consistency="firm", files={"../x": []},
+                      client={"protocol": "resp", "headers": ["x"],
+                              "operations": {"read": {"send": "GET"}, "put": {}}})
+        for error in [("wrong_value", "roles.a", "RE2"), ("wrong_value", "(?P<term>...)"),
+                      ("unknown_name", '"electd"'), ("wrong_value", "vary.v"),
+                      ("wrong_value", '"firm"'), ("wrong_value", '"../x"'),
+                      ("invalid_config", '"headers"'), ("unknown_name", '"put"'),
+                      ("invalid_config", "operations.read", '"value"')]:
+            self.play_error(wrong, *error)
+        wrong = store(hosts={"a": "n9", "a b": "n1", "127.0.0.1": "n1"}, config={"unused": 1},
+                      files={"f": ["{each t: x}"]})
+        for value in '"n9"', "IPv4", '"127.0.0.1:', '"unused"', "{each t: x}", "tcp":
+            self.play_error(wrong, "invalid_config", value, network={"transport": "datagram"})
+        self.play_error(store(files={"f": "/etc/passwd"}), "not_allowed", "/etc/passwd")
+        self.play_error(store(client=None), "invalid_config", '"client"')
+        for value in '"roles"', "workload.value_size":
+            self.play_error(store(count=2), "invalid_config", value, workload={"value_size": 100},
+                            faults=[{"at": "1s", "crash": "leader"}])
 
     def test_a_server_that_does_not_start_is_invalid_input(self):
-        self.play(store(before="raise SystemExit('bad line 3')"), 65, "does not start", "line 3")
-        self.play(store(ready={"log": "never", "within": "2s"}), 65, "not ready after 2s", "empty")
-        self.play(store(ready={"port": 81}), 65, "not ready", "listen on port 81")
-        self.play(store(before="socket(AF_INET6)"), 65, "has no IPv6")
-        self.play({"nodes": {"s": {"server": "./etcd"}}}, 65, "apt install etcd-server")
+        for scenario, *values in [
+                (store(before="raise SystemExit('bad line 3')"), "bad line 3"),
+                (store(ready={"log": "never", "within": "2s"}), " 2s", "ready.log", "empty"),
+                (store(ready={"port": 81}), " 60s", " 81"),
+                (store(before="socket(AF_INET6)"), "IPv6"),
+                ({"nodes": {"s": {"server": "./etcd"}}}, "etcd-server")]:
+            self.play_error(scenario, "program_failed", "n1", *values)
 
     def test_the_workload_waits_for_the_servers(self):
         late = store(before="time.sleep(1.55)", ready={"log": "starting"})
-        self.play(late, 0, "0 % failed")
+        self.play(late, 0)
+        self.assertEqual(self.summary()["metrics"]["failed"], 0)
         resolved = json.loads((self.folder / "out/scenario.resolved.json").read_text())
         self.assertEqual(resolved["workload"]["start"], "1.6s")
-        self.play(late, 65, "ready only after 1.6s", duration="1s")
+        self.play_error(late, "conflict", "1.6s", duration="1s")
 
     def test_a_server_needs_consent_and_has_no_curve(self):
-        self.play(store(), 65, "computes in no simulated time", verb="curve")
-        self.command("frontier s.json --allow-programs --vary workload.arrivals.poisson=1/s:9/s",
-                     65, "computes in no simulated time")
-        self.command("run s.json", 65, "not allowed")
-        self.command("validate s.json", 0, "was not started")
+        self.play_error(store(), "unsupported", "`compare`", verb="curve")
+        frontier = "frontier s.json --allow-programs --vary workload.arrivals.poisson=1/s:9/s"
+        self.command_error(frontier, 65, "unsupported", "`compare`")
+        self.command_error("run s.json", 65, "not_allowed", "main.py")
+        self.command("validate s.json", 0, "main.py", "--allow-programs")
 
 
 class Logs(ServerCase):
+    def crashed_nodes(self):
+        lines = map(json.loads, (self.folder / "out/trace.jsonl").read_text().splitlines())
+        return [line["node"] for line in lines if line.get("what") == "crashed"]
+
     def test_a_role_names_the_leader(self):
         self.play(store(before="print('I am {name}')", count=3, roles={"primary": "am n2"}),
-                  (0, 1), "crash of n2", faults=[{"at": "1s", "crash": "leader"}])
+                  (0, 1), faults=[{"at": "1s", "crash": "leader"}])
+        self.assertEqual(self.crashed_nodes(), ["n2"])
 
     def test_nobody_leads_once_the_only_primary_is_down(self):
         self.play(store(before="print('I am {name}')", count=3, roles={"primary": "am n2"}), 2,
-                  "crash of n2", workload={"operations": {"read": 1}},
+                  workload={"operations": {"read": 1}},
                   faults=[{"at": at, "crash": "leader"} for at in ("1s", "2s")])
-        self.assertEqual((self.folder / "out/trace.jsonl").read_text().count('"crashed"'), 1)
+        self.assertEqual(self.crashed_nodes(), ["n2"])
 
     def test_no_two_servers_take_the_same_seed_from_the_clock(self):
         self.play(store(before="print(time.time_ns() % 20)", count=3), (0, 1))
@@ -106,7 +123,7 @@ class Logs(ServerCase):
             return store(f"[values.update({kept}), {USUAL}][1]", "'{v}'", vary={"v": ["a"]})
         self.play(scenario(""), 1, workload=SCRIPT, faults=RESTART)
         (self.folder / "s.json").write_text(json.dumps(scenario("[(key, '7')]")))
-        self.command("replay out --fixed --allow-programs", 1, "ran the recorded configuration")
+        self.command("replay out --fixed --allow-programs", 1, "--servers")
         self.command("replay out --fixed --allow-programs --servers s.json", 0, "FIXED")
 
     def test_a_kept_test_runs_the_present_config_and_variants(self):
@@ -148,22 +165,24 @@ class Logs(ServerCase):
     def test_a_term_has_one_leader(self):
         for keys in {"roles": {"leader": r"won (?P<term>\d)"}}, {
                 "facts": {"elected": r"won (?P<term>\d)"}}:
-            self.play(store(before="time.sleep(0.5); print('won 4')", count=2, **keys), 1,
-                      "election_safety", "term 4")
+            self.play(store(before="time.sleep(0.5); print('won 4')", count=2, **keys), 1)
+            self.require_violation("election_safety", " 4", "n1", "n2")
 
     def test_the_story_quotes_the_log(self):
         scenario = store(highlight="empty") | {"workload": SCRIPT, "faults": RESTART}
-        self.play(scenario, 1, "n1 answered c1's write 7", "n1 logged at 0.510 s: starting empty")
+        logged = r"n1 \D*0\.510 s: starting empty"
+        self.assertRegex(self.play(scenario, 1), f"{ANSWER_TO_THE_WRITE}.*{logged}")
         trace = (self.folder / "out/trace.jsonl").read_text()
         self.assertIn('"what":"logged","line":"PUT /0=7"', trace)
         self.assertRegex(trace, r'"name":"Data","fields":{"port":80,"length":\d+,"text":"PUT /0=7')
-        self.sweep(scenario, 1, 1, "n1 logged at 0.510 s: starting empty")
+        self.assertRegex(self.sweep(scenario, 1, 1), logged)
 
     def test_shrinking_keeps_the_nodes_that_a_text_names(self):
-        for text, left in ("{each s: {name}}", "1 of 3"), ("{each s: {name}} n3", "3 of 3"), (
-                "", "3 of 3"):
+        for text, left in ("{each s: {name}}", 1), ("{each s: {name}} n3", 3), ("", 3):
             self.play(store(count=3, files={"f": [text]}), 1, workload=SCRIPT, faults=RESTART)
-            self.command("shrink out --allow-programs", (0, 1), left + " nodes")
+            self.command("shrink out --allow-programs", (0, 1))
+            shrunk = json.loads((self.folder / "out/shrunk.repro.json").read_text())
+            self.assertEqual(shrunk["scenario"]["nodes"]["s"]["count"], left)
 
 
 class Clients(ServerCase):
@@ -192,14 +211,19 @@ class Clients(ServerCase):
         self.assertGreater(len(writes), 20)
 
     def test_an_answer_that_no_pattern_knows_accuses_nobody(self):
-        self.play(store(r"'200 OK\r\n\r\nseven'"), 2, 'no number in the answer "200 seven"')
+        self.play(store(r"'200 OK\r\n\r\nseven'"), 2)
+        require_entry(self.summary()["reasons"], "message", "client.operations.read", '"200 seven"',
+                      code="wrong_setting")
 
     def test_a_program_can_be_the_client(self):
         (self.folder / "client.py").write_text(OWN_CLIENT)
         scenario = store(client={"program": PYTHON + " client.py n1"})
         self.play(scenario, 0, workload=SCRIPT)
-        said = self.play(scenario, 1, "n1 answered c1's write 7", workload=SCRIPT, faults=RESTART)
-        self.assertNotIn("from c1", said)
+        said = self.play(scenario, 1, workload=SCRIPT, faults=RESTART)
+        self.assertRegex(said, ANSWER_TO_THE_WRITE)
+        # The client reads and writes, but is not named as the server of its own read.
+        sentence = self.require_violation("linearizable", code="stale_read")["sentence"]
+        self.assertEqual(sentence.count("c1"), 2)
 
     @pytest.mark.needs("balancing", "monitoring", "detection")
     def test_the_seams(self):
@@ -212,4 +236,4 @@ class Clients(ServerCase):
         scenario["nodes"]["m"] = {"algorithm": "monitor"}
         self.play(scenario, 0, duration="40s")
         scenario["nodes"]["m"] = {"algorithm": "balancer", "members": ["s"]}
-        self.play(scenario, 65, "cannot talk to a real server")
+        self.play_error(scenario, "invalid_config", "nodes.m", "balancer")

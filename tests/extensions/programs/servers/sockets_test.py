@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from notes import require_note
 from python_server import PYTHON, ServerCase, server
 
 pytestmark = pytest.mark.area
@@ -30,7 +31,7 @@ class Sockets(ServerCase):
         """The log of n1. Without a workload, a run that goes well is inconclusive."""
         nodes = {f"g{i}": server(each) if isinstance(each, str) else each
                  for i, each in enumerate(groups)}
-        self.said = self.play({"duration": "60s", "nodes": nodes}, code, **more)
+        self.play({"duration": "60s", "nodes": nodes}, code, **more)
         return self.log(1) if code in (1, 2) else ""
 
     def test_the_probes_hold_on_linux(self):
@@ -84,7 +85,8 @@ for kind in [AF_INET6], [AF_NETLINK, SOCK_RAW], [AF_INET, SOCK_DGRAM]: timed(lam
 timed(lambda: socket(AF_UNIX).connect('/dev/log'))
 timed(lambda: socketpair(AF_UNIX, SOCK_DGRAM)[0].sendto(b'x', '/dev/log'))
 timed(lambda: create_connection(('8.8.8.8', 53)))""")
-        self.assertIn("no node has the address 8.8.8.8", said)
+        require_note(self.summary(), "host_warning", "8.8.8.8")
+        self.assertIn("8.8.8.8", said.splitlines()[0])
         self.assertEqual([line.split()[0] for line in said.splitlines()[1:]],
                          ["EAFNOSUPPORT", "EAFNOSUPPORT", "EPROTONOSUPPORT", "ENOENT", "EISCONN",
                           "ENETUNREACH"])
@@ -94,7 +96,7 @@ timed(lambda: create_connection(('8.8.8.8', 53)))""")
 os.setsid(); os.close(1); os.close(2); time.sleep(1)
 print('goodbye', file=open('/var/log/own.log', 'a'), flush=True); os._exit(3)""", code=1),
                          "goodbye")
-        self.assertIn("the server ended with exit code 3: goodbye", self.said)
+        self.require_violation("assertion", "3: goodbye", code="server_ended")
 
     def test_a_supervisor_starts_the_server_again(self):
         self.assertEqual(self.logs(server("print(1); time.sleep(20); os.abort()", restart="5s"))
@@ -112,11 +114,11 @@ for each in kept: each.connect_ex(('n1', 80))"""
         self.assertEqual(self.logs(counts, burst), "2")
 
     def test_what_the_host_cannot_do_is_refused_by_name(self):
-        for code, part in [("e = select.epoll(); select.select([e], [], [])", "for an epoll"),
+        for code, name in [("e = select.epoll(); select.select([e], [], [])", "epoll"),
                            ("os.kill(os.getpid(), 19)", "SIGSTOP"),
-                           ("p = socketpair(); send_fds(p[0], [b'x'], [own.fileno()])", "passes")]:
-            self.logs(code, code=65)
-            self.assertIn(part, self.said)
+                           ("p = socketpair(); send_fds(p[0], [b'x'], [own.fileno()])", "TCP")]:
+            error = self.play_error({"nodes": {"s": server(code)}}, "program_failed", name)
+            self.assertNotIn("main.py", error["message"])  # It is no traceback of Python.
 
     def test_forged_questions_do_not_harm_the_simulator(self):
         forges = DIAL + """import random, struct

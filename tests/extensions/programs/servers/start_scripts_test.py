@@ -290,7 +290,8 @@ class Visibility(ServerCase):
         self.play(script(f"grep -r text .; {READY}", server="/start --config=a.conf",
                          real_files=["seed"], files={"code/": []}), 2)
         self.assertCountEqual(self.log(1).split(), ["./a.conf:text", "./seed/db:text", "READY"])
-        self.play(script(READY, real_files=["absent"]), 65, "real_files has absent")
+        self.play_error(script(READY, real_files=["absent"]), "program_failed", "real_files",
+                        "absent")
 
     def test_neither_a_database_that_the_command_names_nor_a_password_is_visible(self):
         self.create(["dump.rdb"], "hunter2\0")
