@@ -2,8 +2,9 @@
 import json
 
 from commands import Case
+from golden import check_golden
 from notes import notes_in, require_note
-from simulator import ROOT, refusal
+from simulator import ROOT, refusal, require_error
 
 
 def lines(*operations):
@@ -28,16 +29,23 @@ class Check(Case):
         (self.folder / "h.jsonl").write_text(text, encoding="utf-8")
         return self.ballast("check", "h.jsonl", "--model", model, *words, code=code)
 
+    def report(self, text, *words, **options):
+        return json.loads(self.check(text, *words, "--json", **options).stdout)
+
+    def errors(self, text, *words, code=65, **options):
+        return self.report(text, *words, code=code, **options)["errors"]
+
     def test_a_linearizable_history_is_held(self):
-        self.assertIn("linearizable: 3 operations on 1 object", self.check(GOOD).stdout)
+        report = self.report(GOOD)
+        self.assertEqual((report["verdict"], report["operations"], report["objects"]),
+                         ("linearizable", 3, 1))
 
     def test_a_stale_read_is_violated_and_explained(self):
-        text = self.check(STALE, code=1).stdout
-        self.assertIn("not linearizable", text)
-        self.assertIn("had completed before the read began", text)
+        self.assertEqual(self.report(STALE, code=1)["violations"][0]["code"], "stale_read")
+        check_golden("histories/check_stale_read", self.check(STALE, code=1).stdout)
 
     def test_json_holds_the_core(self):
-        report = json.loads(self.check(STALE, "--json", code=1).stdout)
+        report = self.report(STALE, code=1)
         self.assertEqual(report["verdict"], "not linearizable")
         core = report["violations"][0]["core"]
         self.assertEqual([each["value"] for each in core], [1, 2, 1])
@@ -55,50 +63,55 @@ class Check(Case):
                " {:process 0, :type :ok, :f :write, :value 1}\n"
                " {:process 0, :type :invoke, :f :read, :value nil}"
                " {:process 0, :type :ok, :f :read, :value nil}]")
-        self.assertIn("returned nothing", self.check(edn, code=1).stdout)
+        (violation,) = self.report(edn, code=1)["violations"]
+        self.assertEqual((violation["code"], violation["stuck"]["value"]), ("stale_read", None))
 
     def test_no_memory_is_unknown(self):
         many = []
         for i in range(0, 30000, 10):
             many += [(0, "write", i % 5, i, i + 8), (1, "write", i % 7, i + 1, i + 9)]
-        text = self.check(lines(*many), "--memory", "1kB", code=2).stdout
-        self.assertIn("undecided within the limits", text)
+        report = self.report(lines(*many), "--memory", "1kB", code=2)
+        self.assertEqual((report["verdict"], len(report["undecided"])), ("unknown", 1))
 
     def test_each_consistency_has_a_verdict_of_its_own(self):
         words = ("--consistency", "linearizable", "--consistency", "sequential",
                  "--consistency", "bounded-staleness=2", "--consistency", "read-your-writes")
         text = self.check(STALE, *words, code=1).stdout
-        self.assertIn("not linearizable: 3 operations", text)
-        self.assertIn("sequential holds: 3 operations of 2 processes on 1 object", text)
-        self.assertIn("bounded-staleness=2 holds", text)
-        self.assertIn("read-your-writes holds", text)
+        reports = self.report(STALE, *words, code=1)
+        self.assertEqual([each["verdict"] for each in reports],
+                         ["not linearizable", "holds", "holds", "holds"])
+        for each in reports:
+            self.assertEqual((each["operations"], each["objects"]), (3, 1))
+            self.assertIn(each["headline"], text)
+        self.assertRegex(reports[1]["headline"], r"\b2\b")  # the number of processes
         self.check(STALE, *words[2:])
-        reports = json.loads(self.check(STALE, "--json", *words[2:]).stdout)
+        reports = self.report(STALE, *words[2:])
         self.assertEqual([each["consistency"] for each in reports],
                          ["sequential", "bounded-staleness=2", "read-your-writes"])
 
     def test_a_session_that_goes_back_is_told(self):
         back = lines((0, "write", 5, 1, 2), (0, "write", 7, 3, 4), (1, "read", 7, 5, 6),
                      (1, "read", 5, 7, 8))
-        text = self.check(back, "--consistency", "monotonic-reads", "--html", "why.html",
-                          code=1).stdout
-        self.assertIn("process 1's read -> 5", text)
-        self.assertIn("came after its read -> 7", text)
+        report = self.report(back, "--consistency", "monotonic-reads", "--html", "why.html", code=1)
+        (violation,) = report["violations"]
+        self.assertEqual([(each["process"], each["f"], each["value"])
+                          for each in violation["core"][2:]], [(1, "read", 7), (1, "read", 5)])
+        self.assertRegex(violation["why"], "read -> 5.*read -> 7")
         self.assertIn('"core"', (self.folder / "why.html").read_text(encoding="utf-8"))
         self.check(back, "--consistency", "monotonic-reads", "--write-order", "any")
 
     def test_what_cannot_be_told_apart_is_unknown(self):
         twice = lines((0, "write", 5, 1, 2), (0, "write", 5, 3, 4), (1, "read", 5, 5, 6))
-        text = self.check(twice, "--consistency", "session", code=2).stdout
-        self.assertIn("5 was there more than once (line 1, line 3)", text)
+        (reason,) = self.report(twice, "--consistency", "session", code=2)["not_checked"]
+        self.assertRegex(reason, r"5\D+1\D+3")  # the value, and the lines that wrote it
 
     def test_a_consistency_must_fit_the_model_and_its_bound(self):
-        error = self.check(STALE, "--consistency", "mutual-exclusion", code=64).stderr
-        self.assertIn("does not apply to a register; it applies to lock", error)
-        error = self.check(STALE, "--consistency", "bounded-staleness", code=64).stderr
-        self.assertIn("expected a bound", error)
-        self.assertIn("did you mean sequential?",
-                      self.check(STALE, "--consistency", "sequentail", code=64).stderr)
+        require_error(self.errors(STALE, "--consistency", "mutual-exclusion", code=64),
+                      "conflict", "register", "lock")
+        require_error(self.errors(STALE, "--consistency", "bounded-staleness", code=64),
+                      "wrong_value", "bounded-staleness=")
+        require_error(self.errors(STALE, "--consistency", "sequentail", code=64),
+                      "unknown_name", suggestion="sequential")
         self.assertIn("Lamport", self.ballast("describe", "consistency", "sequential").stdout)
 
     def transactions(self, text, *words, code=0):
@@ -110,62 +123,65 @@ class Check(Case):
                 "{:process 1 :type :invoke :f :txn :value [[:r :y nil] [:append :x 1]]}"
                 "{:process 0 :type :ok :f :txn :value [[:r :x []] [:append :y 1]]}"
                 "{:process 1 :type :ok :f :txn :value [[:r :y []] [:append :x 1]]}")
-        text = self.transactions(skew, code=1).stdout
-        self.assertIn("strict-serializable violated: 2 transactions on 2 keys", text)
-        self.assertIn("G2-item", text)
-        self.assertIn("T1 < T2 (rw): it read key x as nothing", text)
         self.transactions(skew, "--isolation", "snapshot-isolation")
         report = json.loads(self.transactions(skew, "--json", code=1).stdout)
+        self.assertEqual([report[key] for key in ("isolation", "verdict", "transactions", "keys")],
+                         ["strict-serializable", "violated", 2, 2])
+        self.assertEqual([each["anomaly"] for each in report["anomalies"]], ["G2-item"])
         self.assertEqual(report["strongest"], ["snapshot-isolation"])
         self.transactions(skew, "--consistency", "causal", code=64)
         self.check(STALE, "--isolation", "serializable", code=64)
-        self.assertIn("t.edn:1:1: error: expected the operation",
-                      self.transactions("{:process 0 :type :invoke :f :read}", code=65).stderr)
+        require_error(self.errors("{:process 0 :type :invoke :f :read}", model="list-append"),
+                      "unknown_name", '"txn"', '"read"', line=1, column=1)
+        check_golden("histories/check_write_skew", self.transactions(skew, code=1).stdout)
 
     def test_mistakes_have_places(self):
-        error = self.check('{"process":0,"type":"ok","f":"read","value":1}\n{"process":0}\n',
-                           code=65).stderr
-        self.assertIn("h.jsonl:1:1: error: process 0 completes", error)
-        self.assertIn("h.jsonl:2:1: error: an operation without \"type\"", error)
+        errors = self.errors('{"process":0,"type":"ok","f":"read","value":1}\n{"process":0}\n')
+        require_error(errors, "inconsistent_history", source="h.jsonl", line=1, column=1)
+        require_error(errors, "missing_key", '"type"', source="h.jsonl", line=2, column=1)
 
     def test_what_is_no_history_has_a_place_and_never_a_crash(self):
         begin = '{"process":0,"type":"invoke","f":"write","value":1,"time":%s}\n'
         end = '{"process":0,"type":"ok","f":"write","value":1,"time":%s}\n'
         edn = "{:process 0, :type :invoke, :f :write, :value %s}"
-        for text, place in (
-                (begin % 1 + (end % 2)[:20], ":2:1: error: this is not JSON"),
-                (begin % "1.5" + end % 2, ':1:1: error: the "time" of an operation is a whole'),
-                (begin % 1 + end % "99999999999999999999", ":2:1: error: the \"time\""),
-                (begin % '"soon"' + end % 2, ":1:1: error: the \"time\""),
-                (begin % 5 + end % 3, ":2:1: error: the operation of process 0 ends before"),
-                (begin % 1 + begin % 2, ":2:1: error: process 0 has two operations open"),
-                (begin % 1 + end % 2 + end % 3, ":3:1: error: process 0 completes"),
-                ((begin % 1).replace("invoke", "begin"), ':1:1: error: unknown type "begin"'),
-                ('{"value":' + "[" * 50000 + "]" * 50000 + "}\n", ":1:1: error: values are nested"),
-                ("[" * 50000, ":1:103: error: values are nested too deeply"),
-                (edn % ("[" * 50000), ": error: values are nested too deeply"),
-                (edn % ("#_" * 50000), ": error: values are nested too deeply"),
-                (edn % ("#a " * 50000), ": error: values are nested too deeply"),
-                (edn % ("^a " * 50000), ": error: values are nested too deeply"),
-                (edn % "1" + "]", ":1:49: error: a bracket that closes nothing"),
-                ("[" + edn % "1", "error: the text ends within a vector"),
-                ("{:process 0, :type}", "error: a map with a key that has no value"),
-                (edn % '"\\u12"',
-                 "error: \\u must be followed by the four hex digits of a character"),
-                (edn % '"\\ud83d"',
-                 "error: \\u must be followed by the four hex digits of a character"),
-                ((begin % 1).replace('"write"', '"txn"'), "or --model list-append or rw-register"),
-                ('{:f "wri', "error: the text ends within a string")):
-            error = self.check(text, code=65).stderr
-            self.assertIn(place, error, text[:100])
+        messages = []
+        for text, code, line, column in (
+                (begin % "1.5" + end % 2, "wrong_value", 1, 1),
+                (begin % 1 + end % "99999999999999999999", "wrong_value", 2, 1),
+                (begin % '"soon"' + end % 2, "wrong_value", 1, 1),
+                (begin % 5 + end % 3, "inconsistent_history", 2, 1),
+                (begin % 1 + begin % 2, "inconsistent_history", 2, 1),
+                (begin % 1 + end % 2 + end % 3, "inconsistent_history", 3, 1),
+                ((begin % 1).replace("invoke", "begin"), "unknown_name", 1, 1),
+                ('{"value":' + "[" * 50000 + "]" * 50000 + "}\n", "syntax", 1, 1),
+                ("[" * 50000, "too_large", 1, 103),
+                (edn % ("[" * 50000), "too_large", 1, 147),
+                (edn % ("#_" * 50000), "too_large", 1, 249),
+                (edn % ("#a " * 50000), "too_large", 1, 346),
+                (edn % ("^a " * 50000), "too_large", 1, 345),
+                (edn % "1" + "]", "syntax", 1, 49),
+                ("[" + edn % "1", "syntax", 1, 50),
+                ("{:process 0, :type}", "syntax", 1, 20),
+                (edn % '"\\u12"', "syntax", 1, 49),
+                (edn % '"\\ud83d"', "syntax", 1, 49),
+                ((begin % 1).replace('"write"', '"txn"'), "unknown_name", 1, 1),
+                ('{:f "wri', "syntax", 1, 9),
+                ("[" + begin % 1, "syntax", 2, 1),
+                ("[" + begin % 1 + ", 5]", "syntax", 2, 1),
+                ("[" + begin % 1 + "]\n[]", "syntax", 2, 1)):
+            error = require_error(self.errors(text), code, line=line, column=column)
+            messages += [row[:80].rstrip() for row in text.splitlines()]
+            messages.append(f"  => {error['message']}")
+        require_error(self.errors(begin % 1 + (end % 2)[:20]), "syntax", "JSON", line=2, column=1)
         bad = b'{"process":0,"type":"invoke","f":"write","value":"\xff","time":1}\n'
         (self.folder / "h.jsonl").write_bytes(bad)
-        self.assertIn(":1:1: error: this is not JSON",
-                      self.ballast("check", "h.jsonl", "--model", "register", code=65).stderr)
+        error = self.command_error("check h.jsonl --model register", 65, "syntax", "JSON")
+        self.assertEqual((error["line"], error["column"]), (1, 1))
         bad = b'{:process 0, :type :invoke,\n :f :write, :value "\xc3"}'
         (self.folder / "h.edn").write_bytes(bad)
-        self.assertIn("h.edn:2:21: error: this is not UTF-8",
-                      self.ballast("check", "h.edn", "--model", "register", code=65).stderr)
+        error = self.command_error("check h.edn --model register", 65, "syntax", "UTF-8")
+        self.assertEqual((error["line"], error["column"]), (2, 21))
+        check_golden("histories/check_malformed", "\n".join(messages))
 
     def test_what_jepsen_writes_is_read(self):
         edn = ("; a test\r\n"
@@ -196,45 +212,40 @@ class Check(Case):
         failed = ('{"process":0,"type":"invoke","f":"write","value":1}\n'
                   '{"process":0,"type":"fail","f":"write","value":1}\n')
         nemesis = "{:type :info, :f :start, :process :nemesis}"
+        said = []
         for text in ("", "\n\n", "; nothing\n", "[]", failed, nemesis):
-            self.assertIn("unknown: h.jsonl has no operation that may have happened",
-                          self.check(text, code=2).stdout)
+            said.append(f"{text!r}\n  {self.check(text, code=2).stdout}")
             self.check(text, "--consistency", "session", code=2)
-            report = json.loads(self.check(text, "--json", code=2).stdout)
+            report = self.report(text, code=2)
             self.assertEqual((report["verdict"], report["operations"]), ("unknown", 0))
-        self.assertIn("nothing was checked", self.check("", model="list-append", code=2).stdout)
+        self.assertEqual(self.report("", model="list-append", code=2)["why"], report["why"])
         written = failed.replace('"fail"', '"ok"')
         self.check(written)
         unread = written + failed.replace('"write","value":1', '"read"')
-        self.assertIn("has no read that succeeded", self.check(unread, code=2).stdout)
+        said.append(f"{unread!r}\n  {self.check(unread, code=2).stdout}")
+        check_golden("histories/check_nothing", "".join(said))
 
     def test_what_cannot_be_read_says_what_to_do(self):
-        for begin, advice in ((b"\x1f\x8b\x08\x00", "unpack it with gzip -d"),
-                              (b"PK\x03\x04", "unpack it with unzip"),
-                              (b"\x28\xb5\x2f\xfd", "unpack it with zstd -d"),
-                              ("{}".encode("utf-16"), "write it as UTF-8")):
+        said = []
+        for begin in b"\x1f\x8b\x08\x00", b"PK\x03\x04", b"\x28\xb5\x2f\xfd", b"\xff\xfe{\0}\0":
             (self.folder / "h.bin").write_bytes(begin + b"\x00\n\x00")
-            error = self.ballast("check", "h.bin", "--model", "register", code=65).stderr
-            self.assertEqual(error.count("error:"), 1)
-            self.assertIn("h.bin:1:1: error: this is", error)
-            self.assertIn(advice, error)
+            error = refusal("check", "h.bin", "--model", "register", code=65)
+            require_error([error], "syntax", source="h.bin", line=1, column=1)
+            said.append(f"{begin}\n  => {error['message']}")
         again = ('{"process":0,"type":"invoke","f":"write","value":1}\n'
                  '{"process":0,"type":"info","f":"write","value":1}\n'
                  '{"process":0,"type":"invoke","f":"read"}\n')
-        self.assertIn(":3:1: error: process 0 is retired: its operation of line 2 ended as info "
-                      "and may still be under way. Use a new process for the client's next",
-                      self.check(again, code=65).stderr)
+        error = require_error(self.errors(again), "inconsistent_history", line=3, column=1)
+        said.append(f"{again}  => {error['message']}")
         pair = "{:process 0, :type :invoke, :f :read, :value [7 nil]}"
-        self.assertIn("as jepsen.independent has it: say --partition value",
-                      self.check(pair, code=65).stderr)
+        require_error(self.errors(pair), "wrong_value", "jepsen.independent", "--partition value")
         self.check(pair + pair.replace("invoke", "ok"), "--partition", "value")
         other = ('{"process":0,"type":"invoke","f":"write","value":1}\n'
                  '{"process":0,"type":"ok","f":"write","value":%s}\n')
-        error = self.check(other % 2, code=65).stderr
-        self.assertIn(":2:1: error: process 0 completes a different write "
-                      "than it had invoked in line",
-                      error)
+        error = require_error(self.errors(other % 2), "inconsistent_history", line=2, column=1)
+        said.append(f"{other % 2}  => {error['message']}")
         self.check(other % "null")
+        check_golden("histories/check_advice", "\n".join(said))
 
     def test_equal_times_are_concurrent_and_all_equal_ones_are_mentioned(self):
         # The read may come before the write, because all operations overlap.
@@ -254,23 +265,18 @@ class Check(Case):
         self.assertEqual(report["verdict"], "not linearizable")
         text = '{"process":0,"type":"invoke","f":"write","value":"}]\\"{"}'
         self.check("[" + text + "]", code=2)  # read, but nothing succeeded
-        for wrong, place in (("[" + text + "\n", ":2:1: error: the text ends within an array"),
-                             ("[\n" + text + ",\n{\"f\"}]", ":3:1: error: this is not JSON"),
-                             ("[" + text + ", 5]", ":1:1: error: a line of a history is a JSON"),
-                             ("[" + text + "]\n[]", ":1:1: error: there is more after the array")):
-            self.assertIn(place, self.check(wrong, code=65).stderr, wrong)
+        require_error(self.errors("[\n" + text + ',\n{"f"}]'), "syntax", "JSON", line=3, column=1)
 
     def test_processes_may_have_names(self):
         named = STALE.replace('"process": 1', '"process": "client-a"')
         told = self.check(named, code=1).stdout
-        self.assertIn("process client-a", told)
+        self.assertIn("client-a", told)
         report = json.loads(self.check(named, "--json", code=1).stdout)
         self.assertIn("client-a", [each["process"] for each in report["violations"][0]["core"]])
-        self.assertIn("process client-a", self.check(named, "--consistency", "monotonic-reads",
-                                                     "--consistency", "sequential").stdout + told)
-        edn = ("{:process :a, :type :invoke, :f :write, :value 1}"
-               "{:process :a, :type :invoke, :f :write, :value 2}")
-        self.assertIn("process a has two operations open", self.check(edn, code=65).stderr)
+        self.check(named, "--consistency", "monotonic-reads", "--consistency", "sequential")
+        edn = ("{:process :alice, :type :invoke, :f :write, :value 1}"
+               "{:process :alice, :type :invoke, :f :write, :value 2}")
+        require_error(self.errors(edn), "inconsistent_history", "alice", line=1, column=54)
         # A process that only logs remarks is not a client, whatever its name.
         wrote = edn.split("}")[0] + "}"
         self.check("{:process :kill-nodes, :type :info, :f :kill}" + wrote +

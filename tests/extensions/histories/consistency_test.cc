@@ -14,6 +14,7 @@
 #include "sim/history/weaker/sequential.h"
 #include "tests/extensions/histories/weak_histories.h"
 #include "tests/history/histories.h"
+#include "tests/support/golden.h"
 
 namespace ballast::history {
 namespace {
@@ -373,10 +374,17 @@ TEST_CASE("two tuples have one number if and only if they are equal") {
 TEST_CASE("the verifier rejects wrong sequential orders") {
   const History h = written({"0 write x 1", "0 write x 2", "1 read x 1"});
   CHECK(refute_order(h, Model::reg, {0, 2, 1}).empty());
-  CHECK(refute_order(h, Model::reg, {1, 0, 2}).find("later") != std::string::npos);
-  CHECK(refute_order(h, Model::reg, {0, 1, 2}).find("not legal") != std::string::npos);
-  CHECK(refute_order(h, Model::reg, {0, 2}).find("left out") != std::string::npos);
-  CHECK(refute_order(h, Model::reg, {0, 2, 2, 1}).find("twice") != std::string::npos);
+  std::string texts;
+  const auto refuted = [&](const std::vector<std::uint32_t>& order) {
+    const std::string why = refute_order(h, Model::reg, order);
+    texts += to_json(order) + ": " + why + "\n";
+    return !why.empty();
+  };
+  CHECK(refuted({1, 0, 2}));  // against the order of a session
+  CHECK(refuted({0, 1, 2}));  // against the model
+  CHECK(refuted({0, 2}));
+  CHECK(refuted({0, 2, 2, 1}));
+  check_golden("extensions/histories/wrong_orders", texts);
 }
 
 TEST_CASE("states that are large count against the memory of a search") {
@@ -465,28 +473,20 @@ TEST_CASE("repeated values and a refused cas never cause a wrong verdict") {
 }
 
 TEST_CASE("a violation names the session and the order of its reads") {
-  const auto sentence = [](const History& h, Consistency model) {
+  std::string texts;
+  const auto explain = [&](const History& h, Consistency model) {
     const ConsistencyVerdict verdict = judge_sessions(h, wanted(model));
     REQUIRE(verdict.answer == Holds::no);
     REQUIRE(verdict.breaches.size() == 1);
-    return verdict.breaches[0].sentence;
+    texts += std::string(name_of(model)) + ": " + verdict.breaches[0].sentence + "\n";
   };
   const History back = written({"0 write x 5", "0 write x 7", "1 read x 7", "1 read x 5"});
-  CHECK(sentence(back, Consistency::monotonic_reads) ==
-        "key x: process 1's read -> 5 (line 7 to line 8) came after its read -> 7 (line 5 to line "
-        "6), but process 0's write 5 (line 1 to line 2) had returned when process 0's write 7 "
-        "(line 3 to line 4) began");
-  CHECK(sentence(back, Consistency::monotonic_writes)
-            .find("process 0's write 5 (line 1 to line 2) came before its write 7") !=
-        std::string::npos);
-  CHECK(
-      sentence(written({"1 write x 1", "0 write x 2", "0 read x 1"}), Consistency::read_your_writes)
-          .find("process 0's read -> 1 (line 5 to line 6) came after its own write 2") !=
-      std::string::npos);
-  CHECK(sentence(written({"0 write x 1", "0 read x null"}), Consistency::session)
-            .find("replaced the initial value") != std::string::npos);
-  CHECK(sentence(written({"1 read x 9"}), Consistency::monotonic_reads)
-            .find("saw 9, which nobody had begun to write") != std::string::npos);
+  explain(back, Consistency::monotonic_reads);
+  explain(back, Consistency::monotonic_writes);
+  explain(written({"1 write x 1", "0 write x 2", "0 read x 1"}), Consistency::read_your_writes);
+  explain(written({"0 write x 1", "0 read x null"}), Consistency::session);
+  explain(written({"1 read x 9"}), Consistency::monotonic_reads);
+  check_golden("extensions/histories/sessions", texts);
 }
 
 }  // namespace ballast::history

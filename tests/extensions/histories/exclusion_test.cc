@@ -4,6 +4,7 @@
 #include "sim/extensions/histories/reading/read.h"
 #include "sim/history/weaker/consistency.h"
 #include "tests/extensions/histories/weak_histories.h"
+#include "tests/support/golden.h"
 
 namespace ballast::history {
 namespace {
@@ -70,9 +71,6 @@ TEST_CASE("a lock is never held twice and its tokens rise") {
 )";
   const ConsistencyVerdict both = judge(overlap);
   REQUIRE(both.answer == Holds::no);
-  CHECK(both.breaches[0].sentence ==
-        "process 1 got the lock by line 4, when process 0 had it from line 2 and did not begin to "
-        "release it before line 5");
   // The first holder crashed: its session may have expired.
   const std::string crashed =
       overlap.substr(0, overlap.find("{\"process\":0,\"type\":\"invoke\",\"f\":\"release"));
@@ -82,14 +80,17 @@ TEST_CASE("a lock is never held twice and its tokens rise") {
   std::string falling = crashed;
   falling.replace(falling.find("\"value\":2"), 9, "\"value\":1");
   CHECK(judge(falling).answer == Holds::no);
-  CHECK(judge(falling).breaches[0].sentence.find("was given the token 1, but process 0") !=
-        std::string::npos);
   const std::string equal = R"({"process":0,"type":"invoke","f":"acquire"}
 {"process":1,"type":"invoke","f":"acquire"}
 {"process":0,"type":"ok","f":"acquire","value":4}
 {"process":1,"type":"ok","f":"acquire","value":4}
 )";
-  CHECK(judge(equal).breaches[0].sentence.find("both given the token 4") != std::string::npos);
+  CHECK(judge(equal).answer == Holds::no);
+  std::string texts;
+  for (const std::string& text : {overlap, falling, equal}) {
+    texts += text + judge(text).breaches.at(0).sentence + "\n";
+  }
+  check_golden("extensions/histories/exclusion", texts);
 }
 
 TEST_CASE("mutual exclusion agrees with a pairwise comparison") {

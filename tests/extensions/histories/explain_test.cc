@@ -6,6 +6,8 @@
 #include "sim/extensions/histories/reading/read.h"
 #include "tests/extensions/histories/page_data.h"
 #include "tests/history/histories.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
 
 namespace ballast::history {
 namespace {
@@ -50,9 +52,10 @@ struct Builder {
   History history;
 };
 
-void says(const std::string& sentence, const char* part) {
-  INFO(sentence);
-  CHECK(sentence.find(part) != std::string::npos);
+// Returns a line for a golden file.
+std::string labelled(const std::string& label, const Explanation& why) {
+  CHECK_MESSAGE(!why.sentence.empty(), label);
+  return label + ": " + why.sentence + "\n";
 }
 
 }  // namespace
@@ -60,24 +63,23 @@ void says(const std::string& sentence, const char* part) {
 TEST_CASE("a stale read is explained by what had overwritten its value") {
   const Explanation why =
       Builder(Model::reg).write(3, 1, 2).write(5, 3, 4).write(6, 3, 9).read(3, 5, 7).explain();
-  says(why.sentence,
-       "read -> 3 (0.000000005 s to 0.000000007 s) returned 3, but write 3 (0.000000001 s to "
-       "0.000000002 s) was the last write of this value, and write 5 (0.000000003 s to "
-       "0.000000004 s) came after that and had completed before the read began at 0.000000005 s");
+  CHECK(figures_in(why.sentence)
+            .include("write 3 0.000000001 0.000000002, write 5 0.000000003 0.000000004, "
+                     "read 3 0.000000005 0.000000007"));
   CHECK(why.core.size() == 3);
   CHECK(why.irreducible);
 }
 
 TEST_CASE("a lost write is explained: the object was still empty") {
   const Explanation why = Builder(Model::reg).write(3, 1, 2).read(nil, 5, 7).explain();
-  says(why.sentence, "returned nothing, but no operation had emptied the object, and write 3");
+  check_golden("extensions/histories/lost_write", labelled("write 3, read nothing", why));
 }
 
 TEST_CASE("values from nowhere and from the future are named") {
-  says(Builder(Model::reg).write(3, 1, 2).read(4, 5, 7).explain().sentence,
-       "returned what nobody wrote");
-  says(Builder(Model::reg).read(4, 1, 2).write(4, 5, 7).explain().sentence,
-       "was over before write 4");
+  std::string texts;
+  texts += labelled("write 3, read 4", Builder(Model::reg).write(3, 1, 2).read(4, 5, 7).explain());
+  texts += labelled("read 4, write 4", Builder(Model::reg).read(4, 1, 2).write(4, 5, 7).explain());
+  check_golden("extensions/histories/unwritten_values", texts);
 }
 
 TEST_CASE("a value that comes back between two reads of another is named") {
@@ -88,77 +90,59 @@ TEST_CASE("a value that comes back between two reads of another is named") {
                               .read(2, 7, 9)
                               .read(1, 11, 13)
                               .explain();
-  says(why.sentence, "says that the value was still 1, as it was by the end of read -> 1");
-  says(why.sentence, "in between it must have been 2");
+  check_golden("extensions/histories/value_comes_back", labelled("read 1, read 2, read 1", why));
 }
 
 TEST_CASE("queues, locks, counters and sets have their own words") {
-  says(Builder(Model::queue)
-           .add(1, Action::enqueue, 1, 1, 2)
-           .add(1, Action::enqueue, 2, 3, 4)
-           .add(2, Action::dequeue, 2, 5, 6)
-           .explain()
-           .sentence,
-       "and no dequeue that took 1 had begun by 0.000000006 s");
-  says(
-      Builder(Model::fenced_lock).add(1, Action::acquire, 2, 1, 2).explain().sentence,
-      "was given token 2, but by 0.000000002 s the lock can have been granted no more than 1 time");
-  says(Builder(Model::fenced_lock)
-           .add(1, Action::acquire, 1, 1, 2)
-           .add(1, Action::release, nil, 3, 4)
-           .add(2, Action::acquire, 1, 5, 6)
-           .explain()
-           .sentence,
-       "were both given token 1");
-  says(Builder(Model::queue)
-           .add(1, Action::enqueue, 1, 1, 2)
-           .add(1, Action::enqueue, 2, 3, 4)
-           .add(2, Action::dequeue, 2, 5, 6)
-           .add(2, Action::dequeue, 1, 7, 8)
-           .explain()
-           .sentence,
-       "enqueue 1 (0.000000001 s to 0.000000002 s) was over before enqueue 2");
-  says(Builder(Model::queue)
-           .add(1, Action::enqueue, 1, 1, 2)
-           .add(2, Action::dequeue, 1, 5, 6)
-           .add(2, Action::dequeue, 1, 7, 8)
-           .explain()
-           .sentence,
-       "both took 1, which was enqueued once");
-  says(Builder(Model::lock)
-           .add(1, Action::acquire, nil, 1, 2)
-           .add(2, Action::acquire, nil, 3, 4)
-           .explain()
-           .sentence,
-       "by 2 got the lock, but 1 had it since acquire (0.000000001 s to 0.000000002 s)");
-  says(Builder(Model::counter)
-           .add(1, Action::add, 1, 1, 2)
-           .add(1, Action::add, 1, 3, 9)
-           .add(2, Action::read, 3, 5, 8)
-           .explain()
-           .sentence,
-       "returned 3, but the additions until then sum to 1 to 2");
-  says(Builder(Model::counter)
-           .add(1, Action::add, 2, 1, 2)
-           .add(1, Action::add, 3, 3, 9)
-           .add(2, Action::read, 5, 4, 5)
-           .add(3, Action::read, 2, 6, 8)
-           .explain()
-           .sentence,
-       "read -> 2 (0.000000006 s to 0.000000008 s) returned 2, but read -> 5 (0.000000004 s to "
-       "0.000000005 s) was over before it began and had returned 5, and the additions in between "
-       "sum to 0 to 3");
+  std::string texts;
+  texts += labelled("a skipped element", Builder(Model::queue)
+                                             .add(1, Action::enqueue, 1, 1, 2)
+                                             .add(1, Action::enqueue, 2, 3, 4)
+                                             .add(2, Action::dequeue, 2, 5, 6)
+                                             .explain());
+  texts += labelled("a token too high",
+                    Builder(Model::fenced_lock).add(1, Action::acquire, 2, 1, 2).explain());
+  texts += labelled("a token given twice", Builder(Model::fenced_lock)
+                                               .add(1, Action::acquire, 1, 1, 2)
+                                               .add(1, Action::release, nil, 3, 4)
+                                               .add(2, Action::acquire, 1, 5, 6)
+                                               .explain());
+  texts += labelled("swapped elements", Builder(Model::queue)
+                                            .add(1, Action::enqueue, 1, 1, 2)
+                                            .add(1, Action::enqueue, 2, 3, 4)
+                                            .add(2, Action::dequeue, 2, 5, 6)
+                                            .add(2, Action::dequeue, 1, 7, 8)
+                                            .explain());
+  texts += labelled("dequeued twice", Builder(Model::queue)
+                                          .add(1, Action::enqueue, 1, 1, 2)
+                                          .add(2, Action::dequeue, 1, 5, 6)
+                                          .add(2, Action::dequeue, 1, 7, 8)
+                                          .explain());
+  texts += labelled("two holders", Builder(Model::lock)
+                                       .add(1, Action::acquire, nil, 1, 2)
+                                       .add(2, Action::acquire, nil, 3, 4)
+                                       .explain());
+  texts += labelled("a sum too high", Builder(Model::counter)
+                                          .add(1, Action::add, 1, 1, 2)
+                                          .add(1, Action::add, 1, 3, 9)
+                                          .add(2, Action::read, 3, 5, 8)
+                                          .explain());
+  texts += labelled("a sum that falls", Builder(Model::counter)
+                                            .add(1, Action::add, 2, 1, 2)
+                                            .add(1, Action::add, 3, 3, 9)
+                                            .add(2, Action::read, 5, 4, 5)
+                                            .add(3, Action::read, 2, 6, 8)
+                                            .explain());
   Builder decided(Model::consensus);
   decided.add(1, Action::propose, 1, 1, 5).add(2, Action::propose, 2, 6, 7);
   decided.history.operations[0].result = 1;
   decided.history.operations[1].result = 2;
-  says(decided.explain().sentence,
-       "propose 2 -> 2 (0.000000006 s to 0.000000007 s) was told that 2 is decided, and propose 1 "
-       "-> 1 (0.000000001 s to 0.000000005 s) had been told 1");
+  texts += labelled("two decisions", decided.explain());
   Builder set(Model::set);
   const Word both = set.history.values.list(std::vector<Word>{1, 2});
   set.add(1, Action::add, 1, 1, 2).add(2, Action::read, both, 3, 4);
-  says(set.explain().sentence, "nobody ever added 2");
+  texts += labelled("an element from nowhere", set.explain());
+  check_golden("extensions/histories/models", texts);
 }
 
 TEST_CASE("every core fails by itself and is minimal") {
@@ -269,8 +253,7 @@ TEST_CASE("later results of open operations make a core smaller") {
   CHECK(why.stuck == 10);
   CHECK(why.core == std::vector<std::uint32_t>{0, 10});
   CHECK(why.irreducible);
-  says(why.sentence,
-       "but dequeue -> 9 (0.00000004 s to 0.000000041 s) was over before dequeue -> 1");
+  CHECK(figures_in(why.sentence).include("dequeue 9 0.00000004 0.000000041, dequeue 1 0.00000006"));
 }
 
 TEST_CASE("the prefix is the shortest also where a search waits for another operation") {
@@ -346,16 +329,15 @@ TEST_CASE("text, JSON and HTML reports are complete, and the page is self-contai
   LinearizabilityCheck check(builder.history, Model::reg, {});
   check.finish();
   const Judgement judgement = judge(builder.history, Model::reg, check, 5);
-  says(as_text(judgement), "not linearizable: 4 operations on 1 object as register");
-  says(as_text(judgement),
-       "3 operations of 4 that cannot be explained together; this set is minimal");
-  says(row_json(as_data(judgement)), "\"verdict\": \"not linearizable\"");
-  says(row_json(as_data(judgement)), "\"stuck\": {");
+  const std::string json = row_json(as_data(judgement));
+  CHECK(json.find(R"("verdict": "not linearizable")") != std::string::npos);
+  CHECK(json.find(R"("stuck": {)") != std::string::npos);
   Page drawn{&builder.history, "a <history>", {}, {}};
   add_to(drawn, judgement);
   const std::string page = as_html(drawn);
   CHECK(page.find("<history>") == std::string::npos);
-  says(page, "not linearizable: 4 operations on 1 object, a register");
+  CHECK(page.find(drawn.findings.at(0)) != std::string::npos);
+  check_golden("extensions/histories/report", as_text(judgement) + "page: " + drawn.findings[0]);
   CHECK(first_section(page).find("core")->children.size() == 3);
   CHECK(page.find("src=") == std::string::npos);
 }

@@ -3,8 +3,9 @@ import json
 import subprocess
 
 from commands import Case
-from notes import notes_in
-from simulator import BALLAST
+from golden import check_golden
+from notes import codes_of, notes_in
+from simulator import BALLAST, require_error
 
 
 def operation(process, f, value, answer=None, end="ok", **more):
@@ -18,6 +19,18 @@ class Foreign(Case):
     def check(self, model, text, *words, code=0, name="h.jsonl"):
         (self.folder / name).write_text(text, encoding="utf-8")
         return self.ballast("check", name, "--model", model, *words, code=code)
+
+    def report(self, model, text, *words, **options):
+        return json.loads(self.check(model, text, *words, "--json", **options).stdout)
+
+    def errors(self, model, text, *words, code=65, **options):
+        return self.report(model, text, *words, code=code, **options)["errors"]
+
+    def violation(self, model, text, *words, core, **options):
+        """Returns the only violation, whose operations must begin in the lines `core`."""
+        (violation,) = self.report(model, text, *words, code=1, **options)["violations"]
+        self.assertEqual([each["line"] for each in violation["core"]], core)
+        return violation
 
 
 class InitialState(Foreign):
@@ -71,24 +84,24 @@ class InitialState(Foreign):
         self.told("list-append", lists, "[1,2]")
         text = self.check("list-append", lists, code=1).stdout
         self.assertIn("""--initial '{"x":[1,2]}'""", text)
-        error = self.check("list-append", lists, "--initial", "5", code=64).stderr
-        self.assertIn("expected a list, such as [1,2]", error)
+        require_error(self.errors("list-append", lists, "--initial", "5", code=64),
+                      "wrong_value", "--initial", "[1,2]")
 
     def test_what_was_there_is_replaced_like_anything_else(self):
         late = operation(1, "write", 5) + operation(0, "read", None, 0)
-        text = self.check("register", late, "--initial", "0", code=1).stdout
-        self.assertIn("no operation had restored the initial value", text)
+        found = {late: self.violation("register", late, "--initial", "0", core=[1, 3])}
+        self.assertEqual(found[late]["code"], "stale_read")
         empty = operation(0, "read", None, None)
         self.check("register", empty, "--initial", "0", code=1)
         self.check("register", empty, "--initial", "null")
         lost = operation(0, "add", 3) + operation(0, "read", None, [1, 3])
-        text = self.check("set", lost, "--initial", "[1,2]", code=1).stdout
-        self.assertIn("it lacks 2, which was there from the start", text)
+        found[lost] = self.violation("set", lost, "--initial", "[1,2]", core=[3])
         held = operation(1, "acquire", None) + operation(3, "release", None)
         self.check("lock", held, "--initial", "3", code=1)
-        text = self.check("lock", held, "--initial", "3", "--consistency", "mutual-exclusion",
-                          code=1).stdout
-        self.assertIn("process 3 had it from the start", text)
+        found[held] = self.violation("lock", held, "--initial", "3", "--consistency",
+                                     "mutual-exclusion", core=[1, 3])
+        check_golden("histories/check_initial",
+                     "\n".join(f"{text}  => {each['why']}" for text, each in found.items()))
 
     def test_weaker_models_know_it_too(self):
         back = (operation(1, "write", 5) + operation(0, "read", None, 5) +
@@ -118,20 +131,19 @@ class InitialState(Foreign):
 
     def test_a_wrong_kind_says_which_is_right(self):
         for model, initial, expected in (
-                ("counter", '"a"', "a whole number, such as 10"), ("set", "5", "a list"),
-                ("queue", '{"a":[1],"b":2}', "for key b; expected a list, such as"),
-                ("register", "[1,2", "this is not JSON"), ("lock", "[1,2,3]", "the holder")):
-            error = self.check(model, "", "--initial", initial, code=64).stderr
-            self.assertIn(expected, error)
+                ("counter", '"a"', "10"), ("set", "5", r"\[1,2]"),
+                ("queue", '{"a":[1],"b":2}', r"}.*\bb\b.*\[1,2]"),
+                ("register", "[1,2", "JSON"), ("lock", "[1,2,3]", r"\[3,7]")):
+            errors = self.errors(model, "", "--initial", initial, code=64)
+            self.assertRegex(require_error(errors, "wrong_value", "--initial")["message"], expected)
         for model, text in (("register", operation(0, "write", 1, key="b")),
                             ("rw-register", operation(0, "txn", [["w", "b", 1]]))):
             for initial, codes in (('{"a":1}', ["unused_initial"]), ('{"b":7}', []),
                                    ('{"b":null}', [])):
-                answer = json.loads(self.check(model, text, "--initial", initial, "--json").stdout)
-                self.assertEqual([note["code"] for note in notes_in(answer)], codes)
-        error = self.check("counter", operation(0, "add", 1), "--initial", '{"a":1}',
-                           code=65).stderr
-        self.assertIn("no operation here has a key", error)
+                answer = self.report(model, text, "--initial", initial)
+                self.assertEqual(codes_of(notes_in(answer)), codes)
+        require_error(self.errors("counter", operation(0, "add", 1), "--initial", '{"a":1}'),
+                      "conflict", "--initial")
 
 
 class NothingSucceeded(Foreign):
@@ -151,7 +163,9 @@ class NothingSucceeded(Foreign):
             for end in ("info", "fail"):
                 text = "".join(operation(process, f, value, end=end) for process in range(4))
                 with self.subTest(model=model, end=end):
-                    self.assertIn("nothing was checked", self.check(model, text, code=2).stdout)
+                    report = self.report(model, text, code=2)
+                    self.assertEqual(report["verdict"], "unknown")
+                    self.assertIn("why", report)  # Only a history that was not checked has it.
 
 
 class Spellings(Foreign):
@@ -186,11 +200,10 @@ class Spellings(Foreign):
         self.check("register", timed, code=1)
         # A missing invocation is an error if other operations have one.
         mixed = done % (0, "write", 1) + operation(1, "read", None, 1)
-        self.assertIn("completes an operation that it has not invoked",
-                      self.check("register", mixed, code=65).stderr)
+        require_error(self.errors("register", mixed), "inconsistent_history", line=1)
         # Each error is reported once, without follow-up errors.
         wrong = (operation(0, "append", ["x", 1]) + operation(0, "txn", [["raed", "x", None]]))
-        self.assertIn("\n2 errors;", self.check("list-append", wrong, code=65).stderr)
+        self.assertEqual(codes_of(self.errors("list-append", wrong)), ["unknown_name"] * 2)
 
     def test_operations_without_a_process(self):
         def nameless(*events):
@@ -204,8 +217,8 @@ class Spellings(Foreign):
         two = nameless(("invoke", "write", 1), ("invoke", "write", 2), ("invoke", "read", None),
                        ("ok", "write", 2), ("ok", "read", 1), ("ok", "write", 1))
         self.check("register", two)
-        error = self.check("register", one + operation(3, "read", None, 1), code=65).stderr
-        self.assertIn('h.jsonl:1:1: error: an operation without "process", which others', error)
+        require_error(self.errors("register", one + operation(3, "read", None, 1)),
+                      "missing_key", '"process"', source="h.jsonl", line=1, column=1)
 
     def test_history_txt_of_jepsen(self):
         text = ("0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n:nemesis\t:info\t:start\tnil\n"
@@ -217,8 +230,8 @@ class Spellings(Foreign):
         self.check("cas-register", text, name="history.txt")
         self.check("cas-register", text.replace("\t", "   "), name="history.txt")
         bad = text.replace(":ok\t:read\t1", ":ok\t:read\t7")
-        self.assertIn("(line 5 to line 6)",
-                      self.check("cas-register", bad, name="history.txt", code=1).stdout)
+        stuck = self.violation("cas-register", bad, name="history.txt", core=[5])["stuck"]
+        self.assertEqual((stuck["invoked"], stuck["returned"]), (5, 6))
         # The log of a test has the same among other lines, which differ from version to version.
         for head in ("INFO  jepsen.util - ", "2021-02-26 11:42:48,806{GMT}\tINFO\t[worker 1] "
                      "jepsen.util: ", "INFO [2018-06-07 11:48:13] jepsen worker 1 - jepsen.util "):
@@ -227,8 +240,8 @@ class Spellings(Foreign):
             self.check("cas-register", log, name="jepsen.log")
             self.check("cas-register", log.replace(":ok\t:read\t1", ":ok\t:read\t7"),
                        name="jepsen.log", code=1)
-        error = self.check("cas-register", text + "and so on\n", name="history.txt", code=65).stderr
-        self.assertIn("history.txt:11:1: error: a line of this history has a process", error)
+        require_error(self.errors("cas-register", text + "and so on\n", name="history.txt"),
+                      "syntax", ":invoke", source="history.txt", line=11, column=1)
         keyed = "0\t:invoke\t:read\t[5 nil]\n0\t:ok\t:read\t[5 nil]\n"
         self.check("register", keyed, "--partition", "value", name="history.txt")
         moved = "0\t:invoke\t:txn\t[[:append 9 1]]\n0\t:ok\t:txn\t[[:append 9 1]]\n"
@@ -256,10 +269,9 @@ class Workloads(Foreign):
             return operation(process, "read", None, balances)
         self.check("bank", moved + read({"0": 10, "1": 90}) + read({"0": 5, "1": 95}))
         self.check("bank", moved + read([10, 90]) + read([5, 95]))
-        text = self.check("bank", read({"0": 10, "1": 90}) + read({"0": 10, "1": 85}),
-                          code=1).stdout
-        self.assertIn("shows 95 in all", text)
-        self.assertIn("balance", self.ballast("describe", "consistency", "workload").stdout)
+        shrunk = read({"0": 10, "1": 90}) + read({"0": 10, "1": 85})
+        self.assertIn("95", self.violation("bank", shrunk, core=[1, 3])["why"])
+        self.assertIn("bank", self.ballast("describe", "consistency", "workload").stdout)
         for wrong in ({"0": -5, "1": 105}, {"0": None, "1": 100}):
             self.check("bank", read({"0": 10, "1": 90}) + read(wrong), code=1)
         self.check("bank", read({"0": 10, "1": 90}), "--initial", "110", code=1)
@@ -277,8 +289,7 @@ class Workloads(Foreign):
                              [["r", key, value] for key, value in enumerate(values)])
         writes = operation(0, "write", [["w", 0, 1]]) + operation(1, "write", [["w", 1, 1]])
         self.check("long-fork", writes + read(2, 1, None) + read(3, 1, 1) + read(4, None, None))
-        text = self.check("long-fork", writes + read(2, 1, None) + read(3, None, 1), code=1).stdout
-        self.assertIn("the other way round", text)
+        self.violation("long-fork", writes + read(2, 1, None) + read(3, None, 1), core=[5, 7])
         self.check("long-fork", writes + writes + read(2, 1, 1), code=2)
         self.check("long-fork", writes, code=2)
 
@@ -289,8 +300,7 @@ class Workloads(Foreign):
         self.check("set-full", add, code=2)
         self.check("set-full", add + has)
         self.check("set-full", add + lacks + has)  # late, but not lost
-        text = self.check("set-full", add + has + lacks, code=1).stdout
-        self.assertIn("0 is lost", text)
+        self.violation("set-full", add + has + lacks, core=[1, 5])
         self.check("set-full", add + lacks, code=1)
         # Whether a read that overlaps the add sees it is a matter of chance.
         begin, end = add.splitlines(True)
@@ -313,8 +323,8 @@ class Workloads(Foreign):
         text = (keyed % ("invoke", "write", "w", 3) + keyed % ("ok", "write", "w", 3) +
                 keyed % ("invoke", "read", "r", "nil") + keyed % ("ok", "read", "r", 3))
         self.check("multi-register", text, "--partition", "value", name="h.edn")
-        self.assertIn("say --partition value",
-                      self.check("multi-register", text, name="h.edn", code=65).stderr)
+        require_error(self.errors("multi-register", text, name="h.edn"),
+                      "wrong_value", "--partition value")
 
     def test_each_model_says_what_it_takes(self):
         for line in self.ballast("list", "models").stdout.splitlines():

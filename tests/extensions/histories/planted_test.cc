@@ -208,7 +208,9 @@ TEST_CASE("the verifier rejects wrong linearizations") {
       for (std::size_t i = 0; i < verdict.witness.size(); ++i) {
         std::vector<std::uint32_t> order = verdict.witness;
         order.push_back(order[i]);
-        CHECK(violation(order).find("appears twice") != std::string::npos);
+        // A repeated operation gets the same objection as one that is not of this object.
+        CHECK(!violation(order).empty());
+        CHECK(violation(order) == refute_witness(history, model, {}, {order[i]}, marks));
         order = verdict.witness;
         order.erase(order.begin() + static_cast<std::ptrdiff_t>(i));
         if (history.operations[verdict.witness[i]].known()) CHECK(!violation(order).empty());

@@ -2,6 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/base/problems.h"
+#include "tests/support/errors.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
+
 namespace ballast::history {
 namespace {
 
@@ -13,10 +18,17 @@ History read(std::string_view text, ReadOptions options = {}) {
   return std::move(*history);
 }
 
-std::string errors(std::string_view text, ReadOptions options = {}) {
+Problems errors(std::string_view text, ReadOptions options = {}) {
   Problems problems;
   CHECK(!read_history(text, "h", options, problems));
-  return problems.to_text();
+  return problems;
+}
+
+// Checks the places and codes of all errors, and returns the sentence of the first.
+std::string refusal(std::string_view text, const std::string& codes, ReadOptions options = {}) {
+  const Problems problems = errors(text, options);
+  CHECK_MESSAGE(codes_of(problems, ErrorPlaces::shown) == codes, problems.to_text());
+  return problems.sorted().at(0).sentence;
 }
 
 std::string words(const History& history) {
@@ -56,31 +68,32 @@ TEST_CASE("a completion may not contradict its invocation") {
     return "{:process 0 :type :invoke " + std::string(invocation) + "}\n{:process 0 " +
            std::string(completion) + "}";
   };
-  const auto refused = [](std::string_view text, const char* part, ReadOptions options = {}) {
-    const std::string said = errors(text, options);
-    CHECK_MESSAGE(said.find(part) != std::string::npos, said);
+  std::string texts;
+  const auto refused = [&](const std::string& text, ReadOptions options = {}) {
+    texts += text + "\n  " + refusal(text, "2:1 inconsistent_history", options) + "\n";
   };
   for (const std::string type : {":type :ok", ":type :fail", ":type :info"}) {
-    refused(pair(":f :read :key 1", type + " :key 2"), "another \"key\"");
+    refused(pair(":f :read :key 1", type + " :key 2"));
   }
-  refused(pair(":f :read :client 1", ":type :ok :client 2"), "another \"client\"");
-  refused(pair(":f :read :session 1", ":type :ok :session 2"), "another \"session\"");
-  refused(pair(":f :read", ":type :ok :key 2"), "invoked one without a key");
+  refused(pair(":f :read :client 1", ":type :ok :client 2"));
+  refused(pair(":f :read :session 1", ":type :ok :session 2"));
+  refused(pair(":f :read", ":type :ok :key 2"));
   read(pair(":f :read :key 1 :client 1 :session 1", ":type :ok :value 5"));
 
   ReadOptions independent;
   independent.partition = Partition::value;
-  refused(pair(":f :read :value [1 nil]", ":type :ok :value [2 5]"), "on key 2, but", independent);
-  refused("0\t:invoke\t:write\t[1 5]\n0\t:fail\t:write\t[2 5]\n", "on key 2, but", independent);
+  refused(pair(":f :read :value [1 nil]", ":type :ok :value [2 5]"), independent);
+  refused("0\t:invoke\t:write\t[1 5]\n0\t:fail\t:write\t[2 5]\n", independent);
   read(pair(":f :write :value [1 5]", ":type :info :value [:timeout 3]"), independent);
 
   ReadOptions cas;
   cas.model = Model::cas_register;
-  refused(pair(":f :cas :value [1 0 5]", ":type :ok :value [2 0 5]"), "on key 2, but", cas);
+  refused(pair(":f :cas :value [1 0 5]", ":type :ok :value [2 0 5]"), cas);
 
   ReadOptions set;
   set.model = Model::set;
-  refused(pair(":f :add :value 1", ":type :ok :value 2"), "completes a different add", set);
+  refused(pair(":f :add :value 1", ":type :ok :value 2"), set);
+  check_golden("extensions/histories/contradictions", texts);
 }
 
 TEST_CASE("without processes, a completion belongs to the invocation with its key") {
@@ -139,8 +152,10 @@ TEST_CASE("true is not 1, and members of a wrong type are errors") {
 {"process":0,"type":"ok","f":"cas",)";
   ReadOptions cas;
   cas.model = Model::cas_register;
-  CHECK(errors(begun + R"("applied":"true"})", cas).find("h:2:1: error: \"applied\"") == 0);
-  CHECK(errors(begun + R"("applied":0})", cas).find("h:2:1: error: \"applied\"") == 0);
+  CHECK(refusal(begun + R"("applied":"true"})", "2:1 wrong_value", cas).find("\"applied\"") !=
+        std::string::npos);
+  CHECK(refusal(begun + R"("applied":0})", "2:1 wrong_value", cas).find("\"applied\"") !=
+        std::string::npos);
   CHECK(read(begun + R"("applied":false,"session":"s"})", cas).operations[0].outcome ==
         Observed::refused);
   ReadOptions counter;
@@ -149,7 +164,7 @@ TEST_CASE("true is not 1, and members of a wrong type are errors") {
     const std::string text = R"({"process":0,"type":"invoke","f":"add","value":1}
 {"process":0,"type":"ok","f":"add","value":1,"sum":)" +
                              sum + "}";
-    CHECK(errors(text, counter).find("h:2:1: error: the \"sum\"") == 0);
+    CHECK(refusal(text, "2:1 wrong_value", counter).find("\"sum\"") != std::string::npos);
   }
 }
 
@@ -197,28 +212,25 @@ TEST_CASE("keys are members or the first of a pair") {
 }
 
 TEST_CASE("an operation of another model says which model that is") {
-  const std::string text = errors(R"({"process":0,"type":"invoke","f":"cas","value":[1,2]})");
-  CHECK(text.find("expected one of read, write, or --model cas-register") != std::string::npos);
+  const std::string text =
+      refusal(R"({"process":0,"type":"invoke","f":"cas","value":[1,2]})", "1:1 unknown_name");
+  CHECK(text.find("--model cas-register") != std::string::npos);
 }
 
 TEST_CASE("null cannot be enqueued or proposed, and counters have limits") {
   ReadOptions options;
-  const auto says = [&](Model model, const char* line, const char* sentence) {
-    options.model = model;
-    const std::string text = errors(line, options);
-    INFO(text);
-    CHECK(text.find(sentence) != std::string::npos);
-  };
-  says(Model::queue, R"({"process":0,"type":"invoke","f":"enqueue","value":null})",
-       "h:1:1: error: an operation that enqueues nothing");
-  says(Model::consensus, R"({"process":0,"type":"invoke","f":"propose"})",
-       "h:1:1: error: an operation that proposes nothing");
-  says(Model::counter, R"({"process":0,"type":"invoke","f":"add","value":2305843009213693952})",
-       "h:1:1: error: the value of add to a counter is not a whole number of less than 2^61");
+  options.model = Model::queue;
+  refusal(R"({"process":0,"type":"invoke","f":"enqueue","value":null})", "1:1 missing_key",
+          options);
+  options.model = Model::consensus;
+  refusal(R"({"process":0,"type":"invoke","f":"propose"})", "1:1 missing_key", options);
+  options.model = Model::counter;
+  const std::string huge = R"({"process":0,"type":"invoke","f":"add","value":2305843009213693952})";
+  CHECK(refusal(huge, "1:1 wrong_value", options).find("2^61") != std::string::npos);
 }
 
 TEST_CASE("all errors are reported at once, with their positions") {
-  const std::string text = errors(R"({"process":0,"type":"invoke","f":"raed"}
+  const Problems problems = errors(R"({"process":0,"type":"invoke","f":"raed"}
 {"process":1,"type":"ok","f":"read","value":1}
 {"process":0,"type":"invoke","f":"write","value":1}
 {"process":0,"type":"okay","f":"write","value":1}
@@ -229,39 +241,27 @@ not json
 [1]
 {"process":2,"type":"invoke","f":"write","value":1e400}
 )");
-  const auto says = [&](const char* sentence) {
-    INFO(text);
-    CHECK(text.find(sentence) != std::string::npos);
-  };
-  says("h:1:1: error: a register has no operation \"raed\"; expected one of read, write");
-  says("did you mean \"read\"?");
-  says("h:2:1: error: process 1 completes an operation that it has not invoked");
-  says("h:3:1: error: process 0 has two operations open; the other began in line 1");
-  says("h:4:1: error: unknown type \"okay\"; expected invoke, ok, fail or info");
-  says("h:5:1: error: this is not JSON");
-  says("h:6:1: error: an operation without \"process\"");
-  says("h:8:1: error: process 0 is retired: its operation of line 7 ended as info");
-  says("h:9:1: error: a line of a history is a JSON object");
-  says("h:10:1: error: this is not JSON: a number this large fits no value");
+  CHECK(codes_of(problems, ErrorPlaces::shown) ==
+        "1:1 unknown_name [read], 2:1 inconsistent_history, 3:1 inconsistent_history, "
+        "4:1 unknown_name, 5:1 syntax, 6:1 missing_key, 8:1 inconsistent_history, "
+        "9:1 syntax, 10:1 syntax");
+  check_golden("extensions/histories/read_errors", problems.to_text());
 }
 
 TEST_CASE("times must run forwards and appear on all lines or none") {
-  const std::string text = errors(R"({"process":0,"type":"invoke","f":"read","time":9}
+  const Problems problems = errors(R"({"process":0,"type":"invoke","f":"read","time":9}
 {"process":0,"type":"ok","f":"read","time":8}
 {"process":0,"type":"invoke","f":"read"}
 )");
-  INFO(text);
-  CHECK(text.find("h:2:1: error: the operation of process 0 ends before it began, in line 1") !=
-        std::string::npos);
-  CHECK(text.find("h:3:1: error: an operation without \"time\"") != std::string::npos);
+  REQUIRE(codes_of(problems, ErrorPlaces::shown) == "2:1 inconsistent_history, 3:1 missing_key");
+  CHECK(figures_in(problems.sorted()[0].sentence) == "process 0, line 1");
+  CHECK(problems.sorted()[1].sentence.find("\"time\"") != std::string::npos);
 }
 
 TEST_CASE("errors in truncated or malformed EDN have a position") {
-  CHECK(errors("[{:process 0, :type :invoke, :f :read").find("h:1:38: error: the text ends") !=
-        std::string::npos);
-  CHECK(errors("{:process 0\n :type}").find("h:2:8: error: a map with a key that has no value") !=
-        std::string::npos);
-  CHECK(errors("[1 2]").find("h:1:2: error: an operation is a map") != std::string::npos);
+  refusal("[{:process 0, :type :invoke, :f :read", "1:38 syntax");
+  refusal("{:process 0\n :type}", "2:8 syntax");
+  refusal("[1 2]", "1:2 syntax, 1:4 syntax");
 }
 
 TEST_CASE("texts and lists grow by what is appended") {

@@ -13,6 +13,8 @@
 #include "sim/extensions/histories/transactions/dependencies.h"
 #include "tests/extensions/histories/page_data.h"
 #include "tests/extensions/histories/transaction_models.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 namespace ballast::history {
 namespace {
@@ -25,10 +27,10 @@ TransactionHistory transactions(std::string_view text, TransactionModel model) {
   return std::move(*history);
 }
 
-std::string mistakes(std::string_view text, TransactionModel model) {
+Problems mistakes(std::string_view text, TransactionModel model) {
   Problems problems;
   CHECK(!read_transactions(text, "h", model, problems));
-  return problems.to_text();
+  return problems;
 }
 
 // "a x 1, r y [1 2]" one transaction after the other, each by the process before the colon; those
@@ -198,16 +200,13 @@ TEST_CASE("a cycle is explained transaction by transaction") {
   const TransactionHistory history = transactions(
       edn_of({{0, "[:append :x 1] [:append :y 1]", 1, 9}, {1, "[:r :x []] [:r :y [1]]", 1, 9}}),
       list);
-  const std::string text = as_text(history, list, Isolation::serializable,
-                                   judge_transactions(history, list, Isolation::serializable));
-  const auto says = [&](const char* sentence) {
-    INFO(text);
-    CHECK(text.find(sentence) != std::string::npos);
-  };
-  says("serializable violated: 2 transactions on 2 keys as list-append");
-  says("the anomalies still allow read-committed");
-  says("T1 < T2 (wr): it appended 1 to key y, which the other read as [1]");
-  says("T2 < T1 (rw): it read key x as nothing, without the 1 that the other appended");
+  const TransactionVerdict verdict = judge_transactions(history, list, Isolation::serializable);
+  CHECK(verdict.answer == Holds::no);
+  CHECK(verdict.strongest == std::vector{Isolation::read_committed});
+  CHECK(verdict.anomalies.at(0).orders == std::vector<std::string>{"wr", "rw"});
+  check_golden(
+      "extensions/histories/cycle",
+      as_text(history, list, Isolation::serializable, verdict) + verdict.anomalies[0].sentence);
 }
 
 TEST_CASE("a page draws each cycle among its neighbouring transactions") {
@@ -220,9 +219,8 @@ TEST_CASE("a page draws each cycle among its neighbouring transactions") {
                    list);
   const TransactionVerdict verdict = judge_transactions(history, list, Isolation::serializable);
   REQUIRE(verdict.anomalies.size() == 1);
-  CHECK(verdict.anomalies[0].sentence ==
-        "T1 appended 1 to key y, which T2 read as [1], but T2 read key x as nothing, without the 1 "
-        "that T1 appended");
+  CHECK(verdict.anomalies[0].transactions == std::vector<std::uint32_t>{0, 1});
+  CHECK(!verdict.anomalies[0].sentence.empty());
   const std::string page = as_html(history, list, Isolation::serializable, verdict, "txn <s>");
   const Value section = first_section(page);
   CHECK(section.find("name")->text == "1, G-single");
@@ -233,7 +231,7 @@ TEST_CASE("a page draws each cycle among its neighbouring transactions") {
 }
 
 TEST_CASE("all errors in a history of transactions are reported with their positions") {
-  const std::string text = mistakes(R"({"process":0,"type":"invoke","f":"read","value":null}
+  const Problems problems = mistakes(R"({"process":0,"type":"invoke","f":"read","value":null}
 {"process":1,"type":"invoke","f":"txn","value":7}
 {"process":2,"type":"invoke","f":"txn","value":[["apend","x",1]]}
 {"process":3,"type":"invoke","f":"txn","value":[["append","x",1]]}
@@ -241,16 +239,11 @@ TEST_CASE("all errors in a history of transactions are reported with their posit
 {"process":4,"type":"invoke","f":"txn","value":[["r","x",null]]}
 {"process":4,"type":"ok","f":"txn","value":[["r","x",3]]}
 )",
-                                    list);
-  const auto says = [&](const char* sentence) {
-    INFO(text);
-    CHECK(text.find(sentence) != std::string::npos);
-  };
-  says("h:1:1: error: expected the operation \"txn\", not \"read\"");
-  says("h:2:1: error: the value of a transaction is a list of [f, key, value]");
-  says("h:3:1: error: a transaction of list-append has no operation \"apend\"");
-  says("h:5:1: error: process 3 completes a different transaction than it had invoked in line 4");
-  says("h:7:1: error: key x was read as 3, which is not a list");
+                                     list);
+  CHECK(codes_of(problems, ErrorPlaces::shown) ==
+        "1:1 unknown_name, 2:1 wrong_value, 3:1 unknown_name [append], "
+        "5:1 inconsistent_history, 7:1 wrong_value");
+  check_golden("extensions/histories/transaction_errors", problems.to_text());
 }
 
 TEST_CASE("an element that was appended twice may be read twice") {

@@ -7,6 +7,7 @@
 
 #include "sim/base/describe.h"
 #include "tests/extensions/histories/transaction_models.h"
+#include "tests/support/golden.h"
 
 namespace ballast::history {
 namespace {
@@ -191,9 +192,8 @@ TEST_CASE("all assignments of reads to equal writes are tried, if there are few"
   breaks("w x 1 fail | w x 1 | r x 1", reg, {});
   const TransactionHistory stale = Notation("w x 1 / w x 1 / w x 2 / r x 1", reg).take();
   const Isolation strict = Isolation::strict_serializable;
-  const std::string text = as_text(stale, reg, strict, judge_transactions(stale, reg, strict));
-  INFO(text);
-  CHECK(text.find("whichever of the equal writes each read saw") != std::string::npos);
+  check_golden("extensions/histories/equal_writes",
+               as_text(stale, reg, strict, judge_transactions(stale, reg, strict)));
 }
 
 }  // namespace ballast::history

@@ -3,10 +3,10 @@ import json
 import re
 import runpy
 import shlex
-import subprocess
 import unittest
 
 import simulator
+from golden import check_golden
 from simulator import ROOT
 
 RAFT = {"name": "diagnosed", "duration": "3s",
@@ -27,6 +27,11 @@ def balanced(**config):
 
 def fault(at="1s", lasts="500ms", **action):
     return {"at": at, "for": lasts, **action}
+
+
+def faults_in(report, role):
+    """Returns the kind and the places of each fault that the reruns gave this role."""
+    return [(each["fault"], each["places"]) for each in report["reruns"] if each[role]]
 
 
 class Case(simulator.Case):
@@ -77,7 +82,8 @@ class Observed(Case):
         self.assertEqual(self.observe([fault(crash=4)])["verdict"], "no incident")
 
     def test_unknown_without_evidence(self):
-        self.assertIn("UNKNOWN", self.call([], "--latency=6ms", code=2))
+        report = json.loads(self.call([], "--latency=6ms", "--json", code=2))
+        self.assertEqual(report["verdict"], "unknown")
 
     def test_unknown_if_a_hub_and_the_network_look_alike(self):
         report = self.observe([fault(latency={"add": "50ms"})], code=2, **balanced())
@@ -91,7 +97,9 @@ class Observed(Case):
         self.assertEqual(report["incidents"][0]["alert"], "InstanceDown")
 
     def test_no_incident_speaks_only_of_the_selected_time(self):
-        self.assertIn("in the selected time", self.call([fault(pause=2)], "--until=500ms"))
+        report = self.rerun([fault(pause=2)], "--until=500ms")
+        self.assertEqual(report["verdict"], "no incident")
+        check_golden("observability/diagnose_no_incident", report["headline"])
 
     def test_bad_options(self):
         for option in "--share=101%", "--latency=3", "--runs=2", "--from=1h", "--metrics":
@@ -149,17 +157,19 @@ class States(Case):
         pool = balanced() | {"workload": {"arrivals": self.SURGE}}
         self.assertEqual(self.observe([], **pool)["saturated"],
                          [{"resource": "workers", "places": ["n2", "n3", "n4"]}])
-        text = self.call([], "--observed", cpu={"receive": "100us", "request": "2ms"},
-                         workload={"arrivals": self.SURGE, "operations": {"write": 1}})
-        self.assertRegex(text, "saturated +the CPU of n2")
-        self.assertIn("LIKELY  the evidence points to the clients", text)
+        report = self.observe([], cpu={"receive": "100us", "request": "2ms"},
+                              workload={"arrivals": self.SURGE, "operations": {"write": 1}})
+        self.assertEqual(report["saturated"], [{"resource": "CPU", "places": ["n2"]}])
+        self.assertEqual((report["verdict"], report["named"]), ("likely", ["clients"]))
 
     def test_a_retry_storm_is_named_beside_the_pause(self):
         pool = balanced() | {"workload": {"arrivals": {"poisson": "220/s"},
                                           "retry_after": "150ms", "attempts": 3}}
         report = self.rerun([fault(lasts="400ms", pause=1)], **pool)
-        self.assertIn("n1 paused", report["sentence"])
-        self.assertIn("a retry storm: the clients sent", report["amplifiers"][0])
+        self.assertEqual(faults_in(report, "confirmed"), [("pause", ["n1"])])
+        # An amplifier that is not a fault is a retry storm.
+        self.assertEqual(faults_in(report, "amplifier"), [])
+        self.assertIn("clients", report["amplifiers"][0])
         pool["workload"]["attempts"] = 1
         self.assertEqual(self.observe([fault(lasts="400ms", pause=1)], **pool)["amplifiers"], [])
 
@@ -170,12 +180,15 @@ class States(Case):
         faults = [fault("500ms", "2s", crash=[4, 5]), fault(lasts="2s", crash=1)]
         report = self.rerun(faults, **store)
         self.assertEqual(report["named"], ["n1"])
-        self.assertIn("n4 and n5 crashed", report["amplifiers"][0])
+        self.assertEqual(faults_in(report, "amplifier"), [("crash", ["n4", "n5"])])
+        self.assertRegex(report["amplifiers"][0], "n4.*n5")
 
     def test_the_critical_path_names_the_node_that_does_not_answer(self):
-        for action, words in ("disk_stall", "whose disk is stalled"), ("pause", "which is paused"):
+        steps = []
+        for action in "disk_stall", "pause":
             text = self.call([fault(lasts="1s", **{action: 2})], "--critical-path", "--from=1s")
-            self.assertIn(f"waits for n2, {words}", text)
+            steps.append(f"{action}: " + re.search(r"%  (.*\bn2\b.*)", text)[1])
+        check_golden("observability/diagnose_waiting", "\n".join(steps))
 
 
 class Boundary(Case):
@@ -211,9 +224,9 @@ class Reruns(Case):
         faults = [fault("900ms", crash=4), fault(disk_stall="leader")]
         report = self.rerun(faults, "--jobs=1")
         self.assertEqual(self.counts(report), {"n2": (10, 0, True), "n4": (10, 10, False)})
-        self.assertEqual(report["sentence"], "n2's disk stalled for 500 ms at 1.000 s; "
-                                             "without it 0 of 10 runs breach the objective")
+        self.assertEqual(faults_in(report, "confirmed"), [("disk_stall", ["n2"])])
         self.assertEqual(report, self.rerun(faults, "--jobs=3"))
+        check_golden("observability/diagnose_cause", report["sentence"])
 
     def test_faults_that_harm_only_together(self):
         report = self.rerun([fault("800ms", crash=[4, 5]), fault(pause=3)])
@@ -221,7 +234,8 @@ class Reruns(Case):
 
     def test_a_partition_of_few_nodes_names_both_sides(self):
         report = self.rerun([fault(partition=[[1], [3]])], **balanced())
-        self.assertIn("a partition separated n1 from n3 for", report["sentence"])
+        self.assertEqual(faults_in(report, "confirmed"), [("partition", ["n1", "n3"])])
+        self.assertRegex(report["sentence"], "n1.*n3")
 
     def test_faults_that_each_suffice(self):
         report = self.rerun([fault(drop_outbound=2), fault(disk_stall=2)])
@@ -233,10 +247,12 @@ class Reruns(Case):
         self.assertEqual(self.counts(report), {"n4": (10, 10, False)})
 
     def test_the_printed_command_diagnoses_the_next_incident(self):
-        text = self.call([fault(lasts="90ms", pause=2), fault("2s", crash=2)], "--runs=10")
-        self.assertIn("CONFIRMED  n2 paused", text)
+        faults = [fault(lasts="90ms", pause=2), fault("2s", crash=2)]
+        self.assertEqual(faults_in(self.rerun(faults), "confirmed"), [("pause", ["n2"])])
+        text = self.call(faults, "--runs=10")
         command = shlex.split(re.search(r"^  diagnose +(.*)", text, re.M)[1])
-        self.assertIn("CONFIRMED  n2 crashed", subprocess.check_output(command, text=True))
+        later = json.loads(simulator.call(*command, "--json").stdout)
+        self.assertEqual(faults_in(later, "confirmed"), [("crash", ["n2"])])
 
     def test_from_selects_the_later_part_of_an_incident(self):
         faults = [fault(latency={"to": 1, "from": "c1", "add": "200ms"}),
@@ -250,7 +266,8 @@ class Reruns(Case):
         del watched["faults"]
         report = self.rerun([fault("50s", "3m", crash=3)], **{**watched, "workload": None})
         self.assertEqual(report["suspects"][0]["place"], "n3")
-        self.assertIn("without it 0 of 10 runs page InstanceDown", report["sentence"])
+        self.assertEqual(self.counts(report), {"n3": (10, 0, True)})
+        self.assertIn("InstanceDown", report["sentence"])
 
 
 class Scores(unittest.TestCase):
@@ -263,8 +280,9 @@ class Scores(unittest.TestCase):
         self.assertEqual(accuracy({"a": 3, "b": 2, "c": 1}, "ac", places), [1, 0.5, 1, 1, 1])
 
     def test_too_few_cases_give_a_message(self):
-        with self.assertRaisesRegex(SystemExit, "too few"):
+        with self.assertRaises(SystemExit) as stop:
             self.script["publish"]([], {})
+        self.assertIsInstance(stop.exception.code, str)
 
     def test_plain_methods(self):
         points = list(enumerate([1, 2, 3, 4, 5, 13, 99]))

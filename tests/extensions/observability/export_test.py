@@ -152,13 +152,14 @@ class Spans(Case):
     def test_mistakes_are_explained(self):
         self.given()
         (self.folder / "mine").write_text("[1]")
-        for words, code, text in [
-                ("zipkn", 64, "did you mean zipkin?"), ("otlp --request 999", 64, "from 0 to"),
-                ("otlp --from 2s --until 1s", 64, "after 2s"), ("otlp --from 9s", 2, "no spans"),
-                ("openmetrics --correct-clocks", 64, "needs spans"),
-                ("zipkin --out mine", 73, "did not write it")]:
-            self.assertIn(text, self.ballast("export", "s.json", "--to", *words.split(),
-                                             code=code).stderr)
+        self.command_error("export s.json --to zipkn", 64, "unknown_name", suggestion="zipkin")
+        for words, code, error, *values in [
+                ("otlp --request 999", 64, "wrong_value", "--request", "999", " 0 "),
+                ("otlp --from 2s --until 1s", 64, "wrong_value", "--until", "2s"),
+                ("otlp --from 9s", 2, "no_data"),
+                ("openmetrics --correct-clocks", 64, "conflict", "--correct-clocks", "otlp"),
+                ("zipkin --out mine", 73, "would_overwrite", "mine")]:
+            self.command_error(f"export s.json --to {words}", code, error, *values)
         self.recorded("trace.jsonl")
         self.ballast("export", "--to", "otlp", "run")
         resolved = self.folder / "run/scenario.resolved.json"

@@ -39,12 +39,16 @@ class Files(Case):
         trace = self.trace()
         later = sum(record["time"] >= 400 * MS for record in trace)
         for words, records, left_out in [
-                ([], len(trace), ""), (["--limit", 7], 7, f"{len(trace) - 7:,} earlier"),
-                (["--from", "400ms", "--limit", 7], 7, f"{later - 7:,} later"),
-                (["--until", "400ms"], sum(record["time"] <= 400 * MS for record in trace), "")]:
-            said = self.ballast("export", "--to", "perfetto", "run", *words).stdout
-            self.assertIn(f"wrote {records:,} records", said)
-            self.assertIn(left_out, said)
+                ("", len(trace), 0), ("--limit 7", 7, len(trace) - 7),
+                ("--from 400ms --limit 7", 7, later - 7),
+                ("--until 400ms", sum(record["time"] <= 400 * MS for record in trace), 0)]:
+            said = json.loads(self.command(f"export --to perfetto run {words} --json", 0))
+            self.assertEqual((said["records"], said.get("left_out", 0)), (records, left_out))
+        # Only --from makes the limit keep the first records, so that a later end changes nothing.
+        for start, keeps_first in ([], False), (["--from", "400ms"], True):
+            early, late = (self.export("perfetto", "run", *start, "--limit", 7,
+                                       "--until", end).read_bytes() for end in ("600ms", "700ms"))
+            self.assertEqual(early == late, keeps_first)
 
     def test_edn_is_judged_like_the_history_of_the_run(self):
         self.trace()
@@ -59,13 +63,13 @@ class Files(Case):
 
     def test_mistakes(self):
         self.write("theirs", "{:index 0, :type :invoke}")
-        for to, words, code, said in [("edn", ["--from", "1ms"], 64, "beginning"),
-                                      ("edn", ["--out", "theirs"], 73, "did not write"),
-                                      ("zipkin", ["--limit", 5], 64, "needs records"),
-                                      ("edn", ["--request", 5], 64, "needs spans"),
-                                      ("perfetto", ["--from", "9s"], 2, "no records")]:
-            done = self.ballast("export", "bug.json", "--to", to, *words, code=code)
-            self.assertIn(said, done.stderr)
+        for words, code, error, *values in [
+                ("edn --from 1ms", 64, "conflict", "--from"),
+                ("edn --out theirs", 73, "would_overwrite", "theirs"),
+                ("zipkin --limit 5", 64, "conflict", "--limit", "perfetto"),
+                ("edn --request 5", 64, "conflict", "--request", "otlp"),
+                ("perfetto --from 9s", 2, "no_data")]:
+            self.command_error(f"export bug.json --to {words}", code, error, *values)
 
 
 @pytest.mark.long
@@ -178,9 +182,9 @@ class Collector(Case):
         self.fail(f"the collector does not listen after 60 s: {log.read_text()}")
 
     def accepts_every_span(self, to, port, path):
-        shown = self.ballast("export", "--to", to, "storm.json", "--out", "spans.json").stdout
-        self.assertIn(f"curl localhost:{port}{path} ", shown)
-        ours = int(re.match(r"wrote ([\d,]+) spans", shown)[1].replace(",", ""))
+        shown = json.loads(self.command(f"export --to {to} storm.json --out spans.json --json", 0))
+        self.assertIn(f"curl localhost:{port}{path} ", shown["load"])
+        ours = shown["spans"]
         self.assertGreater(ours, 100)
         body = (self.folder / "spans.json").read_bytes()
         # The broken file is still JSON, but one id is not hexadecimal.

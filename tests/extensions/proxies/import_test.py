@@ -3,8 +3,9 @@ import json
 import random
 import re
 
+from golden import check_golden
 from notes import require_note
-from simulator import Case, ballast, refusal
+from simulator import Case, ballast, refusal, require_entry, require_error
 
 HAPROXY = """\
 global
@@ -89,10 +90,14 @@ class Import(Case):
     def lines(self, fate):
         return [each["line"] for each in self.answer["directives"] if each["fate"] == fate]
 
+    def json_of(self, line, code=0):
+        return json.loads(ballast(*line.split(), "--json", code=code).stdout)
+
     def test_a_sweep_holds_although_the_settings_cannot_reach_a_goal(self):
         self.imported("backend web\n timeout server 1s\n server a a:80\n server b b:80\n",
                       "--rate", "10/s")
-        self.command("sweep scenario.json --seeds 1..10 --set duration=10s", 0, "never reached")
+        swept = self.json_of("sweep scenario.json --seeds 1..10 --set duration=10s")
+        self.assertIn(0, [goal["runs"] for goal in swept["coverage"] if goal["open"]])
 
     def test_only_a_variable_that_the_user_names_is_expanded(self):
         text = 'backend web\n option httpchk GET /?t=${TOKEN}\n server "s$TOKEN" a:80 check\n'
@@ -104,10 +109,12 @@ class Import(Case):
                              {value} - {None})
         self.command("import proxy --env UNSET_ --out other.json", 64, "NAME=VALUE")
 
-    def refused(self, text, options, code, *parts):
+    def refused(self, text, options, code):
+        """Returns the errors of an import, which must write nothing."""
         (self.folder / "proxy").write_text(text)
-        self.command(f"import proxy --out refused.json {options}", code, *parts)
+        answer = self.json_of(f"import proxy --out refused.json {options}", code)
         self.assertFalse((self.folder / "refused.json").exists())
+        return answer["errors"]
 
     def test_haproxy_inherits_from_named_defaults(self):
         self.assertEqual(self.imported(HAPROXY, "--backend", "web shop"), {
@@ -164,11 +171,13 @@ class Import(Case):
         self.assertIn("interval_jitter", ENVOY.split("\n")[line - 1])
 
     def test_a_needed_answer_is_asked_for(self):
-        self.refused(HAPROXY, "", 64, "--backend one of: web shop, cache")
-        self.refused(NGINX, "--backend db", 64, "--servers", "db.test:5432")
-        self.refused(json.dumps(CLUSTER), "", 64, "--servers")
-        self.refused(HAPROXY, "--backend cache --servers 5", 64, "4 slots")
-        self.refused(ENVOY, "--servers 5", 64, "no effect")
+        for text, options, code, *values in [
+                (HAPROXY, "", "missing_argument", "--backend", "web shop", "cache"),
+                (NGINX, "--backend db", "missing_argument", "--servers", "db.test:5432"),
+                (json.dumps(CLUSTER), "", "missing_argument", "--servers"),
+                (HAPROXY, "--backend cache --servers 5", "wrong_value", "--servers", "4"),
+                (ENVOY, "--servers 5", "no_effect", "--servers")]:
+            require_error(self.refused(text, options, 64), code, *values)
 
     def test_an_answer_replaces_its_assumption(self):
         options = {"--service": "7ms", "--concurrency": "3", "--rate": "20"}
@@ -191,7 +200,7 @@ class Import(Case):
         self.assertEqual(self.scenario["workload"]["arrivals"]["replay"]["workers"], 2)
         shown = self.command("import proxy --log day.csv --out new/s.json", 0)
         self.command("run new/s.json" + shown.rpartition("new/s.json")[2], (0, 2))
-        self.refused(ENVOY, "--log lost.csv", 65, "lost.csv")
+        require_error(self.refused(ENVOY, "--log lost.csv", 65), "cannot_read", "lost.csv")
 
     def test_nothing_is_overwritten(self):
         self.imported(ENVOY)
@@ -200,14 +209,20 @@ class Import(Case):
         self.assertIn("scenario.json", error["message"])
 
     def test_all_errors_have_their_lines(self):
-        self.refused('backend b from x\n balanse first\n timeout server 5x\n server a\n'
-                     ' server b "c:1" weight ${UNSET_}\n log "x\n', "", 65,
-                     *(f"proxy:{line}:" for line in range(1, 7)), '"balance"', "has no value")
-        self.refused("upstream u {\n server a:1\n server b:1;\n least_conn }\n}\nserver {\n", "",
-                     65, "proxy:2:", "proxy:4:", "proxy:5:", "proxy:6:")
-        self.refused('{"name": "a",\n"connect_timeout": 5,\n"lb_policy": "BEST"}', "", 65,
-                     "proxy:2:", "proxy:3:")
-        self.refused("other:\n", "", 65, "HAProxy, nginx or Envoy")
+        def errors_in(text, lines):
+            errors = self.refused(text, "", 65)
+            self.assertEqual({(each["source"], each.get("line")) for each in errors},
+                             {("proxy", line) for line in lines})
+            return errors
+
+        errors = errors_in('backend b from x\n balanse first\n timeout server 5x\n server a\n'
+                           ' server b "c:1" weight ${UNSET_}\n log "x\n', range(1, 7))
+        require_error(errors, "unknown_key", line=2, suggestion="balance")
+        require_error(errors, "wrong_value", "UNSET_", "--env", line=5)
+        errors_in("upstream u {\n server a:1\n server b:1;\n least_conn }\n}\nserver {\n",
+                  [2, 4, 5, 6])
+        errors_in('{"name": "a",\n"connect_timeout": 5,\n"lb_policy": "BEST"}', [2, 3])
+        require_error(errors_in("other:\n", [None]), "syntax", "HAProxy", "Envoy")
 
     def write_two_files(self, policy="balance roundrobin", change="option redispatch"):
         text = (f"backend b\n mode http\n cookie SERVERID\n {policy}\n" +
@@ -219,17 +234,19 @@ class Import(Case):
         self.write_two_files()
         self.command("import new.cfg --fault kill --rate 20 --out new.json", 0)
         for other in ("new.cfg", "new.json"):
-            self.command(f"compare old.cfg {other} --fault kill --rate 20", 0,
-                         "ignored: cookie SERVERID", f"{other} wins")
-        self.command("compare old.cfg new.json --rate 30 --out out", 0, "workloads differ")
+            told = self.json_of(f"compare old.cfg {other} --fault kill --rate 20")
+            require_note(told, "caveat", "cookie SERVERID")
+            self.assertEqual(told["winner"], other)
+        self.command("compare old.cfg new.json --rate 30 --out out", 0)
+        self.assertFalse(self.summary()["same_jobs"])
         require_note(self.summary(), "files_differ")
-        told = json.loads(self.command("compare old.cfg new.cfg --fault kill --rate 20 --json", 0))
+        told = self.json_of("compare old.cfg new.cfg --fault kill --rate 20")
         failed, = (each for each in told["differences"] if each["metric"] == "failed")
         self.assertAlmostEqual(failed["difference"]["value"], 0.02, delta=0.01)
-        self.command("compare old.cfg new.cfg --rate 20 --seeds 1..2", 0, "No value wins")
-        self.command("compare old.cfg", 64, "several files")
-        self.command("compare old.cfg new.cfg --vary retries=1,2", 64, "several files")
-        self.command("compare new.json new.json --fault kill", 64, "--fault is for")
+        self.assertIsNone(self.json_of("compare old.cfg new.cfg --rate 20 --seeds 1..2")["winner"])
+        for words in "old.cfg", "old.cfg new.cfg --vary retries=1,2":
+            self.command_error(f"compare {words}", 64, "missing_argument", "--vary")
+        self.command_error("compare new.json new.json --fault kill", 64, "conflict", "--fault")
 
     def test_curve_draws_a_line_for_each_file(self):
         self.write_two_files(change="server s5 10.0.0.5:80")
@@ -241,7 +258,7 @@ class Import(Case):
         self.assertEqual([line.split(",")[0] for line in lines], ["old.cfg", "new.cfg"])
 
     def routes(self, words):
-        return json.loads(ballast("route", *words.split(), "--json").stdout)["keys"]
+        return self.json_of(f"route {words}")["keys"]
 
     def test_route_gives_the_map_of_haproxy(self):
         self.write_two_files("balance uri\n hash-type consistent", "server s5 10.0.0.5:80")
@@ -255,11 +272,14 @@ class Import(Case):
                              [server == "2" for server in measured])
         self.assertEqual({each.get("moves_to") for each in self.routes("old.cfg --to new.cfg")},
                          {None, "10.0.0.5:80"})
-        self.command("route old.cfg --without n2", 0, "of 1,000 keys, 0 of them between")
+        told = self.json_of("route old.cfg --without n2")
+        moved = [each["server"] for each in told["keys"] if "moves_to" in each]
+        self.assertEqual(set(moved), {"10.0.0.1:80"})
+        self.assertRegex(told["headline"], rf"{len(moved)}\D+1,000\D+0\b")
         self.command("route old.cfg --without n9", 64, "10.0.0.1:80")
         error = refusal("route", "old.cfg", "--set", "policy=leastconn", code=65)
         self.assertEqual(error["code"], "unsupported")
-        self.assertIn("hash", error["message"])
+        self.assertIn("least_connections", error["message"])
 
     def test_a_log_gives_the_requests_of_the_backend_and_the_key_of_the_hash(self):
         # These lines are of HAProxy 2.6.12 and nginx 1.22.1.
@@ -276,12 +296,16 @@ class Import(Case):
         for policy, key in [("balance uri", "/item/195"), ("balance source", "127.3.1.1")]:
             self.write_two_files(policy)
             self.assertEqual([each["key"] for each in self.routes("old.cfg --log h.log")], [key])
-        self.command("import old.cfg --log h.log", 0, "gives 1 request", "left out 1 of the 2")
+        told = self.json_of("import old.cfg --log h.log")
+        require_note(told, "log_summary", " 1 ")
+        require_note(told, "log_other_servers_left_out", " 1 ", " 2 ")
         for policy, key in [("hash $request_uri", "/item/195?v=2"), ("ip_hash", "127.3.1.1")]:
             (self.folder / "n.conf").write_text(f"upstream u {{ {policy}; server 10.0.0.1; }}")
             self.assertEqual([each["key"] for each in self.routes("n.conf --log n.log")], [key])
-        self.command("compare n.conf old.cfg --log n.log --seeds 1..2", 0, "the same requests")
-        self.command("import n.conf --log h.log --out other.json", 65, "no line names")
+        told = self.json_of("compare n.conf old.cfg --log n.log --seeds 1..2")
+        self.assertTrue(told["same_jobs"])
+        self.command_error("import n.conf --log h.log --out other.json", 65, "no_data",
+                           "10.0.0.1:80", source="h.log")
 
     def test_a_query_does_not_count_under_balance_uri(self):
         self.write_two_files("balance uri")
@@ -290,8 +314,12 @@ class Import(Case):
 
     def test_a_mistyped_word_is_named(self):
         self.write_two_files("option redispach\n timeout sever 1s", "server x 10.0.0.9:80 weigth 5")
-        self.command("import new.cfg", 0, "mean redispatch?", "mean server?", "mean weight?")
-        self.command("run new.cfg", 65, "the command import")
+        directives = self.json_of("import new.cfg")["directives"]
+        for line, typed, meant in [(4, "redispach", "redispatch"), (5, "sever", "server"),
+                                   (10, "weigth", "weight")]:
+            require_entry(directives, "reason", typed, meant, line=line)
+        advice = ballast("run", "new.cfg", code=65).stderr.splitlines()[-1]
+        check_golden("proxies/run_of_a_configuration", advice)
 
     def test_route_agrees_with_a_run(self):
         (self.folder / "r.csv").write_text("at,key\n" + "".join(f"{n}s,{n}\n" for n in range(20)))

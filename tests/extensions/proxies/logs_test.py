@@ -55,14 +55,15 @@ FORMATS = [
 
 
 class Logs(simulator.Case):
-    def imported(self, config, lines, *parts, options="", code=0):
+    def prepare(self, config, lines, options=""):
+        """Writes the inputs, and returns the command that imports them."""
         (self.folder / "p").write_text(config)
         (self.folder / "log").write_text("\n".join(lines))
         (self.folder / "s.json").unlink(missing_ok=True)
-        return self.command(f"import p --log log --out s.json {options}", code, *parts)
+        return f"import p --log log --out s.json {options}"
 
     def answer(self, config, lines, options=""):
-        return json.loads(self.imported(config, lines, options=f"--json {options}"))
+        return json.loads(self.command(self.prepare(config, lines, f"--json {options}"), 0))
 
     def expect(self, **bounds):
         self.command(f"run s.json --out out --trace none --set 'expect={json.dumps(bounds)}'", 0)
@@ -73,16 +74,17 @@ class Logs(simulator.Case):
                 lines = [line.replace("#", str(i)).replace("@", own if i in (2, 3) else served)
                          for i in range(7)]
                 told = self.answer(config.format(form), lines)
-                require_note(told, "log_summary", "5 requests", " 6")
-                require_note(told, "log_proxy_answers_left_out", "2 requests")
+                require_note(told, "log_summary", " 5 ", " 6")
+                require_note(told, "log_proxy_answers_left_out", " 2 ")
                 self.expect(p50=">40ms", p99="<42ms")
 
     def test_a_log_of_own_answers_or_of_another_format_is_an_error(self):
         config, _, line, _, own = FORMATS[1]
-        self.imported(config.format(""), [line.replace("#", "0").replace("@", own)],
-                      "answered every request itself", code=65)
-        self.imported(NGINX.format("log_format a '" + "$a " * 40 + "$msec';"), ["x " * 5000],
-                      "the replay's formats", code=65)
+        command = self.prepare(config.format(""), [line.replace("#", "0").replace("@", own)])
+        self.command_error(command, 65, "no_data", source="log")
+        config = NGINX.format("log_format a '" + "$a " * 40 + "$msec';")
+        self.command_error(self.prepare(config, ["x " * 5000]), 65, "syntax", "HAProxy",
+                           source="log")
 
     def test_guessed_units_and_shed_requests_are_noted(self):
         lines = ['{"ts": 1740823200.5, "duration": 0.04}',
@@ -97,19 +99,20 @@ class Logs(simulator.Case):
         lines = [json.dumps({"msec": 1740823200 + at, "status": 200, "request_time": 0.0,
                              "method": "POST" if at >= 200 else "GET"}) for at in times]
         told = self.answer(NGINX.format(""), lines, "--fault kill")
-        require_note(told, "assumed_fault_time", "200s", "160 requests")
-        require_note(told, "assumed_post_share", "161 of 193")
-        self.imported(HAPROXY.format(""), lines, options="--fault kill")
+        require_note(told, "assumed_fault_time", "200s", "160")
+        require_note(told, "assumed_post_share", "161", "193")
+        self.answer(HAPROXY.format(""), lines, "--fault kill")
         self.expect(failed=">30%")
-        self.imported(HAPROXY.format(""), lines, options="--fault kill --fault-at 140s")
+        self.answer(HAPROXY.format(""), lines, "--fault kill --fault-at 140s")
         self.assertIn('"at": "140s"', (self.folder / "s.json").read_text())
-        self.imported(HAPROXY.format(""), lines, "needs --fault", options="--fault-at 1s", code=64)
-        self.imported(HAPROXY.format(""), lines, options="--fault none --fault-at 1s", code=64)
+        for options in "--fault-at 1s", "--fault none --fault-at 1s":
+            self.command_error(self.prepare(HAPROXY.format(""), lines, options), 64,
+                               "missing_argument", "--fault-at")
         require_note(self.answer(HAPROXY.format(""), lines, "--posts 5%"), "assumed_methods_alike")
 
     def test_envoys_yaml_stands_for_a_scenario(self):
         (self.folder / "e.yaml").write_text(ENVOY.format(""))
         self.command("import e.yaml", 0, "1.050000000s")
         self.command("compare e.yaml --vary retries=0,1 --seeds 1..2 --until 1s", 0)
-        self.command("run scenario.json --set policy=weighted_round_robin", 65,
-                     'did you mean "edf_weighted_round_robin"')
+        self.command_error("run scenario.json --set policy=weighted_round_robin", 65,
+                           "unknown_name", suggestion="edf_weighted_round_robin")

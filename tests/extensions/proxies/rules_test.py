@@ -26,7 +26,7 @@ class Rules(simulator.Case):
 
     def fails(self, scenario, least, most):
         said = self.play(scenario, 0, options="--trace none")
-        self.assertTrue(least <= float(re.search(r"([\d.]+) % failed", said)[1]) <= most, said)
+        self.assertTrue(least <= 100 * self.summary()["operations"]["failed_share"] <= most, said)
 
     def test_only_a_check_that_asks_finds_a_frozen_or_failing_server(self):
         for fault in "--fault freeze", "--fault error":  # a quarter of a third is 8.3 %
@@ -44,7 +44,8 @@ class Rules(simulator.Case):
             nodes = {"b": {"algorithm": "balancer", "members": ["e"], "config": {option: "5ms"}},
                      "e": {"count": 3, "algorithm": "endpoint"}}
             self.sweep({"nodes": nodes, "duration": "2s", "workload": {}}, 20, (0, 2),
-                       "0 violations", options="--profile default")
+                       options="--profile default")
+            self.assertEqual(self.summary()["violated"], 0)
 
     def test_directives_become_options(self):
         config = self.config(BACKEND.format(
@@ -92,13 +93,13 @@ class Rules(simulator.Case):
             self.play({"nodes": nodes, "workload": {"start": "2s"}}, 0, failure_detector=detector)
             self.assertNotIn('"redirected":true', (self.folder / "out/trace.jsonl").read_text())
         nodes["s"]["algorithm"] = "endpoint"
-        self.play({"nodes": nodes}, 65, "asks for a role")
+        self.play_error({"nodes": nodes}, "invalid_config", "nodes.b.config.probe_type", '"s"')
 
     def test_warnings_come_first_and_the_run_repeats_them(self):
         text = BACKEND.format("timeout client 5s\nmaxconn 9000\ncookie S\noption redispatch 2")
         said = self.play(self.imported(text), 0)
-        require_note(self.summary(), "caveat", "ignored: cookie S")
+        require_note(self.summary(), "caveat", "ignored", "cookie S")
         self.assertNotIn("timeout client", said)
-        self.assertRegex(self.said, "haproxy ignored line 7.* harmless .*client.*9000.*redispatch")
+        self.assertRegex(self.said, "cookie S.*mode http.*s4.*timeout client.*9000.*redispatch")
         self.play(self.imported(text, "--fault kill"), 0)
-        require_note(self.summary(), "caveat", "approximated: option redispatch 2")
+        require_note(self.summary(), "caveat", "approximated", "option redispatch 2")
