@@ -4,6 +4,7 @@
 #include "sim/output/files/repro.h"
 #include "sim/replay/divergence.h"
 #include "sim/sweep/results/shrunk.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
 
@@ -64,11 +65,9 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
   const auto repro = read_repro({"shrunk.repro.json", files.repro}, problems);
   REQUIRE_MESSAGE(repro.has_value(), problems.to_text());
   CHECK(compare(*repro, run(repro->scenario)).same_fingerprint);
-  CHECK(files.story.find("Smallest schedule found (2 of 2 faults") != std::string::npos);
-  CHECK(files.story.find("crash n3 at 0.190 s for 4ms") != std::string::npos);
-  CHECK(files.story.find("\"crash\": 3, \"for\": \"4ms\" }` | holds |") != std::string::npos);
+  CHECK(shrunk.after.faults == 2);
   CHECK(files.story.find("ballast replay here/shrunk.repro.json") != std::string::npos);
-  CHECK(files.story.find("## How it came about") != std::string::npos);
+  check_golden("replay/shrunk_story", files.story);
   CHECK(files.id == failure_id(cause_of(shrunk.scenario, shrunk.outcome)));
 
   const auto folder = std::filesystem::temp_directory_path() / "ballast-shrunk-test";
@@ -80,11 +79,11 @@ TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
 }
 
 TEST_CASE("the ablation of a fault is put into words") {
-  CHECK(to_text(Ablation{"x", Ablation::Answer::holds, "", {}}) == "holds");
-  CHECK(to_text(Ablation{"x", Ablation::Answer::other_cause, "agreement", {}}) ==
-        "violates agreement instead");
-  CHECK(to_text(Ablation{"x", Ablation::Answer::violated, "", {"y", "z"}}) ==
-        "still violated, but not without y or z");
+  check_golden("replay/ablations",
+               formatted("holds: {}\nother_cause: {}\nviolated: {}",
+                         to_text(Ablation{"x", Ablation::Answer::holds, "", {}}),
+                         to_text(Ablation{"x", Ablation::Answer::other_cause, "agreement", {}}),
+                         to_text(Ablation{"x", Ablation::Answer::violated, "", {"y", "z"}})));
 }
 
 }  // namespace

@@ -2,11 +2,13 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <optional>
 #include <string>
 #include <variant>
 
 #include "sim/protocol/register.h"
 #include "sim/run/run.h"
+#include "tests/support/figures.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::accounts_test {
@@ -67,7 +69,7 @@ namespace {
 const Register<TermCounter> term_counter;
 
 // Runs three nodes, of which n2 is down from 1.5 s to 1.7 s. Returns the violation, if any.
-std::string violation_with(const std::string& config) {
+std::optional<Violation> violation_with(const std::string& config) {
   const RunOutcome outcome = run(scenario_from(R"({ "name": "accounts", "duration": "5s",
     "nodes": { "server": { "count": 3, "algorithm": "term_counter", "config": )" +
                                                config + R"( } },
@@ -76,27 +78,30 @@ std::string violation_with(const std::string& config) {
   if (outcome.violations.empty()) return {};
   REQUIRE(outcome.violations.size() == 1);
   CHECK(outcome.violations.front().property == "state_matches_facts");
-  return outcome.violations.front().sentence.text();
+  return outcome.violations.front();
 }
 
 }  // namespace
 
 TEST_CASE("accounts: nodes that hold what they state pass, across a restart too") {
-  CHECK(violation_with("{}") == "");
+  CHECK_FALSE(violation_with("{}").has_value());
 }
 
 TEST_CASE("accounts: each of the nodes that boot together is compared") {
   for (const std::string node : {"1", "2", "3"}) {
-    CHECK(violation_with(R"({ "liar": )" + node + "}") ==
-          "n" + node + " has term 1 at 0.000 s, but has stated term 0");
+    const Violation lie = violation_with(R"({ "liar": )" + node + "}").value();
+    CHECK(lie.code == "while_running");
+    CHECK(figures_in(lie.sentence) == "n" + node + ": holds 1 at 0.000, stated 0");
   }
 }
 
 TEST_CASE("accounts: a restart gets the blame only for a difference that it has caused") {
-  CHECK(violation_with(R"({ "durable": false })") ==
-        "n2 restarted with term 0 at 1.700 s, although it had stated term 1 at 1.000 s");
-  CHECK(violation_with(R"({ "liar": 2, "from_term": 2 })") ==
-        "n2 has term 3 at 2.701 s, but has stated term 2 at 2.701 s");
+  const Violation loss = violation_with(R"({ "durable": false })").value();
+  CHECK(loss.code == "after_restart");
+  CHECK(figures_in(loss.sentence) == "n2: holds 0 at 1.700, stated 1 at 1.000");
+  const Violation lie = violation_with(R"({ "liar": 2, "from_term": 2 })").value();
+  CHECK(lie.code == "while_running");
+  CHECK(figures_in(lie.sentence) == "n2: holds 3 at 2.701, stated 2 at 2.701");
 }
 
 }  // namespace ballast::accounts_test

@@ -8,6 +8,7 @@
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
+#include "tests/support/figures.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
 #include "tests/support/scenario_text.h"
@@ -95,7 +96,8 @@ TEST_CASE("an algorithm that makes no progress after healing violates liveness")
     REQUIRE(outcome.verdict == Verdict::violated);
     CHECK(outcome.violations.front().property == "liveness");
     sentence = outcome.violations.front().sentence.text();
-    CHECK_MESSAGE(sentence.find("none for 6s") != std::string::npos, sentence);
+    CHECK(outcome.violations.front().code == "no_answer");
+    CHECK_MESSAGE(figures_in(sentence).include("6s"), sentence);
   }
 }
 
@@ -430,7 +432,7 @@ TEST_CASE("recurring states are not a livelock if another seed escapes them") {
   // All five stand for election at the same instant, for ever.
   const RunOutcome coincide = judged(R"("150ms")", 1);
   REQUIRE(coincide.verdict == Verdict::violated);
-  CHECK(coincide.violations.front().sentence.text().find("a livelock") != std::string::npos);
+  CHECK(coincide.violations.front().sentence.text().find("livelock") != std::string::npos);
 }
 
 TEST_CASE("a request from before the healing must be answered if its client still waits") {

@@ -7,9 +7,8 @@ import sys
 import pytest
 
 import simulator
-from notes import require_note, require_reason
-
-pytestmark = pytest.mark.area
+from golden import check_golden
+from notes import notes_in, require_note, require_reason, require_values
 
 SOURCE = pathlib.Path(__file__).resolve().with_name("plain_store.py")
 PROGRAM = shlex.join([sys.executable, "-S", str(SOURCE)])
@@ -25,27 +24,32 @@ def store(count=1, workload=None, **config):
 
 
 @pytest.mark.needs("programs")
+@pytest.mark.area
 class Terms(simulator.Case):
     def test_a_term_has_one_leader(self):
         leaders = store(2, SCRIPT, states=[{"role": "Leader", "term": 3}])
-        self.play(leaders, 1, "VIOLATED election_safety", "two leaders in term 3")
+        self.play(leaders, 1)
+        self.require_violation("election_safety", "term 3", "n1", "n2")
         self.play(leaders, 0, check=[{"except": "election_safety"}])
 
     def test_a_ballot_counts_only_if_it_is_called_unique(self):
         states = [{"role": "leader", "ballot": [3, 1]}]
         self.play(store(2, SCRIPT, states=states), 0)
-        self.play(store(2, SCRIPT, states=states, hello={"term_field": "ballot"}), 1,
-                  "two leaders in ballot [3, 1]")
+        self.play(store(2, SCRIPT, states=states, hello={"term_field": "ballot"}), 1)
+        self.require_violation("election_safety", "ballot [3, 1]", "n1", "n2")
 
     def test_a_term_falls_only_in_a_restart(self):
         def terms(*numbers):
             return [{"role": "follower", "term": each} for each in numbers]
-        self.play(store(1, SCRIPT, states=terms(1, 5, 4)), 1, "from term 5 to term 4")
+        self.play(store(1, SCRIPT, states=terms(1, 5, 4)), 1)
+        self.assertRegex(self.require_violation("term_monotonic", node="n1")["sentence"],
+                         "term 5 .*term 4")
         self.play(store(states=terms(1, 2, 3)), 0,
                   faults=[{"at": "0.2s", "crash": 1, "for": "1ms"}])
 
 
 @pytest.mark.needs("programs")
+@pytest.mark.area
 class Workloads(simulator.Case):
     def test_final_reads_find_the_loss_of_an_old_write(self):
         crash = [{"at": "300ms", "crash": 1, "for": "1ms"}]
@@ -53,13 +57,13 @@ class Workloads(simulator.Case):
         self.play(store(skips=1), 0, faults=crash)
         self.play(store(1, once, skips=1), 0, faults=crash)
         once["final_reads"] = {"at": "320ms", "interval": "50ms"}
-        self.play(store(1, once, skips=1), 1, "acknowledged write 1", "after its crash at 0.300 s",
-                  faults=crash)
+        self.play(store(1, once, skips=1), 1, faults=crash)
+        self.require_violation("linearizable", "write 1", code="stale_read")
         self.play(store(1, once), 0, faults=crash)
 
     def test_final_reads_must_fit_into_the_duration(self):
         late = LOAD | {"final_reads": {"at": "350ms", "interval": "30ms"}}
-        self.play(store(2, late), 65, "final_reads last until 0.410 s")
+        self.play_error(store(2, late), "conflict", "workload.final_reads", "0.410 s")
 
     def test_write_once_leaves_out_the_other_operations_of_a_store(self):
         hello = {"operations": ["read", "write", "delete"]}
@@ -73,18 +77,22 @@ class Workloads(simulator.Case):
 
     def test_a_sweep_uses_lists_if_the_store_has_them(self):
         self.sweep(store(hello=LISTS), 40, 0)
-        self.sweep(store(hello=LISTS, skips=1), 40, 1, "append 1")
+        self.sweep(store(hello=LISTS, skips=1), 40, 1)
+        self.require_violation("linearizable", "append 1")
         appends = LOAD | {"operations": {"read": 1, "append": 1}}
-        self.play(store(1, appends, hello=LISTS, repeats=True), 1, "Duplicate execution", "twice",
-                  network={"duplicate": "50%"})
-        self.play(store(1, {"script": [{"at": "1ms", "append": 1}] * 10}, hello=LISTS), 65, "nine")
+        self.play(store(1, appends, hello=LISTS, repeats=True), 1, network={"duplicate": "50%"})
+        twice = self.require_violation("linearizable", code="duplicate_execution")
+        self.assertRegex(twice["sentence"], r"\[[\d ]*(\d)[\d ]*\1")
+        self.play_error(store(1, {"script": [{"at": "1ms", "append": 1}] * 10}, hello=LISTS),
+                        "too_large", "workload.script")
 
     def test_a_single_register_keeps_its_one_key(self):
         self.sweep(store(one_register=True), 20, 0)
-        require_note(self.summary(), "check_never_decided", "keys that are written once")
+        require_values(notes_in(self.summary()), "check_never_decided", reason="no_fresh_keys")
 
     def test_the_duration_ends_after_so_many_events(self):
-        self.play(store(), 0, "256 events", duration="100s", budget={"duration_events": 200})
+        self.play(store(), 0, duration="100s", budget={"duration_events": 200})
+        self.assertEqual(self.summary()["events"], 256)
 
     @pytest.mark.long
     def test_one_bug_with_two_names_is_one_failure(self):
@@ -99,22 +107,41 @@ class Stories(simulator.Case):
     ASKS_BOTH = {"script": [SCRIPT["script"][0], {"at": "50ms", "server": 2, "read": 0}]}
     LATE = [{"at": "0s", "latency": {"from": 1, "to": 2, "add": {"uniform": ["0.1s", "0.2s"]}}}]
 
+    def steps_in(self, story):
+        """Returns the lists of a story, without its tables and commands."""
+        lines = (self.folder / story).read_text().splitlines(True)
+        return "".join(line for line in lines if line.startswith("- "))
+
+    def test_the_crash_that_lost_a_write_is_named(self):
+        self.play(store(1, SCRIPT, skips=1), 1, faults=[{"at": "30ms", "crash": 1, "for": "1ms"}])
+        check_golden("run/story_of_a_lost_record", self.steps_in("out/violation.md"))
+
     def test_the_late_message_is_named(self):
-        self.play(store(2, self.ASKS_BOTH), 1, "By then it had reached only n1", "out/program.log",
-                  "in Store, which was still on its way when n2 answered", faults=self.LATE)
+        self.play(store(2, self.ASKS_BOTH), 1, "Store", "out/program.log", faults=self.LATE)
+        self.require_violation("linearizable", "n2", code="stale_read")
         self.command("shrink out --allow-programs --out small", 0)
         shrunk = json.loads((self.folder / "small/shrunk.repro.json").read_text())["scenario"]
         self.assertEqual(shrunk["faults"], [])
-        self.assertIn("the first Store from n1 to n2 takes",
-                      (self.folder / "small/shrunk.md").read_text())
+        late, = shrunk["network"]["messages"]
+        self.assertEqual((late["message"], late["from"], late["to"]), ("Store", 1, 2))
+        self.assertRegex((self.folder / "small/shrunk.md").read_text(),
+                         rf"Store .*n1 .*n2 .*{late['delay']}")
+        check_golden("run/story_of_a_late_message", self.steps_in("out/violation.md"))
 
+    @pytest.mark.area
     def test_a_sweep_names_the_line_that_states_a_decision(self):
-        self.sweep(store(2), 2, (0, 1), 'observe("decided", slot=index, value=digest)')
+        self.sweep(store(2), 2, (0, 1))
+        require_note(self.summary(), "no_decisions_stated",
+                     'observe("decided", slot=index, value=digest)')
 
+    @pytest.mark.area
     @pytest.mark.needs("balancing")
     def test_the_server_behind_a_balancer_is_blamed(self):
         scenario = store(2, LOAD | {"target": "front"})
         scenario["nodes"]["front"] = {"algorithm": "balancer", "members": ["s"]}
-        said = self.play(scenario, 1, faults=self.LATE)
-        self.assertRegex(said, r"(Stale read|Lost write): [^.]* n[12]")
-        self.assertNotIn("n3 answered", said)
+        self.play(scenario, 1, faults=self.LATE)
+        violation = self.require_violation("linearizable")
+        self.assertIn(violation["code"], ("stale_read", "lost_write"))
+        self.assertRegex(violation["sentence"], "n[12]")
+        self.assertNotIn("n3", violation["sentence"])
+        self.assertNotIn("- n3 ", self.steps_in("out/violation.md"))

@@ -4,6 +4,7 @@
 #include <doctest/doctest.h>
 
 #include "sim/protocol/register.h"
+#include "tests/support/figures.h"
 #include "tests/support/notes.h"
 #include "tests/support/print.h"
 
@@ -151,7 +152,8 @@ std::string judged(const Scenario& s, const RunOptions& options = {}) {
   const RunOutcome outcome = run(s, options);
   std::string text(name_of(outcome.verdict));
   for (const Violation& violation : outcome.violations) {
-    text += "; " + violation.property + ": " + violation.sentence.text();
+    text += "; " + violation.property + ": " + violation.code;
+    if (!violation.quote.empty()) text += ": " + violation.quote;
   }
   for (const Note& reason : outcome.reasons) text += "; " + data_of(reason);
   return text;
@@ -212,7 +214,7 @@ TEST_CASE("a run ends at the first violation") {
 }
 
 TEST_CASE("an algorithm that breaks its own rule is a violation") {
-  CHECK(judged(scenario(Manner::careless)) == "violated; assertion: shops never tire");
+  CHECK(judged(scenario(Manner::careless)) == "violated; assertion: ensure: shops never tire");
 }
 
 TEST_CASE("a rule that is broken at boot ends the run there") {
@@ -227,7 +229,7 @@ TEST_CASE("a history that no register explains is a violation of linearizability
   Scenario s = scenario(Manner::forgetful);
   CHECK(starts_with(judged(s), "inconclusive; no_check_decided"));
   s.check.linearizable.emplace();
-  CHECK(starts_with(judged(s), "violated; linearizable: Stale read"));
+  CHECK(judged(s) == "violated; linearizable: stale_read");
 }
 
 // --- Inconclusive --------------------------------------------------------------------------------
@@ -296,11 +298,12 @@ TEST_CASE("progress is violated if nothing is answered in time once the last fau
   s.faults.push_back(fault(1_s, Pause{only(1)}, 1_s));
   CHECK(judged(s) == "held");  // it still served between 2 and 3 seconds
   s.faults.push_back(fault(3500_ms, Pause{only(1)}, 500_ms));
-  const std::string text = judged(s);
-  CHECK(starts_with(text,
-                    "violated; liveness: the last fault ended at 4.000 s, but of the "
-                    "operations begun from 4."));
-  CHECK(text.find("none was answered within 2s") != std::string::npos);
+  REQUIRE(judged(s) == "violated; liveness: no_answer");
+  const RunOutcome outcome = run(s);
+  const Time asked = outcome.stall.value().since;
+  CHECK((Time{} + 4_s <= asked && asked < Time{} + 5_s));
+  CHECK(figures_in(outcome.violations.front().sentence) ==
+        formatted("healed 4.000, asked {}, limit 2s", asked));
 }
 
 TEST_CASE("progress is checked only if the world was healed, and for long enough") {

@@ -6,6 +6,8 @@
 #include "sim/output/story/story.h"
 #include "sim/scenario/minimal.h"
 #include "sim/sweep/shrink/shrink.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 
@@ -65,17 +67,20 @@ StallCause diagnosis_of(const Scenario& scenario) {
 
 StallCause blocked_by(Obstacle obstacle) { return {StallCause::Kind::blocked, {obstacle}}; }
 
-std::string stall_story_of(const Scenario& scenario) {
-  StoryBuilder teller(scenario);
-  const RunOutcome outcome = run(scenario, {&teller});
-  REQUIRE(outcome.verdict == Verdict::violated);
-  return violation_md(scenario, teller.tell(outcome));
+StallCause after_fault(std::string_view kind) {
+  return {StallCause::Kind::after_faults, {}, {kind}};
 }
 
-void check_story_has(const std::string& story, std::initializer_list<std::string> phrases) {
-  for (const std::string& phrase : phrases) {
-    CHECK_MESSAGE(story.find(phrase) != std::string::npos, phrase, " is missing from\n", story);
-  }
+std::string stall_story_of(const Scenario& scenario) {
+  return violation_md(scenario, story_of(scenario).value());
+}
+
+// The sentences of the story, without its timeline and the states of the nodes.
+std::string stall_causes_of(const Scenario& scenario) {
+  const Story story = story_of(scenario).value();
+  std::string text;
+  for (const StoryLine& cause : story.causes) text += cause.text + "\n";
+  return text;
 }
 
 TEST_CASE("stall: the diagnosis names the blocking fault and ignores a harmless one") {
@@ -134,7 +139,8 @@ TEST_CASE("stall: slow progress after a crash does not shrink into another fault
   s.check.quorum_liveness.reset();
   s.check.liveness = Liveness{.within = 20_ms, .heal = Heal::scheduled};
   check_keeps_first_fault(s);
-  check_story_has(stall_story_of(s), {"The cause is the earlier fault \"crash\""});
+  CHECK(diagnosis_of(s) == after_fault("crash"));
+  check_golden("run/stall_after_crash", stall_causes_of(s));
 }
 
 TEST_CASE("stall: a retry storm after a pause does not shrink into one after slow links" *
@@ -149,7 +155,7 @@ TEST_CASE("stall: a retry storm after a pause does not shrink into one after slo
     "faults": [ { "at": "1s", "pause": 2, "for": "2s" },
                 { "at": "1s", "latency": "600ms", "for": "2s" } ] })");
   check_keeps_first_fault(s);
-  check_story_has(stall_story_of(s), {"The cause is the earlier fault \"pause\""});
+  CHECK(diagnosis_of(s) == after_fault("pause"));
   s.workload->attempts = 1;
   CHECK(run(s).verdict == Verdict::held);
 }
@@ -162,26 +168,23 @@ TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links"
     "faults": [ { "at": "0s", "slow_disk": { "nodes": "all", "flush": "400ms" } },
                 { "at": "0s", "loss": "95%" } ] })");
   check_keeps_first_fault(s);
-  check_story_has(stall_story_of(s), {"The cause is disk faults: a leader stays in office"});
+  CHECK(diagnosis_of(s) == blocked_by(Obstacle::disk));
+  check_golden("run/stall_of_leaders", stall_causes_of(s));
 }
 
 TEST_CASE("stall: the story says what is broken, since when, and what a request waits for" *
           needs({"balancing"})) {
-  check_story_has(
-      stall_story_of(pinned(R"({ "at": "1s", "partition": [[1], [2]] })")),
-      {"The cause is cut links", "n1 has been cut off from n2 since 1.000 s",
-       "The oldest unanswered request is", "from n1 to n2 was dropped (cut)",
-       "During the stall, Request from n1 to n2 was dropped", "fault: partition", "- n2: "});
-  check_story_has(stall_story_of(coordinated(R"({ "at": "1s", "loss": "100%" })")),
-                  {"more like it"});
-  check_story_has(stall_story_of(coordinated(slow_disk)),
-                  {"The disk of n2 has been slow since 1.000 s", "waits for the disk of n2"});
+  std::string text = "> a cut\n" + stall_story_of(pinned(cut_off));
+  text += "\n> total loss\n" + stall_story_of(coordinated(R"({ "at": "1s", "loss": "100%" })"));
+  text += "\n> a slow disk\n" + stall_causes_of(coordinated(slow_disk));
   const std::string healed_cut = R"({ "at": "500ms", "partition": [[1], [2]], "for": "100ms" })";
   Scenario crashed = pinned(healed_cut + R"(, { "at": "1s", "crash": 2 })");
   crashed.workload->start = 1_s;  // The oldest unanswered request must find n2 down.
-  const std::string down = stall_story_of(crashed);
-  check_story_has(down, {"n2 has been down since 1.000 s", "was dropped (down)"});
-  CHECK(down.find("cut off") == std::string::npos);
+  CHECK(diagnosis_of(crashed) == blocked_by(Obstacle::crash));
+  const std::string down = stall_causes_of(crashed);
+  CHECK_FALSE(figures_in(down).include("the healed cut, from 0.500"));
+  text += "\n> a crash after a healed cut\n" + down;
+  check_golden("run/stall_stories", text);
 }
 
 TEST_CASE("stall: idle clients do not violate quorum_liveness" * needs({"balancing"})) {

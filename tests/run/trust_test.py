@@ -9,7 +9,7 @@ import sys
 import pytest
 
 import simulator
-from notes import notes_in, require_note, require_reason, require_values
+from notes import codes_of, missed_goals, notes_in, require_note, require_reason, require_values
 
 pytestmark = pytest.mark.area
 
@@ -53,17 +53,17 @@ class KeptTests(Case):
         self.flaws(broken)
         self.play(self.CRASH, 1)
         self.flaws(fixed)
-        self.command("replay out --fixed --keep corpus --allow-programs", 0, "FIXED")
+        self.command("replay out --fixed --keep corpus --allow-programs", 0)
 
-    def corpus(self, flaws, code, *parts):
+    def corpus(self, flaws, code):
         self.flaws(flaws)
-        self.sweep(self.CRASH, 1, code, *parts, options="--profile none --corpus corpus", faults=[])
+        self.sweep(self.CRASH, 1, code, options="--profile none --corpus corpus", faults=[])
         return self.summary()["corpus"][0]["result"]
 
     def test_a_kept_test_catches_its_bug_in_code_with_more_or_fewer_events(self):
         for broken, fixed in [("volatile", "chatty"), ("volatile chatty", "")]:
             self.keep(broken, fixed)
-            self.assertEqual(self.corpus(fixed, 0, "1 as expected"), "held")
+            self.assertEqual(self.corpus(fixed, 0), "held")
             for flaws in ("volatile", "volatile chatty"):
                 self.assertEqual(self.corpus(flaws, 1), "regression")
             shutil.rmtree(self.folder / "corpus")
@@ -72,16 +72,19 @@ class KeptTests(Case):
         self.flaws("volatile")
         self.play(self.CRASH, 1)
         again = "replay out --fixed --keep corpus --allow-programs"
-        self.assertNotIn("second bug", self.command(again, 1, "NOT FIXED", "kept nothing"))
+        sentence = self.require_violation("linearizable", code="stale_read")["sentence"]
+        self.assertEqual(self.command(again, 1).count(sentence), 1)
+        self.assertFalse((self.folder / "corpus").exists())
         repro = self.folder / "out/repro.json"
         repro.write_text(repro.read_text().replace('"stale_read"', '"lost_write"'))
-        self.command(again, 1, "second bug")
+        # Only now is the recorded failure quoted beside the present one.
+        self.assertEqual(self.command(again, 1).count(sentence), 2)
 
     def test_fewer_events_alone_are_no_fix(self):
         self.flaws("volatile chatty")
         self.play(self.CRASH, 1)
         self.flaws("volatile")
-        self.command("replay out --fixed --allow-programs", 1, "NOT FIXED")
+        self.command("replay out --fixed --allow-programs", 1, "linearizable")
 
     def test_an_entry_whose_fault_does_not_fire_is_stale(self):
         self.keep("volatile", "")
@@ -91,7 +94,8 @@ class KeptTests(Case):
             entry["scenario"]["faults"] = [
                 {"when": {"what": "sent", "of": "Chat"}, "crash": 1, "optional": optional}]
             file.write_text(json.dumps(entry))
-            self.assertEqual(self.corpus("", 0, "0 as expected", "no longer fires"), "stale")
+            self.assertEqual(self.corpus("", 0), "stale")
+            self.assertIn('"crash"', self.summary()["corpus"][0]["sentence"])
 
     @pytest.mark.needs("balancing")
     def test_shrinking_keeps_the_settings_that_restrain_the_world(self):
@@ -120,25 +124,29 @@ class Duplicates(Case):
         for scenario in ({"duration": "2s", "nodes": {"s": register(2)},
                           "workload": {**LOAD, "clients": 2}},
                          behind("balancer", {"s": register()})):
-            said = self.sweep(scenario, 20, 1, "Duplicate execution", options="--profile p.json",
-                              check=[{"except": "liveness"}])
-            self.assertNotRegex(said, "Stale read|Lost write|Non-monotonic|Not linearizable")
+            self.sweep(scenario, 20, 1, options="--profile p.json", check=[{"except": "liveness"}])
+            self.assertEqual(set(codes_of(simulator.violations_in("out"))), {"duplicate_execution"})
             scenario["workload"]["retry_after"] = None
             self.sweep(scenario, 20, 0, options="--profile p.json", check=[{"except": "liveness"}])
 
     def test_the_story_shows_both_deliveries_and_the_setting(self):
-        self.play(RETRIED, 1, "Duplicate execution: c1's write 1", "from c1 at 0.011 s.",
-                  "from c1 at 0.261 s, its second delivery", "after workload.retry_after",
-                  nodes={"s": register()})
+        said = self.play(RETRIED, 1, "workload.retry_after", nodes={"s": register()})
+        self.assertNotIn("network.duplicate", said)
+        sentence = self.require_violation("linearizable", "c1", "write 1",
+                                          code="duplicate_execution")["sentence"]
+        story = said.partition(sentence)[2]
+        self.assertRegex(story, r"n1 [^.]*c1 [^.]*0\.011 s.*n1 [^.]*c1 [^.]*0\.261 s.*retry_after")
         copy = {"from": "c1", "to": 1, "message": "Request", "copy": "300ms"}
-        self.play(RETRIED, 1, "Duplicate execution", "The network delivered it twice",
-                  nodes={"s": register()}, network={"messages": [copy]})
+        self.play(RETRIED, 1, "network.duplicate", nodes={"s": register()},
+                  network={"messages": [copy]})
+        self.require_violation("linearizable", "0.310 s", code="duplicate_execution")
 
     def test_a_stale_read_of_a_retried_write_is_no_duplicate_execution(self):
         self.flaws("dedupes lags")
         script = [{"at": "10ms", "write": 1}, {"at": "300ms", "write": 2},
                   {"at": "500ms", "read": 0}]
-        self.play(RETRIED, 1, "Stale read", nodes={"s": register()}, workload={"script": script})
+        self.play(RETRIED, 1, nodes={"s": register()}, workload={"script": script})
+        self.require_violation("linearizable", code="stale_read")
 
 
 @pytest.mark.needs("programs", "balancing", "placement", "replication")
@@ -147,21 +155,26 @@ class Promises(Case):
         scenario = behind("balancer", {"s": register()}, retries=2, per_try_timeout="200ms")
         scenario["network"] = {"links": [{"from": 1, "to": 2, "loss": "20%"}]}
         scenario["workload"]["retry_after"] = None
-        self.play(scenario, 0, "checked linearizable")
+        self.play(scenario, 0)
+        self.assertGreater(self.summary()["checks"]["linearizable"], 0)
         self.play(scenario, 0, check=[{"linearizable": {"as_promised": True}}])
-        self.play(scenario, 1, "Duplicate execution", "nodes.front.config", check=["linearizable"])
+        self.play(scenario, 1, "nodes.front.config", check=["linearizable"])
+        self.require_violation("linearizable", code="duplicate_execution")
         self.flaws("forgets")
-        self.play(scenario, 1, "VIOLATED linearizable")
-        self.command("replay out --allow-programs", 0, "bit for bit")
+        self.play(scenario, 1)
+        self.require_violation("linearizable")
+        self.command("replay out --allow-programs", 0)
 
     def test_each_store_is_checked_on_its_own_operations(self):
         quorum = {"count": 3, "algorithm": "quorum_store"}
         for scenario in (behind("shard_router", {"q": quorum, "s": register()}),
                          behind("balancer", {"a": register(), "b": register()})):
             self.flaws("")
-            self.play(scenario, 0, "checked linearizable")
+            self.play(scenario, 0)
+            self.assertGreater(self.summary()["checks"]["linearizable"], 0)
             self.flaws("forgets")
-            self.play(scenario, 1, "VIOLATED linearizable")
+            self.play(scenario, 1)
+            self.require_violation("linearizable")
 
     def test_stores_that_share_every_request_do_not_pass(self):
         self.flaws("forgets")
@@ -173,12 +186,13 @@ class Promises(Case):
         def store(model):
             return behind("balancer", {"s": register(consistency=model)})
         self.flaws("lags")
-        self.play(store("bounded-staleness=2"), 0, "checked promised_consistency")
+        self.play(store("bounded-staleness=2"), 0)
+        self.assertGreater(self.summary()["checks"]["promised_consistency"], 0)
         self.assertNotIn("linearizable", self.summary()["checks"])
         for model in ("bounded-staleness=1ms", "sequential", "causal", "read-your-writes"):
-            self.play(store(model), 1, "VIOLATED promised_consistency",
-                      f"The promise {model} is broken")
-        self.play(store("eventual"), 65, "consistency is no model")
+            self.play(store(model), 1)
+            self.require_violation("promised_consistency", model)
+        self.play_error(store("eventual"), "program_failed", "nodes.s", '"sequential"')
 
     def test_the_checks_of_a_balancer_do_not_pass_its_store(self):
         self.flaws("forgets")
@@ -232,38 +246,40 @@ class Progress(Case):
     def test_working_reads_hide_no_stuck_writes(self):
         for heal in ("core", "scheduled", "all"):
             options = {"heal": heal, "within": "1s", **({"share": "1/10"} if heal == "all" else {})}
-            for flaws, code, word in [("stuck_writes", 1, "no write was answered"), ("", 0, "")]:
+            for flaws, code in [("", 0), ("stuck_writes", 1)]:
                 self.flaws(flaws + " dedupes")
-                self.play(self.STUCK, code, word, duration="2s", check=[{"liveness": options}])
+                self.play(self.STUCK, code, duration="2s", check=[{"liveness": options}])
+            self.require_violation("liveness", "write", code="class_unanswered")
 
     def test_few_stuck_writes_do_not_pass(self):
         self.flaws("stuck_writes dedupes")
         thin = {**LOAD, "arrivals": {"poisson": "10/s"}, "retry_after": None}
         for heal in ("core", "scheduled"):
-            self.play(self.STUCK, 1, "no write was answered", workload=thin,
-                      check=[{"liveness": {"heal": heal}}])
-        self.sweep(self.STUCK, 4, 2, "0 held", check=["liveness"], options="--trace none",
+            self.play(self.STUCK, 1, workload=thin, check=[{"liveness": {"heal": heal}}])
+            self.require_violation("liveness", "write", code="class_unanswered")
+        self.sweep(self.STUCK, 4, 2, check=["liveness"], options="--trace none",
                    faults=[{"at": "9s", "crash": 1, "for": "10ms"}],
                    workload={**LOAD, "operations": {"read": 99, "write": 1}})
+        self.assertEqual(self.summary()["held"], 0)
 
     def test_few_writes_that_are_lost_by_chance_accuse_nobody(self):
         load = {**LOAD, "arrivals": {"poisson": "20/s"}, "operations": {"read": 60, "write": 1},
                 "timeout": "300ms"}
         self.play({"duration": "20s", "nodes": {"s": RAFT}, "network": {"loss": "30%"}, "seed": 7},
-                  2, "may fail by chance", workload=load,
-                  check=[{"liveness": {"heal": "scheduled", "within": "5s"}}])
+                  2, workload=load, check=[{"liveness": {"heal": "scheduled", "within": "5s"}}])
+        require_reason(self.summary(), "too_little_asked", check="liveness")
 
     def test_a_limit_on_connections_excuses_no_stuck_store(self):
         self.flaws("stuck_writes dedupes")
         self.play(behind("balancer", {"s": register()}, like="haproxy", max_in_flight=10000), 1,
-                  "VIOLATED liveness", faults=self.STUCK["faults"],
-                  check=[{"liveness": {"within": "12s"}}])
+                  faults=self.STUCK["faults"], check=[{"liveness": {"within": "12s"}}])
+        self.require_violation("liveness")
 
     def test_a_working_shard_hides_no_stuck_one(self):
         self.flaws("stuck_writes")
         self.play(behind("shard_router", {"s": register(), "r": RAFT}), 1,
-                  "no write to shard 0 was answered", faults=self.STUCK["faults"],
-                  check=[{"liveness": {"within": "6s"}}])
+                  faults=self.STUCK["faults"], check=[{"liveness": {"within": "6s"}}])
+        self.require_violation("liveness", "write", "shard 0", code="class_unanswered")
 
     def test_a_guessed_quorum_accuses_nobody_and_the_advice_settles_it(self):
         scenario = {"duration": "1s", "workload": LOAD, "check": ["liveness"],
@@ -273,9 +289,11 @@ class Progress(Case):
         require_values(notes_in(self.summary()), "starved_runs", reason="quorum_guessed")
         line = re.search(r'{"do".*}}}', said)[0].replace(" ", "")
         self.flaws("only_n1 dedupes " + line)
-        self.sweep(scenario, 12, 1, "liveness", options="--profile none")
+        self.sweep(scenario, 12, 1, options="--profile none")
+        self.require_violation("liveness", code="no_answer")
         self.flaws("only_n1 dedupes " + line.replace("7", "1"))
-        self.sweep(scenario, 12, 0, "12 held", options="--profile none")
+        self.sweep(scenario, 12, 0, options="--profile none")
+        self.assertEqual(self.summary()["held"], 12)
 
     def test_a_balancer_without_health_checks_need_not_avoid_a_dead_server(self):
         config = {"like": "haproxy", "policy": "maglev"}
@@ -300,7 +318,9 @@ class Progress(Case):
     def test_a_collapse_names_its_resource_and_breaks_no_invariant(self):
         scenario = behind("balancer", {"s": RAFT}, timeout="100ms")
         scenario["nodes"]["front"]["cpu"] = {"request": "200ms", "overtake_after": None}
-        self.play(scenario, 2, "n4 is overloaded (cpu", check=[{"liveness": {"within": "2s"}}])
+        self.play(scenario, 2, check=[{"liveness": {"within": "2s"}}])
+        simulator.require_entry(self.summary()["reasons"], "message", "n4", "cpu",
+                                code="resource_overloaded")
         self.assertIn("cpu_overloaded", (self.folder / "out/trace.jsonl").read_text())
 
     def test_a_transfer_must_succeed_once_the_group_is_healed(self):
@@ -310,26 +330,28 @@ class Progress(Case):
                                {"at": "1s", "administer": "leader"}]}
         self.play(scenario, 0)
         self.assertEqual(self.summary()["checks"]["transfer_succeeds"], 1)
-        self.play(scenario, 1, "VIOLATED transfer_succeeds",
-                  options="--set bug=transfer_vote_refused")
+        self.play(scenario, 1, options="--set bug=transfer_vote_refused")
+        self.require_violation("transfer_succeeds")
 
     def test_a_member_must_refute_its_failure(self):
         scenario = {"duration": "80s", "nodes": {"s": {"count": 4, "algorithm": "swim"}},
                     "faults": [{"at": "1s", "pause": 2, "for": "40s"}]}
         self.play(scenario, 0)
-        self.play(scenario, 1, "has not refuted", options="--set bug=never_refutes")
+        self.play(scenario, 1, options="--set bug=never_refutes")
+        self.require_violation("detector_refutation", code="not_refuted", node="n2")
 
     def test_a_directory_must_fail_over(self):
         self.sweep({"duration": "1s", "workload": LOAD, "nodes": {
             "s": {"count": 3, "algorithm": "shard_server"},
             "d": {"algorithm": "shard_directory", "config": {"bug": "never_fails_over"}}}},
-            30, 1, "to shard", options="--profile none --fail-fast --trace none",
-            check=["liveness"])
+            30, 1, options="--profile none --fail-fast --trace none", check=["liveness"])
+        self.require_violation("liveness", "shard", code="class_unanswered")
 
     def test_missed_goals_change_the_exit_code_only_on_request(self):
         scenario = {"duration": "1s", "nodes": {"s": RAFT}, "workload": LOAD}
-        self.sweep(scenario, 2, 0, "never reached", options="--profile mild")
-        self.sweep(scenario, 2, 2, "never reached", options="--profile mild --until-covered")
+        for option, code in [("", 0), ("--until-covered", 2)]:
+            said = self.sweep(scenario, 2, code, options=f"--profile mild {option}")
+            self.assertIn(missed_goals(self.summary())[0], said)
 
 
 @pytest.mark.needs("programs", "detection")
@@ -364,6 +386,7 @@ class Costs(Case):
 
     @pytest.mark.long
     def test_the_progress_line_names_a_slow_seed(self):
-        self.play({"duration": "1000h", "nodes": {"s": RAFT}, "budget": {"events": 10**12}}, 2,
-                  "seed 42 has run for", verb="sweep",
-                  options="--seeds 42..42 --profile none --for 12s")
+        endless = {"duration": "1000h", "nodes": {"s": RAFT}, "budget": {"events": 10**12}}
+        (self.folder / "s.json").write_text(json.dumps(endless))
+        done = self.ballast(*"sweep s.json --seeds 4242 --profile none --for 12s".split(), code=2)
+        self.assertRegex(done.stderr, r"\b4242\b.* \d+ s")

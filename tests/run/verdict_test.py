@@ -72,7 +72,8 @@ class NoFalsePass(Case):
         self.play(RESIZE, 2)
         self.assertEqual(self.why_undecided("reconciled"), "ended_before_deadline")
         self.assertEqual(self.summary()["checks"], {"reconciled": 0})
-        self.play(RESIZE, 1, "VIOLATED reconciled", duration="15m")
+        self.play(RESIZE, 1, duration="15m")
+        self.require_violation("reconciled", code="not_as_wanted")
         self.play(RESIZE, 0, check=[])
         self.assertEqual(self.why_undecided("reconciled"), "ended_before_deadline")
         self.play(RESIZE, 0, check=[], options="--until 200s")
@@ -92,7 +93,8 @@ class NoFalsePass(Case):
     def test_a_named_check_must_decide_something(self):
         self.play(RAFT, 2, check=["fencing", "shard_ownership"])
         require_reason(self.summary(), "no_check_decided")
-        self.play(RAFT, 0, "not checked fencing", check=["fencing", "agreement"])
+        self.play(RAFT, 0, "fencing", check=["fencing", "agreement"])
+        self.assertEqual(self.summary()["checks"]["fencing"], 0)
         for name, check in (("detection/swim", "detector_own_pause"),
                             ("balancing/random", "picks_least_loaded"),
                             ("balancing/two_choices", "weights_honoured"),
@@ -125,7 +127,8 @@ class NoFalsePass(Case):
         sink["workload"] = {**RAFT["workload"], "operations": {"read": 1, "write": 1}}
         self.play(sink, 2)
         require_reason(self.summary(), "operation_never_succeeded", operation="read")
-        self.sweep(sink, 5, 1, "liveness", "no read was answered")
+        self.sweep(sink, 5, 1)
+        self.require_violation("liveness", "read", code="class_unanswered")
         self.sweep(sink, 5, 2, options="--profile none")
         require_values(notes_in(self.summary()), "inconclusive_runs", reason="no_read_after_write")
         self.play(RAFT, 0, workload={"script": [{"at": "1s", "cas": {"expected": 5, "value": 6}}]})
@@ -139,7 +142,9 @@ class NoFalsePass(Case):
                          {"script": [read, write]}):
             self.play(forgetful, 2, workload=workload)
             require_reason(self.summary(), "no_read_after_write")
-        self.sweep(forgetful, 5, 2, "no run came", workload={"operations": {"write": 1}})
+        self.sweep(forgetful, 5, 2, workload={"operations": {"write": 1}})
+        require_values(notes_in(self.summary()), "inconclusive_runs", runs=5,
+                       reason="no_read_after_write")
         self.play(forgetful, 1, workload={"script": [write, {**read, "at": "1900ms"}]})
 
     def test_a_balancer_that_passes_no_job_on_is_no_plain_queue(self):
@@ -201,17 +206,19 @@ class NoFalseAccusation(Case):
     def test_a_proxy_promises_and_serves_only_what_its_members_do(self):
         for mode in ("proxy", "direct"):
             lossy = behind("quorum_store", {"mode": mode}, config={"r": 1, "w": 1})
-            self.sweep(RAFT, 20, (0, 2), " 0 violated", nodes=lossy)
-        self.play(RAFT, 65, "does not serve", nodes=lossy, workload={"operations": {"add": 1}})
-        self.play(RAFT, 65, "must name a group", nodes={"a": {"count": 2, "algorithm": "balancer"}})
+            self.sweep(RAFT, 20, (0, 2), nodes=lossy)
+        self.play_error(RAFT, "unsupported", '"add"', "quorum_store", nodes=lossy,
+                        workload={"operations": {"add": 1}})
+        self.play_error(RAFT, "invalid_config", "nodes.a.members",
+                        nodes={"a": {"count": 2, "algorithm": "balancer"}})
 
     def test_a_sweep_demands_no_progress_that_the_scenario_rules_out(self):
         for config in ({"per_try_timeout": "30ms"}, {"autoscale": {}},
                        {"autoscale": {"startup_time": "5m"}}):
-            self.sweep(RAFT, 40, (0, 2), " 0 violated", nodes={
+            self.sweep(RAFT, 40, (0, 2), nodes={
                 "balancer": {"algorithm": "balancer", "members": ["e"], "config": config},
                 "e": {"count": 6, "algorithm": "endpoint", "config": {"service": "1ms"}}})
-        self.sweep(RAFT, 20, (0, 2), " 0 violated", network={"topology": {"random": 0.5}})
+        self.sweep(RAFT, 20, (0, 2), network={"topology": {"random": 0.5}})
 
     @pytest.mark.long
     def test_progress_behind_a_proxy_needs_a_quorum_of_its_members(self):
@@ -220,7 +227,7 @@ class NoFalseAccusation(Case):
             self.play(RAFT, 0, nodes=nodes, duration="3m", check=["quorum_liveness"],
                       faults=[{"at": "2s", "crash": "back"}])
         sticky = {"mode": "direct", "policy": "jump_hash", "hash_on": "client"}
-        self.sweep(RAFT, 30, (0, 2), " 0 violated", nodes=behind("raft", sticky))
+        self.sweep(RAFT, 30, (0, 2), nodes=behind("raft", sticky))
 
     def test_an_algorithm_without_leaders_owes_no_stable_one(self):
         self.play(RAFT, 2, duration="60s", check=["stable_leader"],
@@ -247,11 +254,12 @@ class NoFalseAccusation(Case):
 
     def test_an_expected_page_belongs_to_the_faults_of_the_scenario(self):
         self.play(PAGED, 0)
-        self.sweep(PAGED, 8, (0, 2), " 0 violated", options="--profile default")
+        self.sweep(PAGED, 8, (0, 2), options="--profile default")
         require_note(self.summary(), "check_never_decided", "fault_alerted")
         self.play(PAGED, 2, faults=[])
         require_reason(self.summary(), "expected_fault_missing")
-        self.play(PAGED, 1, "was not paged", options="--set rules.0.for=5m")
+        self.play(PAGED, 1, options="--set rules.0.for=5m")
+        self.require_violation("fault_alerted", "Down", "n2", code="never_paged")
 
     def test_a_run_that_is_cut_short_misses_no_deadline(self):
         self.play(PAGED, 2, options="--until 20s")
@@ -323,7 +331,7 @@ class NoFalseAccusation(Case):
         panics = {"algorithm": "balancer", "members": ["e"], "config": {"panic_threshold": "50%"}}
         self.assertNotIn("nobody_up", self.sweep(RAFT, 5, (0, 2), nodes={
             "balancer": panics, "e": {"count": 3, "algorithm": "endpoint"}}))
-        self.sweep(shipped("locks/chubby"), 20, 0, "never reached: raft.")
+        self.sweep(shipped("locks/chubby"), 20, 0, " raft.")  # Only missed goals are named.
 
 
 class Figures(Case):
@@ -351,26 +359,31 @@ class Figures(Case):
     def test_open_requests_show_in_every_table(self):
         queue = {"duration": "2s", "workload": {"arrivals": {"periodic": "500/s"}},
                  "nodes": {"e": {"algorithm": "endpoint", "config": {"service": "10ms"}}}}
-        self.assertRegex(self.play(queue, 0), r"open at the end \(80\.\d %\)")
+        self.assertRegex(self.play(queue, 0), r"\b80\d \D*80\.\d %")
         self.assertRegex(self.sweep(queue, 1, 0, options="--profile none --vary rate=50/s,500/s"),
-                         r"failed open .* 80\.\d % .* sign of overload")
+                         r"=500/s [\d .%]* 80\.\d % .* sign of overload")
         self.assertRegex((self.folder / "out/summary.md").read_text(), r"\| 80\.\d % \|")
         self.assertRegex(self.command("compare s.json --vary rate=50/s,500/s --seeds 1..2", 0),
-                         r"500/s: .*80\.\d % of the requests were still open")
+                         r"500/s: .*80\.\d %")
 
     def test_a_claim_names_its_cause_and_has_one_probability(self):
-        self.sweep(RAFT, 3, (0, 2), "too few to estimate")
-        self.sweep(RAFT, 10, (0, 2), "per run, at 95 % confidence")
+        self.sweep(RAFT, 3, (0, 2))
+        self.assertNotIn("%", self.summary()["claim"])
+        self.sweep(RAFT, 10, (0, 2))
+        self.assertRegex(self.summary()["claim"], r"< \d+ %.*95 %")
         racy = json.loads((simulator.ROOT / "tests/sweep/racy_vote.json").read_text())
         mutant = {**racy, "expect": None,
                   "workload": {"script": [{"at": "200ms", "write": 1}]}, "duration": "330ms"}
-        text = self.sweep(mutant, 30, 1, "inconclusive")
-        self.assertEqual(len(set(re.findall(r"[\d.]+ % to [\d.]+ %", text))), 1, text)
+        text = self.sweep(mutant, 30, 1)
+        self.assertGreater(self.summary()["inconclusive"], 0)
+        kind, = self.summary()["failures"]
+        # The verdict and the failure give the same interval.
+        self.assertEqual(len(re.findall(rf"{kind['at_least']}\D+{kind['at_most']}", text)), 2, text)
         (self.folder / "corpus").mkdir()
         shutil.copy(next(self.folder.glob("out/failures/*/repro.json")),
                     self.folder / "corpus/vote.repro.json")
-        self.sweep(RAFT, 2, 1, "VIOLATED the corpus entry corpus/vote.repro.json",
-                   options="--profile none --corpus corpus")
+        self.sweep(RAFT, 2, 1, options="--profile none --corpus corpus")
+        self.assertIn("corpus/vote.repro.json", self.summary()["claim"])
 
     def test_epaxos_has_decisions(self):
         self.play(RAFT, 0, nodes={"server": {"count": 3, "algorithm": "epaxos"}})

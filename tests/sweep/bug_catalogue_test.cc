@@ -9,6 +9,7 @@
 
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
+#include "tests/support/errors.h"
 
 using namespace ballast;
 
@@ -70,5 +71,6 @@ TEST_CASE("an error in a catalogue is reported with its position") {
   REQUIRE(catalogue.add(R"({ "bugs": [ { "id": "a.b", "source": "c", "property": "d" } ] })",
                         "mine.json", of_scenario));
   CHECK_FALSE(catalogue.with_mutant(*catalogue.find("a.b"), of_scenario).has_value());
-  CHECK(of_scenario.to_text().find("\"a.b\" is planted in \"a\"") != std::string::npos);
+  CHECK(codes_of(of_scenario) == "unknown_name");
+  CHECK(has_tokens(of_scenario.to_text(), {"\"a.b\"", "\"a\""}));
 }

@@ -27,7 +27,7 @@ make_whole() {
   cd "$work"
   ln -s "$root/scenarios" "$root/tests" .
   "$BALLAST" sweep "${sweep[@]}" --out whole >whole.txt || { cat whole.txt; exit 1; }
-  grep -q '^VIOLATED .*, as expected$' whole.txt
+  grep -q '^VIOLATED ' whole.txt  # The exit code 0 says that this was expected.
 }
 
 # same_as_whole DIR TEXT: the result and what was printed, byte for byte, manifests apart.

@@ -3,7 +3,8 @@ import json
 import shutil
 
 import simulator
-from simulator import ROOT
+from golden import check_golden
+from simulator import ROOT, refusal, require_error
 
 BUGS = ROOT / "scenarios/bugs"
 
@@ -21,18 +22,16 @@ class Shrink(Case):
     def test_a_failure_becomes_a_few_lines_that_replay_bit_for_bit(self):
         self.ballast("run", "bug.json", "--out", "failed")
         shown = self.ballast("shrink", "failed").stdout
-        self.assertIn("SHRUNK  vote_once_per_term: 2 of 2 faults", shown)
-        self.assertEqual(shown.count("without it: holds"), 2)
-        self.assertIn("reproduced, bit for bit",
-                      self.ballast("replay", "failed/shrunk.repro.json").stdout)
+        self.ballast("replay", "failed/shrunk.repro.json")
         self.ballast("run", "failed/shrunk.json", "--out", "again")
         repro = json.loads(self.read("failed/shrunk.repro.json"))
         again = json.loads(self.read("again/summary.json"))
         self.assertEqual(repro["fingerprint"], again["fingerprint"])
-        self.assertIn("Smallest schedule found (2 of 2 faults", self.read("failed/shrunk.md"))
+        opening = self.read("failed/shrunk.md").partition("```")[0]
         self.assertIn("ballast replay failed/shrunk.repro.json", self.read("failed/shrunk.md"))
         # The shrunk files do not prevent a new run from replacing the directory.
         self.ballast("run", "bug.json", "--out", "failed")
+        check_golden("sweep/shrink", f"{shown}\n{opening}")
 
     def test_the_same_is_shown_and_written_for_any_number_of_jobs(self):
         outputs = []
@@ -45,21 +44,22 @@ class Shrink(Case):
         shown = self.ballast("shrink", "bug.json", "--out", "a/small.json", "--json")
         summary = json.loads(shown.stdout)
         self.assertEqual(summary["after"]["faults"], 2)
+        self.assertEqual([each["verdict_without"] for each in summary["ablation"]], ["holds"] * 2)
         self.assertEqual(summary["scenario"], "a/small.json")
         self.assertRegex(summary["id"], "^[0-9a-f]{12}$")
         for name in ("a/small.json", "a/small.repro.json", "a/small.md"):
             self.assertTrue((self.folder / name).exists(), name)
 
     def test_a_run_that_holds_has_nothing_to_shrink(self):
-        self.assertIn("violates nothing", self.ballast("shrink", "good.json", code=2).stderr)
+        self.assertIn("held", self.ballast("shrink", "good.json", code=2).stderr)
         self.ballast("shrink", "missing.json", code=66)
         self.ballast("shrink", "bug.json", "--for", "soon", code=64)
 
 
 class Diff(Case):
     def test_equal_runs_and_the_first_divergence(self):
-        self.assertEqual(self.ballast("diff", "bug.json", "bug.json@5").stdout,
-                         "the same run, bit for bit\n")
+        equal = self.ballast("diff", "bug.json", "bug.json@5", "--json").stdout
+        self.assertTrue(json.loads(equal)["same"])
         self.ballast("run", "bug.json", "--out", "failed")
         self.ballast("diff", "bug.json", "failed")
         parted = json.loads(
@@ -102,7 +102,7 @@ class Frontier(Case):
             "workload": {"clients": 1, "arrivals": {"periodic": "450/s"}}}))
         done = self.ballast("frontier", "pool.json", "--vary", vary, "--seeds", "1..2", "--json",
                             *(f"--require={each}" for each in required), code=code)
-        return done.stderr if code else json.loads(done.stdout)
+        return json.loads(done.stdout)
 
     def test_the_fewest_servers_that_meet_a_requirement(self):
         for bound, fewest in (("p99<=11ms", 5), ("throughput >= 250/s", 3)):
@@ -121,14 +121,18 @@ class Frontier(Case):
 
     def test_all_mistakes_in_requirements_are_told_at_once(self):
         told = self.capacity("seed=1:2", "p99", "maen<=1s", "p99<=5", "failed<=99", code=64)
-        for words in ("in quotes", "did you mean", "expected a duration", "expected a share"):
-            self.assertIn(words, told)
+        require_error(told["errors"], "unknown_name", '"maen"', suggestion="mean")
+        for given, example in [("p99", "'p99<=200ms'"), ("p99<=5", "500ms"), ("failed<=99", "99%")]:
+            require_error(told["errors"], "wrong_value", f'"{given}"', example, source="--require")
 
     def test_invalid_ranges_and_unknown_paths(self):
         self.ballast("frontier", "good.json", "--vary", "network.loss=5", code=64)
         self.ballast("frontier", "good.json", "--vary", "network.loss=9%:3%", code=64)
-        told = self.ballast("frontier", "good.json", "--vary", "network.lost=0%:3%", code=65)
-        self.assertIn("--vary network.lost: error: unknown key", told.stderr)
+        error = refusal("frontier", "good.json", "--vary", "network.lost=0%:3%", code=65)
+        self.assertEqual((error["code"], error["source"]), ("unknown_key", "--vary network.lost"))
         shown = self.ballast("frontier", "good.json", "--vary", "network.loss=0%:1%", "--seeds",
-                             "1..2", "--until", "1s").stdout
-        self.assertIn("no frontier: 1.00% does not break it either", shown)
+                             "1..2", "--until", "1s", "--json").stdout
+        found = json.loads(shown)
+        self.assertNotIn("breaks_at", found)
+        self.assertIn(("1.00%", 0), [(each["value"], each["violated"]) for each in found["probes"]])
+        self.assertIn("1.00%", found["headline"])

@@ -9,14 +9,14 @@ import pytest
 
 import commands
 import copies
-from simulator import BALLAST
+from golden import check_golden
+from simulator import BALLAST, require_violation
 
-pytestmark = pytest.mark.area
+# The reader, its server, the age of the write, its server, and the write.
+HEADLINE = r"c2 .*n2.* 29\d ms .*n1 .*write 7\b"
 
-HEADLINE = r"Stale read: c2 read 0 from n2, 29\d ms after n1 had acknowledged write 7\b"
 
-
-class OwnFailure(commands.Case):
+class Case(commands.Case):
     def setUp(self):
         super().setUp()
         self.write("copies.py", copies.node())
@@ -30,20 +30,28 @@ class OwnFailure(commands.Case):
         return self.say("sweep s.json --seeds 1..1 --profile none --out 'my sweep'", code)
 
     def fix_command(self, shown):
-        return re.search(r"when fixed:? +\S+ (replay .*)", shown)[1]
+        return re.search(r" (replay .*--fixed.*)", shown)[1]
 
+    def corpus_entry(self, code):
+        """Sweeps, and returns what became of the only kept failure."""
+        self.sweep(code)
+        entry, = self.read("my sweep/summary.json")["corpus"]
+        return entry
+
+
+@pytest.mark.needs("programs", "histories")
+class Story(Case):
     def test_the_story_names_the_anomaly_the_servers_and_the_clients(self):
         self.assertRegex(self.say("run s.json --out r", 1), HEADLINE)
-        story = (self.folder / "r/violation.md").read_text().replace("\\", "")
-        for part in ("In detail: key 0: read -> nothing (0.400 s to", "groups [[n1, c1], [n2, c2]]",
-                     "n1 acknowledged write 7", "n2 answered request 1 of c2"):
-            self.assertIn(part, story)
+        require_violation("r", "linearizable", code="stale_read", node="c2")
         self.assertEqual(self.read("r/repro.json")["scenario"]["faults"][0]["partition"]["groups"],
                          [[1, "c1"], [2, "c2"]])
-        self.assertRegex(self.say("check r/history.jsonl --model register", 1),
-                         r"Stale read: process 1 read nothing, 29\d ms after process 0 had "
-                         r"completed write 7\nkey 0: read")
+        check_golden("sweep/own_failure", (self.folder / "r/violation.md").read_text() + "\n"
+                     + self.say("check r/history.jsonl --model register", 1))
 
+
+@pytest.mark.area
+class OwnFailure(Case):
     def test_a_sweep_tells_a_lost_write_from_a_stale_read_and_shrinks_each(self):
         faults = [*copies.SCENARIO["faults"], {"at": "200ms", "crash": 1}]
         workload = dict(copies.SCENARIO["workload"])
@@ -51,10 +59,10 @@ class OwnFailure(commands.Case):
         lost = {**copies.SCENARIO, "faults": faults, "workload": workload}
         self.write("lost.json", json.dumps(lost))
         self.say("sweep s.json lost.json --seeds 1..1 --profile none --out out", 1)
-        names = [(each["sentence"][:10],
-                  self.read("out", each["directory"], "shrunk.repro.json")["sentence"][:10])
+        codes = [[self.read("out", each["directory"], file)["code"]
+                  for file in ("repro.json", "shrunk.repro.json")]
                  for each in self.read("out/summary.json")["failures"]]
-        self.assertCountEqual(names, [("Stale read", "Stale read"), ("Lost write", "Lost write")])
+        self.assertCountEqual(codes, [["stale_read"] * 2, ["lost_write"] * 2])
 
     def test_zones_and_groups_keep_their_names(self):
         scenario = {**copies.SCENARIO, "faults": [{"at": "50ms", "partition": ["east", "west"]}],
@@ -73,16 +81,20 @@ class OwnFailure(commands.Case):
 
     def test_the_printed_command_confirms_a_fix_and_keeps_the_failure(self):
         command = self.fix_command(self.sweep(1))
-        self.assertIn("NOT FIXED", self.say(command, 1))
+        self.assertFalse(json.loads(self.say(command + " --json", 1))["fixed"])
         self.assertFalse((self.folder / "tests").exists())
         self.write("copies.py", copies.node("False"))
         # The fixed backup leaves the read unanswered, so the run must go on to prove anything.
-        self.assertRegex(self.say(command, 0), r"(?s)^FIXED.*Stale read.*went on.*kept")
+        fix = json.loads(self.say(command + " --json", 0))
+        self.assertEqual((fix["fixed"], fix["property"], fix["continued"]),
+                         (True, "linearizable", True))
         [kept] = (self.folder / "tests/corpus").iterdir()
-        self.assertIn("reproduced, bit for bit", self.say(f"replay {kept}", 0))
-        self.assertIn("1 earlier failure repeated: 1 as expected", self.sweep(2))
+        self.assertEqual(self.folder / fix["kept"], kept)
+        self.say(f"replay {kept}", 0)
+        self.assertEqual(self.corpus_entry(2)["result"], "held")
         self.write("copies.py", copies.node())
-        self.assertIn("is back: linearizable: Stale read", " ".join(self.sweep(1).split()))
+        entry = self.corpus_entry(1)
+        self.assertEqual((entry["result"], entry["property"]), ("regression", "linearizable"))
 
     def test_a_shrunk_scenario_fails_until_the_fix(self):
         self.say("run s.json --out r", 1)
@@ -94,11 +106,11 @@ class OwnFailure(commands.Case):
 
     def test_neither_luck_nor_silence_is_a_fix(self):
         command = self.fix_command(self.say("run s.json --out r", 1))
-        shown = ""
+        other_seeds = 0
         for parity in (0, 1):  # one of these hides the bug from the recorded seed
             self.write("copies.py", copies.node(f"e['now'] < 450e6 and e['now'] % 2 == {parity}"))
-            shown += self.say(command, 1)
-        self.assertIn("the recorded seed passes", shown)
+            other_seeds += json.loads(self.say(command + " --json", 1))["other_seeds"]
+        self.assertGreater(other_seeds, 0)
         self.write("copies.py", copies.node("False").replace('"primary" if', '"backup" if'))
         self.assertIn("INCONCLUSIVE", self.say(command, 2))
         self.assertFalse(json.loads(self.say(command + " --json", 2))["fixed"])

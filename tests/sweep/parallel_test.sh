@@ -19,7 +19,7 @@ run -j 2
 rm -r merged merged.parts/3-of-$shards merged.parts/5-of-$shards
 code=0
 bash job.sh -j 2 >out.txt 2>log.txt || code=$?
-[[ $code -eq 2 ]] && grep -q 'missing of 7 shards: 3, 5' log.txt
+[[ $code -eq 2 ]] && grep -q ' 7 .* 3, 5$' log.txt
 sed -i -E 's/^([35]\t.*\t)0(\t[0-9]+\t[^\t]*)$/\11\2/' merged.parts/joblog
 run -j 2
 printf 'GNU parallel: %s shards merge to the bytes of one process\n' "$shards"

@@ -12,6 +12,8 @@
 #include "sim/trials/random_faults.h"
 #include "sim/trials/trials.h"
 #include "tests/support/effort.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
 #include "tests/support/scenario_text.h"
@@ -97,7 +99,7 @@ TEST_CASE("shrinking removes irrelevant items") {
   CHECK(shrunk.after.clients == 0);
   CHECK(shrunk.after.duration < 300_ms);
   CHECK(shrunk.scenario.seed == 5);
-  CHECK(to_text(shrunk.after, shrunk.before).starts_with("2 of 6 faults, 0 of 1 operation"));
+  CHECK(figures_in(to_text(shrunk.after, shrunk.before)).include("faults 2/6, operations 0/1"));
 }
 
 TEST_CASE("shrinking handles the longest possible durations") {
@@ -207,17 +209,22 @@ TEST_CASE("removing nodes updates every reference to a node") {
 }
 
 TEST_CASE("a crash at a late write does not keep the writes before it") {
-  for (const auto& [kind, words] : {std::pair("crash_at_write", "during its first disk write"),
-                                    std::pair("write_error", "write_error n1, down")}) {
+  std::string schedules;
+  for (const char* kind : {"crash_at_write", "write_error"}) {
     const ShrinkResult shrunk = shrink_all(scenario_of(replaced(R"({
       "duration": "3s",
       "nodes": { "server": { "algorithm": "raft", "config": { "bug": "vote_not_persisted" } } },
       "workload": { "start": "1s", "arrivals": { "periodic": "50/s" } },
       "faults": [ { "at": "1s", "KIND": { "nodes": 1, "nth": 16, "down": "1ms" } } ] })",
                                                                 "KIND", kind)));
-    CHECK(schedule_text(shrunk.scenario).find(words) != std::string::npos);
+    const FaultAction& action = shrunk.scenario.faults.at(0).action;
+    REQUIRE(name_of(action) == kind);
+    const auto* crash = action.get_if<CrashAtWrite>();
+    CHECK((crash != nullptr ? crash->nth : action.get<WriteError>().nth) == 1);
     CHECK(shrunk.after.operations <= 2);
+    schedules += formatted("> {}\n{}\n", kind, schedule_text(shrunk.scenario));
   }
+  check_golden("sweep/first_write_schedules", schedules);
 }
 
 TEST_CASE("parallel trials return the lowest successful index") {

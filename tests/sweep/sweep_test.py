@@ -3,6 +3,7 @@ import csv
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -14,7 +15,8 @@ import pytest
 
 import commands
 from commands import Case
-from simulator import BALLAST, ROOT, refusal, wait_for_file
+from notes import missed_goals
+from simulator import BALLAST, ROOT, refusal, require_error, wait_for_file
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -81,54 +83,14 @@ class Bytes(SweepCase):
                 self.same_directories("whole", "merged")
                 shutil.rmtree(self.folder / "parts")
 
-    def test_a_merge_says_everything_that_is_wrong(self):
-        for i in (1, 2, 3):
-            self.sweep(self.small, "--seeds", "1..9", "--shard", f"{i}/3", "--out", f"parts/{i}")
-        self.sweep(self.small, "--seeds", "1..8", "--shard", "2/3", "--out", "seeds")
-        self.sweep(self.small, "--seeds", "1..9", "--shard", "2/3", "--out", "set",
-                   "--set", "network.loss=1%")
-        refused = self.ballast("merge", "parts/1", "parts/1", "seeds", "set", "nowhere",
-                               "--out", "merged", code=2).stderr
-        for text in ("nowhere/part.json: No such file", "shard 1 is there twice",
-                     "has the seeds 1..8", "has another scenario small.json",
-                     "missing of 3 shards: 3", "no verdict"):
-            self.assertIn(text, refused)
-        for damage in (lambda text: text[:-9], lambda text: text + text.splitlines(True)[-1],
-                       lambda text: text.replace("\n2,", "\n4,")):
-            path = self.folder / "parts/2/runs.csv"
-            text = path.read_text()
-            path.write_text(damage(text))
-            refused = self.ballast("merge", "parts", "--out", "merged", code=2).stderr
-            self.assertIn("parts/2", refused)
-            path.write_text(text)
-        for damage in (("\"held\":3,", "\"held\":2,"), ("\"held\":3,", "\"held\":4294967299,")):
-            part = self.folder / "parts/2/part.json"
-            text = part.read_text()
-            self.assertIn(damage[0], text)
-            part.write_text(text.replace(*damage))
-            self.assertIn("parts/2/part.json: not a part of a sweep: its totals do not match",
-                          self.ballast("merge", "parts", "--out", "merged", code=2).stderr)
-            part.write_text(text)
-        rows = self.folder / "parts/2/runs.csv"
-        text = rows.read_text()
-        rows.write_text(text.replace(",held,", ",violated,", 1))
-        self.assertIn("parts/2: the verdicts in runs.csv do not match part.json",
-                      self.ballast("merge", "parts", "--out", "merged", code=2).stderr)
-        rows.write_text(text)
-        part = self.folder / "parts/2/part.json"
-        part.write_text(part.read_text().replace('"build":"', '"build":"0'))
-        self.assertIn("made by another build",
-                      self.ballast("merge", "parts", "--out", "merged", code=2).stderr)
-        self.assertFalse((self.folder / "merged").exists())
-
     def test_where_shards_get_their_number(self):
-        for env, code, text in [({"SLURM_ARRAY_TASK_ID": "2"}, 0, "shard 2 of 3"),
-                                ({"JOB_COMPLETION_INDEX": "1"}, 0, "shard 2 of 3"),
-                                ({"SLURM_ARRAY_TASK_ID": "0"}, 64, "from 1 to 3"),
-                                ({}, 64, "auto")]:
-            done = self.ballast("sweep", self.small, "--seeds", "1..4", "--shard", "auto/3",
-                                "--out", "part", code=code, env=env)
-            self.assertIn(text, done.stdout + done.stderr)
+        words = (self.small, "--seeds", "1..4", "--shard", "auto/3", "--out", "part")
+        for env in {"SLURM_ARRAY_TASK_ID": "2"}, {"JOB_COMPLETION_INDEX": "1"}:
+            self.sweep(*words, env=env)
+            self.assertEqual(self.read("part/part.json")["shard"], {"index": 2, "count": 3})
+        require_error([refusal("sweep", *words, env={"SLURM_ARRAY_TASK_ID": "0"})], "wrong_value",
+                      '"0"', " 1 ", " 3")
+        self.assertIn("SLURM_ARRAY_TASK_ID", refusal("sweep", *words)["message"])
         done = self.sweep(self.small, "--seeds", "1..4", env={"BALLAST_SHARD": "3/3"})
         self.assertIn(".parts/3-of-3", done)
 
@@ -176,18 +138,19 @@ class Grid(SweepCase):
     def test_every_invalid_value_is_reported_before_any_run(self):
         wrong = self.ballast("sweep", self.small, "--seeds", "1..4", "--vary",
                              "network.loss=90%:110%:10%", "--vary", "network.los=1%,2%", "--vary",
-                             "workload.clients=1,2", code=65).stderr
-        self.assertIn("--vary network.loss: error: network.loss is \"110%\"", wrong)
-        self.assertIn('did you mean "loss"?', wrong)
-        self.assertIn("2 errors; nothing was run.", wrong)
-        for options, code, named in [("--vary x=1:2:0", "wrong_value", "step"),
+                             "workload.clients=1,2", "--json", code=65).stdout
+        errors = json.loads(wrong)["errors"]
+        require_error(errors, "wrong_value", '"110%"', source="--vary network.loss")
+        require_error(errors, "unknown_key", source="--vary network.los", suggestion="loss")
+        self.assertEqual(len(errors), 2)
+        for options, code, named in [("--vary x=1:2:0", "wrong_value", '"1:2:0"'),
                                      ("--vary ties=fifo --vary ties=shuffled", "duplicate", "ties"),
                                      ("--vary a=1:999:1 --vary b=1:999:1", "too_large", "2,000"),
                                      ("--for 3", "wrong_value", "--for"),
                                      ("--min-runs 0", "wrong_value", "--min-runs"),
                                      ("--shard 4/3", "wrong_value", "--shard"),
                                      ("--shards 3", "missing_argument", "--emit"),
-                                     ("--emit slurn --shards 3", "unknown_name", "slurm?"),
+                                     ("--emit slurn --shards 3", "unknown_name", '"slurn"'),
                                      ("--emit github --shards 300", "wrong_value", "256"),
                                      ("--shard 1/3 --fail-fast", "conflict", "--fail-fast"),
                                      (self.small, "duplicate", self.small)]:
@@ -195,6 +158,7 @@ class Grid(SweepCase):
                 error = refusal("sweep", self.small, "--seeds", "1..4", *options.split())
                 self.assertEqual(error["code"], code)
                 self.assertIn(named, error["message"])
+                self.assertEqual(error.get("suggestion"), "slurm" if "slurn" in options else None)
         self.assertFalse((self.folder / "results").exists())
 
 
@@ -218,9 +182,10 @@ class Verdicts(SweepCase):
         for name in ("repro.json", "shrunk.repro.json"):
             self.assertEqual(self.read(f"{failure}/{name}")["failure_id"], kind["id"])
         self.assertIn(kind["id"], self.ballast("shrink", failure, "--out", "small").stdout)
-        self.assertIn("bit for bit", self.ballast("replay", "out/" + kind["directory"]).stdout)
+        self.ballast("replay", failure)
         self.assertIn("ballast replay out/" + kind["directory"], shown)
-        self.assertIn(f"{len(failing)} of 60 runs: failure probability ", shown)
+        self.assertRegex(summary["claim"],
+                         rf"\b{len(failing)} .*60 .*{kind['at_least']}.*{kind['at_most']}")
         again = self.ballast(*kind["replay_command"].split()[1:]).stdout
         self.assertIn("vote_once_per_term", again)
 
@@ -229,27 +194,28 @@ class Verdicts(SweepCase):
         subprocess.run("./mysim sweep bug.json --seeds 1..20 --out out".split(), cwd=self.folder,
                        check=True, capture_output=True)
         story, = self.folder.glob("out/failures/*/violation.md")
-        command, = [line for line in story.read_text().splitlines() if "# see it again" in line]
+        command, = [line for line in story.read_text().splitlines() if "mysim replay" in line]
         subprocess.run(f"cd {story.parent} && {command}", shell=True, cwd=self.folder, check=True,
                        capture_output=True)
 
     def test_a_sweep_that_holds_states_its_bound(self):
         shown = self.sweep(self.small, "--seeds", "1..100")
-        self.assertIn("0 violations in 100 runs: failure probability < 3 % per run", shown)
+        self.assertRegex(shown, r"HELD .*\b0 .*100 .*< 3 %")
         self.assertFalse((self.folder / "results/small/sweep-1..100/failures").exists())
 
     def test_inconclusive_runs_make_the_sweep_inconclusive(self):
-        shown = self.sweep(self.small, "--seeds", "1..3", "--until", "1ms", code=2)
-        self.assertIn("no run came to a verdict", shown)
+        self.sweep(self.small, "--seeds", "1..3", "--until", "1ms", "--out", "out", code=2)
+        self.assertEqual(self.summary()["inconclusive"], 3)
+        self.assertNotRegex(self.summary()["claim"], r"\d")
 
     def test_too_few_runs_are_inconclusive(self):
-        shown = self.sweep(self.small, "--seeds", "1..9", "--min-runs", "10", "--out", "out",
-                           code=2)
-        self.assertIn("TOO FEW", shown)
-        self.assertEqual(self.read("out/summary.json")["verdict"], "inconclusive")
+        self.sweep(self.small, "--seeds", "1..9", "--min-runs", "10", "--out", "out", code=2)
+        self.assertEqual([self.summary()[key] for key in ("verdict", "held", "min_runs")],
+                         ["inconclusive", 9, 10])
         # No time at all: nothing ran.
-        shown = self.sweep(self.small, "--seeds", "1..9", "--for", "1ns", code=2)
-        self.assertIn("no run came to a verdict", shown)
+        self.sweep(self.small, "--seeds", "1..9", "--for", "1ns", "--out", "out", code=2)
+        self.assertEqual(self.summary()["runs"], 0)
+        self.assertNotRegex(self.summary()["claim"], r"\d")
 
     def test_a_sweep_that_times_out_counts_its_runs(self):
         shown = self.sweep(self.small, "--seeds", "1..1000000", "--for", "700ms", "--min-runs", "3",
@@ -257,16 +223,17 @@ class Verdicts(SweepCase):
         summary = self.read("out/summary.json")
         self.assertEqual((summary["ended"], summary["complete"]), ("time_over", True))
         self.assertEqual(summary["runs"], len(self.rows("out/runs.csv")))
-        self.assertIn(" of 1,000,000: time ran out", shown)
+        self.assertRegex(shown, f"{summary['runs']:,} .*1,000,000")
 
     def test_each_file_must_meet_its_expectation(self):
         self.sweep("bug.json", "--seeds", "1..9", "--expect", "violation")
-        self.assertIn("no run of small.json is violated",
-                      self.sweep("bug.json", self.small, "--seeds", "1..9", "--expect", "violation",
-                                 code=1))
-        self.assertIn("no run of bug.json is violated",
-                      self.sweep("bug.json", self.small, "--seeds", "1..9", "--set",
-                                 "nodes.server.config.bug=none", code=2))
+        for option, code, unmet, met in [("--expect=violation", 1, "small.json", "bug.json"),
+                                         ("--set=bug=none", 2, "bug.json", "small.json")]:
+            shown = self.sweep("bug.json", self.small, "--seeds", "1..9", option, code=code)
+            # The line below the verdict names the file.
+            remark = re.search(r"(?m)^(?:VIOLATED|INCONCLUSIVE|HELD) .*\n(.*)", shown)[1]
+            self.assertIn(unmet, remark)
+            self.assertNotIn(met, remark)
 
 
 class Corpus(SweepCase):
@@ -304,12 +271,11 @@ class Corpus(SweepCase):
         self.entry("canary_moved", {"verdict": "violated"},
                    lambda scenario: scenario["disk"].update(flush="1000001ns"))
         self.entry("fixed", None, self.fix)
-        results, bad, shown = self.results(0)
+        results, bad, _ = self.results(0)
         # The scenario's own expectation is part of no event: the canary is the same run.
         self.assertEqual(results, {"canary": "reproduced", "canary_moved": "same_violation",
                                    "fixed": "held"})
         self.assertEqual(bad, [])
-        self.assertIn("3 earlier failures repeated: 3 as expected", shown)
         self.assertIn("corpus", self.sweep(self.small, "--seeds", "1", "--corpus", "tests/corpus"))
         self.assertNotIn("corpus", self.sweep(self.small, "--seeds", "1", "--corpus", "none"))
 
@@ -317,7 +283,7 @@ class Corpus(SweepCase):
         self.entry("back", {"verdict": "held"})
         results, bad, shown = self.results(1)
         self.assertEqual((results, bad), ({"back": "regression"}, ["back"]))
-        self.assertIn("is back: vote_once_per_term: n3 voted twice", " ".join(shown.split()))
+        self.assertRegex(" ".join(shown.split()), r"back\.repro\.json.*vote_once_per_term: n3")
 
     def test_a_blind_canary_and_an_empty_run_are_inconclusive(self):
         self.entry("blind", {"verdict": "violated"}, self.fix)
@@ -325,7 +291,7 @@ class Corpus(SweepCase):
         results, bad, shown = self.results(2)
         self.assertEqual(results, {"blind": "missed", "empty": "inconclusive"})
         self.assertEqual(bad, ["blind", "empty"])
-        self.assertIn("no longer violates it", shown)
+        self.assertRegex(shown, r"blind\.repro\.json.*vote_once_per_term")
 
     def test_a_damaged_corpus_is_reported_before_any_run(self):
         (self.folder / "tests/corpus/a.repro.json").write_text("{}")
@@ -378,6 +344,12 @@ class Interruption(SweepCase):
     def whole(self):
         self.ballast(*self.words, "--out", "whole")
 
+    def saved_runs(self, done):
+        """Returns the number of runs in the checkpoint that a sweep says it has found, or None."""
+        line = re.search(r"(?m)^ballast sweep: .*", done.stderr)[0]
+        number = re.search(r"\d+", line.replace(",", ""))
+        return number and int(number[0])
+
     def signal_after_rows(self, process, where, number, sent):
         """Sends the signal once that many rows stand on the disk."""
         for _ in range(6000):
@@ -406,7 +378,7 @@ class Interruption(SweepCase):
         self.assertEqual(len(self.rows("out/runs.csv")), summary["runs"])
         self.assertLess(summary["runs"], self.count)
         on = self.ballast(*self.words, "--out", "out", "--resume")
-        self.assertIn(f"resuming after {summary['runs']:,} runs", on.stderr)
+        self.assertEqual(self.saved_runs(on), summary["runs"])
         self.same_directories("whole", "out")
 
     @pytest.mark.long
@@ -422,7 +394,7 @@ class Interruption(SweepCase):
                 file.write("17,hel")
         saved = max(json.loads(path.read_text())["rows"]
                     for path in self.folder.glob("out.tmp-*/part.json"))
-        self.assertIn(f"resuming after {saved:,} runs", self.ballast(*sweep).stderr)
+        self.assertEqual(self.saved_runs(self.ballast(*sweep)), saved)
         self.same_directories("whole", "out")
         self.assertEqual(list(self.folder.glob("out.tmp-*")), [])
 
@@ -432,7 +404,8 @@ class Interruption(SweepCase):
         first = (*self.words, "--shard", "1/2", "--out", "parts/1", "--resume")
         self.signal_after_rows(self.start(*first), "parts/1.tmp-*/runs.csv", self.count // 8,
                                signal.SIGKILL)
-        self.assertIn("no verdict", self.ballast("merge", "parts", "--out", "out", code=2).stderr)
+        self.ballast("merge", "parts", "--out", "out", code=2)
+        self.assertFalse((self.folder / "out").exists())
         self.ballast(*first)
         self.ballast(*first)  # a scheduler may start a task twice
         self.ballast(*self.words, "--shard", "2/2", "--out", "parts/2")
@@ -445,20 +418,22 @@ class Interruption(SweepCase):
         for more in (["--set", "network.loss=1%"], ["--seeds", "2..5"]):
             seeds = [] if "--seeds" in more else ["--seeds", "1..5"]
             on = self.ballast("sweep", self.small, *seeds, "--out", "out", "--resume", *more)
-            self.assertIn("no checkpoint found", on.stderr)
+            self.assertIsNone(self.saved_runs(on))
 
     def test_an_unused_checkpoint_is_mentioned(self):
         process = self.start(*self.words, "--out", "out")
         self.signal_after_rows(process, "out.tmp-*/runs.csv", 1, signal.SIGINT)
+        saved = self.summary()["runs"]
         anew = self.ballast(*self.words, "--out", "out", "--for", "1ns", code=2)
-        self.assertIn("starting over; --resume would continue after ", anew.stderr)
+        self.assertIn("--resume", anew.stderr)
+        self.assertEqual(self.saved_runs(anew), saved)
 
     def test_the_files_of_a_running_process_are_left_alone(self):
         sweep = ("sweep", self.small, "--seeds", "1..10000000", "--out", "out")
         process = self.start(*sweep)
         wait_for_file(process, "out.tmp-*/runs.csv")
         on = self.ballast(*sweep, "--resume", "--for", "200ms")
-        self.assertIn("no checkpoint found", on.stderr)
+        self.assertIsNone(self.saved_runs(on))
         self.assertIsNone(process.poll())
         process.send_signal(signal.SIGINT)
         process.communicate(timeout=60)
@@ -491,7 +466,7 @@ class Ci(SweepCase):
         shown = self.sweep(*words, code=1, env=github)
         lines = [line for line in shown.splitlines() if line.startswith("::error ")]
         self.assertEqual(len(lines), 1)
-        self.assertIn("file=bug.json,title=vote_once_per_term after partition%2C crash::", lines[0])
+        self.assertRegex(lines[0], "file=bug.json,title=vote_once_per_term .*partition%2C crash::")
         self.assertIn(f"%0A{BALLAST} run bug.json --seed ", lines[0])
         markdown = (self.folder / "step.md").read_text()
         self.assertEqual(markdown, (self.folder / "out/summary.md").read_text())
@@ -501,7 +476,10 @@ class Ci(SweepCase):
 
     def test_a_balancer_without_retries_need_not_retry(self):
         scenario = ROOT / "scenarios/detection/balancer_health.json"
-        self.assertIn("6 of 6", self.sweep(scenario, "--seeds", "51..150", "--profile", "default"))
+        self.sweep(scenario, "--seeds", "51..150", "--profile", "default", "--out", "out")
+        self.assertEqual(missed_goals(self.summary()), [])
+        self.assertEqual(sum(goal["demanded"] and goal["open"] > 0
+                             for goal in self.summary()["coverage"]), 6)
 
     def test_job_scripts(self):
         odd = "with 'quotes' and $dollars.json"

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 using namespace ballast;
 
@@ -50,27 +51,36 @@ TEST_CASE("a list is split at commas outside brackets and quotes") {
 TEST_CASE("an invalid grid is refused with the reason") {
   struct Wrong {
     std::string text;
-    std::string reason;
+    ErrorCode code;
   };
+  using enum ErrorCode;
+  ErrorTable table;
   for (const Wrong& wrong :
-       std::vector<Wrong>{{"", "not a grid"},
-                          {"network.loss", "not a grid"},
-                          {"=1,2", "not a grid"},
-                          {"x=", "empty value"},
-                          {"x=1,,2", "empty value"},
-                          {"x=1,2,1", "twice"},
-                          {"x=1:2:0", "invalid step"},
-                          {"x=1:2:-1", "invalid step"},
-                          {"x=2:1:1", "counts down"},
-                          {"x=a:b:c", "not a range"},
-                          {"x=0:30%:5%", "not a range"},
-                          {"x=1ms:1:1ms", "not a range"},
-                          {"x=1.:2:1", "not a range"},
-                          {"x=0:0.0000000000000000001:1", "not a range"},
-                          {"x=1:99999999999999999:1", "more than 1,000 values"},
-                          {"x=0:99999999999999999:0.0000000000000001", "not a range"},
-                          {"x=1:1001:1", "more than 1,000 values"}}) {
+       std::vector<Wrong>{{"", wrong_value},
+                          {"network.loss", wrong_value},
+                          {"=1,2", wrong_value},
+                          {"x=", wrong_value},
+                          {"x=1,,2", wrong_value},
+                          {"x=1,2,1", duplicate},
+                          {"x=1:2:0", wrong_value},
+                          {"x=1:2:-1", wrong_value},
+                          {"x=2:1:1", wrong_value},
+                          {"x=a:b:c", wrong_value},
+                          {"x=0:30%:5%", wrong_value},
+                          {"x=1ms:1:1ms", wrong_value},
+                          {"x=1.:2:1", wrong_value},
+                          {"x=0:0.0000000000000000001:1", wrong_value},
+                          {"x=1:99999999999999999:1", too_large},
+                          {"x=0:99999999999999999:0.0000000000000001", wrong_value},
+                          {"x=1:1001:1", too_large}}) {
     CAPTURE(wrong.text);
-    CHECK(usage_error_of([&] { parse_grid(wrong.text); }).find(wrong.reason) != std::string::npos);
+    try {
+      parse_grid(wrong.text);
+      FAIL_CHECK("the grid was accepted");
+    } catch (const UsageError& error) {
+      CHECK(error.reports.at(0).code == wrong.code);
+      table.add('"' + wrong.text + '"', error.text);
+    }
   }
+  check_golden("trials/grid_errors", table.text());
 }

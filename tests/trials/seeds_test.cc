@@ -33,12 +33,12 @@ TEST_CASE("a single round number is refused, because it looks like a count of se
   for (const char* word : {"10", "100", "5000"}) {
     CAPTURE(word);
     const std::string wrong = usage_error_of([&] { SeedList::parse(word); });
-    CHECK(wrong.find("1.." + std::string(word) + " for " + word + " seeds") != std::string::npos);
+    CHECK(has_tokens(wrong, {formatted("1..{}", word), formatted("{}..{}", word, word)}));
   }
   seeds = SeedList::parse("100..100");
   CHECK(seeds.single_seed_hint() == "");
   seeds = SeedList::parse("25");
-  CHECK(seeds.single_seed_hint() == "the seed 25 alone; --seeds 1..25 runs 25 seeds");
+  CHECK(has_tokens(seeds.single_seed_hint(), {"--seeds 1..25"}));
   seeds = SeedList::parse("0");
   seeds = SeedList::parse("10,20");
 }
