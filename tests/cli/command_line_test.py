@@ -1,4 +1,5 @@
 """The program from the outside: exit codes, texts, files, interruption."""
+import errno
 import json
 import os
 import re
@@ -11,8 +12,9 @@ import time
 import pytest
 
 from commands import SMALL, Case
+from golden import check_golden
 from notes import require_note
-from simulator import BALLAST, ROOT, refusal, wait_for_file
+from simulator import BALLAST, ROOT, refusal, require_error, wait_for_file
 
 
 class ExitCodes(Case):
@@ -24,7 +26,7 @@ class ExitCodes(Case):
         self.ballast("run", self.small, "--no-check", code=2)
 
     def test_the_expected_verdict_exits_with_0(self):
-        self.assertIn("as expected", self.ballast("run", "bug.json").stdout)
+        self.assertTrue(json.loads(self.ballast("run", "bug.json", "--json").stdout)["as_expected"])
         other = '{"verdict": "violated", "property": "agreement"}'
         for expect, code in [('{"verdict": "violated"}', 0), (other, 1), ('{"verdict": "held"}', 1),
                              ('{"verdict": "inconclusive"}', 1)]:
@@ -44,7 +46,10 @@ class ExitCodes(Case):
 
     def test_a_scenario_that_shows_nothing_is_inconclusive_and_says_so(self):
         run = self.ballast("run", "bug.json", "--set", "nodes.server.config.bug=none", code=2)
-        self.assertIn("HELD, NOT AS EXPECTED", run.stdout)
+        summary = self.read("results/latest/summary.json")
+        self.assertEqual((summary["verdict"], summary["as_expected"]), ("held", False))
+        self.assertIn(summary["headline"], run.stdout)
+        check_golden("cli/run_not_as_expected", summary["headline"])
 
     def test_a_misspelt_word_gets_a_suggestion(self):
         for line, code, meant in [("rum", "unknown_name", "run"),
@@ -58,7 +63,7 @@ class ExitCodes(Case):
                 self.assertIn(meant, error["message"])
 
     def test_usage(self):
-        self.assertIn("Usage", self.ballast(code=64).stderr)
+        self.assertEqual(self.ballast(code=64).stderr, self.ballast("--help").stdout)
         for line, code, named in [
                 ("run", "missing_argument", "FILE"),
                 ("run a surplus", "syntax", "surplus"),
@@ -81,8 +86,8 @@ class ExitCodes(Case):
         self.assertFalse((self.folder / "results").exists())
 
     def test_input(self):
-        missing = self.ballast("run", "nowhere.json", code=66)
-        self.assertEqual(missing.stderr, "ballast: nowhere.json: No such file or directory\n")
+        self.command_error("run nowhere.json", 66, "cannot_read", "nowhere.json",
+                           os.strerror(errno.ENOENT))
         self.ballast("run", ".", code=66)
         wrong = refusal("run", self.small, "--set", "network.los=2%", code=65)
         self.assertEqual((wrong["code"], wrong["source"], wrong["suggestion"]),
@@ -97,10 +102,11 @@ class ExitCodes(Case):
         self.assertEqual(cannot["code"], "cannot_create")
         self.assertIn("file/run", cannot["message"])
         self.ballast("run", self.small, "--out", "file", code=73)
-        limited = self.ballast(
+        limited = refusal(
             "run", self.small, "--out", "full", code=74,
             preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (10_000, 10_000)))
-        self.assertIn("cannot write: File too large", limited.stderr)
+        self.assertEqual(limited["code"], "cannot_write")
+        self.assertIn(os.strerror(errno.EFBIG), limited["message"])
         self.assertEqual(sorted(path.name for path in self.folder.iterdir()),
                          ["bug.json", "file", "small.json"])
         with open("/dev/full", "w", encoding="utf-8") as full:
@@ -174,12 +180,16 @@ class Files(Case):
 
 
 class Replay(Case):
+    def replay(self, path, code=0):
+        return json.loads(self.ballast("replay", path, "--json", code=code).stdout)
+
     def test_bit_for_bit(self):
         self.ballast("run", self.small, "--out", "held")
         self.ballast("run", "bug.json", "--out", "bug")
         for path in ("held", "bug", "bug/repro.json"):
-            shown = self.ballast("replay", path).stdout
-            self.assertTrue(shown.startswith("reproduced, bit for bit (fingerprint "), shown)
+            answer = self.replay(path)
+            self.assertTrue(answer["reproduced"])
+            self.assertEqual(answer["fingerprint"], answer["expected"])
 
     def test_a_different_run_is_exit_4(self):
         self.ballast("run", "bug.json", "--out", "bug")
@@ -187,16 +197,16 @@ class Replay(Case):
         moved = json.loads(json.dumps(repro))
         moved["scenario"]["disk"]["flush"] = "1000001ns"  # The events keep their order.
         self.write("moved.json", json.dumps(moved))
-        shown = self.ballast("replay", "moved.json", code=4).stdout
-        self.assertTrue(shown.startswith("same violation, different trace; first divergence betwe"),
-                        shown)
         repro["scenario"]["nodes"]["server"]["config"]["bug"] = "none"
         self.write("fixed.json", json.dumps(repro))
-        shown = self.ballast("replay", "fixed.json", code=4).stdout
-        self.assertTrue(shown.startswith("not reproduced; first divergence between event "), shown)
-        again = self.ballast("replay", "fixed.json", "--json", code=4).stdout
-        answer = json.loads(again)
-        self.assertEqual((answer["reproduced"], answer["verdict"]), (False, "held"))
+        said = []
+        for file, same, verdict in ("moved.json", True, "violated"), ("fixed.json", False, "held"):
+            answer = self.replay(file, code=4)
+            self.assertEqual((answer["reproduced"], answer["same_violation"], answer["verdict"]),
+                             (False, same, verdict))
+            self.assertLess(answer["diverged_after"], answer["diverged_before"])
+            said.append(f"{file}: {self.ballast('replay', file, code=4).stdout.splitlines()[0]}")
+        check_golden("cli/replay_diverged", "\n".join(said))
 
     def test_altered_files_are_detected(self):
         self.ballast("run", self.small, "--out", "held")
@@ -204,7 +214,7 @@ class Replay(Case):
         self.assertEqual(self.ballast("replay", "capped").stdout.count("\n"), 2)
         old = shutil.copytree(self.folder / "held", self.folder / "old") / "trace.jsonl"
         old.write_text(old.read_text().replace('"format":5', '"format":4'))
-        require_note(json.loads(self.ballast("replay", "old", "--json").stdout), "old_trace_format")
+        require_note(self.replay("old"), "old_trace_format")
         for name, line in (("trace.jsonl", 7), ("history.jsonl", 3)):
             for folder in ("held", "capped"):
                 with self.subTest(name=name, folder=folder):
@@ -215,11 +225,9 @@ class Replay(Case):
                     for altered, at in (("".join(lines), line), (lines[0] * 2 + text, 2),
                                         (text[:-1], text.count("\n")), ("", 1)):
                         path.write_text(altered)
-                        shown = self.ballast("replay", folder, code=4).stdout
-                        self.assertIn(f"{name} is not what this run writes: line {at:,} ", shown)
-                    answer = json.loads(
-                        self.ballast("replay", folder, "--json", code=4).stdout)
-                    self.assertEqual(answer["altered"], [{"file": name, "line": 1}])
+                        self.assertEqual(self.replay(folder, code=4)["altered"],
+                                         [{"file": name, "line": at}])
+                    self.assertRegex(self.command(f"replay {folder}", 4), rf"{name}\D+1\b")
                     path.write_text(text)
         (self.folder / "held" / "trace.jsonl").unlink()
         self.ballast("replay", "held")
@@ -237,7 +245,7 @@ class Replay(Case):
                 self.ballast("replay", "held", code=66)
                 path.write_text(text)
         self.ballast("sweep", self.small, "--seeds", "1", "--profile", "none", "--out", "sweep")
-        self.assertIn("a sweep", self.ballast("replay", "sweep", code=66).stderr)
+        self.command_error("replay sweep", 66, "cannot_read", "failures/")
 
 
 class Interruption(Case):
@@ -261,8 +269,7 @@ class Texts(Case):
         for command in commands:
             self.assertIn(command, top)
             shown = self.ballast(command, "--help").stdout
-            self.assertIn(f"Usage: ballast {command}", shown)
-            self.assertIn("Example", shown)
+            self.assertIn(f" ballast {command}", shown)
             self.assertIn(f"\n  {BALLAST} {command} ", shown)
 
     def test_about_ten_lines_and_the_commands_to_replay_and_plot(self):
@@ -272,10 +279,10 @@ class Texts(Case):
                                              "results/small/seed-7"])
         self.assertEqual(shown[-1].split(),
                          ["plot", BALLAST, "plot", "results/small/seed-7"])
-        again = self.ballast(*shown[-2].split()[2:]).stdout
-        self.assertIn("bit for bit", again)
+        again = self.ballast(*shown[-2].split()[2:], "--json").stdout
+        self.assertTrue(json.loads(again)["reproduced"])
         quiet = self.ballast("run", self.small, "--quiet").stdout.splitlines()
-        self.assertTrue(quiet[0].startswith("HELD, as expected"))
+        self.assertEqual(quiet[0], self.read("results/latest/summary.json")["headline"])
 
     def test_colour_follows_options_and_environment(self):
         escape = "\033["
@@ -297,10 +304,9 @@ class Texts(Case):
             self.assertGreater(len(self.ballast("describe", *words).stdout), 40)
         self.assertIn("election_timeout", self.ballast("describe", "algorithm", "raft").stdout)
         self.assertIn("log_cut", self.ballast("list", "facts").stdout)
-        self.assertIn("Fields: slot, value\nChecks: agreement, validity",
-                      self.ballast("describe", "fact", "decided").stdout)
-        self.assertIn("Facts: decided, proposed\n",
-                      self.ballast("describe", "check", "validity").stdout)
+        self.assertRegex(self.ballast("describe", "fact", "decided").stdout,
+                         ": slot, value\n.*: agreement, validity")
+        self.assertIn(": decided, proposed\n", self.ballast("describe", "check", "validity").stdout)
 
     @pytest.mark.needs("paxos")
     def test_a_complete_id_selects_one_mutant(self):
@@ -345,10 +351,10 @@ class Malformed(Case):
           "workload": { "arrivals": { "poisson": "150/s" } } }""", encoding="utf-8")
         file, = json.loads(self.ballast("validate", "busy.json", "--json").stdout)["files"]
         said = require_note(file, "overload", "1.50", "150.0", "100.0")["message"]
-        self.command("validate busy.json", 0, f"note: {said}")
+        self.command("validate busy.json", 0, said)
         shown = " ".join(self.ballast("run", "busy.json", "--out", "busy").stdout.split())
         self.assertIn(said, shown)
-        self.assertIn("HELD", shown)
+        self.assertEqual(self.read("busy/summary.json")["verdict"], "held")
 
     def test_a_load_is_a_share_of_what_the_endpoints_can_serve(self):
         def scenario(workload, nodes=None):
@@ -357,8 +363,7 @@ class Malformed(Case):
             self.write("load.json", json.dumps({"name": "load", "duration": "2s", "nodes": nodes,
                                                 "workload": workload}))
         scenario({"load": "90%"})
-        said = "the load is 0.90: 360.0 jobs a second are asked for and 400.0 can be done"
-        self.assertEqual(self.ballast("validate", "load.json").stdout, f"load.json: ok; {said}\n")
+        said = [self.command("validate load.json", 0, "0.90", "360.0", "400.0")]
         # The resolved scenario names the rate, and gives the same run.
         self.ballast("run", "load.json", "--out", self.folder / "first")
         resolved = json.loads((self.folder / "first/scenario.resolved.json").read_text())
@@ -368,13 +373,12 @@ class Malformed(Case):
         file, = json.loads(self.ballast("validate", "load.json", "--json").stdout)["files"]
         require_note(file, "overload", "1.50", "600.0")
         raft = {"server": {"count": 3, "algorithm": "raft"}}
-        for workload, nodes, words in (
-                ({"load": "90%"}, raft, 'the scenario has none; give workload.arrivals a rate'),
-                ({"load": "0%"}, None, "workload.load is 0"),
-                ({"load": "50%", "arrivals": {"closed": {}}}, None, "have no mean rate to set")):
-            with self.subTest(words=words):
-                scenario(workload, nodes)
-                self.assertIn(words, self.ballast("validate", "load.json", code=65).stderr)
+        for workload, nodes in (({"load": "90%"}, raft), ({"load": "0%"}, None),
+                                ({"load": "50%", "arrivals": {"closed": {}}}, None)):
+            scenario(workload, nodes)
+            error = self.command_error("validate load.json", 65, "conflict", "workload.load")
+            said.append(f"{json.dumps(workload)}: {error['message']}")
+        check_golden("cli/validate_load", "\n".join(said))
 
     def test_the_shares_of_a_ring_are_shown(self):
         def shares(policy, count=3):
@@ -389,14 +393,22 @@ class Malformed(Case):
         self.assertEqual([node for node, _ in parts], ["n2", "n3", "n4"])
         self.assertAlmostEqual(sum(float(share) for _, share in parts), 100, delta=0.2)
         self.assertNotEqual(plain, shares({"ring_hash": {"salt": 1}}))
-        self.assertRegex(shares("bounded_load", 50), r"from n\d+ [\d.]+ % to n\d+ [\d.]+ %")
+        least, most = map(float, re.findall(r"n\d+ ([\d.]+) %", shares("bounded_load", 50)))
+        self.assertLess(least, most)
         self.assertEqual(shares("random"), "")
 
     def test_all_errors_of_all_files_are_shown(self):
         self.write("wrong.json", json.dumps({**SMALL, "sede": 1, "duration": 5,
                                              "network": {"loss": 2}}))
-        result = self.ballast("validate", "wrong.json", self.small, "nowhere", code=66)
-        self.assertEqual(result.stdout, "small.json: ok\n")
-        for words in ('unknown key "sede"', "duration is 5", "network.loss is 2", "3 errors",
-                      "nowhere: No such file"):
-            self.assertIn(words, result.stderr)
+        words = "validate", "wrong.json", self.small, "nowhere"
+        wrong, small, missing = json.loads(self.ballast(*words, "--json", code=66).stdout)["files"]
+        self.assertEqual(len(wrong["errors"]), 3)
+        require_error(wrong["errors"], "unknown_key", '"sede"')
+        require_error(wrong["errors"], "wrong_value", "duration", " 5")
+        require_error(wrong["errors"], "wrong_value", "network.loss", " 2")
+        require_error(missing["errors"], "cannot_read", source="nowhere")
+        self.assertTrue(small["valid"])
+        result = self.ballast(*words, code=66)
+        self.assertEqual(result.stdout, small["headline"] + "\n")
+        for error in wrong["errors"] + missing["errors"]:
+            self.assertIn(error["message"], result.stderr)

@@ -28,9 +28,10 @@ class Describe(simulator.Case):
         for word, part in {"SLO": "--objective", "downtime": "longest_outage", "fsync": "flush",
                            "failover": "failover_time", "CPU": "receive", "NIC": "bandwidth",
                            "assertion": "ensure", "incarnation": "boot", "coverage": "raft.",
-                           "raft.max_batch": "default 64"}.items():
+                           "raft.max_batch": " 64 "}.items():
             self.command(f"describe {word}", 0, part)
-        self.command("describe raft.max_bach", 64, "did you mean raft.max_batch?")
+        self.command_error("describe raft.max_bach", 64, "unknown_name",
+                           suggestion="raft.max_batch")
 
     @pytest.mark.long
     def test_each_printed_name_can_be_given_back(self):

@@ -46,7 +46,8 @@ def scenario_with(old, where):
 
 class OldNames(Case):
     def test_a_removed_option_is_accepted_only_with_its_former_default(self):
-        for entries, variates, code, said in ((0, False, 0, "ok"), (5, False, 65, "initial_log"),
+        for entries, variates, code, said in ((0, False, 0, "s.json"),
+                                              (5, False, 65, "initial_log"),
                                               (0, True, 65, "control_variates")):
             server = {"count": 3, "algorithm": "raft", "config": {"initial_log": entries}}
             (self.folder / "s.json").write_text(json.dumps({
@@ -79,16 +80,22 @@ class OldNames(Case):
         for row in RENAMED:
             for where in set(row["where"].split()) - elsewhere:
                 with self.subTest(row["old"], where=where):
-                    text = self.command(*self.words_with(row["old"], where))
-                    self.assertRegex(text, f'did you mean "?{row["new"]}"?\\?')
+                    line, code = self.words_with(row["old"], where)
+                    answer = json.loads(ballast(*line.split(), "--json", code=code).stdout)
+                    errors = answer.get("errors") or answer["files"][0]["errors"]
+                    self.assertIn(row["new"], [error.get("suggestion") for error in errors])
 
     def test_liveness_heals_in_one_way(self):
-        for check, part in (([{"liveness": {"share": "80%"}}], 'share needs "heal": "all"'),
-                            ([{"liveness": {"heal": "all", "operations": 9}}], '"heal": "core"'),
-                            ([{"liveness": {"within": "1s", "timeout_multiple": 9}}], "keep one"),
-                            (["progress"], '"heal": "scheduled"'), (["recovery"], '"heal": "all"'),
-                            (["liveness", {"liveness": {"heal": "all"}}], "named twice")):
-            self.play(RAFT, 65, part, workload={}, check=check)
+        for check, code, *values in (
+                ([{"liveness": {"share": "80%"}}], "invalid_config", "share", '"heal": "all"'),
+                ([{"liveness": {"heal": "all", "operations": 9}}], "invalid_config",
+                 '"heal": "core"'),
+                ([{"liveness": {"within": "1s", "timeout_multiple": 9}}], "invalid_config",
+                 "within", "timeout_multiple"),
+                (["progress"], "unknown_name", '"heal": "scheduled"'),
+                (["recovery"], "unknown_name", '"heal": "all"'),
+                (["liveness", {"liveness": {"heal": "all"}}], "duplicate", "liveness")):
+            self.play_error(RAFT, code, *values, workload={}, check=check)
 
 
 class Json(Case):

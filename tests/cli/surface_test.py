@@ -1,12 +1,13 @@
 """The first things that a new user types: the help, `describe`, and a scenario from nothing."""
 import json
 import re
+import shlex
 import shutil
 
 import pytest
 
 import simulator
-from simulator import BALLAST, ROOT, Case, ballast
+from simulator import BALLAST, ROOT, Case, ballast, require_entry, require_error
 
 NODES = {"server": {"count": 3, "algorithm": "raft"}}
 SMALL = {"duration": "1s", "nodes": NODES, "workload": {"arrivals": {"poisson": "50/s"}}}
@@ -31,9 +32,9 @@ class Help(Case):
     @pytest.mark.needs("observability", "programs")
     def test_options_of_the_other_use_are_refused(self):
         (self.folder / "s.json").write_text(json.dumps(SMALL))
-        self.command("validate", 64, "name a scenario file, or --program")
-        self.command("validate s.json --nodes 5", 64, "--nodes goes with --program alone")
-        self.command("diagnose s.json --critical-path --runs 20", 64, "--runs has no effect")
+        self.command_error("validate", 64, "missing_argument", "--program")
+        self.command_error("validate s.json --nodes 5", 64, "conflict", "--nodes", "--program")
+        self.command_error("diagnose s.json --critical-path --runs 20", 64, "no_effect", "--runs")
 
     @pytest.mark.needs("balancing")
     def test_the_reference_is_what_the_program_prints(self):
@@ -59,12 +60,17 @@ class Describe(Case):
 
     @pytest.mark.needs("locks")
     def test_words_of_each_kind(self):
-        for word, part in (("zones", "network.zones[].nodes"), ("jeopardies", "lease ran out"),
-                           ("election_timeout", "raft.election_timeout"), ("HELD", "no proof"),
-                           ("torn", "crash.torn"), ("raft.vote_recovered", "vote"),
-                           ("network.loss", "share of messages")):
+        for word, part in (("zones", "network.zones[].nodes"), ("torn", "crash.torn"),
+                           ("election_timeout", "raft.election_timeout")):
             self.command(f"describe {word}", 0, part)
-        self.command("describe jeopardeis", 64, "did you mean jeopard")
+        for word, kind, name in (("jeopardies", "metric", "jeopardies"), ("HELD", "term", "held"),
+                                 ("raft.vote_recovered", "goal", "raft.vote_recovered"),
+                                 ("network.loss", "key", "network.loss")):
+            items = json.loads(ballast("describe", word, "--json").stdout)["items"]
+            summary = require_entry(items, "summary", kind=kind, name=name)["summary"]
+            self.assertTrue(summary)
+            self.command(f"describe {word}", 0, summary)
+        self.command_error("describe jeopardeis", 64, "unknown_name", suggestion="jeopardies")
 
     def test_every_label_and_metric_of_a_summary_is_explained(self):
         shown = ballast("run", ROOT / "scenarios/replication/failover.json").stdout
@@ -79,9 +85,13 @@ class FromNothing(Case):
         (self.folder / "my cluster.json").write_text(json.dumps(SMALL))
         self.assertTrue(self.command("run 'my cluster.json' --out out", 0).startswith(
             "my cluster my cluster.json"))
-        self.command("replay out", 0, "bit for bit")
-        self.command("diagnose 'my cluster.json' --observed", (0, 2), "my cluster seed 1")
-        self.command("sweep 'my cluster.json' --profile none", (0, 2), "seeds 1..100")
+        for line, code, key, value in (
+                ("replay out", 0, "reproduced", True),
+                ("diagnose 'my cluster.json' --observed", (0, 2), "scenario", "my cluster"),
+                ("sweep 'my cluster.json' --profile none", (0, 2), "seeds", "1..100")):
+            answer = json.loads(ballast(*shlex.split(line), "--json", code=code).stdout)
+            self.assertEqual(answer[key], value)
+        self.assertEqual(self.summary()["seed"], 1)
         self.command("sweep 'my cluster.json' --emit make --for 1m", 0, "--seeds 1..1000000 ")
         self.command("sweep 'my cluster.json' --emit slurm", 0, "--array=1-8")
         self.command("sweep 'my cluster.json' --emit slurm --seeds 1..3", 0, "--array=1-3")
@@ -89,7 +99,7 @@ class FromNothing(Case):
     def errors(self, scenario):
         (self.folder / "s.json").write_text(json.dumps(scenario))
         answer = json.loads(ballast("validate", "--json", "s.json", code=None).stdout)
-        return [each["message"] for each in answer["files"][0].get("errors", [])]
+        return answer["files"][0].get("errors", [])
 
     @pytest.mark.needs("detection")
     def test_the_example_in_an_error_has_the_right_shape(self):
@@ -105,19 +115,19 @@ class FromNothing(Case):
                 for parent in parents:
                     place = place.setdefault(parent, {})
                 place[key] = 7
-                example = self.errors(scenario)[0].partition(", as in ")[2]
+                example = re.search(f'"{key}": .*', self.errors(scenario)[0]["message"])[0]
                 place.update(json.loads("{" + example + "}"))
                 self.assertEqual(self.errors(scenario), [])
 
     def test_a_misplaced_key_is_told_its_place(self):
-        self.assertIn("belongs in nodes.NAME", self.errors({**SMALL, "algorithm": "raft"})[0])
-        self.assertIn("belongs in network", self.errors({**SMALL, "zones": []})[0])
+        require_error(self.errors({**SMALL, "algorithm": "raft"}), "unknown_key", "nodes.NAME")
+        require_error(self.errors({**SMALL, "zones": []}), "unknown_key", "network")
         group = {"server": {**NODES["server"], "pre_vote": True}}
-        self.assertIn("belongs in nodes.NAME.config", self.errors({**SMALL, "nodes": group})[0])
+        require_error(self.errors({**SMALL, "nodes": group}), "unknown_key", "nodes.NAME.config")
 
     def test_a_synonym_is_suggested(self):
-        self.play(SMALL, 65, 'did you mean "crash"?', 'did you mean "for"?',
-                  faults=[{"at": "1ms", "kill": 1, "duration": "1ms"}])
+        errors = self.errors({**SMALL, "faults": [{"at": "1ms", "kill": 1, "duration": "1ms"}]})
+        self.assertEqual([error["suggestion"] for error in errors], ["crash", "for"])
 
 
 class Installed(Case):
@@ -136,6 +146,8 @@ class Installed(Case):
 
         self.assertRegex(installed("run scenarios/a.json"), "^shipped .*/share/ballast/")
         self.assertRegex(installed("run scenarios/a.json", cwd="mine"), "^my own")
-        self.assertIn("seed 5", installed("diagnose scenarios/a.json@5 --observed", code=None))
+        report = json.loads(installed("diagnose scenarios/a.json@5 --observed --json", code=None))
+        self.assertEqual(report["scenario"], "shipped")
+        self.assertRegex(report["method"], r"\b5\b")
         installed("run scenarios/b.json", code=66)
         installed("new scenario raft scenarios/a.json")

@@ -18,6 +18,9 @@ import copies
 from commands import MS, StormCase
 from simulator import BALLAST
 
+ERASE_LINE = "\r\033[K"
+LEGEND = "\n# "  # The line below a diagram begins with the sign of a leader.
+
 
 class Case(StormCase):
     def on_terminal(self, words, answer=lambda text, keyboard, process: None, **env):
@@ -49,7 +52,7 @@ class Texts(Case):
     def test_arrows_and_lanes_agree_with_the_trace(self):
         trace = [r for r in self.trace() if r["time"] >= 420 * MS][:300]
         shown = self.ballast("show", "run", "--from", "420ms", "--trace", "full", "--limit", 300)
-        header, *rows = shown.stdout.split("\n# leader")[0].splitlines()
+        header, *rows = shown.stdout.split(LEGEND)[0].splitlines()
         rows = [row for row in rows if row != header]
         self.assertEqual(len(rows), len(trace))
         for row, r in zip(rows, trace):
@@ -62,11 +65,11 @@ class Texts(Case):
 
     def test_the_diagram_ends_on_the_violation_and_fits_the_terminal(self):
         shown = self.on_terminal([BALLAST, "show", "bug.json", "--node", "3"])
-        diagram = shown.split("\n# leader")[0]
-        self.assertEqual(re.findall(r"!.* n3: voted for (n\d)", diagram), ["n1", "n2"])
+        diagram = shown.split(LEGEND)[0]
+        self.assertEqual(re.findall(r"!.* n3: .*(n\d)", diagram), ["n1", "n2"])  # the two votes
         self.assertNotIn("n1: ", diagram)
         self.assertLessEqual(max(map(len, diagram.splitlines())), 80)
-        self.assertIn("n1 to n3", self.ballast("show", "bug.json", "--node", "n4", code=64).stderr)
+        self.command_error("show bug.json --node n4", 64, "wrong_value", "--node", "n1", "n3")
 
     def test_paging_reaches_every_record(self):
         def page(*words):
@@ -84,15 +87,19 @@ class Texts(Case):
         shown = self.on_terminal(
             [BALLAST, "run", self.small, "--set", "duration=50000s",
              "--trace", "none"],
-            lambda text, _, process: "s left" in text and not process.send_signal(signal.SIGINT))
-        self.assertRegex(shown, r" of 50000.000 s simulated, .* s left\r\033\[Ksmall ")
+            lambda text, _, process: ERASE_LINE in text and not process.send_signal(signal.SIGINT))
+        *_, progress, result = shown.split(ERASE_LINE)
+        self.assertRegex(progress, r"50000\.000 s.* \d+ s\b.*\Z")  # the duration and the time left
+        self.assertRegex(result, "^small ")
 
     def test_trying_a_fix_shows_its_progress(self):
         self.write("copies.py", copies.node("not __import__('time').sleep(0.2)"))
         self.write("s.json", json.dumps(copies.SCENARIO))
         self.ballast("run", "s.json", "--out", "r", "--allow-programs", code=1)
         shown = self.on_terminal([BALLAST, "replay", "r", "--fixed", "--allow-programs"])
-        self.assertRegex(shown, r"trying the fix: 1 run in \d+ s\r\033\[KNOT FIXED")
+        *_, progress, result = shown.split(ERASE_LINE)
+        self.assertRegex(progress, r"\b1 .* \d+ s\Z")  # the runs and the time so far
+        self.assertIn("linearizable", result.splitlines()[0])
 
     def test_short_forms(self):
         for short, long in [("help run", "run --help"), ("help", "--help"),
@@ -105,7 +112,7 @@ class Texts(Case):
         for typo, meant in [("help rnu", "run"), ("describe ratf", "raft"),
                             ("describe scenario network.los", "loss"),
                             ("describe nodes.cuont", "count")]:
-            self.assertIn(f"did you mean {meant}?", self.ballast(*typo.split(), code=64).stderr)
+            self.command_error(typo, 64, "unknown_name", suggestion=meant)
 
 
 # A tab at the bar must insert the rest.

@@ -6,8 +6,8 @@ import shutil
 import pytest
 
 import simulator
-from notes import require_note
-from simulator import ROOT
+from notes import require_note, require_reason
+from simulator import ROOT, require_error
 
 pytestmark = pytest.mark.area
 
@@ -39,12 +39,16 @@ class Compare(Case):
         words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",
                  "nodes.endpoint.count=2,10", "--metrics")
         shown = self.ballast(*words, "p50", "--out", "saved").stdout
-        self.assertRegex(shown, r"2: [678]\d\.\d % of the requests were still open")
+        few, _ = json.loads((self.folder / "saved/summary.json").read_text())["values"]
+        backlog = 100 * few["open"] / few["invoked"]
+        self.assertAlmostEqual(backlog, 75, delta=15)
+        self.assertRegex(shown, f"2: .*{backlog:.1f} %")
         self.assertNotIn("p99", shown)
         self.assertEqual((self.folder / "saved/summary.json").read_text(),
                          self.ballast(*words, "p50", "--json").stdout)
-        told = self.ballast(*words, "maen,thruput", code=64).stderr
-        self.assertRegex(told, '"maen"; did you mean.*mean.*\n.*"thruput"')
+        told = json.loads(self.ballast(*words, "maen,thruput", "--json", code=64).stdout)
+        require_error(told["errors"], "unknown_name", '"maen"', suggestion="mean")
+        require_error(told["errors"], "unknown_name", '"thruput"')
 
     def test_an_irrelevant_setting_makes_no_significant_difference(self):
         told = json.loads(self.ballast(
@@ -65,18 +69,6 @@ class Compare(Case):
         one = self.ballast(*words, 1).stdout
         self.assertEqual(one, self.ballast(*words, 3).stdout)
 
-    def test_rare_outages_and_crashed_clients_are_told(self):
-        (self.folder / "s.json").write_text(json.dumps({
-            "duration": "4s", "nodes": {"server": {"count": 3, "algorithm": "raft"}},
-            "workload": {"clients": 2, "start": "1s", "arrivals": {"closed": {"sessions": 2}}},
-            "faults": [{"at": "2s", "crash": "c1"}]}), encoding="utf-8")
-        self.assertIn(" 2 open requests failed when", self.ballast("run", "s.json").stdout)
-        shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader").stdout
-        self.assertIn("c1: 20 open requests failed when the client itself crashed", shown)
-        self.assertRegex(shown, "n1: only [1-9] of 10 runs lost a leader")
-        self.assertEqual(shown.count("lost a leader"), 1)
-        self.assertIn("Under c1, most failed requests were open", " ".join(shown.split()))
-
     def test_usage_errors(self):
         compare = ("compare", "equal.json", "--vary")
         for words, exit_code, code, named in [
@@ -93,7 +85,7 @@ class Compare(Case):
         self.assertIn("magic", told.stderr)
         self.assertIn("--vary nodes", told.stderr)
         self.ballast("compare", "nowhere.json", "--vary", "policy=a,b", code=66)
-        self.assertIn("Example", self.ballast("compare", "--help").stdout)
+        self.assertIn("--vary policy=", self.ballast("compare", "--help").stdout)
 
 
 class Failures(Case):
@@ -126,11 +118,11 @@ class Failures(Case):
 
     def test_a_run_says_first_what_failed(self):
         shown = self.ballast("run", "dead.json", "--out", "run").stdout
-        self.assertRegex(shown, r"operations   16\.\d % failed: [\d,]+ ok, [\d,]+ unanswered")
-        self.assertRegex(shown, r"latency      p50 .*, p99 2\.00 s, p999 2\.00 s, max 2\.00 s\n"
-                                r" +a request that failed counts as at least its timeout")
         summary = json.loads((self.folder / "run/summary.json").read_text())
-        self.assertAlmostEqual(summary["operations"]["failed_share"], 1 / 6, delta=0.01)
+        counts = summary["operations"]
+        self.assertRegex(shown, rf"(?m)^\D+16\.\d %\D+{counts['ok']:,}\D+{counts['info']:,}")
+        self.assertRegex(shown, r"p50 .*p99 2\.00 s.*p999 2\.00 s\D+2\.00 s\n")
+        self.assertAlmostEqual(counts["failed_share"], 1 / 6, delta=0.01)
 
     def test_a_cell_has_one_p99(self):
         policies = "round_robin,least_loaded"
@@ -159,18 +151,18 @@ class NothingToCompare(Case):
         shown = " ".join(shown.split())
         self.assertNotIn(" 0 ns", shown)
         self.assertIn("100 %", shown)
-        said = self.ballast("validate", "raft.json").stdout
-        self.assertEqual(said, "raft.json: ok\n")
+        file, = json.loads(self.ballast("validate", "raft.json", "--json").stdout)["files"]
+        self.assertEqual(file["notes"], [])
         same = json.loads((self.folder / "raft.json").read_text())
         same["nodes"]["server"]["config"] = {"election_timeout": ["300ms", "300ms"]}
         (self.folder / "raft.json").write_text(json.dumps(same))
         file, = json.loads(self.ballast("validate", "raft.json", "--json").stdout)["files"]
-        split = require_note(file, "votes_will_split", "five", "300 ms")
+        split = require_note(file, "votes_will_split", "300 ms")
         self.assertEqual(file["notes"], [split])
         self.assertIn(split["message"], shown)
-        run = self.ballast("run", "raft.json", code=2).stdout
-        self.assertIn("INCONCLUSIVE: no leader: " + split["message"], run)
-        self.assertNotIn("no elections, decisions or crashes", run)
+        run = json.loads(self.ballast("run", "raft.json", "--json", code=2).stdout)
+        require_reason(run, "equal_timeouts", nodes=5, timeout_ns=300e6)
+        self.assertIn(split["message"], run["headline"])
 
 
 class Statistics(Case):
@@ -184,7 +176,7 @@ class Statistics(Case):
         self.assertLess(abs(mean["ns"] - plain["latency_ns"]["mean"]), mean["half_width_ns"])
         self.assertIsNone(told["statistics"]["converged"])
         shown = self.ballast("run", "equal.json", "--set", "statistics={}").stdout
-        self.assertIn("statistics   mean ", shown)
+        self.assertRegex(shown, r"(?m)^ +statistics .*mean")
 
     def test_a_run_ends_when_it_is_precise_enough(self):
         precise = json.loads(self.ballast(
@@ -199,17 +191,14 @@ class Statistics(Case):
 
     def test_a_run_that_does_not_converge_is_inconclusive(self):
         told = self.ballast("run", "equal.json", "--set", 'statistics={"precision": "0.1%"}',
-                            code=2).stdout
-        self.assertIn("INCONCLUSIVE", told)
-        self.assertIn("NOT CONVERGED: the mean is known to ", told)
+                            "--json", code=2).stdout
+        require_reason(json.loads(told), "statistics_not_converged")
 
     def test_invalid_statistics_are_reported(self):
-        for wrong, sentence in {
-            '{"precision": "0%"}': "a precision of 0",
-            '{"confidence": "100%"}': "less than 100%",
-            '{"warmup": "soon"}': "auto",
-            '{"metric": "p98"}': "p99",
-            '{"max_requests": 0}': "max_requests",
-        }.items():
-            told = self.ballast("run", "equal.json", "--set", "statistics=" + wrong, code=65)
-            self.assertIn(sentence, told.stderr)
+        for wrong, code, *values in [
+                ('{"precision": "0%"}', "invalid_config", "statistics", " 0 "),
+                ('{"confidence": "100%"}', "invalid_config", "statistics", "100%"),
+                ('{"warmup": "soon"}', "wrong_value", "statistics.warmup", '"auto"'),
+                ('{"metric": "p98"}', "unknown_name", "statistics.metric", '"p99"'),
+                ('{"max_requests": 0}', "wrong_value", "statistics.max_requests")]:
+            self.command_error(f"run equal.json --set 'statistics={wrong}'", 65, code, *values)

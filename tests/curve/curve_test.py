@@ -6,6 +6,7 @@ import pytest
 
 import simulator
 from notes import require_note
+from simulator import require_error
 
 pytestmark = pytest.mark.area
 
@@ -24,10 +25,21 @@ class Curve(simulator.Case):
     def curve(self, scenario, options="", *parts, code=0, **more):
         return self.play(scenario, code, *parts, verb="curve", options=QUICK + options, **more)
 
+    def refused(self, scenario, options, error, *values, **more):
+        return self.play_error(scenario, error, *values, verb="curve", options=QUICK + options,
+                               **more)
+
+    def require_bottleneck(self, resource):
+        line, = self.summary()["lines"]
+        self.assertIn(resource, line["bottleneck"])
+        self.assertIn("server", line["bottleneck"])
+        self.assertNotIn("front", line["bottleneck"])
+
     def test_capacity_and_bottleneck_of_uneven_servers(self):
         self.curve(ENDPOINTS, "--vary policy=round_robin,least_loaded --objective p99=300ms")
         turns, least = self.summary()["lines"]
-        self.assertRegex(turns["bottleneck"], "of slow$")
+        self.assertIn("slow", turns["bottleneck"])
+        self.assertNotIn("fast", turns["bottleneck"])
         self.assertAlmostEqual(turns["capacity"] / (2 * 50), 1, delta=0.07)
         self.assertAlmostEqual(least["capacity"] / (200 + 50), 1, delta=0.07)
         for line in turns, least:
@@ -47,7 +59,7 @@ class Curve(simulator.Case):
                   "nodes": {"server": {**RAFT["nodes"]["server"], "config": {"max_pending": 20}}}},
                  "max_pending")):
             self.curve(RAFT, **more)
-            self.assertEqual(self.summary()["lines"][0]["bottleneck"], named + " of server")
+            self.require_bottleneck(named)
 
     def test_the_result_does_not_depend_on_the_number_of_jobs(self):
         summaries = []
@@ -57,10 +69,11 @@ class Curve(simulator.Case):
         self.assertEqual(*summaries)
 
     def test_given_loads_and_closed_loops(self):
-        self.curve(RAFT, "--load 300/s,100", ">= ", "not reached")
+        self.curve(RAFT, "--load 300/s,100", ">= ")
+        self.assertFalse(self.summary()["lines"][0]["saturated"])
         points = self.summary()["lines"][0]["points"]
         self.assertEqual([point["offered"] for point in points], [100, 300])
-        self.curve(RAFT, "--clients 1,7 --set workload.clients=3", "closed loop")
+        self.curve(RAFT, "--clients 1,7 --set workload.clients=3")
         for point in self.summary()["lines"][0]["points"]:
             inside = point["throughput"]["value"] * point["mean_ns"]["value"] / 1e9
             self.assertAlmostEqual(inside, point["clients"], delta=0.1)
@@ -70,9 +83,11 @@ class Curve(simulator.Case):
                  "front": {"algorithm": "balancer", "members": ["server"]}}
         workload = {"target": "front", "start": "1s", "keys": 50,
                     "arrivals": {"poisson": "30000/s"}}
-        self.play(RAFT, 0, "refused for overload", "linearizable", nodes=nodes, workload=workload,
+        self.play(RAFT, 0, "linearizable", nodes=nodes, workload=workload,
                   duration="1100ms", network={"latency": "100us", "duplicate": "5%"})
-        self.curve(RAFT, "", "CPU of server", nodes=nodes, workload=workload)
+        self.assertGreater(self.summary()["nodes"]["refused"], 0)
+        self.curve(RAFT, nodes=nodes, workload=workload)
+        self.require_bottleneck("CPU")
 
     def test_limits_of_a_resource_without_costs_get_a_note(self):
         self.play(RAFT, 0, cpu={"overtake_after": "1ms"}, nic={"backlog": "5ms"}, duration="1s")
@@ -80,23 +95,28 @@ class Curve(simulator.Case):
         require_note(self.summary(), "no_effect", setting="nic.backlog")
 
     def test_given_loads_bracket_the_capacity(self):
-        self.curve(RAFT, "--load 1000/s,90000/s", "/s to 90,000/s", "CPU of server", cpu=COSTS)
+        self.curve(RAFT, "--load 1000/s,90000/s", cpu=COSTS)
+        self.assertRegex(self.summary()["headline"], r"\d/s\D+90,000/s")
+        self.require_bottleneck("CPU")
 
     def test_the_faults_of_the_scenario_stay(self):
         crash = [{"at": "3s", "crash": "leader", "for": "1s"}]
-        self.curve(RAFT, "--load 500/s", "keeps its duration", code=64, faults=crash)
-        self.play(RAFT, 0, "1 fault of the scenario", verb="curve", faults=crash, duration="5s",
+        self.refused(RAFT, "--load 500/s", "conflict", "--requests", code=64, faults=crash)
+        self.play(RAFT, 0, verb="curve", faults=crash, duration="5s",
                   options="--load 500/s --no-plot")
         self.assertGreater(self.summary()["lines"][0]["points"][0]["p99_ns"]["value"], 100e6)
 
     def test_what_has_no_curve_is_refused_with_a_remedy(self):
-        self.curve(RAFT, "", "are infinitely fast", '"etcd"', code=65)
-        self.curve(RAFT, "", "script fixes every request", code=65, cpu=COSTS,
-                   workload={"script": [{"at": "1s", "write": 1}]})
-        self.curve(ENDPOINTS, "--vary load=10%,20%", "--load or --clients", code=64)
-        self.curve(ENDPOINTS, "--load fast", "such as 500/s", code=64)
-        self.curve(ENDPOINTS, "--objective q99=1ms", "p99", code=64)
-        self.curve(ENDPOINTS, "--until 1s", "the run ended at 1.000 s", code=2)
+        self.refused(RAFT, "", "unsupported", '"cpu"', '"etcd"')
+        self.refused(RAFT, "", "unsupported", "workload.script", cpu=COSTS,
+                     workload={"script": [{"at": "1s", "write": 1}]})
+        self.refused(ENDPOINTS, "--vary load=10%,20%", "wrong_value", "--load", "--clients",
+                     code=64)
+        self.refused(ENDPOINTS, "--load fast", "wrong_value", "--load", "500/s", code=64)
+        typo = self.refused(ENDPOINTS, "--objective q99=1ms", "unknown_name", code=64)
+        self.assertEqual(typo["suggestion"], "p99")
+        self.curve(ENDPOINTS, "--until 1s", code=2)
+        require_note(self.summary(), "run_inconclusive", "1.000 s")
 
     def test_without_matplotlib_the_table_still_comes(self):
         (self.folder / "sitecustomize.py").write_text(
@@ -105,7 +125,7 @@ class Curve(simulator.Case):
         done = simulator.ballast("curve", "s.json", "--load", "100", "--requests", "100",
                                  env={"PYTHONPATH": str(self.folder)})
         self.assertIn("capacity", done.stdout)
-        self.assertIn("install python3-matplotlib", done.stderr)
+        self.assertIn("python3-matplotlib", done.stderr)
 
     def test_hardware_gives_what_the_scenario_leaves_open(self):
         nodes = {"server": {**RAFT["nodes"]["server"], "cpu": {"cores": 2}}}
@@ -124,22 +144,25 @@ class Curve(simulator.Case):
         self.curve(RAFT, "--load 100 --vary count=3,7 --set value_size=256", hardware="etcd")
         note, = self.summary()["notes"]
         self.assertEqual(note["code"], "preset_scope")
-        self.assertRegex(note["message"], "raft.* 3 servers.* 7 servers$")
+        self.assertRegex(note["message"], r"raft.*\b3\b.*\b7\b\D*$")
 
     def test_a_sweep_names_its_profile_and_draws_costs(self):
         profile = {"name": "costly", "families": [], "cpu_share": 1}
         (self.folder / "p.json").write_text(json.dumps(profile))
-        self.sweep(RAFT, 2, (0, 2), "random faults of the profile costly",
-                   options="--profile p.json")
+        self.sweep(RAFT, 2, (0, 2), "costly", options="--profile p.json")
         self.play(RAFT, 0, options="--profile p.json --trace full")
         self.assertIn('"what":"finished"', (self.folder / "out/trace.jsonl").read_text())
 
 
 class Fit(simulator.Case):
-    def fit(self, scenario, rows, options, *parts, code=0):
+    def fit(self, scenario, rows, options, code=0):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **scenario}))
         (self.folder / "m.csv").write_text("\n".join(rows) + "\n")
-        return self.command(f"fit s.json m.csv --requests 1000 {options}", code, *parts)
+        return self.ballast("fit", "s.json", "m.csv", "--requests", 1000, *options.split(),
+                            code=code).stdout
+
+    def errors(self, rows, options="", code=65):
+        return json.loads(self.fit(RAFT, rows, f"{options} --json", code))["errors"]
 
     # With one client a write takes 4 latencies and 10 costs, less one that overlaps. With many, the
     # leader of n needs 2 n costs. These rows are for a cost of 30 us and a latency of 200 us.
@@ -192,15 +215,18 @@ class Fit(simulator.Case):
         self.assertAlmostEqual(float(running.removesuffix("us")), 150, delta=10)
 
     def test_every_bad_row_is_told_with_its_line(self):
-        self.fit(RAFT, ["count,clients,thruput,p99", "3,0,,1ms", "3,1,,fast", "3,1", "x,1,,1ms",
-                        "3,1,5,1ms", "3,1,,"], "",
-                 'm.csv:2:3: error: clients is "0"', 'm.csv:3:6: error: p99 is "fast"',
-                 "m.csv:4:1", "m.csv:5:1", "throughput",
-                 "m.csv:7:1: error: the row has no measured",
-                 code=65)
-        self.fit(RAFT, ["count,p99", "3,1ms"], "", '"clients" or "load"', code=65)
-        self.fit(RAFT, self.ROWS, "--free cpu.cores", "a duration or a bandwidth", code=64)
-        self.fit(RAFT, self.ROWS, "--free nic.bandwidth", "--set nic.bandwidth=", code=64)
+        errors = self.errors(["count,clients,thruput,p99", "3,0,,1ms", "3,1,,fast", "3,1",
+                              "x,1,,1ms", "3,1,5,1ms", "3,1,,"])
+        for line, column, code, *values in [
+                (2, 3, "wrong_value", "clients", '"0"'), (3, 6, "wrong_value", "p99", '"fast"'),
+                (4, 1, "syntax"), (5, 1, "unknown_key", "nodes.server.count", '"x"'),
+                (6, 5, "unknown_key", "throughput"), (7, 1, "missing_key")]:
+            require_error(errors, code, *values, source="m.csv", line=line, column=column)
+        require_error(self.errors(["count,p99", "3,1ms"]), "missing_key", '"clients"', '"load"')
+        require_error(self.errors(self.ROWS, "--free cpu.cores", 64), "wrong_value",
+                      "--free cpu.cores")
+        require_error(self.errors(self.ROWS, "--free nic.bandwidth", 64), "missing_argument",
+                      "--set nic.bandwidth=")
         (self.folder / "mine.json").write_text("{}")
         self.fit(RAFT, self.ROWS, "--free cpu.send --out mine.json", code=73)
 

@@ -69,8 +69,8 @@ class Plots(simulator.Case):
         self.assertTrue((theirs / "cdf.png").exists())
 
     def test_results_say_how_they_are_plotted(self):
-        self.assertIn(f"plot         {BALLAST} plot raft\n", self.raft)
-        self.assertIn(f"plot         {BALLAST} plot grid\n", self.grid)
+        self.assertIn(f"{BALLAST} plot raft\n", self.raft)
+        self.assertIn(f"{BALLAST} plot grid\n", self.grid)
 
     def test_a_sweep_of_a_failure_detector_gives_its_curve(self):
         self.ballast("sweep", ROOT / "scenarios/detection/heartbeat.json", "--seeds", "1..2",
@@ -130,9 +130,9 @@ class Plots(simulator.Case):
         screen, terminal = pty.openpty()
         self.plot("run", "--title", "Ours", "cdf", "--out", "ours", stdout=terminal,
                   stderr=terminal, env={"TERM": "xterm"})
-        self.assertIn(b"drawing cdf", os.read(screen, 4096))
+        self.assertRegex(os.read(screen, 4096), rb"(?<!/)cdf")  # before any path
         text = (self.folder / "ours/cdf.svg").read_text(encoding="utf-8")
-        self.assertRegex(text, "(?s)<!-- Ours -->.*of the requests failed")
+        self.assertRegex(text, r"(?s)<!-- Ours -->.*<!--[^>]* 0 %")
 
     def test_a_comparison_is_one_picture_with_its_intervals(self):
         told = json.loads(self.ballast(
@@ -156,7 +156,7 @@ class Plots(simulator.Case):
                      "--set=workload.arrivals.poisson=450/s", "--out", "refusing")
         fig = metrics.compare(data.read(self.folder / "refusing"), ["p50"])
         self.assertEqual([ax.get_title("left") for ax in fig.axes],
-                         ["requests that failed", "requests still open at the end", "p50 latency"])
+                         [style.heading(metric) for metric in ("failed", "open", "p50")])
 
     def test_an_inference_run_shows_every_request_or_refuses(self):
         words = ("run", ROOT / "scenarios/inference/load_counted_late.json", "--out", "gpus",
@@ -177,7 +177,7 @@ class Plots(simulator.Case):
         self.assertEqual(list(line.get_xdata()), [50, 150, 250])
         for offered, answered in line.get_xydata():
             self.assertAlmostEqual(answered / offered, 1, delta=0.2)
-        with self.assertRaisesRegex(data.NoData, "did you mean throughput"):
+        with self.assertRaisesRegex(data.NoData, "thruput.*throughput"):
             metrics.of_sweep(results, ["thruput"])
 
     def test_a_first_plot_announces_the_installation(self):
@@ -188,21 +188,21 @@ class Plots(simulator.Case):
         (scripts / "setup").chmod(0o755)
         told = self.plot("run", code=69,
                          env={"PYTHONPATH": str(scripts), "BALLAST_SETUP": str(scripts / "setup")})
-        self.assertRegex(told.stderr, "installs matplotlib.* minutes\ninstalling\n.* need matplot")
+        self.assertRegex(told.stderr, "matplotlib.*\ninstalling\n.*matplotlib")
 
     def test_a_curve_shows_overload_and_only_the_intervals_that_it_has(self):
         told = self.ballast("curve", "balance.json", "--vary", "policy=random,least_loaded",
                             "--requests", "1000", "--out", "curve").stdout
         self.assertIn("curve/plots/curve.png", told)
         drawn = (self.folder / "curve/plots/curve.svg").read_text(encoding="utf-8")
-        for words in "p50", "p99", "least_loaded", "in overload", "95 % interval":
+        for words in "p50", "p99", "least_loaded", "in overload", "95 %":
             self.assertIn(words, drawn)
         again = json.loads(self.plot("curve", "--json").stdout)["pictures"][1]
         self.assertEqual((self.folder / again).read_text(encoding="utf-8"), drawn)
 
     def test_one_seed_promises_no_interval(self):
         self.ballast("curve", "balance.json", "--seeds=1", "--requests=500", "--out", "one")
-        self.assertNotIn("interval", (self.folder / "one/plots/curve.svg").read_text("utf-8"))
+        self.assertNotIn("95 %", (self.folder / "one/plots/curve.svg").read_text("utf-8"))
 
     def test_a_sweep_of_a_failover_draws_its_outages_and_any_metric(self):
         self.ballast("sweep", ROOT / "scenarios/guide/regions.json", "--seeds=1..3", "--plot",
@@ -256,15 +256,15 @@ class Plots(simulator.Case):
         self.assertEqual(mine.read_text(encoding="utf-8"), "precious")
 
     def test_what_cannot_be_drawn_is_said_in_a_line(self):
-        def says(words, line):
+        def says(words, pattern):
             result = self.plot(*words, code=66)
             self.assertEqual(result.stdout, "")
-            self.assertIn(line, result.stderr)
+            self.assertRegex(result.stderr, pattern)
 
-        says(["raft", "heat"], "heat: takes a sweep with two --vary axes")
-        says(["grid", "time"], "time: metrics.csv is missing; only single runs write it")
-        says(["nowhere"], "nowhere: no such directory")
-        says([str(ROOT / "scripts")], "neither a run nor a sweep wrote this")
+        says(["raft", "heat"], "heat: .*--vary")
+        says(["grid", "time"], "time: .*metrics.csv")
+        says(["nowhere"], "nowhere: (?!.*csv)")
+        says([str(ROOT / "scripts")], "scripts: .*metrics.csv.*runs.csv")
         self.plot("heat", code=64)
 
     def test_an_interpreter_without_matplotlib_is_passed_over(self):
@@ -326,7 +326,7 @@ class Numbers(unittest.TestCase):
         cells = [cell("90/s", 0.0, 4 * 10**6), cell("100/s", 0.162, 5 * 10**9)]
         results = data.Results("", "", "", cells, ["workload.arrivals.poisson", "policy"], True)
         fig = grids.hockey_stick(results)
-        self.assertIn("0 % to 16.2 % of the requests failed", fig._suptitle.get_text())
+        self.assertRegex(fig._suptitle.get_text(), r"\b0 %\D+16\.2 %")
         failed, latency = fig.axes
         self.assertEqual(list(failed.lines[0].get_ydata()), [0.0, 0.162])
         # A cell has one p99, that of grid.csv, whatever its runs had each.
@@ -334,7 +334,7 @@ class Numbers(unittest.TestCase):
         results.axes = ["policy", "workload.arrivals.poisson"]
         cells[1].values = {"policy": "b", "workload.arrivals.poisson": "100/s"}
         texts = [text.get_text() for text in grids.heat(results).axes[0].texts]
-        self.assertEqual(texts, ["4 ms", "5 s\n16.2 % failed"])
+        self.assertRegex("|".join(texts), r"^4 ms\|5 s\n\D*16\.2 %\D*$")
 
     def test_shares_read_as_in_the_tables(self):
         for share, text in ((0, "0 %"), (1e-9, "< 0.001 %"), (0.00650488, "0.650 %"),

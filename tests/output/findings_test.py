@@ -142,7 +142,7 @@ class Findings(Case):
     def test_a_zero_is_shown_only_with_a_bound(self):
         self.tell("replication/quorum_store", expect={"stale_reads": 0})
         self.assertIn("stale_reads 0 %", self.shown)
-        self.assertIn("0 % failed", self.shown)
+        self.assertRegex(self.shown, r"operations \D*0 %")
         self.assertNotIn("lost_writes", self.shown)
 
     def test_a_run_that_is_cut_short_still_tells(self):

@@ -5,6 +5,7 @@
 
 #include "sim/output/story/story.h"
 #include "sim/protocol/register.h"
+#include "tests/support/golden.h"
 #include "tests/support/recorded.h"
 
 namespace ballast {
@@ -49,11 +50,8 @@ TEST_CASE("a history that cannot be explained is told by the operations on that 
   REQUIRE(outcome.verdict == Verdict::violated);
   const Story story = teller.tell(outcome);
   CHECK(story.property == "linearizable");
-  const std::string text = violation_md(scenario, story);
-  CHECK(text.find("In detail: key 0: read -> 1 ") != std::string::npos);
-  CHECK(text.find("began request ") != std::string::npos);
-  CHECK(text.find(" with the result 1") != std::string::npos);
-  CHECK(text.find("found when the run was over") != std::string::npos);
+  CHECK(story.event == EventId{});  // it was found when the run was over
+  check_golden("output/linearizable_story", violation_md(scenario, story));
   REQUIRE(story.rows.size() > 5);
   CHECK(story.rows.back().at == story.at);  // what came later explains nothing
 }

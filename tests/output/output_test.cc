@@ -3,10 +3,13 @@
 
 #include <doctest/doctest.h>
 
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 
 #include "sim/scenario/read_file.h"
+#include "tests/support/errors.h"
 
 using namespace ballast;
 
@@ -76,10 +79,11 @@ TEST_CASE("a full disk is reported as full, whenever the write failed") {
     out << std::string(size, 'x');
     std::string sentence;
     try {
-      close_or_throw(out, "file");
+      close_or_throw(out, "a.csv");
     } catch (const OutputError& error) {
+      CHECK(error.code == ErrorCode::cannot_write);
       sentence = error.sentence;
     }
-    CHECK(sentence == "file: cannot write: No space left on device");
+    CHECK(has_tokens(sentence, {"a.csv", std::strerror(ENOSPC)}));
   }
 }

@@ -1,5 +1,6 @@
 """Output files: where they go, which are never replaced, and how hostile names are escaped."""
 import csv
+import errno
 import json
 import os
 import re
@@ -12,7 +13,7 @@ import xml.etree.ElementTree
 import pytest
 
 from commands import SMALL, OutputCase
-from simulator import BALLAST, wait_for_file
+from simulator import BALLAST, refusal, wait_for_file
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -90,7 +91,12 @@ class FilesOfOthers(OutputCase):
         self.refuses("run", self.small, "--out", "loop")
 
     def test_an_input_is_never_overwritten(self):
-        self.assertIn("reads", self.refuses(*self.check, "--html", self.history))
+        self.refuses(*self.check, "--html", self.history)
+        # The same file is refused for another reason if the command does not read it.
+        as_input = refusal(*self.check, "--html", self.history, code=73)
+        as_other = refusal("diff", self.small, self.small, "--html", self.history, code=73)
+        self.assertEqual(as_input["code"], "would_overwrite")
+        self.assertNotEqual(as_input["message"], as_other["message"])
         (self.folder / "link").symlink_to(self.history)
         self.refuses(*self.check, "--html", "link")
         self.refuses(*self.check, "--html", self.small)
@@ -156,6 +162,11 @@ class FullDisk(OutputCase):
     sweep = ("sweep", "small.json", "--seeds", "1..400", "--profile", "none", "--corpus", "none",
              "--jobs", "2", "--out", "out")
 
+    def require_resumed(self, stopped, resumed):
+        """The second sweep begins by naming the number of runs that the first one has kept."""
+        kept = re.search(r"--resume\D+(\d+)", stopped.stderr.splitlines()[-1])[1]
+        self.assertIn(kept, re.findall(r"\d+", resumed.stderr.splitlines()[0]))
+
     def test_progress_is_kept_at_every_stage(self):
         self.ballast(*self.sweep[:-1], "whole")
         sizes = sorted(path.stat().st_size for path in (self.folder / "whole").iterdir())
@@ -163,13 +174,13 @@ class FullDisk(OutputCase):
         for size in sorted({12_000, 16_000, *(size - 1 for size in sizes if size > 12_000)}):
             with self.subTest(size=size):
                 full = self.ballast(*self.sweep, code=74, preexec_fn=limited(size))
-                self.assertIn("File too large; --resume continues after ", full.stderr)
+                self.assertRegex(full.stderr, os.strerror(errno.EFBIG) + ".*--resume")
                 self.assertNotIn(".tmp-", full.stderr)
                 self.assertEqual(len(list(self.folder.glob("out.tmp-*/part.json"))), 1)
-                self.ballast(*self.sweep, "--resume", code=74, preexec_fn=limited(size))
+                full = self.ballast(*self.sweep, "--resume", code=74, preexec_fn=limited(size))
                 self.assertEqual(len(list(self.folder.glob("out.tmp-*"))), 1)
                 on = self.ballast(*self.sweep, "--resume")
-                self.assertIn("resuming after ", on.stderr)
+                self.require_resumed(full, on)
                 self.same_directories("whole", "out")
                 self.assertEqual(list(self.folder.glob("out.tmp-*")), [])
                 shutil.rmtree(self.folder / "out")
@@ -187,11 +198,11 @@ class FullDisk(OutputCase):
         for out in ("disk", "disk/out"):  # the root of a disk can be filled, but not replaced
             subprocess.run(["mount", "-o", "remount,size=64k", disk], check=True)
             full = self.ballast(*self.sweep[:-1], out, code=74)
-            self.assertIn("No space left on device; --resume continues after ", full.stderr)
+            self.assertIn(os.strerror(errno.ENOSPC), full.stderr)
             self.assertEqual(len(list(disk.iterdir())), 2)
             subprocess.run(["mount", "-o", "remount,size=4m", disk], check=True)
             on = self.ballast(*self.sweep[:-1], out, "--resume")
-            self.assertIn("resuming after ", on.stderr)
+            self.require_resumed(full, on)
             self.ballast("run", self.small, "--out", out)
             self.ballast(*self.sweep[:-1], out)
             self.assertEqual(list(disk.rglob("*.tmp-*")), [])

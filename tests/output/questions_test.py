@@ -119,9 +119,9 @@ class Outages(Case):
         self.ask(STORE, expect=expect)
         self.ask(STORE, expect=expect, faults=[{"at": "7950ms", "crash": "db"}], code=3)
         self.ask(simulator.shipped("locks/master_failover"), expect=expect, code=3)
-        said = self.play(STORE, 0, options="--seeds 1..3", verb="sweep",
-                         faults=[{"at": "7950ms", "crash": "leader"}])
-        self.assertIn("3 runs ended without a leader", said)
+        told = self.ask(STORE, "--seeds 11..13", "sweep",
+                        faults=[{"at": "7950ms", "crash": "leader"}])
+        self.assertRegex(told["outage"], r" 3 \D*failover_time")
 
     def test_long_jobs_among_quick_reads_are_no_outages(self):
         for options in "", "--until 16s":
@@ -174,22 +174,25 @@ class Outages(Case):
     def test_an_outage_of_some_requests_is_in_the_headline(self):
         shards = simulator.shipped("placement/partitioned_topic")
         for scenario, fault, requests in [
-                (store("quorum_store", 3, n=3, r=1, w=3), {"disk_stall": 3}, "writes"),
-                (STORE, {"isolate": "c2"}, "requests of c2"),
+                (store("quorum_store", 3, n=3, r=1, w=3), {"disk_stall": 3}, "^writes$"),
+                (STORE, {"isolate": "c2"}, "c2"),
                 (STORE | {"nodes": shards["nodes"],
                           "workload": STORE["workload"] | {"keys": 50, "target": "producer"}},
-                 {"pause": list(shards["nodes"])[1]}, "requests to shard")]:
+                 {"pause": list(shards["nodes"])[1]}, r"\b1$")]:
             told = self.ask(scenario, faults=[{"at": "3s", "for": "3s", **fault}])
             partial = told["outages"][-1]
-            self.assertIn(requests, partial["of"])
-            self.assertIn(requests, told["headline"])
+            self.assertRegex(partial["of"], requests)
+            self.assertIn(partial["of"], told["headline"])
             self.assertAlmostEqual(partial["downtime_ns"], 3000 * MS, delta=600 * MS)
 
     def test_neither_a_total_outage_nor_random_failures_are_partial(self):
         lossy = pool({"app": (3, "1ms")}, 100, probe_interval="0s", timeout="50ms")
+        affected = set()
         for scenario, nodes in (STORE, "db"), (lossy, 2):
             told = self.ask(scenario, faults=[{"at": "3s", "for": "3s", "crash": nodes}])
-            self.assertEqual({each["of"] for each in told["outages"]}, {"all requests"})
+            self.assertTrue(told["outages"])
+            affected |= {each["of"] for each in told["outages"]}
+        self.assertEqual(len(affected), 1, affected)  # Only the set of all requests occurs.
 
     def test_an_outage_meets_no_limit_that_it_exceeds_or_may_yet_exceed(self):
         sparse = pool({"app": (1, "1ms")}, 0.1, probe_interval="0s")
@@ -242,7 +245,7 @@ class Outages(Case):
         workload = STORE["workload"] | {"timeout": "9s", "arrivals": {"closed": {"think": "20ms"}}}
         told = self.ask(STORE, workload=workload,
                         faults=[{"at": "2s", "isolate": "c1", "for": "4s"}])
-        self.assertEqual(told["outages"][-1]["of"], "requests of c1")
+        self.assertIn("c1", told["outages"][-1]["of"])
 
     def test_a_bound_on_lost_writes_gets_a_note_unless_every_write_is_read(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
@@ -323,7 +326,10 @@ class Outages(Case):
 
     def test_a_fault_that_met_no_request_tested_nothing(self):
         early = {"at": "100ms", "crash": 1, "for": "200ms"}
-        self.assertIn("no fault met a request", self.ask(STORE, faults=[early])["headline"])
+        told = self.ask(STORE, faults=[early])
+        require_note(told, "idle_faults")
+        self.assertEqual(told["outages"], [])
+        self.assertRegex(told["headline"], "^HELD: .")  # The verdict has a reservation.
         told = self.ask(STORE, faults=[early, *CRASH])
         self.assertEqual((told["headline"], len(told["notes"])), ("HELD", 1))
         require_note(told, "idle_faults")
@@ -434,7 +440,8 @@ class Metrics(Case):
 
     def test_the_table_of_a_curve_does_not_interpolate_across_the_knee(self):
         said = self.play(self.QUEUE, 0, options=QUICK + "--load 50,900", verb="curve")
-        self.assertRegex(said, r"those at about [45]\d\b")
+        table = said[:said.index(self.summary()["headline"])]
+        self.assertRegex(table, r" [45]\d\.\d/s\D*$")  # The footnote gives the load.
 
 
 class Winners(Case):
@@ -488,9 +495,10 @@ class Bottlenecks(Case):
     def test_a_balancer_can_be_the_limit(self):
         scenario = pool({"app": (4, "1ms")}, 100)
         scenario["nodes"]["lb"]["cpu"] = {"receive": "500us"}
-        line, _ = self.best_buy(scenario)
+        line, helps = self.best_buy(scenario)
         self.assertAlmostEqual(line["capacity"], 1 / (2 * 0.0005), delta=70)
-        self.assertEqual(line["bottleneck"], "CPU of lb")
+        self.assertEqual(helps, {"CPU"})
+        self.assertIn("lb", line["bottleneck"])
 
     def test_a_fault_does_not_change_the_bottleneck(self):
         # In a short run, the requests that the failover sheds make max_pending a limit too.

@@ -5,6 +5,9 @@
 
 #include "sim/output/story/subjects.h"
 #include "sim/output/text/json_text.h"
+#include "tests/support/errors.h"
+#include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 
@@ -39,17 +42,10 @@ Names three_nodes() { return Names(scenario_of(small_raft)); }
 TEST_CASE("a forgotten vote is seen: two votes, the crash between them, and nothing on disk") {
   const Told told = tell(shipped("bugs/raft_vote_not_persisted.json"));
   CHECK(told.story.property == "vote_once_per_term");
-  CHECK(says(told, "A node votes for one candidate in a term"));
   const auto clashing = std::count_if(told.story.rows.begin(), told.story.rows.end(),
                                       [](const StoryRow& row) { return row.is_witness; });
   CHECK(clashing == 2);
-  CHECK(says(told, "n3 voted for n1 in term 1 at"));
-  CHECK(says(told, "n3 voted for n2 in term 1 at"));
-  CHECK(says(told, "on receiving RequestVote (term 1"));
-  CHECK(says(told, "when its timer \"election\" fired"));
-  CHECK(says(told, "n3 crashed (power loss) at 0.187 s"));
-  CHECK(says(told, "n3 started again at 0.191 s with term 1, voted_for none"));
-  CHECK(says(told, "fault: partition, groups [n1, n2], for 1s"));
+  check_golden("output/forgotten_vote_story", told.text);
 }
 
 TEST_CASE("a fact that stories usually leave out is told if it is the one that clashes") {
@@ -93,13 +89,17 @@ TEST_CASE("a stale read: which node answered, at which index, and what the leade
   REQUIRE(told.story.causes.size() == 5);  // the way of the missed write comes first
   const std::string& answer = told.story.causes[3].text;
   const std::string& leader = told.story.causes.back().text;
-  CHECK(answer.find(" answered request ") != std::string::npos);
-  CHECK(answer.find(", role leader, ") != std::string::npos);
-  CHECK(answer.find(", applied_index ") != std::string::npos);
-  CHECK(leader.starts_with("The leader then was n"));
-  CHECK(leader.find(", commit_index ") != std::string::npos);
-  // Not the one that answered.
-  CHECK(leader.find("was " + answer.substr(0, answer.find(' ')) + ",") == std::string::npos);
+  CHECK(has_tokens(answer, {"role leader", "applied_index"}));
+  CHECK(has_tokens(leader, {"commit_index"}));
+  // The leader is not the node that answered.
+  const auto first_node = [](const std::string& text) {
+    return text.substr(std::min({text.find("n1"), text.find("n2"), text.find("n3"), text.find("n4"),
+                                 text.find("n5")}),
+                       2);
+  };
+  CHECK(first_node(leader) != first_node(answer));
+  check_golden("output/stale_read_story",
+               formatted("> the node that answered\n{}\n> the leader\n{}", answer, leader));
 }
 
 TEST_CASE("states show whose votes a node holds, and what a leader knows of its followers" *
@@ -111,7 +111,8 @@ TEST_CASE("states show whose votes a node holds, and what a leader knows of its 
 }
 
 TEST_CASE("a story shows the snapshots that nodes take") {
-  CHECK(says(tell(shipped("bugs/raft_sessions_not_in_snapshot.json")), "took a snapshot up to"));
+  const Told told = tell(shipped("bugs/raft_sessions_not_in_snapshot.json"));
+  CHECK(std::ranges::count(told.story.rows, SnapshotTaken::name, &StoryRow::kind) > 0);
 }
 
 TEST_CASE("a story shows violations of checks that the scenario did not name" * needs({"paxos"})) {
@@ -119,9 +120,8 @@ TEST_CASE("a story shows violations of checks that the scenario did not name" * 
   const Told told = tell(scenario);
   CHECK(told.story.property == "agreement");
   const auto& before = told.story.earlier_violations;
-  CHECK(std::any_of(before.begin(), before.end(), [](const StoryLine& line) {
-    return line.text.starts_with("one_value_per_ballot at ");
-  }));
+  CHECK(std::any_of(before.begin(), before.end(),
+                    [](const StoryLine& line) { return line.property == "one_value_per_ballot"; }));
 }
 
 TEST_CASE("a crash shows exactly the records that it loses") {
@@ -157,8 +157,8 @@ TEST_CASE("clients go by their own names") {
   const Names names = three_nodes();
   CHECK(names.of(NodeId{3}) == "n3");
   CHECK(names.of(NodeId{4}) == "c1");
-  CHECK(names.of(Sentence("{} went to {}, not to n5", RequestId{{5}, 0, 7}, NodeId{2})) ==
-        "request 7 of c2 went to n2, not to n5");
+  const Sentence sentence("{} went to {}, not to n5", RequestId{{5}, 0, 7}, NodeId{2});
+  CHECK(figures_in(names.of(sentence)) == "request 7, c2, n2, n5");
 }
 
 TEST_CASE("a sentence is about the terms, entries, ballots, requests and nodes that it names") {
@@ -189,23 +189,27 @@ TEST_CASE("a sentence is about the terms, entries, ballots, requests and nodes t
 
 TEST_CASE("JSON reads as words") {
   const Names names = three_nodes();
-  CHECK(members_text(R"({"term":7,"vote":"granted","to":null,"list":[1,2],"none":[]})", names) ==
-        "term 7, vote granted, to none, list [1, 2], none none");
-  CHECK(members_text(R"({"ballot":{"round":3,"proposer":2},"phase":{"Idle":{}}})", names) ==
-        "ballot 3.n2, phase Idle");
-  CHECK(message_text("AppendEntries", R"({"entries":[{"a":1},{"a":2}]})", names) ==
-        "AppendEntries (entries of 2)");
-  CHECK(message_text("Request",
-                     R"({"id":{"client":4,"session":0,"sequence":2},)"
-                     R"("command":{"operation":"write","key":3,"value":9,"expected":0,"work":0}})",
-                     names) == "request 2 of c1 (write 9, key 3)");
-  CHECK(state_text(R"({"lock":null,"term":1})", names, 80) == "term 1");
-  CHECK(state_text(R"({"lock":null})", names, 80) == "lock none");
-  const Answer redirect{{{1}, 1, 7}, {Outcome::redirect, 0, {2}}};
-  CHECK(message_text(Answer::name, to_json(redirect), names) ==
-        names.of(Sentence("the answer to {} (redirect to n2)", redirect.request)));
-  CHECK(records_text(R"([{"Vote":{"term":1}},{"Cut":{"last":2}}])", names) ==
-        "Vote (term 1), Cut (last 2)");
+  std::string text;
+  const auto show = [&](const std::string& json, const std::string& words) {
+    text += formatted("> {}\n{}\n", json, words);
+  };
+  for (const char* json : {R"({"term":7,"vote":"granted","to":null,"list":[1,2],"none":[]})",
+                           R"({"ballot":{"round":3,"proposer":2},"phase":{"Idle":{}}})"}) {
+    show(json, members_text(json, names));
+  }
+  for (const char* json : {R"({"lock":null,"term":1})", R"({"lock":null})"})
+    show(json, state_text(json, names, 80));
+  const auto show_message = [&](std::string_view kind, const std::string& json) {
+    show(json, message_text(kind, json, names));
+  };
+  show_message("AppendEntries", R"({"entries":[{"a":1},{"a":2}]})");
+  show_message("Request",
+               R"({"id":{"client":4,"session":0,"sequence":2},)"
+               R"("command":{"operation":"write","key":3,"value":9,"expected":0,"work":0}})");
+  show_message(Answer::name, to_json(Answer{{{1}, 1, 7}, {Outcome::redirect, 0, {2}}}));
+  const std::string records = R"([{"Vote":{"term":1}},{"Cut":{"last":2}}])";
+  show(records, records_text(records, names));
+  check_golden("output/json_as_words", text);
   CHECK(members_text(R"({"long":")" + std::string(500, 'x') + R"("})", names).size() == 110);
 }
 

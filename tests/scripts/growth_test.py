@@ -27,10 +27,10 @@ class Growth(simulator.Case):
                 [simulator.BALLAST, "run", "s.json", "--trace", "none", "--quiet", "--out", "out"],
                 cwd=self.folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                 preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (2 << 30,) * 2)) as child:
-            self.said = " ".join(child.stdout.read().split())
+            said = " ".join(child.stdout.read().split())
             _, status, usage = os.wait4(child.pid, 0)
             child.returncode = os.waitstatus_to_exitcode(status)
-        self.assertEqual(child.returncode, code, self.said[-500:])
+        self.assertEqual(child.returncode, code, said[-500:])
         return usage.ru_maxrss / 1024
 
     def test_the_memory_of_a_group_does_not_grow_with_the_groups_before_it(self):
@@ -104,7 +104,8 @@ class Growth(simulator.Case):
                 "retry_after": "10ms"}
         self.megabytes(1, nodes={"s": store}, duration="71s", faults=faults, workload=load,
                        check=["linearizable"])
-        self.assertRegex(self.said, r"Stale read: c1 read \d+ from n2, 60.\d s after n1 had")
+        violation = self.require_violation("linearizable", code="stale_read", node="c1")
+        self.assertRegex(violation["sentence"], r"n2.* 60\.\d s .*n1")
 
     def test_a_budget_of_memory_holds_within_a_factor_of_two(self):
         for name in ("quick/raft_five_nodes", "paxos/grid", "epaxos/steady", "replication/chain",

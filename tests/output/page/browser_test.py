@@ -10,7 +10,7 @@ import pytest
 import commands
 import copies
 from browser import BROWSER, Browser
-from simulator import ROOT
+from simulator import ROOT, require_violation
 
 pytestmark = [pytest.mark.long, pytest.mark.needs_tool(BROWSER or "chromium", "--browser")]
 
@@ -46,6 +46,12 @@ class PageCase(commands.Case):
     def focus(self):
         return self.texts(".effects b")[0]
 
+    def require_headline(self, check, pattern, **fields):
+        """The heading is the sentence of this violation."""
+        require_violation("my run", check, **fields)
+        self.assertIn(self.js("views[0].run.story.sentence")[1:], self.texts("h1")[0])
+        self.assertRegex(self.texts("h1")[0], pattern)
+
     def picture(self):
         return hash(self.js("document.querySelector('canvas').toDataURL()"))
 
@@ -72,7 +78,7 @@ class Pages(PageCase):
         for number, key in zip("23456787", "lllllllj"):
             self.key(key)
             self.assertEqual(self.texts(current + " .number"), [number])
-        self.assertRegex(self.texts(current)[0], "not its own 333.*n1 had accepted 111.*chosen")
+        self.assertRegex(self.texts(current)[0], r"111.*333.*n1\D+111")
         self.key("r", *["Tab"] * 9, "Enter")
         self.assertEqual(self.texts(".action span")[0], "Pause")
         self.js("new Promise(done => setInterval(() => views[0].sceneIndex > 0 && done(), 50))")
@@ -106,7 +112,7 @@ class Pages(PageCase):
 
     def test_keys_step_from_the_contradiction(self):
         self.show(FIGURE_8)
-        self.assertIn("n5, leader of term 4, lacks entry 2", self.texts("h1")[0])
+        self.require_headline("leader_completeness", r"n5\D+4\D+2\b")
         self.assertEqual(self.texts(".scene:last-child td.disputed"), ["1✓", "1", "1", "1", "2"])
         self.assertEqual(self.texts("td.changed")[0], "leader")
         for key, focus, violated in (
@@ -131,7 +137,7 @@ class Pages(PageCase):
         self.show(FIGURE_8)
         place = self.place("n5 received VoteReply from n4 (term 2")
         self.browser.mouse(*place, "Moved")
-        self.assertRegex(self.texts(".tip")[0], "vote granted.*because n4 received RequestVote")
+        self.assertRegex(self.texts(".tip")[0], "granted.*n4 received RequestVote")
         for focus in ("n5 received VoteReply", "n4 sent VoteReply", "n4 received RequestVote"):
             self.browser.click(*place)
             self.assertIn(focus, self.focus())
@@ -206,9 +212,10 @@ class Pages(PageCase):
     def test_a_stale_read_is_framed_with_the_missed_write_and_the_states(self):
         self.write("copies.py", copies.node())
         self.show(self.write("s.json", json.dumps(copies.SCENARIO)), "--allow-programs", code=1)
-        self.assertIn("Stale read: c2 read 0 from n2", self.texts("h1")[0])
-        self.assertEqual(self.texts(".scene.clashes > span:nth-child(2) b"),
-                         ["c1 write 7, answered by n1", "c2 read → 0, answered by n2"])
+        self.require_headline("linearizable", r"c2\D+0\D+n2", code="stale_read")
+        write, read = self.texts(".scene.clashes > span:nth-child(2) b")
+        self.assertRegex(write, r"^c1 write 7\D+n1$")
+        self.assertRegex(read, r"^c2 read\D+0\D+n2$")
         self.assertEqual(len(self.texts(".checks .bad")), 1)
         self.assertLess(self.js("views[0].range.from"), 100e6)
         self.assertEqual(
@@ -225,7 +232,7 @@ class Pages(PageCase):
         self.assertRegex("|".join(self.texts("h2")), r"^Failures.*By network.loss.*Coverage$")
         self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
         self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
-        self.assertEqual(self.texts(".runs button"), ["Shrunk run", "Full run"])
+        self.assertEqual(len(set(self.texts(".runs button"))), 2)  # the shrunk and the full run
         self.ballast("sweep", self.small, "--seeds", "1..2", "--profile", "mild", "--out", "sweep")
         self.open("sweep/report.html")
         self.assertEqual(sum(map(int, self.texts(".recoveries b"))), 2)
@@ -233,13 +240,14 @@ class Pages(PageCase):
     def test_a_diff_opens_where_the_runs_part(self):
         self.write("later.json", FIGURE_8.read_text().replace('"350ms"', '"380ms"'))
         self.ballast("diff", FIGURE_8, "later.json", "--html", self.small, code=73)
-        shown = self.ballast("diff", FIGURE_8, "later.json", "--html", "d.html", code=1).stdout
+        told = json.loads(self.ballast("diff", FIGURE_8, "later.json", "--html", "d.html", "--json",
+                                       code=1).stdout)
         self.open("d.html")
-        self.assertIn(re.search(r"at event \d+", shown)[0], self.texts("h1")[0])
+        self.assertIn(str(told["event"]), re.findall(r"\d+", self.texts("h1")[0]))
         self.assertIn("n1 crashed", self.focus())
         self.assertEqual(self.js("new Set(views[0].diagram.pen.hits.map(hit => hit.run)).size"), 2)
         self.key("o", "f")
-        self.assertRegex(self.texts(".event")[0], "^B: .* at 0.380.*n1 crashed")
+        self.assertRegex(self.texts(".event")[0], "^B: .* 0.380.*n1 crashed")
         for width in 1400, 390:
             self.open("d.html", size=(width, 900))
             self.assertEqual(self.js(LAYOUT), [])
@@ -248,7 +256,7 @@ class Pages(PageCase):
     def test_balancing_has_queues_and_a_slow_request(self):
         self.show(SCENARIOS / "balancing/endpoint_crashes.json", "--until", "3500ms",
                   "--set", "on_marked_down=end_requests", code=2)
-        self.assertIn("Request from n1 to n4 was dropped: down", self.texts(".request td"))
+        self.assertRegex("\n".join(self.texts(".request td")), "(?m)^Request.*n1.*n4.*down$")
         rows = self.js("[0, 1, 2].map(row => views[0].strips[2].describe(3.4e9, 40 + 28 * row))")
         self.assertEqual(["down" in row for row in rows], [False, False, True])
         self.assertEqual(rows[2], "n4: 0 in flight, down, marked down")
@@ -260,7 +268,7 @@ class Pages(PageCase):
 
     def test_the_page_says_what_it_lacks(self):
         self.show(DUEL, "--trace=facts")
-        self.assertIn("The trace holds no state of paxos.", self.texts(".states")[0])
+        self.assertIn("paxos", self.texts(".states p b"))  # a remark in place of the states
         for option, advice in (("--trace-cap=9", "--trace-cap 286"),
                                ("--trace=none", "--trace messages")):
             self.show(FIGURE_8, option)

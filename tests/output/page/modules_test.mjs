@@ -83,12 +83,14 @@ test("roles and logs from facts agree with the states of Raft", () => {
 
 test("the scenes of Figure 8 follow the two versions of the entry", () => {
   const { scenes, range, cursor } = opening(figure8);
-  assert.deepEqual(scenes.map((s) => [s.node, s.kind, s.clashes, entryRemark(figure8, s).text]), [
-    ["n1", "appended", false, "Its entry 2 is in 1 of 5 logs."],
-    ["n5", "appended", false, "Its entry 2 is in 1 of 5 logs; a different one is on n1, n2."],
-    ["n1", "elected", false, "Its entry 2 is in 2 of 5 logs; a different one is on n5."],
-    ["n1", "committed", true, "Its entry 2 is in 4 of 5 logs; a different one is on n5."],
-    ["n5", "elected", true, "Its entry 2 is not the one committed on n1."]]);
+  // A remark has the entry's index, how many of all logs hold it, and who has a different one.
+  const remark = (scene) => entryRemark(figure8, scene).text.match(/n?\d+/g).join(" ");
+  assert.deepEqual(scenes.map((s) => [s.node, s.kind, s.clashes, remark(s)]), [
+    ["n1", "appended", false, "2 1 5"],
+    ["n5", "appended", false, "2 1 5 n1 n2"],
+    ["n1", "elected", false, "2 2 5 n5"],
+    ["n1", "committed", true, "2 4 5 n5"],
+    ["n5", "elected", true, "2 n1"]]);
   const { trace } = figure8;
   assert.ok(range.from > 0 && trace.event[cursor] === figure8.summary.violations[0].event);
   assert.deepEqual(trace.chain(scenes[4].record, 99).map((i) => trace.describe(i, false)), [
@@ -112,11 +114,15 @@ test("a run that held is told in steps", () => {
     ({ at: `${10 + i}ms`, client: i + 1, server, propose: server }));
   assert.match(told("quick/paxos_duel", "--set", `workload.script=${JSON.stringify(script)}`)
     .join(), /^n3 prepared ballot 1.n3,n1 prepared ballot 1.n1,.*refused ballot 1.n1/);
-  assert.match(told("quick/raft_leader_crash").join(),
-    /^(n\d) crashed,(n\d) stood for .*,\2 was elected .*,c\d completed .*,\1 restarted$/);
+  const failover = record("quick/raft_leader_crash");
+  const steps = opening(failover).scenes.map((step) => {
+    const { name, what } = failover.trace.kindOf(step.record);
+    return `${step.node} ${name || what}`;
+  });
+  assert.match(steps.join(), /^(n\d) crashed,(n\d) campaigned,\2 elected,c\d returned,\1 booted$/);
   assert.match(told("two_phase_commit/three_shards").join(), /Request.*Prepare.*Vote.*completed/);
-  assert.deepEqual(told("balancing/endpoint_crashes", "--trace-cap", "100"),
-    ["n4 crashed", "n1 marked n4 as down", "n4 restarted", "n1 marked n4 as up"]);
+  assert.match(told("balancing/endpoint_crashes", "--trace-cap", "100").join(),
+    /^n4 crashed,n1 \D*n4\D* down,n4 restarted,n1 \D*n4\D* up$/);
 });
 
 test("a step says only what happened", () => {
@@ -152,7 +158,7 @@ test("a capped page keeps a stale read from the middle of the run", () => {
   const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "300");
   assert.ok(run.lines("trace.jsonl")[1].time > run.story.time);
   const { text, detail } = opening(run).scenes.at(-1);
-  assert.match(text + detail, /^read → \d+, answered by n\d after/);
+  assert.match(text + detail, /^read → \d+\D+n\d\D+\d/);
 });
 
 test("queues agree with endpoints.csv, and operations with the history", () => {

@@ -1,0 +1,29 @@
+"""The remarks around the tables of `compare` and `curve`, which exist only as text."""
+from golden import check_golden
+from notes import require_finding
+from simulator import Case
+
+CLIENT_CRASH = {
+    "duration": "4s", "nodes": {"server": {"count": 3, "algorithm": "raft"}},
+    "workload": {"clients": 2, "start": "1s", "arrivals": {"closed": {"sessions": 2}}},
+    "faults": [{"at": "2s", "crash": "c1"}]}
+
+
+class Remarks(Case):
+    def test_rare_outages_and_crashed_clients_are_told(self):
+        self.play(CLIENT_CRASH, 0)
+        require_finding(self.summary(), "requests_abandoned", count=2)
+        shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader",
+                             "--out", "out").stdout
+        rare, _, certain = self.summary()["values"]
+        self.assertIn(rare["failover_time_ns"]["runs"], range(1, 10))
+        self.assertEqual(certain["failover_time_ns"]["runs"], 10)
+        check_golden("curve/crashed_clients", shown)
+
+    def test_a_curve_names_its_arrivals_its_faults_and_a_capacity_out_of_reach(self):
+        text = ""
+        for options in "--load 100,300", "--clients 2,4":
+            self.play(CLIENT_CRASH, 0, verb="curve", options=f"--no-plot --seeds 1 {options}")
+            told = self.summary()
+            text += f"{options}\n  {told['method']}\n  {told['lines'][0]['bottleneck']}\n"
+        check_golden("curve/methods", text)
