@@ -356,6 +356,7 @@ class Balancer : public WithMutants<Balancer> {
   // Returns null if the node is not an endpoint of this balancer.
   const Member* find_member(NodeId node) const;
   std::uint32_t index_of(NodeId node) const;
+  // Begins the next round of probes, if they run in rounds, and updates the weights of slow start.
   void on_probe_timer(Step<Balancer>& step);
   void poll_inference_servers(Step<Balancer>& step);
   void apply_health_changes(Step<Balancer>& step) {

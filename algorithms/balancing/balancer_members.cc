@@ -58,8 +58,9 @@ void Balancer::on_start(Step<Balancer>& step) {
     any_in_slow_start_ = any_in_slow_start_ || starts_slowly;
   }
   if (config_.outlier) {
-    // Checks cannot verify the rule if a request has several attempts, because only its end is a
-    // fact, or if panic keeps ejected endpoints up.
+    // The checks are told the rule "eject after so many failures in a row" only if they can verify
+    // it. They see only the final result of a request, so retries and hedges hide failed attempts.
+    // Panic mode hides ejections, because it keeps ejected endpoints up.
     const bool is_ejection_verifiable =
         config_.retries == 0 && !config_.hedge && config_.panic_threshold.is_zero();
     if (is_ejection_verifiable && config_.outlier->consecutive > 0 && health_.may_eject()) {

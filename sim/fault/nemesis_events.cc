@@ -16,7 +16,8 @@ struct BurstOdds {
   // `max_per_run` bursts, so that its schedule stays short.
   static constexpr PercentOfTimeout mean_gap{50, 200};
   static constexpr std::int64_t max_per_run = 12;
-  // The first burst is armed at time 0, and so hits the boot and the first election.
+  // With this probability, the first burst is armed at time 0, and so hits the boot and the first
+  // election.
   static constexpr Ratio at_boot{1, 2};
 
   // The spacing is the mean number of events between two faults of a burst. More servers make more

@@ -35,8 +35,8 @@ void keep_random(std::vector<NodeId>& nodes, std::size_t count, Stream& random) 
 
 // Appends the nodes that have the role, and returns false if there are too few. Chooses at random
 // if more are eligible than needed.
-bool resolve_role(Role role, bool must_be_up, const SelectorContext& context, Stream& random,
-                  std::vector<NodeId>& out) {
+bool resolve_role(Role role, bool roles_pick_down_nodes, const SelectorContext& context,
+                  Stream& random, std::vector<NodeId>& out) {
   const std::vector<NodeId>& members = context.groups.front().nodes;
   if (role == Role::all) {
     out.insert(out.end(), members.begin(), members.end());
@@ -52,7 +52,7 @@ bool resolve_role(Role role, bool must_be_up, const SelectorContext& context, St
   // Eligible nodes are up (for a restart: down) and not selected yet.
   std::erase_if(eligible, [&](NodeId node) {
     return std::find(out.begin(), out.end(), node) != out.end() ||
-           context.world.is_up(node) != must_be_up;
+           context.world.is_up(node) == roles_pick_down_nodes;
   });
   // "shortest_log" and "last_booted" compare only the eligible nodes.
   const bool is_comparative = role == Role::shortest_log || role == Role::last_booted;
@@ -71,13 +71,14 @@ bool resolve_role(Role role, bool must_be_up, const SelectorContext& context, St
   return true;
 }
 
-bool resolve_part(const Selector::Part& part, bool must_be_up, const SelectorContext& context,
-                  Stream& random, std::vector<NodeId>& out) {
+bool resolve_part(const Selector::Part& part, bool roles_pick_down_nodes,
+                  const SelectorContext& context, Stream& random, std::vector<NodeId>& out) {
   if (part.node) {
     out.push_back(part.node);
     return true;
   }
-  if (part.group.empty()) return resolve_role(part.role, must_be_up, context, random, out);
+  if (part.group.empty())
+    return resolve_role(part.role, roles_pick_down_nodes, context, random, out);
   for (const Group& group : context.groups) {
     if (group.name == part.group) out.insert(out.end(), group.nodes.begin(), group.nodes.end());
   }
@@ -107,14 +108,15 @@ bool make_disjoint(Partition& partition) {
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
              std::vector<NodeId>& nodes_without_timer) {
   bool has_targets = true;
-  const bool must_be_up = properties_of(action).needs != FaultNeeds::down_nodes;
+  const bool roles_pick_down_nodes = properties_of(action).needs == FaultNeeds::down_nodes;
   // The work is done on copies, so that a failed attempt changes neither the fault nor its stream.
   Stream trial_random = random;
   FaultAction resolved = action;
   for_each_selector(resolved, [&](Selector& selector) {
     std::vector<NodeId> nodes;
     for (const Selector::Part& part : selector.parts) {
-      if (has_targets) has_targets = resolve_part(part, must_be_up, context, trial_random, nodes);
+      if (has_targets)
+        has_targets = resolve_part(part, roles_pick_down_nodes, context, trial_random, nodes);
     }
     sort_ascending(nodes);
     nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());

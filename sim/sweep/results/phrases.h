@@ -39,7 +39,8 @@ ResultTable cell_table(const SweepResult& result, std::size_t max_cells);
 // Returns a row for each metric and each of the first `max_cells` cells. Unless the user has asked
 // for them, it omits pooled metrics and uneventful values, such as zero lost writes.
 ResultTable metric_table(const SweepResult& result, std::size_t max_cells);
-// Returns a column for each metric of the plan. Only p50 and p99 have a heading for people.
+// Returns a column for each metric of the plan. Data files get all of them, while the terminal and
+// summary.md show only p50 and p99.
 ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell);
 // Describes the outcome of a corpus entry.
 std::string to_text(const CorpusCase& each);
