@@ -9,7 +9,9 @@
 namespace ballast::recovery {
 namespace {
 
-constexpr const char* needs_store = "the scenario needs exactly one node that runs cluster_store";
+std::string needs_store(std::string_view algorithm) {
+  return std::string(algorithm) + " needs exactly one node that runs cluster_store";
+}
 
 // The largest number and size that the service ever has.
 Service at_peak(Service service) {
@@ -79,7 +81,8 @@ std::string connect_listeners(ControllerConfig& config, const Peers& peers,
 }  // namespace
 
 std::string StoreConfig::connect(const Peers& peers) {
-  if (peers.only<StoreConfig>() == nullptr || peers.own().nodes.size() != 1) return needs_store;
+  if (peers.only<StoreConfig>() == nullptr || peers.own().nodes.size() != 1)
+    return "cluster_store must run on exactly one node of the scenario";
   const PeerGroup* control = peers.only<ControllerConfig>();
   if (control == nullptr) return "cluster_store needs exactly one group that runs controller";
   controllers = control->nodes;
@@ -135,7 +138,7 @@ std::string StoreConfig::connect(const Peers& peers) {
 
 std::string WorkerConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.only<StoreConfig>();
-  if (group == nullptr) return needs_store;
+  if (group == nullptr) return needs_store(name);
   store = group->nodes.front();
   services = group->options<StoreConfig>()->services;
   return backoff <= max_backoff ? "" : "backoff must not exceed max_backoff";
@@ -143,7 +146,7 @@ std::string WorkerConfig::connect(const Peers& peers) {
 
 std::string ControllerConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.only<StoreConfig>();
-  if (group == nullptr) return needs_store;
+  if (group == nullptr) return needs_store(name);
   store = group->nodes.front();
   const StoreConfig& cluster = *group->options<StoreConfig>();
   const PeerGroup* machines = peers.find(cluster.machines);

@@ -79,6 +79,10 @@ std::string with_commas(std::uint64_t number) {
   return text;
 }
 
+std::string with_article(std::string_view noun) {
+  return (noun.find_first_of("aeiou") == 0 ? "an " : "a ") + std::string(noun);
+}
+
 std::string counted(std::uint64_t n, std::string_view one) {
   return with_commas(n) + " " + std::string(one) + (n == 1 ? "" : "s");
 }

@@ -37,6 +37,9 @@ std::string with_commas(std::uint64_t number);
 // The number with its noun: "1 run", "2,000 runs".
 std::string counted(std::uint64_t n, std::string_view one);
 
+// The noun with "a" or "an", chosen by its first letter: "a queue", "an append-list".
+std::string with_article(std::string_view noun);
+
 // Removes the text up to the separator, and the separator. Returns that text.
 std::string_view take_until(std::string_view& text, char separator);
 inline std::string_view take_line(std::string_view& text) { return take_until(text, '\n'); }

@@ -429,7 +429,8 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
   result.answer = Linearizability::unknown;
   std::optional<history::WantedConsistency> wanted = history::parse_consistency(promise);
   if (!wanted || !history::judges(wanted->model, model)) {
-    result.sentence = Sentence("consistency: {} is no model for a {}", promise, model);
+    result.sentence =
+        Sentence("consistency: {} is no model for {}", promise, with_article(name_of(model)));
     return result;
   }
   wanted->writes = history::WriteOrder::any;  // no weaker model promises the order of real time

@@ -128,4 +128,8 @@ ExitCode show_results(const std::vector<Result>& results, const Arguments& argum
   return print(text) ? code : ExitCode::io_error;
 }
 
+void show_notes_before_error(const std::vector<Note>& notes) {
+  for (const Note& note : notes) complain(formatted("ballast: {}\n", note.message));
+}
+
 }  // namespace ballast

@@ -19,6 +19,9 @@ ExitCode show_result(const Result& result, const Arguments& arguments,
 // list.
 ExitCode show_results(const std::vector<Result>& results, const Arguments& arguments,
                       ExitCode code);
+// Prints notes on standard error. A command that fails has no result to carry them, although they
+// may explain its error.
+void show_notes_before_error(const std::vector<Note>& notes);
 
 // Wraps a sentence into indented lines.
 std::string wrapped(std::string_view sentence);

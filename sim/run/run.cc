@@ -204,7 +204,8 @@ class Runner final : public RunExtension {
     constexpr std::uint64_t max_events_per_timer_and_node = 1000;
     storm_window_end_ += storm_window_events;
     const std::uint64_t timers =
-        world_.counters().timers - std::exchange(timers_before_window_, world_.counters().timers);
+        world_.counters().timers -
+        std::exchange(timers_fired_before_storm_window_, world_.counters().timers);
     const std::uint64_t fan_out = scenario_.workload ? scenario_.workload->fan_out : 1;
     return scenario_.has_random_faults && scenario_.budget.events == BudgetSpec{}.events &&
            (timers + 1) * fan_out * world_.node_count() * max_events_per_timer_and_node <
@@ -329,7 +330,8 @@ class Runner final : public RunExtension {
   std::uint64_t next_memory_estimate_event_ = 0;
   std::uint64_t cached_bytes_ = 0;
   std::uint64_t storm_window_end_ = storm_window_events;
-  std::uint64_t timers_before_window_ = 0;
+  // This many timers had fired when the current window of is_message_storm() began.
+  std::uint64_t timers_fired_before_storm_window_ = 0;
   std::uint64_t reseed_event_;
   bool stopped_ = false;  // A property is violated, or the run is cut short.
   // The statistics are precise enough, or budget.duration_events is spent. Unlike `stopped_`, this

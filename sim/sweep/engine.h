@@ -53,7 +53,9 @@ struct EngineOptions {
   std::optional<std::uint64_t> deadline;  // The sweep ends when wall_milliseconds() reaches it.
   const volatile int* interrupted = nullptr;
   ProgressDisplay* display = nullptr;
-  AbandonedRuns* abandoned = nullptr;  // It must not be null.
+  // This is an output, and must not be null. It receives the workers that are still running, and
+  // the failures of the runs that were not counted.
+  AbandonedRuns* abandoned = nullptr;
 };
 
 // Continues from part.next_run until all runs are done, the plan's stop condition holds, time runs

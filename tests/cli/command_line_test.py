@@ -205,7 +205,9 @@ class Replay(Case):
             self.assertEqual((answer["reproduced"], answer["same_violation"], answer["verdict"]),
                              (False, same, verdict))
             self.assertLess(answer["diverged_after"], answer["diverged_before"])
-            said.append(f"{file}: {self.ballast('replay', file, code=4).stdout.splitlines()[0]}")
+            headline = self.ballast("replay", file, code=4).stdout.splitlines()[0]
+            self.assertEqual(answer["headline"], headline)
+            said.append(f"{file}: {headline}".replace(f"{answer['diverged_before']:,}", "N"))
         check_golden("cli/replay_diverged", "\n".join(said))
 
     def test_altered_files_are_detected(self):

@@ -374,7 +374,7 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
                        "runs without the host, so it writes real files: " + why));
     }
     const std::string name(dialect->name());
-    const std::string protocol = "nodes." + group.name + " protocol " + name + ", and so ";
+    const std::string protocol = "nodes." + group.name + " uses the protocol " + name + ", and so ";
     if (scenario.groups.size() > 1 || !group.variants.empty()) {
       good = r.error(ErrorCode::conflict, group.at,
                      protocol + "must be the only group, without variants");

@@ -66,8 +66,9 @@ enum class Relevance : std::uint8_t {
   trail_step = cause_two_messages_back,
   // A step sent the message that triggered the step of a witness.
   cause_one_message_back,
-  // A step produced a witness. For a wrong answer, this level also has the election of another
-  // leader, and the crash after which the update was gone.
+  // A step produced a witness, which is one of the conflicting events. For a wrong answer, this
+  // level also has the crash after which the update was gone. If the answer did not come from the
+  // node that was the leader at that time, it has that leader's election too.
   direct_cause,
   // The last successful answer and the last election show when progress ended.
   last_progress = direct_cause,

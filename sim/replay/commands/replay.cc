@@ -225,9 +225,10 @@ ExitCode execute_replay(const Arguments& arguments) {
           {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
   }
   result.data = comparison_row(*repro, outcome, compared, altered);
-  result.listing = paint(compared.same_fingerprint ? Color::green : Color::red,
-                         sentence(*repro, outcome, compared)) +
-                   "\n";
+  // The text has this sentence in its listing, because only a verdict gives a headline a color.
+  const std::string headline = sentence(*repro, outcome, compared);
+  result.data.emplace_back("headline", headline);
+  result.listing = paint(compared.same_fingerprint ? Color::green : Color::red, headline) + "\n";
   for (const Altered& each : altered) result.listing += paint(Color::red, sentence(each)) + "\n";
   result.listing += verdict_line(repro->scenario, outcome, paint);
   if (violated && outcome.verdict == Verdict::violated) {

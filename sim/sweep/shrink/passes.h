@@ -33,7 +33,8 @@ void split_swizzles(Search& search);
 void arm_crashes_late(Search& search);
 // Makes all nodes of a crash fail at the same instant.
 void drop_staggering(Search& search);
-// Makes the crashes of a profile silent: the machines no longer refuse connections.
+// Makes the crashes that are marked `optional` silent: their machines no longer refuse connections.
+// Random faults have that mark.
 void drop_refusals(Search& search);
 
 // --- nodes.cc ------------------------------------------------------------------------------------

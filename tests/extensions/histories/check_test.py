@@ -247,6 +247,10 @@ class Check(Case):
         self.check(other % "null")
         check_golden("histories/check_advice", "\n".join(said))
 
+    def test_a_guessed_model_is_named_if_it_cannot_read_the_history(self):
+        self.write("h.jsonl", lines((0, "write", 1, 1, 2), (0, "cas", 3, 3, None)))
+        self.assertIn("--model cas-register", self.ballast("check", "h.jsonl", code=65).stderr)
+
     def test_equal_times_are_concurrent_and_all_equal_ones_are_mentioned(self):
         # The read may come before the write, because all operations overlap.
         both = self.check(lines((0, "write", 1, 5, 5), (1, "read", None, 5, 5)), "--json")

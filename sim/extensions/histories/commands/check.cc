@@ -194,7 +194,10 @@ ExitCode check_transactions(const CheckCommand& command, const std::string& text
   const history::TransactionModel model = *command.transactions;
   Problems problems;
   const auto read = history::read_transactions(text, file, model, problems, command.read.initial);
-  if (!read) throw problems.to_error();
+  if (!read) {
+    show_notes_before_error(command.notes);
+    throw problems.to_error();
+  }
   const auto committed = [](const history::Transaction& each) {
     return each.fate == history::Fate::committed;
   };
@@ -253,7 +256,10 @@ ExitCode execute(const CheckCommand& command, const std::string& text, const Arg
   Problems problems;
   const std::optional<history::History> read =
       history::read_history(text, file, command.read, problems);
-  if (!read) throw problems.to_error();
+  if (!read) {
+    show_notes_before_error(command.notes);
+    throw problems.to_error();
+  }
   if (std::none_of(read->operations.begin(), read->operations.end(),
                    [](const history::RecordedOperation& each) { return each.known(); })) {
     return say_nothing_to_judge(file, read->operations.size(), command.notes, arguments);

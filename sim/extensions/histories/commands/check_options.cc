@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <limits>
 
+#include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/extensions/histories/commands/check.h"
 #include "sim/extensions/histories/histories.h"
@@ -41,8 +42,8 @@ history::WantedConsistency consistency_of(const std::string& text, history::Mode
     models += (models.empty() ? "" : ", ") + std::string(enumerators(model)[i]);
   }
   throw UsageError{ErrorCode::conflict,
-                   formatted("--consistency {} does not apply to a {}; it applies to {}", text,
-                             name_of(model), models)};
+                   formatted("--consistency {} does not apply to {}; it applies to {}", text,
+                             with_article(name_of(model)), models)};
 }
 
 // The models of objects, followed by the models of transactions.

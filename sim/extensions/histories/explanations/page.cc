@@ -169,10 +169,11 @@ std::string as_html(const Page& page) {
 
 void add_to(Page& page, const Judgement& judgement) {
   const LinearizabilityCheck& check = *judgement.check;
-  page.findings.push_back(formatted(
-      "{}: {} operations on {}{}{}", name_of(check.answer()),
-      with_commas(judgement.history->operations.size()), with_commas(check.objects().size()),
-      check.objects().size() == 1 ? " object, a " : " objects, each a ", name_of(judgement.model)));
+  page.findings.push_back(formatted("{}: {} operations on {}{}{}", name_of(check.answer()),
+                                    with_commas(judgement.history->operations.size()),
+                                    with_commas(check.objects().size()),
+                                    check.objects().size() == 1 ? " object, " : " objects, each ",
+                                    with_article(name_of(judgement.model))));
   for (const Explanation& each : judgement.explanations) {
     page.sections.push_back({each, check.objects()[each.object].operations});
   }

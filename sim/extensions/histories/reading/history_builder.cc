@@ -4,6 +4,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/sort.h"
+#include "sim/base/text.h"
 #include "sim/extensions/histories/reading/initial.h"
 #include "sim/extensions/histories/reading/vocabulary.h"
 
@@ -54,8 +55,8 @@ std::uint32_t HistoryBuilder::begin(const ParsedLine& line, Time invoked) {
     for (const std::string_view word : words)
       expected += (expected.empty() ? "" : ", ") + std::string(word);
     complain(ErrorCode::unknown_name, line,
-             "a " + std::string(name_of(options_.model)) + " has no operation " +
-                 in_quotes(line.f) + "; expected one of " + expected + model_hint(line.f),
+             with_article(name_of(options_.model)) + " has no operation " + in_quotes(line.f) +
+                 "; expected one of " + expected + model_hint(line.f),
              closest(line.f, words));
   } else {
     operation.action = spelling->action;
@@ -66,7 +67,7 @@ std::uint32_t HistoryBuilder::begin(const ParsedLine& line, Time invoked) {
   operation.invoked = invoked;
   if (spelling != nullptr && has_key_in_value(line, operation)) {
     complain(ErrorCode::wrong_value, line,
-             "a " + std::string(spelling->word) +
+             with_article(spelling->word) +
                  " of [key, null], as jepsen.independent has it: say --partition value");
     absent_.back() = true;
   }

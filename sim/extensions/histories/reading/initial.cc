@@ -5,6 +5,7 @@
 #include "sim/base/describe.h"
 #include "sim/base/errors.h"
 #include "sim/base/sort.h"
+#include "sim/base/text.h"
 #include "sim/extensions/histories/reading/operation_reader.h"
 #include "sim/extensions/histories/reading/vocabulary.h"
 
@@ -75,8 +76,7 @@ Datum parse_initial(std::string_view text, Model model) {
   }
   if (given.kind != Datum::Kind::map) {
     if (fits(given, model)) return given;
-    throw refusal("a " + std::string(name_of(model)) + " cannot hold this value" +
-                  expectation(model));
+    throw refusal(with_article(name_of(model)) + " cannot hold this value" + expectation(model));
   }
   std::string wrong;
   for (std::size_t i = 0; i + 1 < given.items.size(); i += 2) {

@@ -130,6 +130,7 @@ ExitCode show_critical_path(const Arguments& arguments) {
   std::size_t root = requested_root(arguments, traced);
   if (root == tracing::none) root = tracing::slowest_request(traced.spans);
   if (root == tracing::none) {
+    show_notes_before_error(notes_on_tracing(traced));
     throw input_error(ErrorCode::no_data,
                       "no client began a request in the selected part of the run",
                       ExitCode::inconclusive);

@@ -40,7 +40,7 @@ Exported export_spans(Rerun& rerun, const Arguments& arguments) {
     if (limit && (root.request == tracing::none || root.truth.duration() <= *limit)) continue;
     chosen.selected.push_back(i);
   }
-  if (chosen.selected.empty()) return {};
+  if (chosen.selected.empty()) return {.text = {}, .notes = notes_on_tracing(traced)};
   return {
       .text = format(chosen), .count = chosen.selected.size(), .notes = notes_on_tracing(traced)};
 }
@@ -123,6 +123,7 @@ ExitCode execute_export(const Arguments& arguments) {
   check_output(files[0], arguments.all("RUN"));
   Exported exported = to.make(rerun, arguments);
   if (exported.count == 0) {
+    show_notes_before_error(exported.notes);
     throw input_error(
         ErrorCode::no_data,
         formatted("the selected part of the run has no {}s; nothing was written", to.unit),

@@ -1,18 +1,14 @@
 #include "sim/extensions/observability/commands/traced.h"
 
 #include "sim/base/text.h"
-#include "sim/command/terminal.h"
+#include "sim/command/show_result.h"
 
 namespace ballast {
 
 tracing::TracedRun trace(Rerun& rerun) {
   tracing::Tracer tracer(rerun.from(), rerun.until());
   rerun.record(tracer);
-  tracing::TracedRun traced = tracer.take();
-  // The command may end with an error because of the missing spans, and then shows no result.
-  for (const Note& note : notes_on_tracing(traced))
-    complain(formatted("ballast: {}\n", note.message));
-  return traced;
+  return tracer.take();
 }
 
 std::vector<Note> notes_on_tracing(const tracing::TracedRun& traced) {
@@ -33,6 +29,7 @@ std::size_t requested_root(const Arguments& arguments, const tracing::TracedRun&
     if (span.request != tracing::none) last = std::to_string(span.request);
     if (first.empty()) first = last;
   }
+  show_notes_before_error(notes_on_tracing(traced));
   reject_value("--request", arguments.text("--request"),
                first.empty() ? "a traced request, but there is none"
                              : formatted("a traced request, from {} to {}", first, last));
