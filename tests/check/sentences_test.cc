@@ -1,10 +1,11 @@
 // Pins the sentences of the checks of consensus. The other tests compare only codes and figures,
 // which do not show the role of a number, or whether a crash is mentioned.
+#include "tests/support/sentences.h"
+
 #include <doctest/doctest.h>
 
 #include <optional>
 
-#include "tests/support/claims.h"
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"
 
@@ -15,31 +16,7 @@ constexpr NodeId n1{1}, n2{2}, n3{3};
 constexpr Ballot b1{1, n1}, b2{2, n2};
 constexpr std::nullopt_t crash = std::nullopt;
 
-struct Step {
-  NodeId node;
-  std::optional<Fact> fact;
-};
-using Steps = std::vector<Step>;
-
-// Collects the sentences of a test case, each below its facts.
-struct Sentences {
-  void violate(const char* check, const Steps& first, const Steps& then = {}) {
-    Claims claims(check, {"server", {n1, n2, n3}});
-    for (const Steps& steps : {first, then}) {
-      for (const auto& [node, fact] : steps) {
-        if (fact) {
-          claims.state(node, *fact);
-        } else {
-          claims.crash(node);
-        }
-        texts += formatted("  {} {}\n", node, fact ? fact->kind().words(*fact) : "crashed");
-      }
-    }
-    REQUIRE_MESSAGE(!claims.accepted(), texts);
-    texts += formatted("{}: {}\n", check, claims.violation().sentence);
-  }
-  std::string texts;
-};
+using Steps = Sentences::Steps;
 
 TEST_CASE_FIXTURE(Sentences, "a violation says which decisions clash") {
   const Decided five{{1}, {5}}, six{{1}, {6}};

@@ -1,4 +1,7 @@
 """The remarks around the tables of `compare` and `curve`, which exist only as text."""
+import re
+import textwrap
+
 from golden import check_golden
 from notes import require_finding
 from simulator import Case
@@ -18,7 +21,10 @@ class Remarks(Case):
         rare, _, certain = self.summary()["values"]
         self.assertIn(rare["failover_time_ns"]["runs"], range(1, 10))
         self.assertEqual(certain["failover_time_ns"]["runs"], 10)
-        check_golden("curve/crashed_clients", shown)
+        # The rows of the table have columns, and the notes have codes. Figures depend on the seeds.
+        lines = shown.partition("  note: ")[0].splitlines()
+        remarks = " ".join(line.strip() for line in lines if "  " not in line.strip())
+        check_golden("curve/crashed_clients", textwrap.fill(re.sub(r"\b\d[\d.]*", "N", remarks)))
 
     def test_a_curve_names_its_arrivals_its_faults_and_a_capacity_out_of_reach(self):
         text = ""

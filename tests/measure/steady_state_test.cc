@@ -5,6 +5,7 @@
 
 #include <cmath>
 #include <cstdlib>
+#include <sstream>
 #include <string>
 
 #include "sim/base/text.h"
@@ -95,8 +96,12 @@ TEST_CASE("an overloaded queue never settles, and is not called converged") {
   spec.precision = Ratio{20, 100};
   const StatisticsReport report = after(mm1(3, 120), 60'000, spec);
   CHECK_FALSE(report.converged);
-  // Only the text says that the warm-up does not end.
-  check_golden("measure/overloaded_queue", report.shortfall());
+  // Only the text says that the warm-up does not end. Its figures depend on the seed.
+  std::string remarks;
+  std::istringstream words(report.shortfall());
+  for (std::string word; words >> word;)
+    remarks += " " + (word.find_first_of("0123456789") == 0 ? "N" : word);
+  check_golden("measure/overloaded_queue", remarks.substr(1));
 }
 
 TEST_CASE("a heavy tail is distinguished from a light one") {

@@ -37,7 +37,7 @@ const Register<Separate> registered;
 
 TEST_CASE("a history that cannot be explained is told by the operations on that register") {
   const Scenario scenario = scenario_of(R"({
-    "name": "registers", "duration": "2s",
+    "name": "registers", "duration": "2s", "network": { "latency": "1ms" },
     "nodes": { "server": { "count": 2, "algorithm": "separate_registers" } },
     "workload": { "clients": 2, "script": [
       { "at": "100ms", "client": 1, "server": 1, "write": 1 },

@@ -187,12 +187,11 @@ class Outages(Case):
 
     def test_neither_a_total_outage_nor_random_failures_are_partial(self):
         lossy = pool({"app": (3, "1ms")}, 100, probe_interval="0s", timeout="50ms")
-        affected = set()
         for scenario, nodes in (STORE, "db"), (lossy, 2):
             told = self.ask(scenario, faults=[{"at": "3s", "for": "3s", "crash": nodes}])
             self.assertTrue(told["outages"])
-            affected |= {each["of"] for each in told["outages"]}
-        self.assertEqual(len(affected), 1, affected)  # Only the set of all requests occurs.
+            self.assertIn("outage", codes_of(told["findings"]))
+            self.assertNotIn("partial_outage", codes_of(told["findings"]))
 
     def test_an_outage_meets_no_limit_that_it_exceeds_or_may_yet_exceed(self):
         sparse = pool({"app": (1, "1ms")}, 0.1, probe_interval="0s")

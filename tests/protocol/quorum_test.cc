@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 using namespace ballast;
@@ -98,15 +99,19 @@ TEST_CASE("weighted quorums meet if together they weigh more than all members") 
 }
 
 TEST_CASE("a system that does not suit the members says why") {
-  const auto unsuitable = [](const QuorumSystem& system, std::size_t members) {
-    return MessageFigures(problem_of(system, members).unsuitable);
+  std::string texts;
+  const auto unsuitable = [&](const QuorumSystem& system, std::size_t members) {
+    const std::string why = problem_of(system, members).unsuitable;
+    texts += why + "\n";
+    return MessageFigures(why);
   };
   CHECK(unsuitable(quorum::Sizes{6, 1}, 5) == "size 6, members 5");
   CHECK(unsuitable(quorum::Grid{2}, 5) == "row 2, members 5");
   CHECK(unsuitable(quorum::Weights{{1, 1}, 1, 1}, 3) == "weights 2, members 3");
   CHECK(unsuitable(quorum::Weights{{1, 1}, 3, 1}, 2) == "needed 3, total 2");
-  CHECK(MessageFigures(problem_of(quorum::Sizes{2, 3}, 5).unsafe) ==
-        "phase 1: 2, phase 2: 3, members 5");
+  const std::string unsafe = problem_of(quorum::Sizes{2, 3}, 5).unsafe;
+  CHECK(MessageFigures(unsafe) == "phase 1: 2, phase 2: 3, members 5");
+  check_golden("protocol/unfit_quorums", texts + unsafe);
 }
 
 TEST_CASE("duplicates and non-members do not count towards a quorum") {

@@ -9,6 +9,7 @@
 #include "sim/protocol/register.h"
 #include "sim/run/run.h"
 #include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::accounts_test {
@@ -102,6 +103,7 @@ TEST_CASE("accounts: a restart gets the blame only for a difference that it has 
   const Violation lie = violation_with(R"({ "liar": 2, "from_term": 2 })").value();
   CHECK(lie.code == "while_running");
   CHECK(figures_in(lie.sentence) == "n2: holds 3 at 2.701, stated 2 at 2.701");
+  check_golden("run/accounts", loss.sentence.text() + "\n" + lie.sentence.text());
 }
 
 }  // namespace ballast::accounts_test

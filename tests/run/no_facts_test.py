@@ -113,11 +113,13 @@ class Stories(simulator.Case):
         return "".join(line for line in lines if line.startswith("- "))
 
     def test_the_crash_that_lost_a_write_is_named(self):
-        self.play(store(1, SCRIPT, skips=1), 1, faults=[{"at": "30ms", "crash": 1, "for": "1ms"}])
+        self.play(store(1, SCRIPT, skips=1), 1, network={"latency": "1ms"},
+                  faults=[{"at": "30ms", "crash": 1, "for": "1ms"}])
         check_golden("run/story_of_a_lost_record", self.steps_in("out/violation.md"))
 
     def test_the_late_message_is_named(self):
-        self.play(store(2, self.ASKS_BOTH), 1, "Store", "out/program.log", faults=self.LATE)
+        self.play(store(2, self.ASKS_BOTH), 1, "Store", "out/program.log", faults=self.LATE,
+                  network={"latency": "1ms"})
         self.require_violation("linearizable", "n2", code="stale_read")
         self.command("shrink out --allow-programs --out small", 0)
         shrunk = json.loads((self.folder / "small/shrunk.repro.json").read_text())["scenario"]

@@ -4,6 +4,7 @@
 //   CHECK(figures_in(violation.sentence).include("term 7, n4"));
 //
 // Only words with a digit count, in any order. The other words are labels for the reader.
+// Swapped values therefore pass, so pin such a sentence once in a golden file; see sentences.h.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 """Compares a text whose wording is the subject of a test with a file; golden.h does it for C++."""
 import difflib
 import os
+import shlex
 
 from simulator import BALLAST, ROOT
 
@@ -12,7 +13,8 @@ def check_golden(name, text):
     they differ between machines.
     """
     for path, short in (BALLAST, "ballast"), (os.getcwd(), "."), (str(ROOT), "ROOT"):
-        text = text.replace(path, short)
+        # A printed command quotes a path that has spaces.
+        text = text.replace(shlex.quote(path), short).replace(path, short)
     text = text.removesuffix("\n") + "\n"
     file = ROOT / "tests/golden" / f"{name}.txt"
     if os.environ.get("BALLAST_UPDATE_GOLDEN") == "1":

@@ -42,7 +42,7 @@ class Case(commands.Case):
 @pytest.mark.needs("programs", "histories")
 class Story(Case):
     def test_the_story_names_the_anomaly_the_servers_and_the_clients(self):
-        self.assertRegex(self.say("run s.json --out r", 1), HEADLINE)
+        self.assertRegex(self.say("run s.json --set network.latency=1ms --out r", 1), HEADLINE)
         require_violation("r", "linearizable", code="stale_read", node="c2")
         self.assertEqual(self.read("r/repro.json")["scenario"]["faults"][0]["partition"]["groups"],
                          [[1, "c1"], [2, "c2"]])

@@ -9,6 +9,7 @@
 #include "tests/support/errors.h"
 #include "tests/support/golden.h"
 #include "tests/support/print.h"
+#include "tests/support/sentences.h"
 
 namespace ballast::balancing_checks_test {
 namespace {
@@ -488,6 +489,21 @@ TEST_CASE("a copy of a check gives the same verdict") {
   claims.fork();
   claims.state(n1, ended(1, Ending::rejected));
   CHECK(claims.accepted());
+}
+
+TEST_CASE_FIXTURE(Sentences, "a violation of a balancer gives each figure its role") {
+  const Steps sent{{n1, admitted(1)}, {n1, routed(1, n3)}};
+  violate("conservation", sent, {{n1, admitted(3)}});
+  violate("conservation", sent, {{n1, Ended{{1}, id(7), Ending::rejected}}});
+  violate("conservation", sent,
+          {{n1, admitted(2)}, {n1, ended(2, Ending::rejected)}, {n1, ended(2, Ending::lost)}});
+  violate("healthy_picks", {{n1, HealthSet{n2, true}}, {n1, HealthSet{n3, false}}}, sent);
+  violate("picks_least_loaded",
+          {{n1, PolicySet{PickRule::least_requests}},
+           {n1, HealthSet{n2, true}},
+           {n1, HealthSet{n3, true}}},
+          {{n1, admitted(1)}, {n1, routed(1, n3)}, {n1, admitted(2)}, {n1, routed(2, n3)}});
+  check_golden("algorithms/balancing/sentences", texts);
 }
 
 }  // namespace

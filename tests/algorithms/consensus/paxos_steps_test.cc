@@ -3,7 +3,9 @@
 
 #include "algorithms/consensus/epaxos/facts.h"
 #include "tests/support/claims.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
+#include "tests/support/sentences.h"
 
 namespace ballast::paxos_steps_test {
 namespace {
@@ -233,6 +235,17 @@ TEST_CASE("decided by quorum: the slow path of EPaxos, and not its fast path") {
     claims.state(n1, InstanceCommitted{instance, b2, {5}, 4});
     CHECK_FALSE(claims.accepted());
   }
+}
+
+TEST_CASE_FIXTURE(Sentences, "a violation of a step of Paxos gives each figure its role") {
+  const Steps voted{{n1, accept(b1, 5)}};
+  violate("promise_reports_vote", voted, {{n1, promise(b3)}});
+  violate("asked_as_promised", voted,
+          {{n1, Promised{b3, b1, {5}}}, {n2, promise(b3)}, {n3, ask(b3, 9)}});
+  violate(
+      "decided_by_quorum",
+      {{n1, Prepared{b1}}, {n1, accept(b1, 5)}, {n2, accept(b2, 5)}, {n3, Decided{Slot{1}, {5}}}});
+  check_golden("algorithms/consensus/paxos_sentences", texts);
 }
 
 }  // namespace ballast::paxos_steps_test

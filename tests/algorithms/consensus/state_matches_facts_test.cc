@@ -2,6 +2,7 @@
 
 #include "algorithms/consensus/viewstamped_replication/facts.h"
 #include "tests/support/claims.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace ballast::state_matches_facts_test {
@@ -41,6 +42,7 @@ TEST_CASE("state matches facts: a node changes its state without a fact") {
     claims.hold(n1, held);
     CHECK(claims.violation().code == "while_running");
     CHECK(claims.figures() == "n1: holds 3 at 0.006, stated 2 at 0.001");
+    check_golden("algorithms/consensus/unstated_term", claims.violation().sentence.text());
     CHECK(claims.violation().witnesses == std::vector<EventId>{{1}, {6}});
   }
   SUBCASE("its vote") {

@@ -12,6 +12,14 @@ from simulator import ROOT, require_violation
 PLAIN = ROOT / "scenarios/two_phase_commit/three_shards.json"
 RECOVERS = ROOT / "scenarios/two_phase_commit/coordinator_recovers.json"
 HEURISTIC = ("--set", "nodes.shard.config.heuristic_abort=true")
+# The coordinator n1 is cut off between the votes and its decision.
+LOST_DECISION = {
+    "duration": "4s", "network": {"latency": "10ms"}, "disk": {"flush": "1ms"},
+    "nodes": {"shard": {"count": 3, "algorithm": "two_phase_commit",
+                        "config": {"participants": 3}}},
+    "workload": {"script": [{"at": f"{ms}ms", "server": 1, "work": 0}
+                            for ms in range(100, 4000, 100)]},
+    "faults": [{"when": {"what": "stated", "of": "txn_decided"}, "isolate": 1}]}
 
 
 def in_doubt(trace):
@@ -101,7 +109,6 @@ class TwoPhaseCommit(simulator.Case):
         story = self.read(f"{failure}/shrunk.md")
         self.assertIn(f"- {node}: locked_by (coordinator", story)
         self.assertIn(f"- {coordinator}: locked_by none", story)
-        check_golden("algorithms/two_phase_commit_blocked", story[story.index("## "):])
 
     def test_a_heuristic_abort_breaks_atomicity_and_the_story_shows_both_decisions(self):
         row = self.sweep(*HEURISTIC, "--fail-fast", "-j1")[0]
@@ -110,7 +117,15 @@ class TwoPhaseCommit(simulator.Case):
         story = self.read(f"sweep/failures/{row['failure']}/violation.md")
         bold_events = re.findall(r"\*\* \| (\d+) \|", story)
         self.assertEqual(list(map(int, bold_events)), violation["witnesses"])
-        check_golden("algorithms/two_phase_commit_split", story)
+
+    def test_the_stories_of_a_lost_decision(self):
+        self.play(LOST_DECISION, 1, options=" ".join(HEURISTIC))
+        self.require_violation("atomicity", code="split_decision")
+        check_golden("algorithms/two_phase_commit_split", self.read("out/violation.md"))
+        self.play(LOST_DECISION, 1, check=[{"quorum_liveness": {"timeout_multiple": 2}}])
+        self.require_violation("quorum_liveness")
+        story = self.read("out/violation.md")
+        check_golden("algorithms/two_phase_commit_blocked", story[story.index("## "):])
 
     @pytest.mark.area
     def test_atomicity_holds_with_more_participants_and_slow_disks(self):

@@ -2,7 +2,9 @@
 
 #include "algorithms/consensus/epaxos/facts.h"
 #include "tests/support/claims.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
+#include "tests/support/sentences.h"
 
 namespace ballast::epaxos_checks_test {
 
@@ -169,6 +171,17 @@ TEST_CASE(
   CHECK(others.accepted());
   others.state(n1, committed(first, 10, 5, later));
   CHECK(others.violation().witnesses.size() == 2);
+}
+
+TEST_CASE_FIXTURE(Sentences, "a violation of EPaxos gives each figure its role") {
+  violate("consistency", {{n1, committed(first, 10)}, {n2, committed(first, 0)}});
+  const Steps one_executed{
+      {n1, committed(first, 10)}, {n1, committed(second, 20)}, {n1, changed(first, 10)}};
+  violate("execution_consistency", one_executed, {{n1, read(second, 20)}, {n2, read(second, 20)}});
+  violate("execution_consistency", one_executed, {{n2, changed(second, 20)}});
+  violate("ballot_monotonic",
+          {{n1, accepted(first, 10, 5, latest)}, {n1, accepted(first, 20, 5, later)}});
+  check_golden("algorithms/consensus/epaxos_sentences", texts);
 }
 
 }  // namespace ballast::epaxos_checks_test

@@ -10,6 +10,7 @@
 #include "tests/support/claims.h"
 #include "tests/support/errors.h"
 #include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/peers.h"
 
 namespace fast_paxos_test {
@@ -359,6 +360,7 @@ TEST_CASE("fast paxos 3.4.1: (a) N > 2F and (b) N > 2E + F, or the options are r
   const std::string too_large = config.validate(with_members(5));
   CHECK(has_tokens(too_large, {"fast_quorum"}));
   CHECK(figures_in(too_large) == "6 of 5");
+  check_golden("algorithms/consensus/fast_quorums", too_small + "\n" + too_large);
 }
 
 TEST_CASE("fast paxos 3.4.2: any names the quorum to be used for uncoordinated recovery") {
