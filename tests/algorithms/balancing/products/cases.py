@@ -6,6 +6,9 @@ import zlib
 PORT = 8038
 SLOW = 0.9  # Seconds after which an answer counts as slow.
 FIRST = 1.0  # When a sequence of picks begins.
+# Two requests, or the time in which two arrive. Latencies have only the relative tolerance.
+SLACK = {"failed": 2, "slow": 2, "out": 0.05, "back": 0.05, "used again": 0.05, "mean": 0,
+         "p99": 0}
 
 
 def poisson(rate, until, service=0.05, key="user"):
@@ -63,6 +66,26 @@ class Case:
     posts: bool = False
     idle: float = 0.0  # After this time a back end closes an idle connection.
     latency: float = 100e-6
+
+    @staticmethod
+    def agrees(name, measured, simulated):
+        if name == "picks" or None in (measured, simulated):
+            return measured == simulated
+        if name == "shares":
+            return all(abs(a - b) <= 4 for a, b in zip(measured, simulated))
+        return abs(measured - simulated) <= max(0.2 * measured, SLACK[name])
+
+    @staticmethod
+    def show(name, value):
+        if value is None:
+            return "never"
+        if name == "picks":
+            return value[:24]
+        if name == "shares":
+            return " ".join(f"{share:.0f}" for share in value) + " %"
+        if name in ("mean", "p99"):
+            return f"{1000 * value:.0f} ms"
+        return f"{round(value, 1):g}" if name in ("failed", "slow") else f"{value:.2f} s"
 
     def requests(self, trial):
         return [(round(at, 6), max(round(service, 6), 1e-6), key)

@@ -11,32 +11,18 @@ import zlib
 
 import pytest
 
+import differential
 import real
 import simulator
 from cases import CASES, KNOWN_MISSES, PORT, SLOW
+from differential import Record, seconds
 
-RECORD = pathlib.Path(__file__).with_name("recorded.json")
-# Two requests, or the time in which two arrive. Latencies have only the relative tolerance.
-SLACK = {"failed": 2, "slow": 2, "out": 0.05, "back": 0.05, "used again": 0.05, "mean": 0,
-         "p99": 0}
+# The real proxies gave these figures on a real kernel.
+RECORD = Record(pathlib.Path(__file__).with_name("recorded.json"))
 
 needs_proxies = pytest.mark.skipif(
     not all((real.TOOLS / name).exists() for name in ("haproxy", "nginx")),
     reason="scripts/setup --servers unpacks HAProxy and nginx")
-
-
-def for_each(cases):
-    """Runs a test once for each case. The option -k of pytest chooses cases by their names."""
-    return pytest.mark.parametrize("case", cases, ids=lambda case: case.name)
-
-
-def recorded():
-    """Returns the figures that the real proxies gave on a real kernel, by the name of the case."""
-    return json.loads(RECORD.read_text())
-
-
-def seconds(value):
-    return f"{round(value * 1e6)}us"
 
 
 def imported_options(case, trial, folder):
@@ -178,18 +164,6 @@ def simulated_figures(case, inside=False):
     return figures(case, [simulate(case, trial, inside) for trial in range(case.trials)])
 
 
-def agrees(name, measured, simulated):
-    if name == "picks" or None in (measured, simulated):
-        return measured == simulated
-    if name == "shares":
-        return all(abs(a - b) <= 4 for a, b in zip(measured, simulated))
-    return abs(measured - simulated) <= max(0.2 * measured, SLACK[name])
-
-
-def misses(case, measured, simulated):
-    return {name for name in case.figures if not agrees(name, measured[name], simulated[name])}
-
-
 def known(case):
     return KNOWN_MISSES.get(case.name, set())
 
@@ -231,23 +205,9 @@ def measure(cases):
     return results, troubles
 
 
-def show(name, value):
-    if value is None:
-        return "never"
-    if name == "picks":
-        return value[:24]
-    if name == "shares":
-        return " ".join(f"{share:.0f}" for share in value) + " %"
-    if name in ("mean", "p99"):
-        return f"{1000 * value:.0f} ms"
-    return f"{round(value, 1):g}" if name in ("failed", "slow") else f"{value:.2f} s"
-
-
 def row(case, measured, simulated):
-    cells = [", ".join(f"{name} {show(name, side[name])}" for name in case.figures)
-             for side in (measured, simulated)]
-    if "picks" in case.figures:
-        equal = sum(a == b for a, b in zip(measured["picks"], simulated["picks"]))
-        cells[1] += f"; {equal} of {len(measured['picks'])} equal"
-    missed = ", ".join(sorted(misses(case, measured, simulated)))
-    return f"| {case.name} | {cells[0]} | {cells[1]} | {missed} |"
+    if "picks" not in case.figures:
+        return differential.row(case, measured, simulated)
+    equal = sum(a == b for a, b in zip(measured["picks"], simulated["picks"]))
+    return differential.row(case, measured, simulated,
+                            f"; {equal} of {len(measured['picks'])} equal")

@@ -3,13 +3,11 @@
 There is a case for each rule. With BALLAST_RANDOM=FIRST..LAST, the cases are instead the random
 configurations and faults of these seeds.
 """
-import os
-import random
-
 import pytest
 
 from cases import Case, poisson
-from comparison import for_each, misses, needs_proxies, row, simulated_figures
+from comparison import needs_proxies, row, simulated_figures
+from differential import Chance, chosen_cases, for_each, misses
 
 pytestmark = pytest.mark.long
 
@@ -95,14 +93,8 @@ def nginx_directives(one, maybe):
 
 
 def random_case(seed):
-    chance = random.Random(seed)
-
-    def one(*choices):
-        return choices[int(chance.random() * len(choices))]
-
-    def maybe(*choices):
-        return one("", "", one(*choices))
-
+    chance = Chance(seed)
+    one, maybe = chance.one, chance.maybe
     product = one("haproxy", "haproxy", "nginx")
     lines = (haproxy_directives if product == "haproxy" else nginx_directives)(one, maybe)
     takes_backups = not lines[0].startswith(("hash", "random"))
@@ -114,15 +106,8 @@ def random_case(seed):
                    victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
 
 
-def chosen_cases():
-    if seeds := os.environ.get("BALLAST_RANDOM"):
-        first, last = map(int, seeds.split(".."))
-        return [random_case(seed) for seed in range(first, last + 1)]
-    return RULES
-
-
 @needs_proxies
-@for_each(chosen_cases())
+@for_each(chosen_cases(RULES, random_case))
 def test_the_model_agrees_with_the_proxy(case):
     real, model = simulated_figures(case, inside=True), simulated_figures(case)
     assert not misses(case, real, model), (

@@ -3,14 +3,13 @@
 With BALLAST_RECORD_CASES=TEXT, the test first measures the cases whose names contain the text, and
 writes them to recorded.json. All names contain ":".
 """
-import json
 import os
 
 import pytest
 
 from cases import CASES
-from comparison import (RECORD, known, measure, misses, needs_proxies, recorded, row,
-                        simulated_figures)
+from comparison import RECORD, known, measure, needs_proxies, row, simulated_figures
+from differential import misses
 
 pytestmark = [pytest.mark.long, pytest.mark.serial]
 
@@ -21,12 +20,9 @@ def record():
         cases = [case for case in CASES if text in case.name]
         assert cases, f"the name of no case contains {text}"
         results, troubles = measure(cases)
-        merged = recorded() | results
-        RECORD.write_text("{\n" + ",\n".join(
-            f"{json.dumps(case.name)}: {json.dumps(merged[case.name])}"
-            for case in CASES if case.name in merged) + "\n}\n")
+        RECORD.update(results, CASES)
         assert not troubles, "these cases were not recorded"
-    return recorded()
+    return RECORD.read()
 
 
 @needs_proxies
