@@ -73,6 +73,12 @@ struct Traits {
   bool holds_places = false;
   // Whether the options stand for a product that uses TCP. That is then the default transport.
   bool uses_tcp = false;
+  // If this is false, workload.retry_after is null by default, because the product's own client
+  // sends each request once.
+  bool has_retrying_clients = true;
+  // Whether a node that cannot serve answers with an error, and names no other node. Its client
+  // then turns to the next one.
+  bool reports_errors_without_redirect = false;
   // Whether a group that forwards sends each key to one of its member groups, and finds a node
   // there that serves. The members are then the shards of one store.
   bool splits_keys = false;

@@ -79,7 +79,6 @@ struct Peers {
   std::string_view job_model = {};          // of the workload; empty for none
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
   bool gets_retried_updates = false;        // from the clients
-  bool has_link_faults = false;             // scripted ones
   bool has_slow_disk = false;               // a flush of the own group takes longer than a message
 
   const PeerGroup& own() const { return groups[own_index]; }

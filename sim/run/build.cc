@@ -96,6 +96,7 @@ void add_clients(const Scenario& scenario, const std::vector<Group>& groups, con
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == scenario.workload->target;
   });
+  const Traits target_traits = scenario.workload_target().traits();
   const auto* replay = std::get_if<Replay>(&scenario.workload->arrivals);
   const auto service_times = replay != nullptr ? replay->service_times() : SharedList<Duration>{};
   for (std::uint32_t i = 0; i < scenario.workload->clients; ++i) {
@@ -105,6 +106,7 @@ void add_clients(const Scenario& scenario, const std::vector<Group>& groups, con
     ClientSettings client{*scenario.workload, scenario.seed, i, target->nodes,
                           scenario.server_count()};
     client.service_times = service_times;
+    client.switches_server_on_error = target_traits.reports_errors_without_redirect;
     if (jobs != nullptr) client.jobs = jobs->clone();
     world.add_node(std::move(settings), scenario.dialect() != nullptr
                                             ? programs().make_client(scenario, client)

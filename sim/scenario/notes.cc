@@ -47,9 +47,6 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
       std::ranges::any_of(group.algorithm->operations, [&](Operation each) {
         return each != Operation::read && asks_for(*s.workload, each);
       });
-  peers.has_link_faults = std::ranges::any_of(s.faults, [](const Fault& each) {
-    return each.action.is<Partition>() || each.action.is<Isolate>() || each.action.is<Cut>();
-  });
   peers.has_slow_disk = s.disk_of(group).flush.min() > s.network.latency.max();
   if (!peers.own().gets_workload || is_named) return peers;
   for (const Operation operation : group.algorithm->operations) {

@@ -137,6 +137,10 @@ std::vector<bool> who_gets_workload(const Scenario& s) {
 
 }  // namespace
 
+const NodeGroup& Scenario::workload_target() const {
+  return *std::ranges::find(groups, workload->target, &NodeGroup::name);
+}
+
 bool Scenario::gets_workload(const NodeGroup& group) const {
   return who_gets_workload(*this)[static_cast<std::size_t>(&group - groups.data())];
 }

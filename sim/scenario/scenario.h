@@ -475,6 +475,8 @@ struct Scenario {
   std::vector<Group> node_groups() const;
   // The groups, followed by the zones: all names that a selector can use.
   std::vector<Group> named_groups() const;
+  // REQUIRES a validated scenario with a workload.
+  const NodeGroup& workload_target() const;
   // Whether one of `groups` is the workload's target, or among the members of the target.
   bool gets_workload(const NodeGroup& group) const;
   // The groups that answer the requests for one of `groups`: the group itself or, if it forwards

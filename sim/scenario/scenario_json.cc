@@ -415,6 +415,9 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   if (!nodes_known) return std::nullopt;
   const Places places = places_in(value);
   if (!cross_validate(s, places, r) || !readable) return std::nullopt;
+  if (s.workload && !s.workload_target().traits().has_retrying_clients &&
+      value.find("workload")->find("retry_after") == nullptr)
+    s.workload->retry_after.reset();
   if (const std::string problem = apply_load(s); !problem.empty()) {
     r.error(ErrorCode::conflict, places.workload, problem);
     return std::nullopt;

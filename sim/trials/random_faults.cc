@@ -278,7 +278,7 @@ void write_keys_once(Scenario& scenario, const Profile& profile, const Baseline&
                      Duration read_time_per_server, Stream& random) {
   const NodeGroup& store = scenario.groups[*baseline.store_group];
   Workload& workload = *scenario.workload;
-  const NodeGroup& target = *std::ranges::find(scenario.groups, workload.target, &NodeGroup::name);
+  const NodeGroup& target = scenario.workload_target();
   const bool has_lists = store.support(Operation::append).served &&
                          target.support(Operation::append).served &&
                          !scenario.check.linearizable->as_promised;

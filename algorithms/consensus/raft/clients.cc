@@ -26,16 +26,17 @@ void Raft::redirect(const Request& request, NodeId to, Step<Raft>& step) {
 // Not in the paper, but as in etcd: a leader limits its uncommitted entries.
 bool Raft::is_overloaded(std::uint64_t queued) const {
   const auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr) return config_.is_full(queued);
+  if (leader == nullptr) return config_.is_full(queued + open_requests_.size());
   const std::uint64_t uncommitted = log_.last_index().value - commit_index_.value;
   return config_.is_full(queued + uncommitted + leader->reads.waiting.size());
 }
 
 void Raft::on_request(const Request& request, Step<Raft>& step) {
+  if (config_.forward_requests && request.command.operation != Operation::administer)
+    return open_request(request, step);
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) {
-    const auto* follower = std::get_if<Follower>(&role_);
-    const NodeId known = follower != nullptr ? follower->leader : NodeId{};
+    const NodeId known = known_leader(step);
     if (known && config_.follower_reads && bypasses_log(request)) {
       ask_for_read_index(request, known, step);
     } else {
@@ -57,16 +58,27 @@ void Raft::on_request(const Request& request, Step<Raft>& step) {
     read({request, NodeId{}, LogIndex{}, 0}, *leader, step);
     return;
   }
-  if (!config_.deduplicate) return propose(Entry{term_, request}, *leader, step);
   // 8: "If it receives a command whose serial number has already been executed, it responds
   // immediately without re-executing the request."
   if (answered_again(machine_, request, Goal::retry_answered_from_session, step)) return;
-  // A retry of a request that is already in the log is answered when that entry is applied.
-  Leader::Waiting& waiting = leader->waiting[session_of(request.id)];
-  if (waiting.sequence == request.id.sequence) waiting.asked = true;
-  if (waiting.sequence >= request.id.sequence) return;
-  waiting = {request.id.sequence, true};
-  propose(Entry{term_, request}, *leader, step);
+  propose_request(request, *leader, step);
+}
+
+// A retry of a request that is already in the log is answered when that entry is applied.
+void Raft::propose_request(const Request& request, Leader& leader, Step<Raft>& step) {
+  if (config_.deduplicate) {
+    Leader::Waiting& waiting = leader.waiting[session_of(request.id)];
+    if (waiting.sequence == request.id.sequence) waiting.asked = true;
+    if (waiting.sequence >= request.id.sequence) return;
+    waiting = {request.id.sequence, true};
+  }
+  propose(Entry{term_, request}, leader, step);
+}
+
+// Returns the leader of the current term, which may be this node, or 0 if it knows none.
+NodeId Raft::known_leader(const Step<Raft>& step) const {
+  if (const auto* follower = std::get_if<Follower>(&role_)) return follower->leader;
+  return std::holds_alternative<Leader>(role_) ? step.self() : NodeId{};
 }
 
 // Not in the paper: a new leader notes the unapplied requests in its log, so that it does not
@@ -83,6 +95,7 @@ void Raft::expect_retries(Leader& leader) const {
 // Whether this node answers the entry's client. A leader answers an entry of an earlier term only
 // if the client has retried the request with this leader.
 bool Raft::owes_reply(const Entry& entry) {
+  if (config_.forward_requests) return close_request(entry.request->id);
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || entry.term == term_) return leader != nullptr;
   const Leader::Waiting& waiting = leader->waiting[session_of(entry.request->id)];
@@ -108,7 +121,7 @@ void Raft::apply(LogIndex index, Step<Raft>& step) {
   // Dissertation 10.2.1: "The leader may even commit an entry before it has been written to its own
   // disk, if a majority of followers have written it to their disks; this is still safe." The reply
   // need not wait for that disk either.
-  if (config_.parallel_writes) {
+  if (config_.parallel_writes && std::holds_alternative<Leader>(role_)) {
     step.reply_ahead(entry.request->id, *response);
   } else {
     step.reply(entry.request->id, *response);
@@ -227,7 +240,8 @@ void Raft::serve_reads(Leader& leader, Step<Raft>& step) {
   stalled = std::find_if(waiting.begin() + stalled, waiting.end(), unconfirmed) - waiting.begin();
 }
 
-void Raft::answer_read(const Request& request, Step<Raft>& step) const {
+void Raft::answer_read(const Request& request, Step<Raft>& step) {
+  if (config_.forward_requests && !close_request(request.id)) return;
   step.reply(request.id, Response{Outcome::ok, machine_.look(request.command.key), {}});
 }
 

@@ -38,6 +38,8 @@ Traits Config::traits() const {
           .quorums = quorums,
           .removes_duplicates = deduplicate,
           .uses_tcp = is_product,
+          .has_retrying_clients = !is_product,
+          .reports_errors_without_redirect = forward_requests,
           .takes_commands = quorums == QuorumSystem{},
           .states_voters = true};
 }
@@ -80,7 +82,7 @@ bool Config::can_reach(std::size_t goal) const {
     case Goal::read_under_lease:
       return reads == Reads::lease;
     case Goal::read_by_follower:
-      return follower_reads;
+      return follower_reads || (forward_requests && reads != Reads::log);
     case Goal::snapshot_recovered:
     case Goal::snapshot_installed:
     case Goal::snapshot_superfluous:
@@ -144,10 +146,7 @@ void Config::notes(const Peers& peers, Notes notes) const {
     notes.add("writes_may_repeat", "deduplicate",
               "is off, so a write that a client retries may take effect twice; with "
               "workload.retry_after: null, clients send each write once, as etcd's Go client does");
-  if (is_product && peers.has_link_faults && peers.own().gets_workload)
-    notes.add("product_forwards_requests", "like",
-              "differs from etcd when a client cannot reach the leader: etcd's followers forward "
-              "requests, and these redirect them");
+  if (!forward_requests) notes.unused({"request_timeout"}, "forward_requests is off");
   if (is_product && peers.has_slow_disk && !parallel_writes)
     notes.add("product_writes_in_parallel", "like",
               "differs from etcd on a slow disk: etcd's leader sends entries while it flushes "

@@ -1,6 +1,7 @@
 // Raft's options and coverage goals.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -178,6 +179,10 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   bool check_quorum = false;
   Reads reads = Reads::log;
   bool follower_reads = false;
+  bool forward_requests = false;
+  std::optional<Duration> request_timeout = {};
+  std::optional<Duration> peer_timeout = {};
+  std::optional<std::uint64_t> max_batch_bytes = {};
   Ratio clock_drift{1, 100};
   std::uint64_t snapshot_after = 0;
   std::uint64_t snapshot_chunk = 64;
@@ -207,6 +212,16 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   // end of election_timeout is never drawn.
   std::int64_t min_ticks() const { return election_timeout.min.ns / heartbeat.ns; }
   std::int64_t max_ticks() const { return election_timeout.max.ns / heartbeat.ns - 1; }
+
+  // The default is etcd's: five seconds for queues and disks, and the time of an election.
+  Duration longest_request() const {
+    return request_timeout.value_or(std::min(election_timeout.max, Duration::max() - 5_s) + 5_s);
+  }
+  // Each entry is taken to hold one value of this size, in bytes.
+  std::uint64_t entries_per_message(std::uint64_t value_size) const {
+    if (!max_batch_bytes || value_size == 0) return max_batch;
+    return std::clamp<std::uint64_t>(*max_batch_bytes / value_size, 1, max_batch);
+  }
 
   bool can_reach(std::size_t goal) const override;
 
@@ -244,10 +259,31 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("like", &Config::like,
                 "Gives the other options the defaults of this product; etcd is version 3.7. All "
                 "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum, "
-                "strict_reconfig, no deduplicate, and reads: read_index; 3.5 and later have "
-                "pre_vote. "
-                "A single election_timeout "
-                "stands for up to twice as much."),
+                "strict_reconfig, forward_requests, no deduplicate, reads: read_index, empty "
+                "heartbeats that wait for the disk, a peer_timeout of 5s, and 512 messages of 1 "
+                "MiB in flight; 3.5 and later have pre_vote. A single election_timeout stands for "
+                "up to twice as much. The group's clients do not retry, unless the workload sets "
+                "retry_after."),
+          field("forward_requests", &Config::forward_requests,
+                "Whether a follower passes a request on to its leader, and answers once it has "
+                "applied the entry, instead of redirecting the client (dissertation 6.2). Without "
+                "a leader, requests wait. This includes follower_reads.")
+              .group_wide(),
+          field("request_timeout", &Config::request_timeout,
+                "With forward_requests, the time after which a node gives up a request, at its "
+                "next message or timer; null: 5s more than the longest election timeout.")
+              .under("Timing")
+              .at_least(1'000'000),
+          field("peer_timeout", &Config::peer_timeout,
+                "Over TCP, a node replaces a stalled connection once that peer has been silent for "
+                "this long; null to wait for TCP's retransmissions.")
+              .under("Timing")
+              .at_least(1'000'000),
+          field("max_batch_bytes", &Config::max_batch_bytes,
+                "The most bytes of values in one AppendEntries, which always has room for one "
+                "entry; null for no limit.")
+              .under("Throughput")
+              .at_least(1),
           field(
               "empty_heartbeats", &Config::empty_heartbeats,
               "Whether heartbeats carry no entries and start upon election (Figure 2). The leader "

@@ -157,6 +157,14 @@ struct Written {
   BALLAST_DESCRIBE(Written, term, index);
 };
 
+// Carries a client's request to the leader (dissertation 6.2). It has no term, because any leader
+// may take it, and no reply, because the node that was asked answers from its own state machine.
+struct Forward {
+  Request request;
+  friend constexpr auto operator<=>(const Forward&, const Forward&) = default;
+  BALLAST_DESCRIBE(Forward, request);
+};
+
 // --- Records: "Persistent state on all servers" (Figure 2) -------------------------------------
 
 struct TermAndVote {

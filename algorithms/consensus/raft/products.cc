@@ -14,6 +14,11 @@ bool read(const Value& v, Config& out, Reader& r, const Limits&) {
     out.check_quorum = out.strict_reconfig = true;
     out.deduplicate = false;
     out.pre_vote = product != Product::etcd_3_4;
+    out.forward_requests = out.empty_heartbeats = true;
+    out.heartbeats = Heartbeats::after_flush;
+    out.peer_timeout = 5_s;         // This is ConnReadTimeout of etcd's rafthttp.
+    out.max_in_flight = 512;        // This is maxInflightMsgs.
+    out.max_batch_bytes = 1 << 20;  // This is maxSizePerMsg.
     out.reads = Reads::read_index;
     read_fields(v, r, out, Config::fields);
     // etcd's --election-timeout names only the lower end, and is rounded down to whole ticks.

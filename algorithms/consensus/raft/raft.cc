@@ -50,6 +50,7 @@ void Raft::on_recover(const Record& record) {
 // 5.2: "When servers start up, they begin as followers."
 void Raft::on_start(Step<Raft>& step) {
   started_at_ = step.monotonic();
+  if (config_.peer_timeout) last_contacts_.assign(step.members().size(), started_at_);
   if (config_.voters > 0 && !log_.base_index()) {
     for (const NodeId node :
          step.members().first(std::min<std::size_t>(config_.voters, step.members().size()))) {
@@ -70,6 +71,7 @@ void Raft::on_start(Step<Raft>& step) {
 }
 
 void Raft::on_timer(Timer timer, Step<Raft>& step) {
+  if (config_.peer_timeout) redial_silent_peers(step);
   switch (timer) {
     case Timer::election:
       if (auto* leader = std::get_if<Leader>(&role_)) {
@@ -84,7 +86,10 @@ void Raft::on_timer(Timer timer, Step<Raft>& step) {
       // slowly, or if network packets are lost, the leader retries AppendEntries RPCs
       // indefinitely": unacknowledged entries travel with the heartbeat, or after its reply.
       auto* leader = std::get_if<Leader>(&role_);
-      if (config_.ticks && leader == nullptr) return tick(step);
+      if (config_.ticks && leader == nullptr) {
+        tick(step);
+        break;
+      }
       ensure(leader != nullptr, "raft: only a leader sends heartbeats (5.2)");
       const LogIndex held = held_by_quorum(*leader, step);
       ensure(held == commit_index_ || log_.term_at(held) != term_,
@@ -99,6 +104,17 @@ void Raft::on_timer(Timer timer, Step<Raft>& step) {
       step.set_timer(Timer::heartbeat, config_.heartbeat);
       break;
     }
+  }
+  if (config_.forward_requests) continue_forwarding(step);
+}
+
+// Not in the paper, but as in etcd. After a long cut, TCP's next retransmission may be two minutes
+// away, while a new connection works at once. A connection that is merely idle is left alone.
+void Raft::redial_silent_peers(Step<Raft>& step) {
+  for (std::size_t i = 0; i < last_contacts_.size(); ++i) {
+    if (step.monotonic() - last_contacts_[i] < *config_.peer_timeout) continue;
+    last_contacts_[i] = step.monotonic();
+    step.reconnect(step.members()[i]);
   }
 }
 
@@ -160,12 +176,13 @@ ReportedState Raft::account() const {
 // --- 5.1: terms, compared once before a message is handled -------------------------------------
 
 void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
+  if (config_.peer_timeout) last_contacts_[position_of(from, step.members())] = step.monotonic();
   // Dissertation 9.6: a pre-vote asks about a future term and changes no node's term.
   if (const auto* about = std::get_if<PreVote>(&message)) {
     answer_pre_vote(from, *about, step);
     return;
   }
-  // The data of a snapshot is committed, and so belongs to no term.
+  // The data of a snapshot is committed, and so belongs to no term. Nor does a forwarded request.
   const auto term_of = [&](const auto& m) {
     if constexpr (requires { m.term; }) return m.term;
     return term_;
@@ -186,6 +203,7 @@ void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
   } else {
     std::visit([&](const auto& m) { receive(from, m, step); }, message);
   }
+  if (config_.forward_requests) continue_forwarding(step);
 }
 
 // Dissertation 4.2.3: "if a server receives a RequestVote request within the minimum election

@@ -14,6 +14,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -103,6 +104,8 @@ struct Leader {
     bool asked = false;  // the client has sent the request to this leader, in this term
   };
   FlatMap<SessionKey, Waiting> waiting;
+  // With forward_requests, this holds the commit index that each member has been told, by position.
+  std::vector<LogIndex> announced_commits;
 };
 
 // Dissertation 9.6: a node that collects pre-votes and has not yet incremented its term.
@@ -116,6 +119,14 @@ BALLAST_ENUM(Role, follower, candidate, leader, pre_candidate);
 struct FollowerRead {
   Request request;
   LogIndex index;  // the read index; 0 until the leader has sent it
+};
+
+// With forward_requests, a node keeps each request of its own clients until it has answered it.
+// Times are on the monotonic clock.
+struct OpenRequest {
+  Request request;
+  Time arrived_at;
+  std::optional<Time> submitted_at = {};  // This is empty while the request waits for a leader.
 };
 
 // A snapshot on its way from a leader (7). Its image, offsets and chunks count 64-bit words.
@@ -171,7 +182,7 @@ class Raft : public WithMutants<Raft> {
                    raft::PreVote, raft::PreVoteReply, raft::TimeoutNow, raft::TransferVote,
                    raft::Heartbeat, raft::HeartbeatReply, raft::ReadIndex, raft::ReadIndexReply,
                    raft::InstallSnapshot, raft::InstallReply, raft::Written, GetChunk,
-                   SnapshotChunk>;
+                   SnapshotChunk, raft::Forward>;
   using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot>;
   using Timer = raft::Timer;
   enum Unhandled { on_write_error, on_connection_error };
@@ -267,7 +278,7 @@ class Raft : public WithMutants<Raft> {
   virtual Duration lease_duration() const;
   virtual bool has_given_up_lease(const raft::Leader& leader) const;
   void ask_for_read_index(const Request& request, NodeId leader, Step<Raft>& step);
-  void answer_read(const Request& request, Step<Raft>& step) const;
+  void answer_read(const Request& request, Step<Raft>& step);
   void receive(NodeId from, const raft::Heartbeat& request, Step<Raft>& step);
   void receive(NodeId from, const raft::HeartbeatReply& reply, Step<Raft>& step);
   void receive(NodeId from, const raft::ReadIndex& request, Step<Raft>& step);
@@ -384,10 +395,27 @@ class Raft : public WithMutants<Raft> {
 
   // 8: clients.
   virtual void redirect(const Request& request, NodeId to, Step<Raft>& step);
+  NodeId known_leader(const Step<Raft>& step) const;
+  void propose_request(const Request& request, raft::Leader& leader, Step<Raft>& step);
   void apply(LogIndex index, Step<Raft>& step);
   void expect_retries(raft::Leader& leader) const;
   bool owes_reply(const raft::Entry& entry);
   std::uint64_t uncommitted_proposals() const;
+
+  // Dissertation 6.2: the option `forward_requests`.
+  void open_request(const Request& request, Step<Raft>& step);
+  void submit(SessionKey session, Step<Raft>& step);
+  bool close_request(const RequestId& id);
+  void give_up(RequestId id, Step<Raft>& step);
+  void receive(NodeId from, const raft::Forward& forward, Step<Raft>& step);
+  void continue_forwarding(Step<Raft>& step);
+  void submit_to_new_leader(Step<Raft>& step);
+  void handle_overdue_requests(Step<Raft>& step);
+  bool awaits_read_index(const raft::OpenRequest& open) const;
+  void announce_commit(raft::Leader& leader, Step<Raft>& step) const;
+
+  // Not in the paper: the option `peer_timeout`.
+  void redial_silent_peers(Step<Raft>& step);
 
   Config config_;
 
@@ -415,6 +443,14 @@ class Raft : public WithMutants<Raft> {
   std::int64_t elapsed_ticks_ = 0;  // since the election timer was reset
   std::int64_t timeout_ticks_ = 0;
   std::vector<raft::FollowerRead> reads_;
+
+  // These only serve forward_requests.
+  std::map<SessionKey, raft::OpenRequest> open_requests_;
+  std::vector<raft::Forward> held_forwards_;  // They came while this node knew no leader.
+  std::pair<Term, NodeId> last_known_leader_;
+  Time next_timeout_check_;
+  // With peer_timeout, this holds when each member was last heard or dialled, by position.
+  std::vector<Time> last_contacts_;
 
   // These only serve metrics().
   std::uint64_t leader_changes_ = 0;

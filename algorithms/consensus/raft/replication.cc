@@ -213,7 +213,8 @@ AppendEntries Raft::request_for(const Leader::Progress& follower, Carry carry,
   }
   request.previous_term = log_.term_at(request.previous_index);
   if (follower.next_index <= log_.last_index() && carry == Carry::entries) {
-    request.entries = log_.from(follower.next_index, config_.max_batch);
+    request.entries =
+        log_.from(follower.next_index, config_.entries_per_message(step.value_size()));
   }
   const LogIndex last_sent{request.previous_index.value + request.entries.size()};
   request.commit_index = commit_index_to_send(last_sent);
