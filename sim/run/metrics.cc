@@ -258,10 +258,13 @@ void judge_bounds(const Scenario& scenario, RunOutcome& outcome) {
   if (!scenario.expect || scenario.expect->bounds.empty()) return;
   if (scenario.has_random_faults) return outcome.notes.push_back(bounds_need_own_faults());
   if (outcome.verdict == Verdict::violated && !outcome.as_expected) return;
-  if (outcome.cut_short && outcome.verdict == Verdict::inconclusive)
+  if (outcome.cut_short && outcome.verdict == Verdict::inconclusive) {
+    // The run may have missed a bound, so the other seeds of a sweep cannot make up for it.
+    outcome.too_little_work_count = 0;
     return outcome.notes.push_back({"bounds_need_whole_run",
                                     "the bounds of expect are not judged: the run was cut short",
                                     "expect"});
+  }
   for (const Requirement& required : scenario.expect->bounds) {
     if (!meets(outcome, required)) outcome.missed.push_back(missed_bound(outcome, required));
   }

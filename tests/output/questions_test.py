@@ -285,6 +285,14 @@ class Outages(Case):
         self.ask(scenario, "--seeds 1..40 --profile none", "sweep", code=2, duration="8s",
                  faults=[sometimes])
 
+    def test_other_seeds_do_not_make_up_for_a_run_that_was_cut_short(self):
+        scenario = store("quorum_store", 3, n=3, r=1, w=2) | {"expect": {"write_outage": "<5s"}}
+        scenario["workload"] = STORE["workload"] | {"operations": {"read": 40, "write": 1}}
+        # Writes go on only in the runs in which both stalls hit the same disk.
+        stalls = [{"at": "500ms", "disk_stall": victim} for victim in (1, "random")]
+        self.ask(scenario, "--seeds 1..30 --profile none --until 7s", "sweep", 2, faults=stalls)
+        self.assertGreater(self.summary()["held"], 0)
+
     def test_an_outage_that_ends_soon_after_the_workload_meets_its_limit(self):
         scenario = pool({"app": (1, "1ms")}, 100) | {"expect": {"longest_outage": "<4s"}}
         scenario["workload"] |= {"stop": "3s", "timeout": "100ms"}
