@@ -305,8 +305,21 @@ Candidate Raft::new_candidate(const Step<Raft>& step) const {
   return {std::vector<bool>(step.members().size(), false)};
 }
 
+// RequestVote waits for the disk, so another node's vote proves that term and log are durable.
+bool Raft::has_vote_of_another(const Step<Raft>& step) const {
+  const std::vector<bool>& granted = std::get<Candidate>(role_).granted;
+  const bool has_own_vote = granted[position_of(step.self(), step.members())];
+  return std::count(granted.begin(), granted.end(), true) > (has_own_vote ? 1 : 0);
+}
+
 void Raft::become_leader(Step<Raft>& step) {
-  step.observe(Elected{term_});
+  // If the first heartbeat does not wait for the no-op's flush, neither may this fact. A crash in
+  // between would otherwise hide a leader from the checks that its followers have seen.
+  if (config_.overtakes_disk() && has_vote_of_another(step)) {
+    step.observe_ahead(Elected{term_});
+  } else {
+    step.observe(Elected{term_});
+  }
   if (commit_index_ < log_.last_index()) step.reach(Goal::elected_with_uncommitted_entries);
   step.cancel_timer(Timer::election);
   if (!config_.ticks) step.set_timer(Timer::heartbeat, config_.heartbeat);
@@ -319,11 +332,8 @@ void Raft::become_leader(Step<Raft>& step) {
 // the start of its term". The no-op also serves as the first heartbeat. With empty_heartbeats a
 // separate one is sent "upon election" (Figure 2).
 void Raft::start_replication(Step<Raft>& step) {
-  // RequestVote waits for the disk, so another node's vote proves that term and log are durable.
-  const std::vector<bool>& granted = std::get<Candidate>(role_).granted;
   const std::size_t self = position_of(step.self(), step.members());
-  const auto votes = std::count(granted.begin(), granted.end(), true);
-  const bool elected_by_others = votes > (granted[self] ? 1 : 0);
+  const bool elected_by_others = has_vote_of_another(step);
   Leader& leader = role_.emplace<Leader>();
   ++leader_changes_;
   leader.term_written = elected_by_others;

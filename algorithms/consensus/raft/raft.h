@@ -221,6 +221,7 @@ class Raft : public WithMutants<Raft> {
   void become_pre_candidate(Step<Raft>& step);
   void become_candidate(bool by_transfer, Step<Raft>& step);
   void become_leader(Step<Raft>& step);
+  bool has_vote_of_another(const Step<Raft>& step) const;
   virtual raft::Candidate new_candidate(const Step<Raft>& step) const;
   virtual void start_replication(Step<Raft>& step);
 
