@@ -31,8 +31,8 @@ struct ClientSettings {
   ClonePtr<JobSource> jobs = {};  // This is null unless the workload has a job model.
   // Clients can share the result of Replay::service_times(). Without it, each sorts its own copy.
   std::optional<SharedList<Duration>> service_times = {};
-  // Makes the client turn to the next server after any answer but a success. Real servers need
-  // this, because their errors name no leader.
+  // Makes the client turn to the next server after any answer but a success. Real servers
+  // and their models need this, because their errors name no leader.
   bool switches_server_on_error = false;
 };
 

@@ -47,7 +47,9 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
       std::ranges::any_of(group.algorithm->operations, [&](Operation each) {
         return each != Operation::read && asks_for(*s.workload, each);
       });
-  peers.has_slow_disk = s.disk_of(group).flush.min() > s.network.latency.max();
+  const auto slows_disk = [](const Fault& each) { return each.action.is<SlowDisk>(); };
+  peers.has_slow_disk = s.disk_of(group).flush.min() > s.network.latency.max() ||
+                        std::ranges::any_of(s.faults, slows_disk);
   if (!peers.own().gets_workload || is_named) return peers;
   for (const Operation operation : group.algorithm->operations) {
     // A fault may send administer.

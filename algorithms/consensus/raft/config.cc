@@ -151,6 +151,10 @@ void Config::notes(const Peers& peers, Notes notes) const {
     notes.add("product_writes_in_parallel", "like",
               "differs from etcd on a slow disk: etcd's leader sends entries while it flushes "
               "them; set parallel_writes for that");
+  if (is_product && peers.has_slow_disk)
+    notes.add("product_syncs_database", "like",
+              "differs from etcd on a slow disk: etcd also syncs its database, so its slowest "
+              "answers take up to four times as long");
   if (bug.name.starts_with("read_") &&
       (reads == Reads::log || !peers.may_be_asked(Operation::read)))
     notes.unused({"bug"}, "no read bypasses the log; set reads, and let the workload read");

@@ -22,6 +22,9 @@ void Raft::open_request(const Request& request, Step<Raft>& step) {
   const SessionKey session = session_of(request.id);
   OpenRequest& open = open_requests_[session];
   if (open.request.id.sequence > request.id.sequence) return;
+  // As in etcd, a proposal that its client has given up counts as failed.
+  const bool replaces_earlier = open.request.id.client && open.request.id != request.id;
+  failed_proposals_ += replaces_earlier && !bypasses_log(open.request);
   open = {request, step.monotonic()};
   submit(session, step);
 }
