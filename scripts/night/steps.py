@@ -197,6 +197,13 @@ def calibration(night, job):
            BALLAST_TRIALS=2000)
 
 
+@step(3 * MINUTE)
+def etcd(night, job):
+    """Raft with `like` must have the downtime of the real etcd"""
+    install(job, "--servers")
+    pytest(job, night.ballast, "algorithms/consensus/raft/etcd_oracle_test.py")
+
+
 @step(10, weight=6)
 def configurations(night, job):
     """random configurations of correct code must accuse nobody"""

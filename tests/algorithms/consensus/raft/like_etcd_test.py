@@ -6,14 +6,10 @@ import json
 import pytest
 
 import simulator
+from etcd_cases import ETCD
 from notes import notes_in, require_note
 
 pytestmark = [pytest.mark.long, pytest.mark.needs("programs")]
-
-ETCD = ("etcd --name {name} --data-dir data --listen-peer-urls http://{address}:2380 "
-        "--initial-advertise-peer-urls http://{address}:2380 "
-        "--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://{address}:2379 "
-        "--pre-vote --initial-cluster ")
 
 
 def url(node):
@@ -34,9 +30,9 @@ class LikeEtcd(simulator.Case):
                       else ("remove", f'{{"ID": "{member_id(node)}"}}'))
         client = {"port": 2379, "failed": "unhealthy", "operations": {
             "write": {"send": f"POST /v3/cluster/member/{verb}", "body": body}}}
-        server = ETCD + ",".join(f"n{n}={url(n)}" for n in range(1, count + 1))
-        said = self.play({"nodes": {"s": {"count": count, "server": server, "client": client,
-                                          "timeout": "25s"}}}, (0, 1, 2), faults=faults,
+        server = f"{ETCD} --pre-vote"
+        said = self.play({"nodes": {"etcd": {"count": count, "server": server, "client": client,
+                                             "timeout": "25s"}}}, (0, 1, 2), faults=faults,
                          duration="12.5s",
                          workload={"script": [{"at": "12s", "server": 1, "write": 1}]})
         history = (self.folder / "out/history.jsonl").read_text()
@@ -72,19 +68,19 @@ class LikeEtcd(simulator.Case):
     def test_a_retry_acts_twice(self):
         script = [{"at": "5s", "add": 1}, {"at": "8s", "read": 0}]
         scenario = {"nodes": model(1, machine="counter"), "network": {"latency": "200ms"},
-                    "workload": {"script": script}}
+                    "workload": {"script": script, "retry_after": "250ms"}}
         self.play(scenario, 1)
         require_note(self.summary(), "writes_may_repeat")
         self.play(scenario, 0, nodes=model(1, machine="counter", deduplicate=True))
-        self.play(scenario, 0, workload={"script": script, "retry_after": None})
+        self.play(scenario, 0, workload={"script": script})
         self.assertEqual(notes_in(self.summary(), "writes_may_repeat"), [])
 
     def test_a_difference_is_noted_where_it_matters(self):
         scenario = {"nodes": model(3), "workload": {"start": "3s"}}
         self.play(scenario, 0)
-        for code in "product_writes_in_parallel", "product_forwards_requests":
+        for code in "product_writes_in_parallel", "product_syncs_database":
             self.assertEqual(notes_in(self.summary(), code), [])
         self.play(scenario, 0, disk={"flush": "20ms"})
         require_note(self.summary(), "product_writes_in_parallel")
-        self.play(scenario, (0, 1), faults=[{"at": "5s", "isolate": 1}])
-        require_note(self.summary(), "product_forwards_requests")
+        self.play(scenario, 0, faults=[{"at": "5s", "slow_disk": {"nodes": 1, "flush": "50ms"}}])
+        require_note(self.summary(), "product_syncs_database")
