@@ -124,8 +124,8 @@ class Machine {
   // --- Events that wait for a core ---
   bool has_cpu_queue() const { return (flags_ & cpu_queue_flag) != 0; }
   // Whether admission control turns away a request that arrives now.
-  bool refuses_request(Time now) const {
-    return !cpu.has_room(Cpu::Work::request) || nic.is_backlogged(now) ||
+  bool refuses_request(Time now, std::uint64_t tcp_backlog) const {
+    return !cpu.has_room(Cpu::Work::request) || nic.is_backlogged(now, tcp_backlog) ||
            process->is_overloaded(cpu.waiting_requests());
   }
   bool can_begin_step(Time now) const {

@@ -83,6 +83,8 @@ class Messaging {
   void finish_tcp_step(const EventContext& context);
   // Ends the connections of a crashed node. `has_event` says whether the crash has begun an event.
   void end_connections(const EventContext& context, NodeId id, bool has_event);
+  void freeze_connections(const EventContext& context, NodeId id);
+  void thaw_connections(const EventContext& context, NodeId id);
   void reset_connections(const EventContext& context, const LinkSet& links, bool all, Stream draws);
 
  private:
@@ -95,7 +97,7 @@ class Messaging {
   [[gnu::noinline]] static EventContext out_of_line(LendContext lend_context) {
     return lend_context();
   }
-  // Returns when the last byte of the message has left.
+  // Returns when the last byte of a datagram has left.
   static inline Time pass_nic(const EventContext& context, NodeId from, Outgoing outgoing,
                               std::uint64_t message);
   static inline void show_sent(const EventContext& context, NodeId from, Outgoing outgoing,

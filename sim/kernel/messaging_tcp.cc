@@ -30,22 +30,27 @@ class Messaging::TcpHost final : public Tcp::Host {
                                         : Tcp::Machine::off;
   }
 
-  Tcp::Passage carry(Tcp::Path path, Tcp::Write* write) override {
+  const Nic& nic(NodeId node) const override { return context_.machine(node).nic; }
+  Time pass_nic(NodeId id, PayloadRef payload, std::uint64_t bytes) override {
+    Machine& node = context_.machine(id);
+    const Duration time = node.nic.time_of(bytes);
+    node.usage.nic.add(Activity::sending, context_.pools[payload].message_name(payload.slot), time);
+    return node.nic.send(now(), 0, time);
+  }
+
+  Tcp::Passage carry(Tcp::Path path, Tcp::Write* write, Time leaves) override {
     const bool has_data = write != nullptr;
-    const Time leaves =
-        has_data ? Messaging::pass_nic(context_, path.from, {path.to, write->payload}, 0) : now();
-    Delivery delivery = messaging_.network_.send(
-        path.from, path.to, leaves,
-        has_data ? message_bytes(context_.pools, context_.machines, write->payload) : 0);
+    Delivery delivery =
+        messaging_.network_.send(path.from, path.to, leaves, has_data ? write->bytes : 0);
     if (delivery.acted != 0) context_.counters.count_conditions(delivery.acted);
     if (has_data && !write->was_sent && !messaging_.overrides_.empty()) {
       const std::string_view name =
           context_.pools[write->payload].message_name(write->payload.slot);
       messaging_.overrides_.change(path.from, path.to, name, leaves, delivery);
     }
-    if (delivery.arrivals == 0) return {leaves, {}, delivery.reason == DropReason::overflow};
+    if (delivery.arrivals == 0) return {{}, delivery.reason == DropReason::overflow};
     if (has_data) write->damage = delivery.damage;
-    return {leaves, delivery.at[0]};
+    return {delivery.at[0]};
   }
 
   void schedule(Time at, const Tcp::Packet& packet) override {
@@ -158,7 +163,8 @@ void Messaging::write_to_tcp(const EventContext& context, NodeId from, Outgoing 
             .reply_connections.take(call_key(context.pools, path.to, outgoing.payload))
             .value_or(ConnectionId{});
   TcpHost host(*this, context);
-  const Tcp::Write write{outgoing.payload, message, context.last_event(), context.now()};
+  const Tcp::Write write{outgoing.payload, message, context.last_event(), context.now(),
+                         message_bytes(context.pools, context.machines, outgoing.payload)};
   const std::optional<Time> due = is_answer && !path.connection
                                       ? tcp_.write_alone(host, path, write)
                                       : tcp_.write(host, path, write);
@@ -194,6 +200,16 @@ void Messaging::end_connections(const EventContext& context, NodeId id, bool has
   context.machine(id).reply_connections = {};
   TcpHost host(*this, context, has_event);
   context.machine(id).refuses_connections() ? tcp_.kill(host, id) : tcp_.lose_power(host, id);
+}
+
+void Messaging::freeze_connections(const EventContext& context, NodeId id) {
+  TcpHost host(*this, context);
+  if (tcp_.is_used()) tcp_.freeze(host, id);
+}
+
+void Messaging::thaw_connections(const EventContext& context, NodeId id) {
+  TcpHost host(*this, context);
+  if (tcp_.is_used()) tcp_.thaw(host, id);
 }
 
 void Messaging::reset_connections(const EventContext& context, const LinkSet& links, bool all,

@@ -1,6 +1,8 @@
-// The network card of a machine. It sends one message after the other, whatever their receivers.
+// The network card of a machine. It sends what it is given in order. A datagram is given to it
+// whole, and TCP's connections take turns to give it a burst; see tcp_buffers.cc.
 #pragma once
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -16,16 +18,24 @@ namespace ballast {
 class Nic {
  public:
   Nic() = default;
-  explicit Nic(const NicSpec& spec) : spec_(spec) {}
+  explicit Nic(const NicSpec& spec);
 
   bool has_limit() const { return spec_.bandwidth.has_value(); }
   // REQUIRES has_limit().
   Duration time_of(std::uint64_t bytes) const { return spec_.bandwidth->time_of(bytes); }
   // Queues a message that takes this time. Returns when its last byte has left.
   Time send(Time now, std::uint64_t message, Duration time);
-  // See NicSpec::backlog.
-  bool is_backlogged(Time now) const {
-    return free_at_ > now && spec_.backlog && free_at_ - now > *spec_.backlog;
+  Time free_at(Time now) const { return std::max(free_at_, now); }
+  // The bytes that a connection may send in one turn.
+  std::uint64_t burst() const { return burst_; }
+  // Whether the NIC would hold at most one burst with these bytes. REQUIRES has_limit().
+  bool has_room(Time now, std::uint64_t bytes) const {
+    return bytes <= burst_ && (free_at_ <= now || free_at_ - now <= time_of(burst_ - bytes));
+  }
+  // See NicSpec::backlog. The `waiting` bytes have not been given to the NIC yet.
+  bool is_backlogged(Time now, std::uint64_t waiting) const {
+    const Time done = waiting == 0 ? free_at_ : saturating_add(free_at(now), time_of(waiting));
+    return done > now && spec_.backlog && done - now > *spec_.backlog;
   }
 
   // Loses the messages that have not left. Their deliveries are queued already, and ask has_lost().
@@ -41,6 +51,7 @@ class Nic {
   void forget_until(Time now);
 
   NicSpec spec_;
+  std::uint64_t burst_ = 0;
   Time free_at_;
   Ring<Leaving> leaving_;
   std::vector<std::pair<std::uint64_t, std::uint64_t>>

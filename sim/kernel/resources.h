@@ -69,14 +69,15 @@ struct NicSpec {
   std::optional<Duration> backlog = Duration{50'000'000};
   static constexpr std::string_view name = "nic";
   static constexpr std::string_view doc =
-      "The NIC of each server. Its messages leave one after the other, whatever their "
-      "receivers. A message has 8 bytes for each number in it, and the workload's value_size for "
-      "each value.";
+      "The NIC of each server. Datagrams leave one after the other, and TCP connections "
+      "share it equally. A message has 8 bytes for each number in it, and the workload's "
+      "value_size for each value.";
   static constexpr auto fields =
       Fields{field("bandwidth", &NicSpec::bandwidth, "The outgoing bandwidth; null for no limit."),
              field("backlog", &NicSpec::backlog,
                    "Admission control: the node refuses requests while the NIC needs longer than "
-                   "this to send what it holds; null for no limit.")};
+                   "this to send what waits for it; null for no limit. Over TCP, no peer counts "
+                   "for more than the median peer, so a replica that catches up is no overload.")};
 };
 
 struct DiskSpec {

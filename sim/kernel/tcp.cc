@@ -116,7 +116,10 @@ void Tcp::finish_step(Host& host) {
 std::optional<Time> Tcp::write(Host& host, Path path, const Write& write) {
   if (!path.connection) {
     ConnectionId& shared = shared_[key_of(path.from, path.to)];
-    if (!shared) find(shared = connect(path.from, path.to, {}))->is_shared = true;
+    if (!shared) {
+      find(shared = connect(path.from, path.to, {}))->is_shared = true;
+      ++egress_[path.from.value].peers;
+    }
     path.connection = shared;
   }
   Connection* connection = find(path.connection);
@@ -142,7 +145,8 @@ std::optional<Time> Tcp::write(Host& host, Path path, const Write& write) {
   }
   append(host, *connection, flow, write);
   if (is_last) leave(flow, State::closed);
-  if (flow.waiting.empty() && connection->flow_of(path.to).state == State::open)
+  if (flow.segments.back().write.was_sent && flow.waiting.empty() &&
+      connection->flow_of(path.to).state == State::open)
     flow.segments.back().announced = flow.last_arrival;
   return flow.segments.back().announced;
 }
@@ -160,13 +164,10 @@ Time Tcp::write_alone(Host& host, Path path, const Write& write) {
 // --- Sending -------------------------------------------------------------------------------------
 
 void Tcp::append(Host& host, Connection& connection, Flow& flow, const Write& write) {
-  flow.segments.push_back({write});
+  flow.segments.push_back({write, flow.bytes_written});
+  flow.bytes_written += write.bytes;
   ++segments_;
-  if (flow.is_held) {
-    flow.waiting.insert(flow.end() - 1);
-  } else {
-    transmit(host, connection, flow, flow.end() - 1);
-  }
+  admit(host, connection, flow);
 }
 
 // Returns whether the packet is on its way. A packet that overtook another would wait for it, so it
@@ -179,24 +180,28 @@ bool Tcp::send(Host& host, Flow& flow, Packet packet, const Passage& passage) {
 }
 
 bool Tcp::signal(Host& host, Flow& flow, Kind kind) {
-  return send(host, flow, {kind, flow.path}, host.carry(flow.path, nullptr));
+  return send(host, flow, {kind, flow.path}, host.carry(flow.path, nullptr, host.now()));
 }
 
-void Tcp::transmit(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence) {
+// Sends a segment over the links, once the NIC has taken its last byte.
+void Tcp::transmit(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence,
+                   Time leaves) {
   Segment& segment = flow[sequence];
   if (segment.write.was_sent) host.note_retransmission(flow.path);
   const Passage passage =
-      host.carry(flow.path, segment.write.message == 0 ? nullptr : &segment.write);
+      host.carry(flow.path, segment.write.message == 0 ? nullptr : &segment.write, leaves);
   segment.write.was_sent = true;
-  segment.left = passage.leaves;
+  segment.left = leaves;
+  segment.passed = 0;
   segment.serial = ++flow.serials;
-  flow.waiting.erase(sequence);
   if (!send(host, flow, {Kind::data, flow.path, sequence, segment.serial}, passage))
     lose(host, connection, flow, sequence);
   // In place of congestion control, a flow that has filled a queue sends as fast as that drains.
   if (passage.is_blocked) {
     flow.is_held = true;
     segment.serial = 0;
+    flow.waiting.merge(flow.queued);
+    flow.bytes_queued = 0;
   }
 }
 
@@ -213,9 +218,10 @@ void Tcp::resume(Host& host, Connection& connection, Flow& flow, std::uint64_t s
   flow.is_held = false;
   for (auto at = flow.waiting.begin(); at != flow.waiting.end() && !flow.is_held;) {
     const std::uint64_t sequence = *at++;
-    if (flow[sequence].serial <= serial) transmit(host, connection, flow, sequence);
+    if (flow[sequence].serial <= serial) enqueue(host, connection, flow, sequence);
   }
-  if (!flow.waiting.empty()) set_timer(host, connection, flow, host.now());
+  admit(host, connection, flow);
+  if (flow.needs_ack()) set_timer(host, connection, flow, host.now());
 }
 
 // --- The timer (RFC 6298) ------------------------------------------------------------------------
@@ -259,13 +265,13 @@ void Tcp::expire(Host& host, Connection& connection, Flow& flow) {
 void Tcp::retransmit(Host& host, Connection& connection, Flow& flow) {
   const bool connects = flow.state == State::connecting;
   if (!connects && !flow.waiting.empty() && flow[*flow.waiting.begin()].write.was_sent) {
-    transmit(host, connection, flow, *flow.waiting.begin());
+    enqueue(host, connection, flow, *flow.waiting.begin());
     return;
   }
   host.note_retransmission(flow.path);
   constexpr std::uint64_t no_segment = ~std::uint64_t{0};
   send(host, flow, {connects ? Kind::syn : Kind::data, flow.path, no_segment, ++flow.serials},
-       host.carry(flow.path, nullptr));
+       host.carry(flow.path, nullptr, host.now()));
 }
 
 // --- Keep-alive (RFC 1122, 4.2.3.6) --------------------------------------------------------------
@@ -300,6 +306,7 @@ void Tcp::keep_alive(Host& host, Connection& connection, Flow& flow) {
 // --- Receiving -----------------------------------------------------------------------------------
 
 void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
+  if (packet.kind == Kind::turn) return take_turns(host, packet.path.from);
   Connection* found = find(packet.path.connection);
   if (found == nullptr) return;
   Connection& connection = *found;
@@ -321,6 +328,7 @@ void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
       signal(host, receiver, receiver.state == State::gone ? Kind::reset : Kind::alive);
       break;
     case Kind::alive:
+    case Kind::turn:
       break;
     case Kind::timer:
       if (sender.due == host.now()) expire(host, connection, sender);
@@ -335,6 +343,7 @@ void Tcp::handle(Host& host, const Packet& packet, bool is_cut) {
       receive(host, connection, packet);
       break;
     case Kind::ack:
+      receiver.bytes_freed = std::max(receiver.bytes_freed, packet.sequence);
       if (receiver.state != State::gone) resume(host, connection, receiver, packet.serial);
       break;
     case Kind::reset:
@@ -380,13 +389,15 @@ void Tcp::establish(Host& host, Connection& connection) {
     reset(host, *id);
   }
   shared_[key] = acceptor.path.connection;
+  ++egress_[acceptor.path.from.value].peers;
 }
 
 void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
   Flow& sender = connection.flow_of(packet.path.from);
   Flow& receiver = connection.flow_of(packet.path.to);
   // A stream's packet may be a mere window update, which must not cut off the data before a close.
-  if (connection.port != 0 && receiver.state == State::closed && !receiver.waiting.empty())
+  if (connection.port != 0 && receiver.state == State::closed &&
+      (!receiver.waiting.empty() || !receiver.queued.empty()))
     return lose(host, connection, sender, packet.sequence);
   // Both ends have closed at the same time, which is no error.
   if (sender.last && receiver.last && sender.state != State::open &&
@@ -409,8 +420,8 @@ void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
     --*room;
   }
   // Data carries an acknowledgement too.
-  if (receiver.waiting.empty() && !receiver.is_held) receiver.stop_timer();
-  const std::optional<Time> acknowledged = host.carry(receiver.path, nullptr).arrives;
+  if (!receiver.needs_ack() && !receiver.is_held) receiver.stop_timer();
+  const std::optional<Time> acknowledged = host.carry(receiver.path, nullptr, host.now()).arrives;
   if (packet.sequence >= sender.next && packet.sequence < sender.end()) {
     Segment& segment = sender[packet.sequence];
     segment.has_arrived = true;
@@ -426,11 +437,15 @@ void Tcp::receive(Host& host, Connection& connection, const Packet& packet) {
       return fail(host, connection, receiver, SocketChange::closed);
     }
   }
-  if (!acknowledged) {
+  // The data has taken half of the round trip. A flow that has filled at most half of its buffer
+  // meanwhile is not limited by it, so the acknowledgement needs no event.
+  const std::uint64_t delivered = sender.offset_of(sender.next);
+  if (connection.port != 0 || sender.bytes_written - sender.bytes_freed <= send_buffer / 2)
+    sender.bytes_freed = delivered;
+  if (!acknowledged || sender.bytes_freed < delivered)
     set_timer(host, connection, sender, host.now());
-  } else if (sender.due != Time::max()) {
-    host.schedule(*acknowledged, {Kind::ack, receiver.path, 0, packet.serial});
-  }
+  if (acknowledged && sender.due != Time::max())
+    host.schedule(*acknowledged, {Kind::ack, receiver.path, delivered, packet.serial});
 }
 
 // Delivers the segments before the first gap. Returns false at the end of the stream.
@@ -457,7 +472,9 @@ void Tcp::leave(Flow& flow, State state) {
   if (state == State::gone) flow.stop_timer();
   const std::uint64_t key = key_of(flow.path.from, flow.path.to);
   const ConnectionId* shared = shared_.find(key);
-  if (shared != nullptr && *shared == flow.path.connection) shared_.take(key);
+  if (shared == nullptr || *shared != flow.path.connection) return;
+  shared_.take(key);
+  --egress_[flow.path.from.value].peers;
 }
 
 // May erase the connection.
@@ -507,8 +524,10 @@ void Tcp::drop_from(Host& host, Flow& flow, std::uint64_t sequence, DropReason r
   for (std::uint64_t each = sequence; each < flow.end(); ++each, --segments_) {
     if (flow[each].write.message != 0) host.drop(flow.path, flow[each].write, reason);
   }
+  withdraw_from(host, flow, sequence);
+  flow.bytes_written = flow.offset_of(sequence);
   flow.segments.resize(sequence - flow.first);
-  flow.waiting.clear();
+  count_backlog(host, flow);
 }
 
 void Tcp::erase_if_gone(Host& host, Connection& connection) {
@@ -530,7 +549,17 @@ void Tcp::stop_listening(NodeId node) {
 
 void Tcp::kill(Host& host, NodeId node) {
   stop_listening(node);
-  for (const ConnectionId id : by_node_[node.value]) close(node, id);
+  for (const ConnectionId id : by_node_[node.value]) {
+    Connection& connection = *find(id);
+    Flow& flow = connection.flow_of(node);
+    const std::uint64_t lost = first_unbuffered(connection, flow);
+    flow.frozen_at.reset();
+    if (lost < flow.end()) {
+      drop_from(host, flow, lost, DropReason::closed);
+      if (flow.state == State::closed) append(host, connection, flow, {});  // The FIN was last.
+    }
+    close(node, id);
+  }
   finish_step(host);
 }
 
@@ -542,13 +571,16 @@ void Tcp::lose_power(Host& host, NodeId node) {
     Flow& flow = connection.flow_of(node);
     if (flow.state == State::idle && &flow != connection.flows.data()) continue;
     std::uint64_t kept = flow.next;
-    while (kept < flow.end() && !flow.waiting.contains(kept) && flow[kept].left <= host.now())
+    while (kept < flow.admitted && !flow.waiting.contains(kept) && !flow.queued.contains(kept) &&
+           flow[kept].left <= host.now())
       ++kept;
     drop_from(host, flow, kept, DropReason::closed);
     flow.last_arrival = std::min(flow.last_arrival, host.now());
     leave(flow, State::gone);
     erase_if_gone(host, connection);
   }
+  egress_[node.value].round_robin.clear();
+  egress_[node.value].next_turn = Time::max();
 }
 
 void Tcp::reset(Host& host, ConnectionId connection) {
@@ -587,7 +619,15 @@ Time Tcp::resumes_at(const NodeSet& among) const {
   for (const auto& [id, slot] : slots_) {
     for (const Flow& flow : connections_[slot].flows) {
       if (!among.contains(flow.path.from) || !among.contains(flow.path.to)) continue;
-      last = std::max({last, flow.last_arrival, flow.due == Time::max() ? Time{} : flow.due});
+      const Time resumes = std::max(flow.last_arrival, flow.due == Time::max() ? Time{} : flow.due);
+      last = std::max(last, resumes);
+      if (flow.state == State::gone || (flow.queued.empty() && flow.admitted == flow.end()))
+        continue;
+      // The rest needs the NIC, and a round trip for each filling of the send buffer.
+      const auto fillings =
+          static_cast<std::int64_t>((flow.bytes_written - flow.bytes_freed) / send_buffer + 1);
+      const Time sent = std::max(egress_[flow.path.from.value].drained, resumes);
+      last = std::max(last, saturating_add(sent, connections_[slot].round_trip * fillings));
     }
   }
   return last;

@@ -14,6 +14,7 @@
 
 #include "sim/base/hash_map.h"
 #include "sim/kernel/network.h"
+#include "sim/kernel/nic.h"
 #include "sim/protocol/host/payload.h"
 #include "sim/protocol/host/sockets.h"
 
@@ -23,15 +24,21 @@ namespace ballast {
 //
 // Invariants:
 //   - Each write is given to Host::deliver() or Host::drop() once, and a flow delivers in order.
-//   - A flow with waiting segments has its timer set, unless its end is gone.
+//   - A flow has its timer set while it has waiting segments, or delivered bytes that still occupy
+//     its send buffer, unless its end is gone.
+//   - A flow with queued segments is in the round robin of its NIC, whose next turn is scheduled.
 //   - A connection exists until both its ends are gone.
 class Tcp final : public Sockets {
  public:
+  // The size to which Linux lets a send buffer grow (tcp_wmem).
+  static constexpr std::uint64_t send_buffer = 4 << 20;
+
   struct Write {
     PayloadRef payload;
     std::uint64_t message = 0;  // 0 for the end of the stream (FIN)
     EventId cause;
     Time at;
+    std::uint64_t bytes = 0;
     std::uint64_t damage = 0;  // see Delivery
     bool was_sent = false;
   };
@@ -52,16 +59,16 @@ class Tcp final : public Sockets {
       keep_alive,
       alive,
       timer,
-      keep_alive_timer
+      keep_alive_timer,
+      turn  // at the NIC of the sender; it belongs to no connection
     };
     Kind kind = Kind::data;
     Path path;
-    std::uint64_t sequence = 0;  // of the segment
+    std::uint64_t sequence = 0;  // of the segment; an `ack` has the number of bytes delivered
     std::uint64_t serial = 0;    // of the segment's transmission; an `ack` repeats it
     bool is_timer() const { return kind >= Kind::timer; }
   };
   struct Passage {
-    Time leaves;                  // the sender's NIC
     std::optional<Time> arrives;  // nothing if the packet is lost
     bool is_blocked = false;      // a full queue has dropped it
   };
@@ -72,8 +79,11 @@ class Tcp final : public Sockets {
    public:
     virtual Time now() const = 0;
     virtual Machine machine(NodeId node) const = 0;
+    virtual const Nic& nic(NodeId node) const = 0;
+    // Gives some bytes of a payload to a NIC that has a limit. Returns when they have left.
+    virtual Time pass_nic(NodeId node, PayloadRef payload, std::uint64_t bytes) = 0;
     // Sends a packet over the links. `write` is null if the packet has no data.
-    virtual Passage carry(Path path, Write* write) = 0;
+    virtual Passage carry(Path path, Write* write, Time leaves) = 0;
     // Arranges a call of handle().
     virtual void schedule(Time at, const Packet& packet) = 0;
     // `is_late`: at another time than write() has returned.
@@ -96,7 +106,7 @@ class Tcp final : public Sockets {
   // `links` has both directions of each pair. A connection is reset after retransmitting in vain
   // for `timeout`.
   Tcp(LinkSet links, std::uint32_t nodes, Duration timeout)
-      : links_(std::move(links)), timeout_(timeout), by_node_(nodes + 1) {}
+      : links_(std::move(links)), timeout_(timeout), by_node_(nodes + 1), egress_(nodes + 1) {}
 
   bool is_used() const { return !links_.empty(); }
   bool joins(NodeId a, NodeId b) const { return is_used() && links_.contains(a, b); }
@@ -124,8 +134,12 @@ class Tcp final : public Sockets {
   // --- Events and faults ---
   // `is_cut`: the link was cut while the packet was on its way.
   void handle(Host& host, const Packet& packet, bool is_cut);
-  // Closes the connections of a process that has ended.
+  // Closes the connections of a process that has ended. The writes that are not wholly in a send
+  // buffer are lost.
   void kill(Host& host, NodeId node);
+  // A frozen process puts nothing more into its send buffers.
+  void freeze(Host& host, NodeId node);
+  void thaw(Host& host, NodeId node);
   // Forgets the connections of a machine, and tells nobody.
   void lose_power(Host& host, NodeId node);
   // Ends a connection at both ends at once, and drops all that is on its way.
@@ -137,9 +151,12 @@ class Tcp final : public Sockets {
   std::vector<Path> open_on(const LinkSet& links, bool busiest) const;
   bool has_open(const LinkSet& links) const;
   // When each connection among these nodes will have retransmitted and delivered what it has sent.
+  // It is an estimate for the writes that have not left yet.
   Time resumes_at(const NodeSet& among) const;
+  // The bytes that wait for a turn at the node's NIC, as NicSpec::backlog counts them.
+  std::uint64_t backlog(NodeId node) const;
   std::uint64_t handshakes() const { return handshakes_; }
-  std::uint64_t bytes_held() const { return slots_.size() * 800 + segments_ * 128; }
+  std::uint64_t bytes_held() const { return slots_.size() * 1024 + segments_ * 128; }
 
  private:
   //   idle    before the handshake
@@ -148,6 +165,8 @@ class Tcp final : public Sockets {
   enum class State : std::uint8_t { idle, connecting, open, closed, gone };
   struct Segment {
     Write write;
+    std::uint64_t offset = 0;  // of its first byte in the flow
+    std::uint64_t passed = 0;  // the bytes of its next transmission that the NIC has taken
     std::uint64_t serial = 0;  // of its last transmission; 0 if any acknowledgement may release it
     Time left = {};
     Time announced = Time::max();
@@ -159,8 +178,11 @@ class Tcp final : public Sockets {
     State state = State::idle;
     std::vector<Segment> segments;  // from `first` on
     std::uint64_t first = 0;
-    std::uint64_t next = 0;           // the first one that is not delivered
-    std::set<std::uint64_t> waiting;  // those that are lost or were not sent yet
+    std::uint64_t next = 0;                  // the first one that is not delivered
+    std::set<std::uint64_t> waiting;         // those that are lost or held
+    std::set<std::uint64_t> queued;          // those that wait for the NIC
+    std::uint64_t admitted = 0;              // the first one that waits for room in the send buffer
+    std::optional<std::uint64_t> frozen_at;  // the first one that a frozen process still has
     std::uint64_t serials = 0;
     Time last_arrival;
     bool is_held = false;  // new segments wait for an acknowledgement
@@ -169,6 +191,12 @@ class Tcp final : public Sockets {
     Time gives_up = Time::max();
     std::uint32_t timeouts = 0;
     bool has_probed = false;
+
+    std::uint64_t bytes_written = 0;
+    std::uint64_t bytes_freed = 0;  // from the send buffer
+    std::uint64_t bytes_queued = 0;
+    std::uint64_t backlog = 0;  // its part of Egress::backlog
+    bool awaits_turn = false;
 
     SocketTimeouts options;
     Time heard;  // the last packet of the peer
@@ -179,6 +207,10 @@ class Tcp final : public Sockets {
 
     std::uint64_t end() const { return first + segments.size(); }
     Segment& operator[](std::uint64_t sequence) { return segments[sequence - first]; }
+    std::uint64_t offset_of(std::uint64_t sequence) const {
+      return sequence < end() ? segments[sequence - first].offset : bytes_written;
+    }
+    bool needs_ack() const { return !waiting.empty() || bytes_freed < offset_of(next); }
     void stop_timer();
   };
   struct Connection {
@@ -194,6 +226,15 @@ class Tcp final : public Sockets {
     bool is_open_on(const LinkSet& links) const;
     Flow& flow_of(NodeId node) { return flows[flows[0].path.from == node ? 0 : 1]; }
   };
+  // The flows that wait for the NIC of one machine.
+  struct Egress {
+    Ring<ConnectionId> round_robin;
+    Time next_turn = Time::max();
+    std::uint64_t backlog = 0;  // the bytes that those flows have yet to send
+    Time drained;               // when the backlog will have left
+    std::map<ConnectionId, std::uint64_t> peer_backlogs;  // the parts of shared connections
+    std::uint32_t peers = 0;                              // the machine's entries in shared_
+  };
 
   Connection* find(ConnectionId id);
   Flow* find(NodeId self, ConnectionId id);
@@ -205,11 +246,12 @@ class Tcp final : public Sockets {
 
   static bool send(Host& host, Flow& flow, Packet packet, const Passage& passage);
   static bool signal(Host& host, Flow& flow, Packet::Kind kind);
-  static void transmit(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence);
+  void transmit(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence,
+                Time leaves);
   static void lose(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence);
   static void set_timer(Host& host, Connection& connection, Flow& flow, Time from);
-  static void retransmit(Host& host, Connection& connection, Flow& flow);
-  static void resume(Host& host, Connection& connection, Flow& flow, std::uint64_t serial);
+  void retransmit(Host& host, Connection& connection, Flow& flow);
+  void resume(Host& host, Connection& connection, Flow& flow, std::uint64_t serial);
   void append(Host& host, Connection& connection, Flow& flow, const Write& write);
   void expire(Host& host, Connection& connection, Flow& flow);
   static void await_keep_alive(Host& host, Flow& flow);
@@ -218,6 +260,16 @@ class Tcp final : public Sockets {
   void establish(Host& host, Connection& connection);
   void receive(Host& host, Connection& connection, const Packet& packet);
   bool deliver(Host& host, Flow& flow);
+
+  // --- tcp_buffers.cc ---
+  void admit(Host& host, Connection& connection, Flow& flow);
+  static std::uint64_t first_unbuffered(const Connection& connection, Flow& flow);
+  void withdraw_from(Host& host, Flow& flow, std::uint64_t sequence);
+  void enqueue(Host& host, Connection& connection, Flow& flow, std::uint64_t sequence);
+  void schedule_turn(Host& host, NodeId node);
+  void take_turns(Host& host, NodeId node);
+  std::uint64_t send_burst(Host& host, Connection& connection, Flow& flow);
+  void count_backlog(Host& host, Flow& flow);
 
   void shut(Host& host, Connection& connection, Flow& flow);
   void abort(Host& host, Connection& connection, Flow& flow);
@@ -233,6 +285,7 @@ class Tcp final : public Sockets {
   Slab<Connection> connections_;
   HashMap<ConnectionId, std::uint32_t> slots_;
   std::vector<std::set<ConnectionId>> by_node_;
+  std::vector<Egress> egress_;                   // by node
   HashMap<std::uint64_t, ConnectionId> shared_;  // by sender and receiver
   std::vector<std::pair<NodeId, ConnectionId>> closings_;
   std::vector<std::pair<NodeId, ConnectionId>> new_timeouts_;

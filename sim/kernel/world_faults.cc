@@ -79,6 +79,7 @@ void World::pause(NodeId id) {
   if (!node.is_up()) return;
   const EventId event = begin_event(OccurrenceKind::paused, id, node.pause_depth());
   node.pause();
+  messaging_.freeze_connections(event_context(), id);
   ++counters_.node_faults.pauses;
   if (watched(OccurrenceKind::paused)) show(occurrence(OccurrenceKind::paused, id, event));
 }
@@ -90,6 +91,7 @@ void World::resume(NodeId id) {
   node.resume();
   if (watched(OccurrenceKind::resumed)) show(occurrence(OccurrenceKind::resumed, id, event));
   if (node.is_paused()) return;
+  messaging_.thaw_connections(event_context(), id);
   if (node.has_deferred()) node.process->thaw();
   queue_dispatch(node, id);
   node.requeue_deferred(scheduler_, timers_);
