@@ -293,6 +293,10 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   measured.metrics.others = final_metrics_of(outcome).others;
   if (outcome.ends_in_outage) measured.unfinished = {"longest_outage", "write_outage"};
   if (outcome.ends_in_failover) measured.unfinished.emplace_back("failover_time");
+  for (const OngoingPeriod& each : outcome.ongoing_periods) {
+    if (each.metric == "catch_up_time" && !each.has_ended)
+      measured.unfinished.emplace_back(each.metric);
+  }
   measured.busiest = busiest_of(s, window.usage, length);
   return measured;
 }

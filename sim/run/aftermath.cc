@@ -104,6 +104,8 @@ class Continuation final : public Observer {
       awaited_requests_[op.request] = op.invoked;
       open_requests_[op.request] = {op.operation, op.invoked};
     });
+    if (has_bound_on("catch_up_time", run.scenario)) catch_ups_ = run.observer.catch_ups();
+    for (CatchUpTracker& each : catch_ups_) each.ignore_after(end_of_duration_);
     world_.observe(this);
     history.for_each_open([&](const ClientOperation& op) {
       while (world_.is_paused(op.client)) world_.resume(op.client);
@@ -115,7 +117,7 @@ class Continuation final : public Observer {
     if (!awaited_requests_.empty()) give_up_on_requests();
     aftermath_.outage_has_failures = outage_.as_of(world_.now()).failures > 0;
     if (run_.scenario.expect) {
-      for (const Requirement& each : run_.scenario.expect->bounds) follow_outage_or_failover(each);
+      for (const Requirement& each : run_.scenario.expect->bounds) follow_ongoing_period(each);
     }
     if (events_left_ == 0) {
       run_.outcome.notes.push_back(
@@ -133,6 +135,7 @@ class Continuation final : public Observer {
     return mask_of(OccurrenceKind::stated) | fault_occurrences;
   }
   void see(const Occurrence& seen, const World&) override {
+    if (!catch_ups_.empty()) follow_catch_ups(seen);
     if (seen.what == OccurrenceKind::stated) return on_fact(seen);
     leader_feed_.invalidate_reachability();
     if (seen.what != OccurrenceKind::crashed) return;
@@ -180,6 +183,12 @@ class Continuation final : public Observer {
     }
   }
 
+  void follow_catch_ups(const Occurrence& seen) {
+    CatchUpTracker& tracker = catch_ups_[run_.observer.group_of(seen.node)];
+    if (seen.what == OccurrenceKind::stated) tracker.hear(seen.node, *seen.fact, seen.at);
+    if (seen.what == OccurrenceKind::crashed) tracker.set_running(seen.node, false, seen.at);
+  }
+
   void on_fact(const Occurrence& seen) {
     if (run_.observer.group_of(seen.node) < run_.scenario.groups.size()) {
       injector_.leaders().hear(
@@ -218,7 +227,7 @@ class Continuation final : public Observer {
                                    end_of_duration_ - invoked);
   }
 
-  void follow_outage_or_failover(const Requirement& required) {
+  void follow_ongoing_period(const Requirement& required) {
     std::optional<OngoingPeriod> period = ongoing_period_for(required.metric.name);
     if (!period) return;
     const Duration bound{static_cast<std::int64_t>(required.bound)};
@@ -236,12 +245,24 @@ class Continuation final : public Observer {
   std::optional<OngoingPeriod> ongoing_period_for(std::string_view metric) const {
     if (metric == "longest_outage") return period_of_outage("longest_outage", outage_);
     if (metric == "write_outage") return period_of_outage("write_outage", write_outage_);
+    if (metric == "catch_up_time") return period_of_catch_up();
     if (metric != "failover_time") return std::nullopt;
     OngoingPeriod period{"failover_time"};
     for (const Failover& each : injector_.roles().leaders().failovers(world_.now())) {
       if (each.from > end_of_duration_ || !service_.has_node(each.old_leader)) continue;
       period.length = std::max(period.length, each.length());
       period.has_ended &= each.is_complete;
+    }
+    return period;
+  }
+
+  OngoingPeriod period_of_catch_up() const {
+    OngoingPeriod period{"catch_up_time"};
+    for (std::size_t group = 0; group < run_.scenario.groups.size(); ++group) {
+      if (!service_.has_group(group)) continue;
+      const CatchUpTracker& tracker = catch_ups_[group];
+      period.length = std::max(period.length, tracker.longest(world_.now()).value_or(Duration{}));
+      period.has_ended &= tracker.lags().empty();
     }
     return period;
   }
@@ -269,6 +290,7 @@ class Continuation final : public Observer {
   LeaderFeed leader_feed_;
   OngoingOutageTracker outage_;
   OngoingOutageTracker write_outage_;
+  std::vector<CatchUpTracker> catch_ups_;  // This is empty unless catch_up_time has a bound.
   std::uint64_t events_left_;
   std::map<RequestId, OpenRequest> open_requests_;
   // Maps each unfinished request that began by `end_of_duration_` to the time at which it began.

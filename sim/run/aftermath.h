@@ -30,10 +30,10 @@ struct Aftermath {
   bool is_estimated = false;
 };
 
-// Follows the open requests until they end. If `expect` has a bound on an outage or a failover that
-// is under way, follows that until it ends or exceeds the bound. If that takes too many events, it
-// adds a note. An outage that outlasts a finite workload makes a run with such a bound
-// inconclusive, unless a rerun without workload.stop meets the bound.
+// Follows the open requests until they end. If `expect` has a bound on an outage, a failover or a
+// catch-up that is under way, follows that until it ends or exceeds the bound. If that takes too
+// many events, it adds a note. An outage that outlasts a finite workload makes a run with such a
+// bound inconclusive, unless a rerun without workload.stop meets the bound.
 //
 // The results are only estimated from the age of the open requests if a copy of the run is too
 // expensive, if the faults are random, or if a violation or a budget has stopped the run

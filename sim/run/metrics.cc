@@ -89,6 +89,47 @@ void measure_leaders(const RunContext& run, const Service& service, MetricValues
   run.outcome.spared_leader_group_size = spared_leader_group_size(run, service);
 }
 
+// Names the replica that has been behind for longest. REQUIRES a lag.
+Note still_behind(const RunContext& run, const std::vector<CatchUpTracker::Lag>& lags) {
+  const CatchUpTracker::Lag worst = std::ranges::min(lags, {}, &CatchUpTracker::Lag::since);
+  const std::string node(run.world.name(worst.node));
+  std::string text = formatted("{} is still behind at the end, after {}", node,
+                               rounded(run.world.now() - worst.since));
+  if (worst.snapshots > 1)
+    text += formatted(" and {} snapshots in a row (the log behind a snapshot may be too short)",
+                      worst.snapshots);
+  if (lags.size() > 1) text += formatted("; {} replicas are behind in all", lags.size());
+  return Note("replica_behind", text)
+      .with("node", node)
+      .with("since", worst.since)
+      .with("snapshots", worst.snapshots)
+      .with("replicas", lags.size());
+}
+
+void measure_catch_ups(const RunContext& run, const Service& service, MetricValues& values) {
+  const Time now = run.world.now();
+  // Some entry is on its way in most healthy runs, and gets as much time as a request does.
+  const Duration timeout = run.scenario.workload ? run.scenario.workload->timeout : Duration{};
+  std::optional<Duration> longest;
+  std::vector<CatchUpTracker::Lag> lags;
+  for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
+    if (!service.has_group(group)) continue;
+    const CatchUpTracker& tracker = run.observer.catch_ups()[group];
+    longest = std::max(longest, tracker.longest(now));
+    for (const CatchUpTracker::Lag& each : tracker.lags()) {
+      if (each.is_recovering || now - each.since > timeout) lags.push_back(each);
+    }
+  }
+  if (!longest) return;
+  values.set(service_metric("catch_up_time"), *longest);
+  if (lags.empty()) return;
+  // A catch-up that no copy of the run has followed may never end.
+  std::vector<OngoingPeriod>& periods = run.outcome.ongoing_periods;
+  if (std::ranges::count(periods, "catch_up_time", &OngoingPeriod::metric) == 0)
+    periods.push_back({"catch_up_time", *longest, /*has_ended=*/false});
+  if (run.options.recorder != nullptr) run.outcome.findings.push_back(still_behind(run, lags));
+}
+
 // Whether the final value of the metric is only a lower bound.
 bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
   const auto period = std::ranges::find(outcome.ongoing_periods, metric, &OngoingPeriod::metric);
@@ -115,7 +156,9 @@ Note missed_bound(const RunOutcome& outcome, const Requirement& required) {
       final_value ? "is " + metric_words(metric.unit, *final_value) : "has no value in this run";
   if (final_value && is_unfinished(outcome, metric.name)) {
     value = formatted("is at least {}, as the run ends {}", metric_words(metric.unit, *final_value),
-                      metric.name == "failover_time" ? "without a leader" : "in an outage");
+                      metric.name == "failover_time"   ? "without a leader"
+                      : metric.name == "catch_up_time" ? "with a replica behind"
+                                                       : "in an outage");
   } else if (!final_value && metric.name == "failover_time" && outcome.has_serving_leader &&
              outcome.longest_outage) {
     value += formatted(", although no request succeeded for {}",
@@ -170,6 +213,7 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   outcome.are_open_failures_estimated = aftermath.is_estimated;
   outcome.ongoing_periods = std::move(aftermath.ongoing_periods);
   measure_leaders(run, service, values);
+  measure_catch_ups(run, service, values);
   std::uint64_t messages = 0;
   for (NodeId node{1}; node.value <= run.world.node_count(); node = node.next()) {
     if (service.has_node(node)) messages += run.world.machine(node).messages_sent;

@@ -87,6 +87,7 @@ RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
   }
   group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
   executed_by_node_.resize(group_of_.size());
+  for (const Voters& each : voters_) catch_ups_.emplace_back(each.members());
 }
 
 OccurrenceMask RunObserver::wants() const {
@@ -140,6 +141,7 @@ OccurrenceMask RunObserver::wants() const {
     ++connectivity_changes_;
     leader_feed_.invalidate_reachability();
   }
+  if (catch_up_facts_.contains(kind)) catch_ups_[group].hear(seen.node, *seen.fact, seen.at);
   if (snapshot_facts_.contains(kind)) hear_snapshot_fact(heard, group);
 }
 
@@ -193,6 +195,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
     leader_feed_.booted(seen.node);
+    catch_ups_[group_of(seen.node)].set_running(seen.node, true, seen.at);
     if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
     queue_for_verification(seen.node, group_of_[seen.node.value]);
     connectivity_changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);
@@ -254,6 +257,7 @@ void RunObserver::record(const HistoryLine& line) {
 void RunObserver::crashed(const Occurrence& seen) {
   injector_.crashed(seen.node, seen.at);
   executed_by_node_[seen.node.value] = 0;
+  catch_ups_[group_of(seen.node)].set_running(seen.node, false, seen.at);
   if (history_.keeps_operations()) {
     open_downtimes_[seen.node] = downtimes_.size();
     downtimes_.push_back({seen.node, seen.at});

@@ -10,6 +10,7 @@
 #include "sim/base/note.h"
 #include "sim/check/checks.h"
 #include "sim/check/voters.h"
+#include "sim/run/catch_up.h"
 #include "sim/run/client_metrics.h"
 #include "sim/run/decided_log.h"
 #include "sim/run/deliveries.h"
@@ -90,6 +91,8 @@ class RunObserver final : public Observer {
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   // Returns the voters of each group, indexed as by group_of().
   const std::vector<Voters>& voters() const { return voters_; }
+  // Returns a tracker for each group, indexed likewise.
+  const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
   std::uint64_t elections() const { return leaders().elections(); }
   // These count the decided slots or executed commands, of all groups or of one.
   std::uint64_t decisions() const;
@@ -154,6 +157,9 @@ class RunObserver final : public Observer {
   // wants() stores its variable inputs here, so that has_subscription_changed() can compare them.
   mutable bool wants_messages_ = false;
   mutable OccurrenceMask injector_occurrences_ = 0;
+
+  std::vector<CatchUpTracker> catch_ups_;
+  FactSet catch_up_facts_ = CatchUpTracker::interests();
 
   std::vector<SettledSlots> settled_by_group_;
   FactSet snapshot_facts_ = facts<SnapshotTaken, SnapshotInstalled, Checkpointed, Downloaded>();

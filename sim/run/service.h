@@ -13,6 +13,7 @@ class Service {
  public:
   explicit Service(const RunContext& run);
 
+  bool has_group(std::size_t group) const { return is_in_service_[group]; }
   bool has_node(NodeId node) const { return is_in_service_[observer_.group_of(node)]; }
   bool gets_requests(NodeId node) const { return gets_requests_[observer_.group_of(node)]; }
   // Returns the failovers that the service's groups have had so far.

@@ -48,6 +48,10 @@ inline constexpr MetricInfo service_metrics[] = {
      "The longest time for which a group had no working leader, after it had had one. A leader is "
      "lost when it crashes, freezes or cannot reach a quorum. One that steps down or is replaced "
      "was lost when the clients' ongoing outage began, or at the latest when its successor stood."},
+    {"catch_up_time", MetricUnit::duration,
+     "The longest time for which a running member of a replicated log lacked a committed entry. A "
+     "snapshot that leaves the member behind does not end that time; the next entry that it gets "
+     "from the log does."},
     {"elections", MetricUnit::count,
      "How often a node became the leader, the first time included. A node shows that by the fact "
      "elected, by its role, or in its log."},
@@ -56,9 +60,9 @@ inline constexpr MetricInfo service_metrics[] = {
     {"messages_per_operation", MetricUnit::number,
      "All messages of the service, heartbeats included, per successful operation."}};
 
-// Whether tables show a metric only if the user names it, because other lines say nearly the same.
+// Whether tables show a metric only if the user names it, because other lines say what matters.
 constexpr bool is_shown_on_request(std::string_view metric) {
-  return metric == "write_outage" || metric == "elections";
+  return metric == "write_outage" || metric == "elections" || metric == "catch_up_time";
 }
 
 // A meter that uses the name of a metric above replaces that metric.

@@ -149,6 +149,9 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
   if (is_required("longest_outage") || is_required("write_outage") || is_required("failover_time"))
     table.footnotes.emplace_back(
         "an outage or a failover that outlasts its run is measured only until it misses the bound");
+  if (is_required("catch_up_time"))
+    table.footnotes.emplace_back(
+        "a catch-up that outlasts its run is measured only until it misses the bound");
   return table;
 }
 
