@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "algorithms/common/machine.h"
 #include "sim/protocol/step.h"
@@ -17,12 +18,20 @@ namespace ballast {
 struct SnapshotData {
   std::optional<std::uint64_t> snapshot_size;
   std::uint32_t chunk_size = 1 << 20;
+  std::uint64_t trailing_entries = 0;
 
   bool has_data(std::uint64_t value_size) const { return snapshot_size.value_or(value_size) > 0; }
   std::uint64_t data_of(const StateMachine& machine, std::uint64_t value_size) const {
     return snapshot_size     ? *snapshot_size
            : value_size == 0 ? 0
                              : machine.value_count() * value_size;
+  }
+
+  // Drops the oldest of the entries that a checkpoint covers.
+  template <class Entry>
+  void keep_trailing(std::vector<Entry>& covered) const {
+    if (covered.size() <= trailing_entries) return;
+    covered.erase(covered.begin(), covered.end() - static_cast<std::ptrdiff_t>(trailing_entries));
   }
 
   static constexpr auto snapshot_fields =
@@ -35,7 +44,12 @@ struct SnapshotData {
                    "The bytes of that data in one message. One chunk is on its way at a time, and "
                    "heartbeats wait behind it.")
                  .under("Snapshots")
-                 .at_least(1'024)};
+                 .at_least(1'024),
+             field("trailing_entries", &SnapshotData::trailing_entries,
+                   "How many of the entries that its snapshot or checkpoint covers a node keeps in "
+                   "memory, like hashicorp/raft's TrailingLogs. A peer that is further behind "
+                   "needs a snapshot, even if it has just got one.")
+                 .under("Snapshots")};
 };
 
 struct GetChunk {
@@ -62,35 +76,39 @@ class Download {
   bool has_data(NodeId from, const Offer& offer, std::uint64_t snapshot, std::uint64_t bytes,
                 const SnapshotData& options, Step<P>& step) {
     if (bytes == 0 || snapshot <= held_) return true;
-    if (from == source_) heard_at_ = step.monotonic();
-    if (offer_) {
-      if (step.monotonic() - asked_at_ < timeout_) return false;
-      timeout_ = std::min(timeout_ * 2, max_timeout);
-      is_repeated_ = true;
-    }
-    if (!offer_ || step.monotonic() - heard_at_ > max_silence) {
-      offer_ = offer;
-      source_ = from;
-      size_ = bytes;
-      wanted_ = {snapshot, 0, options.chunk_size};
-      heard_at_ = step.monotonic();
-      is_repeated_ = false;
-    }
+    if (resume(from, step)) return false;
+    offer_ = offer;
+    source_ = from;
+    size_ = bytes;
+    wanted_ = {snapshot, 0, options.chunk_size};
+    heard_at_ = step.monotonic();
+    is_repeated_ = false;
     ask(step);
     return false;
   }
 
+  // Asks again for a chunk that is overdue, or gives up a source that has fallen silent while
+  // `from` has a snapshot to offer. Returns whether a download is still under way.
   template <class P>
-  void serve(NodeId from, const GetChunk& request, Step<P>& step) {
-    const Time now = step.monotonic();
-    if (!keeps_log(now)) serves_since_ = now;
-    keeps_log_until_ = now + (now - serves_since_) + max_silence * 2;
+  bool resume(NodeId from, Step<P>& step) {
+    if (!offer_) return false;
+    if (from == source_) heard_at_ = step.monotonic();
+    if (step.monotonic() - asked_at_ < timeout_) return true;
+    timeout_ = std::min(timeout_ * 2, max_timeout);
+    if (step.monotonic() - heard_at_ > max_silence) {
+      offer_.reset();
+      return false;
+    }
+    is_repeated_ = true;
+    ask(step);
+    return true;
+  }
+
+  // The sender keeps a snapshot readable for its peer, even after it has taken a newer one.
+  template <class P>
+  void serve(NodeId from, const GetChunk& request, Step<P>& step) const {
     step.send_padded(from, SnapshotChunk{request}, request.bytes);
   }
-  // Whether the sender must postpone its next snapshot. A peer needs the log that follows its
-  // download, or it would need one snapshot after the other. After a download of 8 s, the log stays
-  // for another 8 s and a second.
-  bool keeps_log(Time now) const { return keeps_log_until_ > now; }
 
   // Returns the message that has waited, if this was its last chunk.
   template <class P>
@@ -131,8 +149,6 @@ class Download {
   Time heard_at_;             // from the source
   bool is_repeated_ = false;  // the request for this chunk
   std::uint64_t held_ = 0;    // the latest snapshot whose data has arrived
-  Time serves_since_;
-  std::optional<Time> keeps_log_until_;
 };
 
 }  // namespace ballast

@@ -152,7 +152,7 @@ TEST_CASE("a slow leader outside the core does not count as stuck") {
 TEST_CASE("a slow leader does not count as stuck after a single answer") {
   const std::string text = R"({ "name": "limp", "duration": "4s",
     "nodes": { "server": { "count": 5, "algorithm": "raft",
-      "config": { "snapshot_after": 5, "snapshot_chunk": 4 } } },
+      "config": { "snapshot_after": 5 } } },
     "disk": { "flush": { "uniform": ["200us", "2ms"] } },
     "workload": { "clients": 2, "arrivals": { "poisson": "50/s" }, "keys": 2,
       "operations": { "read": 1, "write": 1 } },

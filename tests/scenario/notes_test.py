@@ -86,7 +86,7 @@ ZIPF = {"zipf": 2}
 
 # A scenario, the settings that leave some options unused, and values for these options.
 UNUSED = [
-    (RAFT, {}, {".clock_drift": "5%", ".snapshot_chunk": 1, ".unsafe_quorums": True}),
+    (RAFT, {}, {".clock_drift": "5%", ".trailing_entries": 1, ".unsafe_quorums": True}),
     (RAFT, {}, {".bug": "read_without_quorum"}),
     (RAFT, {".reads": "read_index", "workload.operations.write": 1}, {".follower_reads": True}),
     (cluster("multi_paxos"), {}, {".drift_ppm": 9000, ".unsafe_quorums": True}),

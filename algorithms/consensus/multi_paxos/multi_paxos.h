@@ -189,6 +189,7 @@ class MultiPaxos : public WithMutants<MultiPaxos> {
   // The voters of the slots after executed_, in slot order; empty if all members vote. The voters
   // beyond executed_ + window are not known yet.
   std::vector<Configuration> configurations_;
+  std::vector<SlotValue> trailing_;  // These are the last decisions up to checkpoint_.
   Download<Message> download_;
   StateMachine machine_;            // the effect of all slots up to executed_
   std::uint64_t preempted_by_ = 0;  // the highest round that a refusal has named

@@ -73,8 +73,7 @@ void MultiPaxos::execute_in_order(Step<MultiPaxos>& step) {
     if (next == slots_.end() || !next->second.decided) break;
     executed_ = executed_.next();
     execute(executed_, *next->second.decided, step);
-    if (executed_.value % config_.checkpoint_every == 0 && !download_.keeps_log(step.monotonic()))
-      take_checkpoint(false, step);
+    if (executed_.value % config_.checkpoint_every == 0) take_checkpoint(false, step);
   }
   drop_old_configurations();
   const auto* leader = std::get_if<Leader>(&role_);
@@ -106,6 +105,14 @@ void MultiPaxos::execute(Slot slot, const SlotValue& value, Step<MultiPaxos>& st
 // take checkpoints at the same slots, and also after they have `installed` one from a peer.
 void MultiPaxos::take_checkpoint(bool installed, Step<MultiPaxos>& step) {
   checkpoint_ = executed_;
+  if (installed) {
+    trailing_.clear();
+  } else if (config_.trailing_entries > 0) {
+    for (const auto& [slot, state] : slots_) {
+      if (slot <= checkpoint_ && state.decided) trailing_.push_back(*state.decided);
+    }
+    config_.keep_trailing(trailing_);
+  }
   slots_.erase(slots_.begin(), slots_.upper_bound(checkpoint_));
   CheckpointKept kept{promised_, checkpoint_, machine_, {}, configurations_};
   for (const auto& [slot, state] : slots_) {
@@ -118,7 +125,7 @@ void MultiPaxos::take_checkpoint(bool installed, Step<MultiPaxos>& step) {
 
 void MultiPaxos::receive(NodeId from, const CatchUp& request, Step<MultiPaxos>& step) {
   if (request.executed >= executed_) return;
-  if (request.executed < checkpoint_) {
+  if (request.executed.value + trailing_.size() < checkpoint_.value) {
     return step.send(from, Checkpoint{executed_, machine_, configurations_});
   }
   step.send(from, decisions_after(request.executed));
@@ -127,7 +134,12 @@ void MultiPaxos::receive(NodeId from, const CatchUp& request, Step<MultiPaxos>& 
 // A lagging peer receives only slots that this replica has executed: all of those are decided.
 Decisions MultiPaxos::decisions_after(Slot executed) const {
   Decisions known{executed.next(), {}};
-  for (auto at = slots_.find(known.first); at != slots_.end() && at->first <= executed_; ++at) {
+  Slot next = known.first;
+  for (; next <= checkpoint_; next = next.next()) {
+    if (known.values.size() == max_repeated(config_)) return known;
+    known.values.push_back(trailing_[trailing_.size() - 1 - (checkpoint_.value - next.value)]);
+  }
+  for (auto at = slots_.find(next); at != slots_.end() && at->first <= executed_; ++at) {
     if (known.values.size() == max_repeated(config_)) break;
     known.values.push_back(*at->second.decided);
   }

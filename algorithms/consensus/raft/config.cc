@@ -129,8 +129,8 @@ void Config::vary(Stream& random, Duration round_trip) {
   const std::uint64_t pipelining = random.below(4);
   if (pipelining < 3) max_in_flight = pipelining == 0 ? window : 1;
   if (random.below(4) == 0) empty_heartbeats = true;
-  const std::uint64_t chunk = log_uniform(random, 4, 64);
-  if (random.below(4) == 0) snapshot_chunk = chunk;
+  const std::uint64_t trailing = log_uniform(random, 4, 64);
+  if (random.below(4) == 0) trailing_entries = trailing;
   if (random.below(4) == 0) parallel_writes = true;
   // No leases: they rely on clocks, which a sweep's faults change.
   if (random.below(4) == 0 && reads == Reads::log) reads = Reads::read_index;
@@ -159,9 +159,11 @@ void Config::notes(const Peers& peers, Notes notes) const {
       (reads == Reads::log || !peers.may_be_asked(Operation::read)))
     notes.unused({"bug"}, "no read bypasses the log; set reads, and let the workload read");
   if (reads != Reads::lease) notes.unused({"clock_drift"}, "only reads: lease relies on clocks");
-  if (snapshot_after == 0)
-    notes.unused({"snapshot_chunk", "snapshot_size", "chunk_size"},
-                 "snapshot_after is 0, so no node takes a snapshot");
+  if (snapshot_after == 0) {
+    constexpr std::string_view why = "snapshot_after is 0, so no node takes a snapshot";
+    notes.unused({"snapshot_size", "chunk_size"}, why);
+    if (!is_product) notes.unused({"trailing_entries", "compaction_pause"}, why);
+  }
 }
 
 }  // namespace ballast::raft

@@ -119,8 +119,8 @@ inline constexpr std::array<GoalInfo, 38> goals{{
     {"snapshot_superfluous",
      "A follower was sent a snapshot whose entries it held already (7); needs snapshot_after."},
     {"snapshot_send_began_anew",
-     "A snapshot was sent from its beginning again, because the follower had restarted or the "
-     "leader had taken another one; needs snapshot_after."},
+     "A snapshot was sent again, because it was lost or the follower had restarted; needs "
+     "snapshot_after."},
     {"change_committed", "A change of the configuration was committed (4.1); needs administer."},
     {"change_refused_own_commit",
      "A leader refused to change the configuration before it had committed an entry of its term "
@@ -185,7 +185,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   std::optional<std::uint64_t> max_batch_bytes = {};
   Ratio clock_drift{1, 100};
   std::uint64_t snapshot_after = 0;
-  std::uint64_t snapshot_chunk = 64;
+  Duration compaction_pause = {};
   std::uint32_t voters = 0;
   bool strict_reconfig = false;
   bool deduplicate = true;
@@ -320,16 +320,13 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               .at_most(1),
           field("snapshot_after", &Config::snapshot_after,
                 "The number of applied entries after which a node takes a snapshot (7); 0 for "
-                "never. A "
-                "leader that is sending a snapshot waits for four times as many.")
+                "never.")
               .under("Snapshots")
               .at_most(1'000'000'000),
-          field("snapshot_chunk", &Config::snapshot_chunk,
-                "How many words of 8 bytes of a snapshot's keys and sessions one InstallSnapshot "
-                "carries (7); see chunk_size for its data.")
-              .under("Snapshots")
-              .at_least(1)
-              .at_most(1'000'000'000),
+          field("compaction_pause", &Config::compaction_pause,
+                "For how long a node drops no entries after it has sent a chunk of a snapshot. "
+                "With like, this is etcd's 30s, and trailing_entries is 5000.")
+              .under("Snapshots"),
           field("voters", &Config::voters,
                 "The number of initial voters, counted from the first member; 0 for all. The other "
                 "members wait to be added (dissertation 4).")

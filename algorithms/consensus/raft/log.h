@@ -66,7 +66,7 @@ inline Request to_request(const RequestId& id, const Configuration& c) {
 
 class Log {
  public:
-  // The last entry that the snapshot has replaced; 0 if there is no snapshot (7).
+  // The last entry that was dropped in favour of a snapshot; 0 if there is none (7).
   LogIndex base_index() const { return base_index_; }
   LogIndex last_index() const { return {base_index_.value + entries_.size()}; }
   Term last_term() const { return term_at(last_index()); }

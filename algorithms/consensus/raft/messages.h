@@ -128,25 +128,31 @@ struct ReadIndexReply {
   BALLAST_DESCRIBE(ReadIndexReply, term, request, index);
 };
 
-// InstallSnapshot (7, Figure 13): the words of a snapshot, chunk by chunk.
+// InstallSnapshot (7, Figure 13). The follower fetches the chunks of the data; see download.h.
+// Without an image, the message is a heartbeat that asks what has become of the snapshot.
 struct InstallSnapshot {
   Term term;
   LogIndex last_index;  // lastIncludedIndex
   Term last_term;
-  std::uint64_t offset = 0;  // the position of `data` in the snapshot
-  std::vector<std::uint64_t> data;
-  bool done = false;  // this is the last chunk
+  std::uint64_t attempt = 0;  // Counts the images sent since the follower last made progress.
+  std::vector<std::uint64_t> image;
   friend auto operator<=>(const InstallSnapshot&, const InstallSnapshot&) = default;
-  BALLAST_DESCRIBE(InstallSnapshot, term, last_index, last_term, offset, data, done);
+  BALLAST_DESCRIBE(InstallSnapshot, term, last_index, last_term, attempt, image);
 };
+
+//   installed    the follower now matches the leader up to last_index
+//   downloading  the follower is fetching the data of a snapshot
+//   missing      the image has not arrived, or the follower has restarted since
+//   stale_term   the request had an earlier term
+BALLAST_ENUM(InstallResult, installed, downloading, missing, stale_term);
 
 struct InstallReply {
   Term term;
-  LogIndex last_index;       // of the request
-  std::uint64_t offset = 0;  // the next word that the follower needs
-  bool installed = false;    // the follower now matches the leader up to last_index
+  InstallResult result = InstallResult::installed;
+  LogIndex last_index;        // of the request
+  std::uint64_t attempt = 0;  // of the request
   friend constexpr auto operator<=>(const InstallReply&, const InstallReply&) = default;
-  BALLAST_DESCRIBE(InstallReply, term, last_index, offset, installed);
+  BALLAST_DESCRIBE(InstallReply, term, result, last_index, attempt);
 };
 
 // A leader's message to itself: its log is durable up to `index` (dissertation 10.2.1).

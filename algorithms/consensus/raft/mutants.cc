@@ -618,11 +618,11 @@ const RegisterMutant<LastTermForgotten> last_term_forgotten("last_term_forgotten
 // Takes the snapshot's last term for the current term. The term falls, and the node votes again.
 struct SnapshotSetsTerm final : Mutant<SnapshotSetsTerm, Raft> {
   using Mutant::Mutant;
-  void reset_to_snapshot(LogIndex last_index, Term last_term, Step<Raft>& step) override {
-    term_ = last_term;
+  void reset_to_snapshot(const InstallSnapshot& request, Step<Raft>& step) override {
+    term_ = request.last_term;
     voted_for_ = NodeId{};
     step.observe(TermStarted{term_});
-    Raft::reset_to_snapshot(last_index, last_term, step);
+    Raft::reset_to_snapshot(request, step);
   }
 };
 const RegisterMutant<SnapshotSetsTerm> snapshot_sets_term("snapshot_sets_term");
@@ -631,9 +631,11 @@ const RegisterMutant<SnapshotSetsTerm> snapshot_sets_term("snapshot_sets_term");
 // every AppendEntries that continues from the snapshot.
 struct ConflictSurvivesSnapshot final : Mutant<ConflictSurvivesSnapshot, Raft> {
   using Mutant::Mutant;
-  void reset_to_snapshot(LogIndex last_index, Term last_term, Step<Raft>& step) override {
-    const bool conflicts = last_index <= log_.last_index();
-    Raft::reset_to_snapshot(last_index, conflicts ? log_.term_at(last_index) : last_term, step);
+  void reset_to_snapshot(const InstallSnapshot& request, Step<Raft>& step) override {
+    InstallSnapshot changed = request;
+    if (request.last_index <= log_.last_index())
+      changed.last_term = log_.term_at(request.last_index);
+    Raft::reset_to_snapshot(changed, step);
   }
 };
 const RegisterMutant<ConflictSurvivesSnapshot> conflict_survives_snapshot(
@@ -643,17 +645,25 @@ const RegisterMutant<ConflictSurvivesSnapshot> conflict_survives_snapshot(
 struct OldSnapshotInstalled final : Mutant<OldSnapshotInstalled, Raft> {
   using Mutant::Mutant;
   bool is_obsolete(const InstallSnapshot&) const override { return false; }
-  void install(LogIndex last_index, Term last_term, Step<Raft>& step) override {
-    reset_to_snapshot(last_index, last_term, step);
+  void install(const InstallSnapshot& request, Step<Raft>& step) override {
+    reset_to_snapshot(request, step);
   }
 };
 const RegisterMutant<OldSnapshotInstalled> old_snapshot_installed("old_snapshot_installed");
 
-// Takes new snapshots during a transfer. Each one restarts the transfer, so a follower on a slow
+// Sends new snapshots during a transfer. Each one restarts the transfer, so a follower on a slow
 // link does not catch up while clients write (ClickHouse/NuRaft PR 118).
 struct SnapshotReplacedWhileSent final : Mutant<SnapshotReplacedWhileSent, Raft> {
   using Mutant::Mutant;
-  bool is_sending_snapshot() const override { return false; }
+  bool is_sending_snapshot(const Leader::Progress& follower) const override {
+    return follower.snapshot == snapshot_index_;
+  }
+  bool has_data(NodeId from, const InstallSnapshot& request, Step<Raft>& step) override {
+    if (request.last_index > newest) download_ = {};
+    newest = std::max(newest, request.last_index);
+    return Raft::has_data(from, request, step);
+  }
+  LogIndex newest;
 };
 const RegisterMutant<SnapshotReplacedWhileSent> snapshot_replaced_while_sent(
     "snapshot_replaced_while_sent");
@@ -827,9 +837,9 @@ const RegisterMutant<DroppedChangeConfirmed> dropped_change_confirmed("dropped_c
 // leader then sends one snapshot after the other.
 struct SnapshotsForEver final : Mutant<SnapshotsForEver, Raft> {
   using Mutant::Mutant;
-  void reset_to_snapshot(LogIndex last_index, Term last_term, Step<Raft>& step) override {
-    installed = last_index;
-    Raft::reset_to_snapshot(last_index, last_term, step);
+  void reset_to_snapshot(const InstallSnapshot& request, Step<Raft>& step) override {
+    installed = request.last_index;
+    Raft::reset_to_snapshot(request, step);
   }
   bool passes_consistency_check(const AppendEntries& request) const override {
     return request.previous_index != installed && Raft::passes_consistency_check(request);

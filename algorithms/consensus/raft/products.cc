@@ -19,6 +19,8 @@ bool read(const Value& v, Config& out, Reader& r, const Limits&) {
     out.peer_timeout = 5_s;         // This is ConnReadTimeout of etcd's rafthttp.
     out.max_in_flight = 512;        // This is maxInflightMsgs.
     out.max_batch_bytes = 1 << 20;  // This is maxSizePerMsg.
+    out.trailing_entries = 5000;    // This is DefaultSnapshotCatchUpEntries.
+    out.compaction_pause = 30_s;    // This is releaseDelayAfterSnapshot.
     out.reads = Reads::read_index;
     read_fields(v, r, out, Config::fields);
     // etcd's --election-timeout names only the lower end, and is rounded down to whole ticks.

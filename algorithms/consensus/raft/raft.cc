@@ -223,8 +223,9 @@ void Raft::refuse_stale(NodeId from, const Message& message, Step<Raft>& step) {
     step.send(from, VoteReply{term_, Vote::stale_term});
   } else if (std::holds_alternative<raft::Heartbeat>(message)) {
     step.send(from, raft::HeartbeatReply{term_, 0});
-  } else if (const auto* chunk = std::get_if<raft::InstallSnapshot>(&message)) {
-    step.send(from, raft::InstallReply{term_, chunk->last_index, 0, false});
+  } else if (const auto* offer = std::get_if<raft::InstallSnapshot>(&message)) {
+    step.send(from, raft::InstallReply{term_, raft::InstallResult::stale_term, offer->last_index,
+                                       offer->attempt});
   } else if (const auto* request = std::get_if<AppendEntries>(&message)) {
     step.reach(Goal::stale_leader_refused);
     AppendReply reply{term_, AppendResult::stale_term, request->previous_index, {}, {}, {}};

@@ -50,8 +50,8 @@ struct Leader {
     // Entries are in flight, and the leader sends no more until they are acknowledged. If they are
     // lost, the next heartbeat repeats them, or the reply to an empty heartbeat asks for them.
     bool waiting = false;
-    LogIndex snapshot = {};    // the last index of the snapshot being sent; 0: none
-    std::uint64_t offset = 0;  // the next word of that snapshot to send
+    LogIndex snapshot = {};     // the last index of the snapshot being sent; 0: none
+    std::uint64_t attempt = 0;  // see InstallSnapshot
     // Dissertation 10.2.2: once the logs are known to match, the leader sends without waiting for
     // replies. `in_flight` holds the last index of each unacknowledged message, oldest first.
     bool pipelined = false;
@@ -127,13 +127,6 @@ struct OpenRequest {
   Request request;
   Time arrived_at;
   std::optional<Time> submitted_at = {};  // This is empty while the request waits for a leader.
-};
-
-// A snapshot on its way from a leader (7). Its image, offsets and chunks count 64-bit words.
-struct Incoming {
-  Term term;  // of the leader
-  LogIndex last_index;
-  std::vector<std::uint64_t> image;  // the words received so far
 };
 
 // The members that have granted a vote, hold an entry or have answered a heartbeat.
@@ -370,17 +363,18 @@ class Raft : public WithMutants<Raft> {
   void compact(Step<Raft>& step);
   virtual std::vector<std::uint64_t> image_of(const StateMachine& machine) const;
   virtual void persist_snapshot(raft::Snapshot snapshot, Step<Raft>& step) const;
-  virtual bool is_sending_snapshot() const;
+  virtual bool is_sending_snapshot(const raft::Leader::Progress& follower) const;
   void send_snapshot(NodeId to, raft::Leader::Progress& follower, Step<Raft>& step) const;
   void receive(NodeId from, const raft::InstallSnapshot& request, Step<Raft>& step);
   void receive(NodeId from, const raft::InstallReply& reply, Step<Raft>& step);
   void receive(NodeId from, const GetChunk& request, Step<Raft>& step);
   void receive(NodeId from, const SnapshotChunk& chunk, Step<Raft>& step);
-  bool has_data(NodeId from, const raft::InstallSnapshot& request, Step<Raft>& step);
-  std::uint64_t take_chunk(const raft::InstallSnapshot& request);
+  virtual bool has_data(NodeId from, const raft::InstallSnapshot& request, Step<Raft>& step);
+  raft::InstallResult take_snapshot_from(NodeId leader, const raft::InstallSnapshot& request,
+                                         Step<Raft>& step);
   virtual bool is_obsolete(const raft::InstallSnapshot& request) const;
-  virtual void install(LogIndex last_index, Term last_term, Step<Raft>& step);
-  virtual void reset_to_snapshot(LogIndex last_index, Term last_term, Step<Raft>& step);
+  virtual void install(const raft::InstallSnapshot& request, Step<Raft>& step);
+  virtual void reset_to_snapshot(const raft::InstallSnapshot& request, Step<Raft>& step);
 
   // Dissertation 10.2.1: messages that do not wait for the leader's disk.
   void receive(NodeId from, const raft::Written& written, Step<Raft>& step);
@@ -434,14 +428,15 @@ class Raft : public WithMutants<Raft> {
     LogIndex index;
     raft::Configuration configuration;
   };
-  raft::Configuration base_configuration_;  // up to log_.base_index()
+  raft::Configuration base_configuration_;  // up to snapshot_index_
   std::vector<Change> changes_;             // the configuration entries of the log, in order
   Download<Message> download_;
-  std::vector<std::uint64_t> image_;  // the snapshot up to log_.base_index()
-  raft::Incoming incoming_;
-  Time started_at_;                 // on the monotonic clock
-  std::optional<Time> heard_at_;    // when the leader was last heard, on this node's clock
-  std::int64_t elapsed_ticks_ = 0;  // since the election timer was reset
+  std::vector<std::uint64_t> image_;   // the snapshot up to snapshot_index_
+  LogIndex snapshot_index_;            // The log may reach further back; see trailing_entries.
+  std::optional<Time> chunk_sent_at_;  // on the monotonic clock
+  Time started_at_;                    // on the monotonic clock
+  std::optional<Time> heard_at_;       // when the leader was last heard, on this node's clock
+  std::int64_t elapsed_ticks_ = 0;     // since the election timer was reset
   std::int64_t timeout_ticks_ = 0;
   std::vector<raft::FollowerRead> reads_;
 

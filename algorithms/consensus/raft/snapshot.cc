@@ -9,6 +9,7 @@ namespace ballast {
 
 using raft::Goal;
 using raft::InstallReply;
+using raft::InstallResult;
 using raft::InstallSnapshot;
 using raft::Leader;
 using raft::Snapshot;
@@ -28,22 +29,24 @@ void Raft::recover(const Snapshot& snapshot) {
        index = index.next()) {
     configure(index, log_[index]);
   }
-  commit_index_ = applied_index_ = snapshot.last_index;
+  commit_index_ = applied_index_ = snapshot_index_ = snapshot.last_index;
 }
 
 // "Each server takes snapshots independently, covering just the committed entries in its log. ...
 // Once a server completes writing a snapshot, it may delete all log entries up through the last
 // included index, as well as any prior snapshot."
 void Raft::compact(Step<Raft>& step) {
-  const std::uint64_t applied = applied_index_.value - log_.base_index().value;
-  // Not in the paper: a new snapshot restarts a transfer in progress, so the leader postpones it.
-  if (applied < config_.snapshot_after * (is_sending_snapshot() ? 4 : 1)) return;
-  if (download_.keeps_log(step.monotonic())) return;
+  if (applied_index_.value - snapshot_index_.value < config_.snapshot_after) return;
   // Dissertation 5.1: a snapshot includes the configuration as of its last entry.
   base_configuration_ = configuration_at(applied_index_);
   std::erase_if(changes_, [&](const Change& change) { return change.index <= applied_index_; });
   image_ = image_of(machine_);
-  log_.compact(applied_index_);
+  snapshot_index_ = applied_index_;
+  // Not in the paper: the options that keep entries for slow followers.
+  const bool is_paused =
+      chunk_sent_at_ && step.monotonic() - *chunk_sent_at_ < config_.compaction_pause;
+  if (!is_paused && snapshot_index_.value - log_.base_index().value > config_.trailing_entries)
+    log_.compact(LogIndex{snapshot_index_.value - config_.trailing_entries});
   Snapshot snapshot{term_, durable_vote(), applied_index_, log_.term_at(applied_index_), image_,
                     {}};
   if (log_.last_index() > applied_index_) {
@@ -69,64 +72,52 @@ void Raft::persist_snapshot(Snapshot snapshot, Step<Raft>& step) const {
   step.replace_journal(std::move(snapshot));
 }
 
-bool Raft::is_sending_snapshot() const {
-  const auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr) return false;
-  return std::any_of(leader->progress.begin(), leader->progress.end(), [&](const auto& follower) {
-    return follower.snapshot == log_.base_index() && follower.offset > 0;
-  });
+// A transfer goes on when the leader takes a newer snapshot, or a slow one would never end.
+bool Raft::is_sending_snapshot(const Leader::Progress& follower) const {
+  return follower.snapshot != LogIndex{};
 }
 
 // "The leader must occasionally send snapshots to followers that lag behind. This happens when the
-// leader has already discarded the next log entry that it needs to send to a follower." Each reply
-// triggers the next chunk, and each heartbeat repeats the current chunk.
+// leader has already discarded the next log entry that it needs to send to a follower." An image
+// can be large, so heartbeats do not repeat it.
 void Raft::send_snapshot(NodeId to, Leader::Progress& follower, Step<Raft>& step) const {
-  if (follower.snapshot != log_.base_index()) {
-    if (follower.offset > 0) step.reach(Goal::snapshot_send_began_anew);
-    follower.snapshot = log_.base_index();
-    follower.offset = 0;
-  }
-  InstallSnapshot request;
-  request.term = term_;
-  request.last_index = log_.base_index();
-  request.last_term = log_.term_at(log_.base_index());
-  request.offset = follower.offset;
-  const std::uint64_t end =
-      std::min<std::uint64_t>(image_.size(), follower.offset + config_.snapshot_chunk);
-  request.data.assign(image_.begin() + static_cast<std::ptrdiff_t>(follower.offset),
-                      image_.begin() + static_cast<std::ptrdiff_t>(end));
-  request.done = end == image_.size();
   follower.waiting = true;
   follower.pipelined = false;
   follower.in_flight.clear();
-  step.send(to, std::move(request));
+  if (is_sending_snapshot(follower))
+    return step.send(to, InstallSnapshot{term_, follower.snapshot, {}, follower.attempt, {}});
+  follower.snapshot = snapshot_index_;
+  ++follower.attempt;
+  step.send(to, InstallSnapshot{term_, snapshot_index_, log_.term_at(snapshot_index_),
+                                follower.attempt, image_});
 }
 
 // Figure 13, the receiver.
 void Raft::receive(NodeId from, const InstallSnapshot& request, Step<Raft>& step) {
   recognize_leader(from, step);
-  InstallReply reply{term_, request.last_index, 0, false};
-  if (is_obsolete(request)) {
-    step.reach(Goal::snapshot_superfluous);
-    reply.installed = true;
-  } else {
-    reply.offset = take_chunk(request);
-    // Install only when the last chunk and all chunks before it have arrived.
-    if (request.done && reply.offset == request.offset + request.data.size() &&
-        has_data(from, request, step)) {
-      install(request.last_index, request.last_term, step);
-      reply.installed = true;
-    }
-  }
-  step.send(from, reply);
+  const InstallResult result = take_snapshot_from(from, request, step);
+  step.send(from, InstallReply{request.term, result, request.last_index, request.attempt});
 }
 
-// For a complete image; see download.h.
+InstallResult Raft::take_snapshot_from(NodeId leader, const InstallSnapshot& request,
+                                       Step<Raft>& step) {
+  if (is_obsolete(request)) {
+    if (!request.image.empty()) step.reach(Goal::snapshot_superfluous);
+    return InstallResult::installed;
+  }
+  if (request.image.empty())
+    return download_.resume(leader, step) ? InstallResult::downloading : InstallResult::missing;
+  if (!has_data(leader, request, step)) return InstallResult::downloading;
+  install(request, step);
+  return InstallResult::installed;
+}
+
+// Starts the download if the data is missing; see download.h.
 bool Raft::has_data(NodeId from, const InstallSnapshot& request, Step<Raft>& step) {
   if (!config_.has_data(step.value_size())) return true;
   raft::Configuration skipped;
   StateMachine machine;
-  Unpacker unpacker(incoming_.image);
+  Unpacker unpacker(request.image);
   unpacker.take(skipped);
   unpacker.take(machine);
   return download_.has_data(from, request, request.last_index.value,
@@ -134,6 +125,7 @@ bool Raft::has_data(NodeId from, const InstallSnapshot& request, Step<Raft>& ste
 }
 
 void Raft::receive(NodeId from, const GetChunk& request, Step<Raft>& step) {
+  chunk_sent_at_ = step.monotonic();
   download_.serve(from, request, step);
 }
 
@@ -146,41 +138,24 @@ bool Raft::is_obsolete(const InstallSnapshot& request) const {
   return request.last_index <= commit_index_;
 }
 
-// Appends the chunk if it is the next one, and returns the offset that the leader should send next.
-// If earlier chunks were lost, to a crash or to another snapshot, the result is 0: the leader would
-// take any other lower offset for a delayed reply.
-std::uint64_t Raft::take_chunk(const InstallSnapshot& request) {
-  std::vector<std::uint64_t>& image = incoming_.image;
-  if (incoming_.term != request.term || incoming_.last_index != request.last_index) {
-    const bool late = incoming_.term == request.term && request.last_index < incoming_.last_index;
-    if (request.offset > 0 || late) return 0;
-    incoming_ = {request.term, request.last_index, {}};
-  }
-  if (request.offset > image.size()) return 0;
-  if (request.offset == image.size()) {
-    image.insert(image.end(), request.data.begin(), request.data.end());
-  }
-  return image.size();
-}
-
 // "If existing log entry has same index and term as snapshot's last included entry, retain log
 // entries following it and reply": the earlier entries match too, and are committed.
-void Raft::install(LogIndex last_index, Term last_term, Step<Raft>& step) {
-  if (log_.contains(last_index, last_term)) {
+void Raft::install(const InstallSnapshot& request, Step<Raft>& step) {
+  if (log_.contains(request.last_index, request.last_term)) {
     step.reach(Goal::snapshot_superfluous);
-    incoming_ = {};
-    commit(last_index, step);
+    commit(request.last_index, step);
   } else {
-    reset_to_snapshot(last_index, last_term, step);
+    reset_to_snapshot(request, step);
   }
 }
 
 // Figure 13: "discard the entire log; reset state machine using snapshot contents". Term and vote
 // do not change.
-void Raft::reset_to_snapshot(LogIndex last_index, Term last_term, Step<Raft>& step) {
+void Raft::reset_to_snapshot(const InstallSnapshot& request, Step<Raft>& step) {
   step.reach(Goal::snapshot_installed);
-  std::vector<std::uint64_t> image = std::exchange(incoming_, {}).image;
-  recover(Snapshot{term_, voted_for_, last_index, last_term, std::move(image), {}});
+  const LogIndex last_index = request.last_index;
+  const Term last_term = request.last_term;
+  recover(Snapshot{term_, voted_for_, last_index, last_term, request.image, {}});
   persist_snapshot({term_, durable_vote(), last_index, last_term, image_, {}}, step);
   step.write_data(config_.data_of(machine_, step.value_size()), /*in_background=*/false);
   step.observe(SnapshotInstalled{last_index, last_term, digest(image_)});
@@ -194,19 +169,18 @@ void Raft::receive(NodeId from, const InstallReply& reply, Step<Raft>& step) {
   if (leader == nullptr) return;
   hear_from(from, step);
   Leader::Progress& follower = leader->progress[position_of(from, step.members())];
-  if (follower.snapshot != reply.last_index) return;  // that transfer has ended
-  if (reply.installed) {
-    const LogIndex match = std::max(follower.match_index, reply.last_index);
-    follower = {match.next(), match};
+  if (!follower.snapshot) return;  // The transfer has ended.
+  if (reply.result == InstallResult::installed && reply.last_index > follower.match_index) {
+    follower = {reply.last_index.next(), reply.last_index};
     if (from == leader->transfer.target) send_timeout_now(*leader, step);
+    // If the log has been compacted beyond that snapshot meanwhile, this sends the next one.
     if (follower.next_index <= log_.last_index()) send_entries(from, follower, step);
-    return;
+  } else if (reply.result == InstallResult::missing && reply.last_index == follower.snapshot &&
+             reply.attempt == follower.attempt) {
+    step.reach(Goal::snapshot_send_began_anew);
+    follower.snapshot = {};
+    send_snapshot(from, follower, step);
   }
-  // Ignore a duplicated or delayed reply. Offset 0 means that the follower has lost its chunks.
-  if (reply.offset <= follower.offset && (reply.offset > 0 || follower.offset == 0)) return;
-  if (reply.offset == 0) step.reach(Goal::snapshot_send_began_anew);
-  follower.offset = std::min<std::uint64_t>(reply.offset, image_.size());
-  send_snapshot(from, follower, step);
 }
 
 }  // namespace ballast

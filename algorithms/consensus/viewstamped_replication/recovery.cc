@@ -166,8 +166,11 @@ void ViewstampedReplication::receive(NodeId from, const GetState& request, Step_
   const bool is_normal =
       std::holds_alternative<Backup>(role_) || std::holds_alternative<Primary>(role_);
   if (!is_normal || request.view != view_ || request.op > log_.last()) return;
-  if (request.op < log_.base) return step.send(from, NewState{view_, full_state()});
-  const viewstamped_replication::Log rest{request.op, log_.after(request.op)};
+  const OpNumber start = std::max(request.op, log_.base);
+  const auto covered = static_cast<std::ptrdiff_t>(start.value - request.op.value);
+  if (covered > std::ssize(trailing_)) return step.send(from, NewState{view_, full_state()});
+  viewstamped_replication::Log rest{request.op, log_.after(start)};
+  rest.entries.insert(rest.entries.begin(), trailing_.end() - covered, trailing_.end());
   step.send(from, NewState{view_, {rest, std::nullopt, commit_}});
 }
 
@@ -225,6 +228,7 @@ void ViewstampedReplication::adopt(const Transfer& state, Term view, Step_& step
     checkpoint_ = machine_;
     commit_ = state.log.base;
     log_ = {commit_, {}};
+    trailing_.clear();
     step.observe(LogCut{commit_, view, true});
     step.observe(Checkpointed{commit_, digest(machine_), true});
     step.observe(CommitAdvanced{commit_, view});

@@ -302,13 +302,17 @@ void ViewstampedReplication::execute(OpNumber op, Step_& step) {
   step.observe(Executed{op, value_of(request)});
   const std::optional<Response> response = machine_.apply(request);
   if (std::holds_alternative<Primary>(role_) && response) step.reply(request.id, *response);
-  if (op.value % config_.checkpoint_every == 0 && !download_.keeps_log(step.monotonic()))
-    take_checkpoint(step);
+  if (op.value % config_.checkpoint_every == 0) take_checkpoint(step);
 }
 
 // 5.1: a checkpoint replaces the executed requests. All replicas take it at the same op-numbers.
 void ViewstampedReplication::take_checkpoint(Step_& step) {
   checkpoint_ = machine_;
+  if (config_.trailing_entries > 0) {
+    for (OpNumber op = log_.base.next(); op <= commit_; op = op.next())
+      trailing_.push_back(log_[op]);
+    config_.keep_trailing(trailing_);
+  }
   log_.forget_up_to(commit_);
   step.observe(Checkpointed{commit_, digest(machine_), false});
 }

@@ -295,8 +295,9 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   viewstamped_replication::Log log_;
   Slot commit_;  // requests up to here are committed and executed
   Download<Message> download_;
-  StateMachine machine_;     // the effect of the log up to commit_
-  StateMachine checkpoint_;  // the effect of the log up to log_.base
+  StateMachine machine_;           // the effect of the log up to commit_
+  std::vector<Request> trailing_;  // These are the last requests up to log_.base.
+  StateMachine checkpoint_;        // the effect of the log up to log_.base
   viewstamped_replication::Incarnations incarnations_;
   Time leased_until_;  // the primary's lease, by this replica's clock
   // The unanswered GetState, if any.

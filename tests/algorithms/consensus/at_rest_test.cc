@@ -99,7 +99,7 @@ Raft::Config raft_group(std::uint64_t seed) {
   config.empty_heartbeats = seed % 4 == 0;
   config.parallel_writes = seed % 7 == 0;
   config.snapshot_after = seed % 3 == 1 ? 1 + seed % 7 : 0;
-  config.snapshot_chunk = 1 + seed % 20;
+  config.trailing_entries = seed % 3;
   config.machine = MachineKind::counter;
   return config;
 }

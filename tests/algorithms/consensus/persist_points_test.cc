@@ -103,7 +103,7 @@ TEST_CASE("raft survives a crash at every write") {
 }
 
 TEST_CASE("raft with snapshots survives a crash at every write") {
-  const std::string config = R"("snapshot_after": 3, "snapshot_chunk": 4)";
+  const std::string config = R"("snapshot_after": 3)";
   CHECK(crash_at_every_write(of_registers("raft", config)) > 50);
 }
 

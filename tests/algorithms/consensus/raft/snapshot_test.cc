@@ -14,7 +14,6 @@ namespace {
 Config every(std::uint64_t entries, Bug bug = Bug{}) {
   Config config;
   config.snapshot_after = entries;
-  config.snapshot_chunk = 4;
   config.bug = bug;
   return config;
 }
@@ -31,20 +30,24 @@ Words image(std::initializer_list<std::int64_t> values) {
   return packer.take();
 }
 
-InstallSnapshot chunk(std::uint64_t term, std::uint64_t last_index, std::uint64_t last_term,
-                      const Words& words, std::uint64_t offset, std::uint64_t count) {
-  const std::uint64_t end = std::min<std::uint64_t>(words.size(), offset + count);
-  return {Term{term},
-          LogIndex{last_index},
-          Term{last_term},
-          offset,
-          {words.begin() + static_cast<std::ptrdiff_t>(offset),
-           words.begin() + static_cast<std::ptrdiff_t>(end)},
-          end == words.size()};
+InstallSnapshot offer(std::uint64_t term, std::uint64_t last_index, std::uint64_t last_term,
+                      const Words& words, std::uint64_t attempt = 1) {
+  return {Term{term}, LogIndex{last_index}, Term{last_term}, attempt, words};
 }
-InstallReply has(std::uint64_t term, std::uint64_t last_index, std::uint64_t offset,
-                 bool installed = false) {
-  return {Term{term}, LogIndex{last_index}, offset, installed};
+InstallReply answer(std::uint64_t term, std::uint64_t last_index,
+                    InstallResult result = InstallResult::installed) {
+  return {Term{term}, result, LogIndex{last_index}, 1};
+}
+
+// The leader sends n3 its snapshot of entry 2, and then takes another one of entry 4.
+void overtake_transfer(RaftBench& node) {
+  node.be_elected();
+  node.ask(write(1, 10));
+  node.receive(n2, matched(1, 0, 2));
+  node.fire(Timer::heartbeat);
+  node.ask(write(2, 20));
+  node.ask(write(3, 30));
+  node.receive(n2, matched(1, 2, 4));
 }
 
 }  // namespace
@@ -109,7 +112,7 @@ TEST_CASE("raft 7: a node restarts from its snapshot, even if earlier records re
 }
 
 TEST_CASE(
-    "raft 7: a leader sends its snapshot, in chunks, when it has discarded the next entry that a "
+    "raft 7: a leader sends its snapshot when it has discarded the next entry that a "
     "follower needs") {
   RaftBench node({n1, n2, n3}, every(2));
   node.be_elected();
@@ -117,19 +120,15 @@ TEST_CASE(
   node.ask(write(10, 10));
   node.receive(n2, matched(1, 1, 2));  // commits entries 1 and 2: a snapshot
   const Words words = image({10});
-  REQUIRE(words.size() > 8);
-  const auto first = node.fire(Timer::heartbeat);
-  CHECK(*first.message_to<InstallSnapshot>(n3) == chunk(1, 2, 1, words, 0, 4));
-  const auto second = node.receive(n3, has(1, 2, 4));
-  CHECK(second.message<InstallSnapshot>() == chunk(1, 2, 1, words, 4, 4));
-  // A duplicated reply triggers nothing; the heartbeat repeats the current chunk.
-  CHECK(node.receive(n3, has(1, 2, 4)).silent());
-  CHECK(*node.fire(Timer::heartbeat).message_to<InstallSnapshot>(n3) ==
-        chunk(1, 2, 1, words, 4, 4));
-  // The follower has restarted and lost its chunks.
-  CHECK(node.receive(n3, has(1, 2, 0)).message<InstallSnapshot>() == chunk(1, 2, 1, words, 0, 4));
+  CHECK(*node.fire(Timer::heartbeat).message_to<InstallSnapshot>(n3) == offer(1, 2, 1, words));
+  // Heartbeats do not repeat the image, and each loss repeats it once.
+  CHECK(*node.fire(Timer::heartbeat).message_to<InstallSnapshot>(n3) == offer(1, 2, 0, {}));
+  CHECK(node.receive(n3, answer(1, 2, InstallResult::downloading)).silent());
+  const InstallReply missing = answer(1, 2, InstallResult::missing);
+  CHECK(node.receive(n3, missing).message<InstallSnapshot>() == offer(1, 2, 1, words, 2));
+  CHECK(node.receive(n3, missing).silent());
   node.ask(write(11, 11));
-  const auto done = node.receive(n3, has(1, 2, words.size(), true));
+  const auto done = node.receive(n3, answer(1, 2));
   CHECK(*done.message_to<AppendEntries>(n3) == append_entries(1, 2, 1, {entry(1, 11)}, 2));
 }
 
@@ -139,15 +138,9 @@ TEST_CASE(
   RaftBench node({n1, n2, n3}, every(100));
   node.hold({noop(1), entry(1, 99), entry(1, 98)});
   const Words words = image({10, 11});
-  const auto first = node.receive(n3, chunk(2, 7, 2, words, 0, 6));
-  CHECK(first.message<InstallReply>() == has(2, 7, 6));
-  CHECK(first.timer_set(Timer::election));
-  CHECK(first.records<Snapshot>() == 0);
-  // A duplicate, then a chunk after a gap: the follower keeps its chunks and reports the gap.
-  CHECK(node.receive(n3, chunk(2, 7, 2, words, 0, 6)).message<InstallReply>() == has(2, 7, 6));
-  CHECK(node.receive(n3, chunk(2, 7, 2, words, 8, 6)).message<InstallReply>() == has(2, 7, 0));
-  const auto last = node.receive(n3, chunk(2, 7, 2, words, 6, words.size()));
-  CHECK(last.message<InstallReply>() == has(2, 7, words.size(), true));
+  const auto last = node.receive(n3, offer(2, 7, 2, words));
+  CHECK(last.message<InstallReply>() == answer(2, 7));
+  CHECK(last.timer_set(Timer::election));
   CHECK(last.record<Snapshot>().image == words);
   CHECK(last.fact<SnapshotInstalled>().index == LogIndex{7});
   CHECK(last.fact<Committed>().index == LogIndex{7});
@@ -167,8 +160,8 @@ TEST_CASE(
   RaftBench node({n1, n2, n3}, every(100));
   node.hold({noop(1), entry(1, 10), entry(1, 11)});
   const Words words = image({10});
-  const auto step = node.receive(n2, chunk(1, 2, 1, words, 0, words.size()));
-  CHECK(step.message<InstallReply>() == has(1, 2, words.size(), true));
+  const auto step = node.receive(n2, offer(1, 2, 1, words));
+  CHECK(step.message<InstallReply>() == answer(1, 2));
   CHECK(step.records<Snapshot>() == 0);
   CHECK(step.fact<Committed>().index == LogIndex{2});
   CHECK(node.state().last_index == LogIndex{3});
@@ -178,26 +171,42 @@ TEST_CASE("raft 7: a snapshot of committed entries is acknowledged and ignored")
   RaftBench node({n1, n2, n3}, every(100));
   node.hold({noop(1), entry(1, 10)}, 2);
   const Words words = image({10});
-  const auto step = node.receive(n2, chunk(1, 2, 1, words, 0, 1));
-  CHECK(step.message<InstallReply>() == has(1, 2, 0, true));
+  const auto step = node.receive(n2, offer(1, 2, 1, words));
+  CHECK(step.message<InstallReply>() == answer(1, 2));
   CHECK(step.persist.empty());
 }
 
-TEST_CASE("raft 7: a last chunk without those before it installs nothing") {
-  RaftBench node({n1, n2, n3}, every(100));
-  const Words words = image({10});
-  const auto step = node.receive(n2, chunk(1, 2, 1, words, 4, words.size()));
-  CHECK(step.message<InstallReply>() == has(1, 2, 0));
-  CHECK(step.persist.size() == 1);  // the term
+TEST_CASE(
+    "raft 7: a follower reports a download that a crash has ended, and refuses an old leader") {
+  Config config = every(100);
+  config.snapshot_size = 5000;
+  RaftBench node({n1, n2, n3}, config);
+  const auto result_of = [&](const InstallSnapshot& request) {
+    return node.receive(n2, request).message_to<InstallReply>(n2)->result;
+  };
+  CHECK(result_of(offer(2, 5, 1, image({10}))) == InstallResult::downloading);
+  CHECK(result_of(offer(2, 5, 0, {})) == InstallResult::downloading);
+  node.crash_and_recover();
+  CHECK(result_of(offer(2, 5, 0, {})) == InstallResult::missing);
+  CHECK(result_of(offer(1, 5, 1, image({10}))) == InstallResult::stale_term);
+  CHECK(node.state().last_index == LogIndex{});
 }
 
-TEST_CASE("raft 7: chunks of two leaders are never mixed, and an old leader's are refused") {
-  RaftBench node({n1, n2, n3}, every(100));
-  const Words words = image({10});
-  node.receive(n2, chunk(1, 5, 1, words, 0, 4));
-  CHECK(node.receive(n3, chunk(2, 5, 1, words, 4, 99)).message<InstallReply>() == has(2, 5, 0));
-  CHECK(node.receive(n2, chunk(1, 5, 1, words, 4, 99)).message<InstallReply>() == has(2, 5, 0));
-  CHECK(node.state().last_index == LogIndex{});
+TEST_CASE("raft 7: a follower needs another snapshot if the log has moved on meanwhile") {
+  RaftBench node({n1, n2, n3}, every(2));
+  overtake_transfer(node);
+  CHECK(node.receive(n3, answer(1, 2)).message<InstallSnapshot>().last_index == LogIndex{4});
+}
+
+TEST_CASE("raft 7: a leader keeps exactly trailing_entries behind its snapshot") {
+  for (const std::uint64_t trailing : {3U, 4U}) {
+    Config config = every(2);
+    config.trailing_entries = trailing;
+    RaftBench node({n1, n2, n3}, config);
+    overtake_transfer(node);
+    const auto step = node.fire(Timer::heartbeat);
+    CHECK((step.message_to<InstallSnapshot>(n3) != nullptr) == (trailing == 3));
+  }
 }
 
 TEST_CASE("raft 8 and 7: sessions are part of the snapshot") {
@@ -231,28 +240,8 @@ TEST_CASE("raft bug snapshot_sets_term: the term falls to that of an entry") {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(100, bug));
     const Words words = image({10});
-    node.receive(n2, chunk(7, 5, 3, words, 0, words.size()));
+    node.receive(n2, offer(7, 5, 3, words));
     CHECK(node.state().term == Term{bug == Bug{} ? 7u : 3u});
-  }
-}
-
-// Found by a sweep of correct code: the first chunk came again late, after one of an older
-// snapshot.
-TEST_CASE("raft 7: a follower reports lost chunks, and ignores delayed chunks of older snapshots") {
-  const Words older = image({10});
-  const Words newer = image({10, 11, 12});
-  RaftBench node({n1, n2, n3}, every(100));
-  node.receive(n2, chunk(1, 3, 1, newer, 0, 4));
-  CHECK(node.receive(n2, chunk(1, 3, 1, newer, 4, 4)).message<InstallReply>() == has(1, 3, 8));
-  SUBCASE("a chunk of an older snapshot") {
-    CHECK(node.receive(n2, chunk(1, 2, 1, older, 0, 4)).message<InstallReply>() == has(1, 2, 0));
-    CHECK(node.receive(n2, chunk(1, 3, 1, newer, 8, 4)).message<InstallReply>() == has(1, 3, 12));
-  }
-  SUBCASE("the first chunk again, after a crash") {
-    node.crash_and_recover();
-    node.receive(n2, chunk(1, 3, 1, newer, 0, 4));
-    CHECK(node.receive(n2, chunk(1, 3, 1, newer, 8, 4)).message<InstallReply>() == has(1, 3, 0));
-    CHECK(node.receive(n2, chunk(1, 3, 1, newer, 0, 4)).message<InstallReply>() == has(1, 3, 4));
   }
 }
 
@@ -261,7 +250,7 @@ TEST_CASE("raft bug conflict_survives_snapshot: the entry after the snapshot is 
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(100, bug));
     node.hold({noop(1), entry(1, 10)});
-    REQUIRE(node.receive(n3, chunk(2, 2, 2, image({}), 0, 1000)).message<InstallReply>().installed);
+    REQUIRE(node.receive(n3, offer(2, 2, 2, image({}))).message<InstallReply>() == answer(2, 2));
     const auto step = node.receive(n3, append_entries(2, 2, 2, {entry(2, 20)}));
     CHECK(step.message<AppendReply>().result ==
           (bug == Bug{} ? AppendResult::matched : AppendResult::conflict));
@@ -272,16 +261,9 @@ TEST_CASE("raft bug snapshot_replaced_while_sent: a new snapshot restarts the tr
   for (const Bug bug : {Bug{}, Bug{"snapshot_replaced_while_sent"}}) {
     CAPTURE(bug);
     RaftBench node({n1, n2, n3}, every(2, bug));
-    node.be_elected();
-    node.ask(write(1, 10));
-    node.receive(n2, matched(1, 0, 2));
-    node.fire(Timer::heartbeat);  // sends n3 the first chunk
-    node.receive(n3, has(1, 2, 4));
-    node.ask(write(2, 20));
-    node.ask(write(3, 30));
-    node.receive(n2, matched(1, 2, 4));
-    const auto step = node.receive(n3, has(1, 2, 8));
-    CHECK(step.message<InstallSnapshot>().offset == (bug == Bug{} ? 8 : 0));
+    overtake_transfer(node);
+    const auto step = node.fire(Timer::heartbeat);
+    CHECK(step.message_to<InstallSnapshot>(n3)->last_index == LogIndex{bug == Bug{} ? 2U : 4U});
   }
 }
 

@@ -46,6 +46,13 @@ Request add(std::uint64_t sequence) {
   return {{client, 7, sequence}, {Operation::add, 1, 5, 0, 0}};
 }
 
+// A heartbeat shows that n3 has missed the snapshot, which is then on its way again.
+void resend_snapshot(RaftGroup& group) {
+  group.fire(n1, Timer::heartbeat);
+  group.deliver<InstallSnapshot>(n1, n3);
+  group.deliver<InstallReply>(n3, n1);
+}
+
 }  // namespace
 
 // --- 7: log compaction ---------------------------------------------------------------------------
@@ -156,7 +163,7 @@ TEST_CASE(
   check_rule(
       [](Bug bug) {
         RaftGroup group = lagging(compacting(bug));
-        group.fire(n1, Timer::heartbeat);
+        resend_snapshot(group);
         group.deliver_twice<InstallSnapshot>(n1, n3);
         group.deliver<InstallReply>(n3, n1);
         group.ask_to_write(n1, 30);
@@ -172,25 +179,26 @@ TEST_CASE("raft 7, Figure 13: InstallSnapshot of a stale term is answered with t
   group.lead(n1);
   InstallSnapshot old;
   old.last_index = LogIndex{9};
-  old.done = true;
   group.hear(n2, n3, old);
   CHECK(group.last().message<InstallReply>().term == Term{1});
   CHECK(group.last().persist.empty());
 }
 
-TEST_CASE("raft 7, Figure 13: data is written at the given offset, until done is true") {
+TEST_CASE("raft 7, Figure 13: a snapshot takes effect with its last chunk") {
   Config config = compacting(Bug{});
-  config.snapshot_chunk = 4;
+  config.snapshot_size = 2500;
+  config.chunk_size = 1024;
   RaftGroup group = lagging(config);
-  group.fire(n1, Timer::heartbeat);
+  resend_snapshot(group);
+  group.deliver<InstallSnapshot>(n1, n3);
   std::size_t chunks = 0;
   while (group.state(n3).last_index != LogIndex{3}) {
     REQUIRE(group.state(n3).last_index == LogIndex{1});  // an incomplete snapshot has no effect
-    group.deliver<InstallSnapshot>(n1, n3);
-    group.deliver<InstallReply>(n3, n1);
+    group.deliver<GetChunk>(n3, n1);
+    group.deliver<SnapshotChunk>(n1, n3);
     ++chunks;
   }
-  CHECK(chunks == (last_snapshot(group, n1)->image.size() + 3) / 4);
+  CHECK(chunks == 3);
 }
 
 TEST_CASE("raft 7, Figure 13: the term of a snapshot's last entry is not the term of the server") {
