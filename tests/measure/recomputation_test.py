@@ -8,6 +8,7 @@ import dataclasses
 import json
 import math
 import pathlib
+import random
 
 import pytest
 
@@ -228,6 +229,69 @@ def longest_stretch(periods):
     return max((end - start for end, start in starts.items()), default=None)
 
 
+def catch_up_time(trace, end, members):
+    """Looks at each committed entry and each incarnation. An entry is known by index and term."""
+    commits, lives = {}, []
+    for node in members:
+        log, applied = {}, 0
+        for record in (each for each in trace if each["node"] == node):
+            what, now, fields = record["what"], record["time"], record.get("fields", {})
+            fact = record["name"] if what == "stated" else None
+            index = fields.get("index", fields.get("slot", fields.get("last_kept")))
+            installs = fact == "snapshot_installed" or fields.get("taken_over")
+            if what == "booted":
+                lives.append({"start": now, "end": end, "states": [], "installs": set()})
+            elif what == "crashed":
+                lives[-1]["end"] = now
+            elif fact in ("appended", "truncated"):
+                log = {i: term for i, term in log.items() if i <= index}
+                log |= {index: fields["term"]} if fact == "appended" else {}
+                applied = min(applied, index)
+            elif installs:
+                log, applied = {}, index
+                lives[-1]["installs"].add(now)
+            elif fact in ("committed", "executed"):
+                applied = index
+                commits[now, index] = log.get(index, "none")
+            else:
+                continue
+            lives[-1]["states"].append((now, log, applied))
+    firsts = []
+    for (time, index), term in sorted(commits.items()):
+        if not firsts or index > firsts[-1][1]:
+            firsts.append((time, index, term))
+
+    def wait(life, commit):
+        since, began = max(commit[0], life["start"]), None
+        longest, states = 0, life["states"]
+        for now, log, applied in states[sum(each[0] <= since for each in states) - 1:]:
+            needed = commit
+            if began is not None and now in life["installs"]:
+                needed = max(each for each in firsts if each[0] <= now)
+            if applied < needed[1] and log.get(needed[1]) != needed[2]:
+                began = since
+            elif began is not None:
+                longest, began = now - began, None
+        return longest if began is None else life["end"] - began
+    return max((wait(life, commit) for life in lives for commit in firsts), default=None)
+
+
+@pytest.mark.parametrize("number", everyday.NUMBERS[:12])
+def test_the_catch_up_time_follows_from_a_trace_with_snapshots(number):
+    chance = random.Random(number)
+    algorithm = everyday.CONSENSUS[number % 3]
+    db = {"count": 3, "algorithm": algorithm, "config": {
+        "snapshot_after" if algorithm == "raft" else "checkpoint_every": chance.choice([3, 10]),
+        "snapshot_size": chance.choice([0, 50 << 20]), "trailing_entries": chance.choice([0, 8])}}
+    faults = [{"at": "2s", chance.choice(["crash", "isolate"]): 3, "for": "2s"},
+              {"at": "5s", **everyday.draw_fault(chance, db)}]
+    scenario = everyday.scenario(number) | {
+        "nodes": {"db": db}, "workload": everyday.draw_workload(chance, "db"), "faults": faults}
+    summary = everyday.run(scenario, trace="facts")
+    assert summary["metrics"]["catch_up_time_ns"] == catch_up_time(
+        lines_of("trace.jsonl")[1:], summary["time"], ["n1", "n2", "n3"])
+
+
 @pytest.mark.parametrize("number", everyday.NUMBERS)
 def test_each_metric_follows_from_the_result_files(number):
     scenario = everyday.scenario(number)
@@ -251,6 +315,7 @@ def test_each_metric_follows_from_the_result_files(number):
         "longest_outage_ns": longest_outage(requests, end),
         "write_outage_ns": longest_outage(writes, end) if writes else None,
         "failover_time_ns": longest_stretch(failovers),
+        "catch_up_time_ns": catch_up_time(trace, end, leaders.members),
         "elections": leaders.elections,
         "lost_writes": lost_writes(requests) if writes else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}

@@ -48,11 +48,37 @@ class SnapshotSize(Case):
         self.play(scenario, 0)
         require_values(observed_in(self.summary()), "fetching_snapshot", node="n3")
 
-    def test_one_download_is_enough_under_load(self):
+    def under_load(self, algorithm, code, **options):
+        """A download takes 3 s, in which the log grows by 90 entries. n3 has missed 270."""
+        scenario = lagging(algorithm, snapshot_size=30_000_000, chunk_size=100_000, **options)
+        del scenario["workload"]["stop"]
+        self.play(scenario, code, expect={"catch_up_time": "<40s"})
+        return self.summary()["metrics"]["catch_up_time_ns"] / 1e9
+
+    def test_a_short_log_needs_one_snapshot_after_another(self):
+        for algorithm in "raft", "viewstamped_replication":
+            self.assertEqual(self.under_load(algorithm, 3, trailing_entries=20), 15)
+            require_values(self.summary()["findings"], "replica_behind", node="n3", snapshots=4)
+            require_values(self.summary()["missed"], "bound_missed", unfinished=True)
+
+    def test_a_longer_log_needs_one_snapshot_or_none(self):
         for algorithm in LOGS:
-            scenario = lagging(algorithm, snapshot_size=30_000_000)
-            del scenario["workload"]["stop"]
-            self.assertEqual(self.installs(scenario)[1], 30_000_000, algorithm)
+            is_diskless = algorithm == "viewstamped_replication"
+            for entries, seconds in (160, 3.2), (1000, 3.2 if is_diskless else 0):
+                self.assertAlmostEqual(self.under_load(algorithm, 0, trailing_entries=entries),
+                                       seconds, delta=0.3, msg=algorithm)
+        self.assertAlmostEqual(self.under_load("raft", 0, compaction_pause="1s"), 3.2, delta=0.3)
+
+    def test_a_limit_judges_the_whole_of_a_catch_up_that_outlasts_the_run(self):
+        for algorithm in LOGS:
+            for limit, code in ("<4s", 3), ("<6s", 0):
+                self.play(lagging(algorithm, snapshot_size=50_000_000), code, duration="12s",
+                          expect={"catch_up_time": limit})
+                require_values(self.summary()["findings"], "replica_behind", since=10**10)
+
+    def test_a_spare_node_is_not_behind(self):
+        for algorithm in "raft", "multi_paxos":
+            self.play(lagging(algorithm, voters=2), 0, faults=[], expect={"catch_up_time": "<1s"})
 
     def test_a_download_soon_leaves_a_dead_source(self):
         scenario = lagging("raft", snapshot_size=30_000_000)
