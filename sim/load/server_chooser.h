@@ -14,6 +14,8 @@ namespace ballast {
 struct RequestRoute {
   std::uint32_t first_target = 0;
   std::uint32_t current_target = 0;
+  // The client itself chose this target last. A redirect changes only `current_target`.
+  std::uint32_t chosen_target = 0;
   // A target that is a proxy may redirect the client to a node behind it. That node then takes the
   // place of `current_target` until the next retry.
   NodeId node_behind_proxy = {};
@@ -45,6 +47,7 @@ class ServerChooser {
     const std::uint32_t target = forced_target.value_or(preferred_target_);
     return {.first_target = target,
             .current_target = target,
+            .chosen_target = target,
             .has_forced_target = forced_target.has_value()};
   }
   NodeId destination(const RequestRoute& route) const {
@@ -58,7 +61,7 @@ class ServerChooser {
   // that was never asked.
   void move_to_next_target(RequestRoute& route) const {
     route.node_behind_proxy = {};
-    route.current_target = target_after(route.current_target);
+    route.current_target = route.chosen_target = next_target(route);
   }
   // Points the route at the `leader` that the server `from` has named. Returns false, and changes
   // nothing, if `leader` is not a server.
@@ -75,17 +78,27 @@ class ServerChooser {
   void note_late_success(NodeId from) {
     if (!is_sticky_) prefer(from);
   }
-  // The next request continues where this one has failed, unless the preference has changed in the
-  // meantime. If a request has tried n1 and n2, the next one begins with n3. Otherwise a client
+  // The next request continues where this one has failed, unless another request has changed the
+  // preference. If a request has tried n1 and n2, the next one begins with n3. Otherwise a client
   // that gives up before it has tried all servers would always try the same ones.
   void note_failure(const RequestRoute& route) {
-    if (route.first_target == preferred_target_ && !route.has_forced_target) {
-      preferred_target_ = target_after(route.current_target);
+    const bool has_moved_preference = is_sticky_ && route.current_target != route.chosen_target &&
+                                      route.current_target == preferred_target_;
+    if ((route.first_target == preferred_target_ || has_moved_preference) &&
+        !route.has_forced_target) {
+      preferred_target_ = next_target(route);
     }
   }
 
  private:
   std::uint32_t target_after(std::uint32_t target) const { return (target + 1) % target_count(); }
+  // The client goes on from its own last choice, and skips the server that has just failed. If it
+  // went on from a redirect, it would circle for ever between a leader in a minority and the next
+  // node, which still follows that leader.
+  std::uint32_t next_target(const RequestRoute& route) const {
+    const std::uint32_t next = target_after(route.chosen_target);
+    return next == route.current_target ? target_after(next) : next;
+  }
   void prefer(NodeId node) {
     if (targets_[preferred_target_] != node)
       preferred_target_ = index_of(node).value_or(preferred_target_);

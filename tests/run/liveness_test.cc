@@ -283,8 +283,6 @@ TEST_CASE("random timeouts allow for the slowest path through the network") {
 }
 
 TEST_CASE("quorum_liveness is required during faults while a majority is connected") {
-  // A client that gets no answer from the leader n1 tries n2 next. If n2 were in the minority, it
-  // would send the client back to n1 for as long as the partition lasts.
   Scenario minority =
       scenario(R"({ "at": "1ms", "fire_timer": { "nodes": 1, "timer": "election" } },
                   { "at": "1s", "partition": [[1, 5], [2, 3, 4]] })");
