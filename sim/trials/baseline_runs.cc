@@ -52,6 +52,20 @@ bool works_with_three_nodes(Scenario scenario) {
   return serves_clients(std::move(scenario));
 }
 
+// Fires a timer of the store's first node, and looks for an election before any timeout can expire.
+// The run takes half of the shortest timeout, because a node that counts ticks may round it down.
+bool ignores_forced_elections(Scenario scenario, std::size_t store_group) {
+  const NodeGroup& store = scenario.groups[store_group];
+  const std::optional<DurationRange> timeout = store.traits().election_timeout;
+  if (!timeout || !store.abilities.has(Ability::timeout_timers)) return false;
+  Fault& fault = scenario.faults.emplace_back();
+  fault.at += Fault::min_firing_gap;
+  fault.action = FireTimer{Selector::of({scenario.node_groups()[store_group].nodes.front()})};
+  scenario.duration = timeout->min / 2;
+  const RunOutcome outcome = run(scenario, {.follows_open_requests = false});
+  return outcome.candidacies + outcome.elections == 0;
+}
+
 // The consecutive keys overflow a table of 64 entries. The two large ones collide with key 0 in
 // code that takes keys modulo 1000 or 1024. `why_no_fresh_keys` quotes the count and the range.
 std::vector<std::uint64_t> probe_keys() {
@@ -110,6 +124,8 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   baseline.min_store_nodes = may_draw_dense_runs && works_with_three_nodes(scenario)
                                  ? min_fault_tolerant_nodes
                                  : store.count;
+  baseline.ignores_forced_elections =
+      may_draw_dense_runs && ignores_forced_elections(scenario, *baseline.store_group);
   const Workload& workload = *scenario.workload;
   if (!may_write_keys_once || !scenario.check.linearizable || scenario.has_pinned_clients() ||
       !workload.key_names.empty())

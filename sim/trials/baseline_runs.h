@@ -1,4 +1,4 @@
-// A sweep first makes up to three short runs without random faults. They measure the system's pace,
+// A sweep first makes up to four short runs without random faults. They measure the system's pace,
 // and show which changes to the scenario its code tolerates.
 #pragma once
 
@@ -26,6 +26,9 @@ struct Baseline {
   Time first_answer_at;
   // A dense run may shrink the store to this size: 3 if it was seen to work so, else its own size.
   std::uint32_t min_store_nodes = 0;
+  // Whether the store elects a leader only once an election timeout has really passed, even if a
+  // fault fires a timer early. Nodes that count ticks or honour a lease do so.
+  bool ignores_forced_elections = false;
   // Whether the clients may use a new key for each write. If the store fails the test for that,
   // `why_no_fresh_keys` has a note for the user.
   bool supports_fresh_keys = false;

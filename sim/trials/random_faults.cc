@@ -347,6 +347,10 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
   // halved. The measured latency matters for code that replicates only with its heartbeats.
   params.trip_time =
       std::max({round_trip(scenario) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
+  if (baseline.ignores_forced_elections) {
+    params.trip_time = std::max(params.trip_time, store.traits().inactivity_timeout /
+                                                      DenseRunOdds::trips_per_election_timeout);
+  }
   speed_up_clients(scenario, params, baseline.median_latency, random);
   DenseSchedule drawn =
       dense_faults(profile, nemesis_context_of(scenario, store), params, scenario.seed);

@@ -116,6 +116,9 @@ struct DenseRunOdds {
   static constexpr Ratio waits_for_first_answer{1, 4};
   // Rounds need a length even if the network and the disks take no time.
   static constexpr Duration min_trip = 10_us;
+  // If elections cannot be forced, a trip is at least the longest election timeout divided by this.
+  // A term of a few trips can then depose its leader, and the end of the run has several timeouts.
+  static constexpr std::int64_t trips_per_election_timeout = 4;
   // Clients in an open loop send at this rate.
   static constexpr UniformRange requests_per_trip{1, 2};
   // Clients in a closed loop hardly think, and retry after one to two usual latencies.
