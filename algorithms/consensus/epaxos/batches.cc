@@ -58,7 +58,7 @@ void Epaxos::note_quorum(const epaxos::PreAccepting& stage) {
   if (!config_.thrifty) return;
   if (stage.answers.from.size() >= fast_quorum()) {
     quorum_ = stage.answers;
-  } else if (stage.is_late) {
+  } else if (stage.is_late()) {
     quorum_ = {};
   }
 }

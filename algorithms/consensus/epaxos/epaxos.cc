@@ -359,7 +359,8 @@ void Epaxos::count_pre_accepts(const Instance& instance, Step_& step) {
     step.reach(Goal::fast_path);
     return commit(instance, ballot, entry.request, Attributes(entry.initial), step);
   }
-  const bool gives_up_fast_path = ballot != Ballot{} || stage.unchanged < answers || stage.is_late;
+  const bool gives_up_fast_path =
+      ballot != Ballot{} || stage.unchanged < answers || stage.is_late();
   if (answers < enough || !gives_up_fast_path) return;
   if (ballot == Ballot{}) {
     step.reach(stage.unchanged < answers ? Goal::slow_path : Goal::fast_quorum_given_up);

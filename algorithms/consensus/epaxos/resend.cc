@@ -39,9 +39,9 @@ void Epaxos::resend(Step_& step) {
       ++repeated;
     }
     auto* stage = std::get_if<PreAccepting>(&led.stage);
-    if (stage == nullptr || led.ticks < 2) continue;
-    stage->is_late = true;
-    late.push_back(instance);
+    if (stage == nullptr || stage->answers.from.size() < majority(members_.size())) continue;
+    ++stage->ticks_with_majority;
+    if (stage->is_late()) late.push_back(instance);
   }
   for (const Instance& instance : late) count_pre_accepts(instance, step);
   end_batch(step);

@@ -194,7 +194,11 @@ struct PreAccepting {
   Answers answers;
   Attributes merged;
   std::size_t unchanged = 0;  // answers that left the attributes unchanged
-  bool is_late = false;       // the leader no longer waits for a fast quorum
+  std::uint64_t ticks_with_majority = 0;
+
+  // Whether the leader no longer waits for a fast quorum. The wait begins with the majority, so it
+  // does not depend on the round trip. The first tick may come at once, and so does not end it.
+  bool is_late() const { return ticks_with_majority >= 2; }
 };
 struct Accepting {
   Answers answers;
