@@ -207,18 +207,24 @@ Traits BalancerConfig::traits() const {
         traits.longest_round_trip > traits.inactivity_timeout &&
         (limits_connections() || max_in_flight > 0 || concurrency_limiter || breaker);
   }
-  const Wide probe_deadline_ns = probes_in_rounds()
-                                     ? static_cast<Wide>(probe_interval.ns) * probe_failures
-                                     : static_cast<Wide>(probe_timeout.value_or(probe_interval).ns);
-  if (probe_deadline_ns > 0 &&
-      probe_deadline_ns < static_cast<Wide>(traits.longest_round_trip.ns)) {
-    traits.longest_round_trip = {static_cast<std::int64_t>(probe_deadline_ns)};
-  }
-  for (const Duration handshake : {connect_timeout, probe_connect_timeout.value_or(Duration{})}) {
-    if (handshake.ns > 0)
-      traits.longest_round_trip = std::min(traits.longest_round_trip, handshake);
-  }
+  for (const TimeoutOption& each : timeouts({}))
+    traits.longest_round_trip = std::min(traits.longest_round_trip, each.shortest_wait);
   return traits;
+}
+
+std::vector<TimeoutOption> BalancerConfig::timeouts(const Peers&) const {
+  const Wide rounds_ns = std::min(static_cast<Wide>(probe_interval.ns) * probe_failures,
+                                  static_cast<Wide>(Duration::max().ns));
+  const Duration probe_wait = probes_in_rounds() ? Duration{static_cast<std::int64_t>(rounds_ns)}
+                                                 : probe_timeout.value_or(probe_interval);
+  std::vector<TimeoutOption> all{
+      {"timeout", timeout},
+      {"per_try_timeout", per_try_timeout},
+      {"connect_timeout", connect_timeout},
+      {"probe_connect_timeout", probe_connect_timeout.value_or(Duration{})},
+      {probe_timeout && !probes_in_rounds() ? "probe_timeout" : "probe_interval", probe_wait}};
+  std::erase_if(all, [](const TimeoutOption& each) { return each.shortest_wait == Duration{}; });
+  return all;
 }
 
 std::string BalancerConfig::problem() const {

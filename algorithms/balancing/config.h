@@ -155,6 +155,7 @@ struct BalancerConfig : AlgorithmConfig {
   bool can_reach(std::size_t goal) const override;
   std::unique_ptr<Process> sidecar(NodeId server) const override;
   void notes(const Peers& peers, Notes notes) const override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "balancer";
   static constexpr auto fields = Fields{

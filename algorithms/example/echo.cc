@@ -34,6 +34,9 @@ BALLAST_ENUM(Timer, retry);
 // Each option has a default, and a help text for `ballast describe`.
 struct Config : AlgorithmConfig {
   DurationRange retry = {{50'000'000}, {100'000'000}};
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"retry", retry.min}};
+  }
   static constexpr std::string_view name = "echo";
   static constexpr auto fields =
       Fields{field("retry", &Config::retry, "How long a node waits for an echo.").at_least(1'000)};

@@ -98,6 +98,9 @@ struct Config : AlgorithmConfig {
   bool heuristic_abort = false;
   // A hook: sweeps scale their faults, and their wait for progress, to this time.
   Traits traits() const override { return {.inactivity_timeout = timeout}; }
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"timeout", timeout}};
+  }
   static constexpr std::string_view name = "two_phase_commit";
   static constexpr auto fields = Fields{
       field("participants", &Config::participants,

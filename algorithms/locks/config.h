@@ -74,6 +74,10 @@ struct ServiceConfig : AlgorithmConfig {
   void vary(Stream& random, Duration round_trip) override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
+  // An answer takes a round trip to the store, and one within it.
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"master_timeout", master_timeout, 2}};
+  }
 
   static constexpr std::string_view name = "lock_service";
   static constexpr auto fields = Fields{

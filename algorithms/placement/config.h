@@ -204,6 +204,10 @@ struct RouterConfig : AlgorithmConfig {
   }
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
+  // An answer takes a round trip to the shard, and one within it.
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"suspect_after", suspect_after, 2}, {"timeout", timeout, 2}};
+  }
 
   static constexpr std::string_view name = "shard_router";
   static constexpr auto fields = Fields{

@@ -14,6 +14,11 @@ std::string AlgorithmConfig::problem() const { return {}; }
 std::string AlgorithmConfig::validate(const Peers&) const { return {}; }
 std::string AlgorithmConfig::connect(const Peers&) { return {}; }
 void AlgorithmConfig::notes(const Peers&, Notes) const {}
+std::vector<TimeoutOption> AlgorithmConfig::timeouts(const Peers&) const {
+  const std::optional<DurationRange> election = traits().election_timeout;
+  if (!election) return {};
+  return {{"election_timeout", election->min}};
+}
 std::string AlgorithmConfig::summary(const Peers&) const { return {}; }
 KeyMap AlgorithmConfig::route(const Peers&, std::span<const std::string>,
                               std::span<const NodeId>) const {

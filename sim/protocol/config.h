@@ -99,6 +99,17 @@ struct Traits {
   }
 };
 
+// An option that limits a node's wait for other servers, after which the node gives something up:
+// a leader, a request or a fast path.
+struct TimeoutOption {
+  std::string_view option;
+  Duration shortest_wait;
+  std::int64_t round_trips = 1;  // The awaited answer takes this many without any fault.
+  // A wait for stragglers begins when other servers have answered. It must cover only the
+  // difference between a slow and a fast round trip.
+  bool awaits_stragglers = false;
+};
+
 // For vary(): draws a size or a count, such as the entries between two snapshots. A third of the
 // draws are `least`, so that the rare path runs all the time. The others are log-uniform.
 std::uint64_t draw_threshold(Stream& random, std::uint64_t least, std::uint64_t most);
@@ -149,6 +160,9 @@ class AlgorithmConfig {
   virtual std::string connect(const Peers& peers);
   // Names the options that have no effect, given the other options and groups. Follows connect().
   virtual void notes(const Peers& peers, Notes notes) const;
+  // The timeouts that get a note if the scenario's round trips outlast them. By default this is
+  // Traits::election_timeout, as the option `election_timeout`.
+  virtual std::vector<TimeoutOption> timeouts(const Peers& peers) const;
   // A line for `ballast validate` on what follows from the options, such as a hash ring's shares.
   virtual std::string summary(const Peers& peers) const;
   // For `ballast route`: where an idle group sends each key while these members are down.

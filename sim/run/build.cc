@@ -8,6 +8,7 @@
 #include "sim/load/dialect.h"
 #include "sim/protocol/host/sidecar.h"
 #include "sim/run/run.h"
+#include "sim/scenario/network.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -130,94 +131,6 @@ void set_members(const Scenario& scenario, const std::vector<Group>& groups, Wor
   }
 }
 
-void apply_zones(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
-  const auto nodes_in_zone = [&](const std::string& name) {
-    for (const ZoneSpec& each : spec.zones) {
-      if (each.zone == name) return named_nodes(each.nodes, groups);
-    }
-    return std::vector<NodeId>{};
-  };
-  for (const ZoneLatency& each : spec.zone_latency) {
-    const std::vector<NodeId> a = nodes_in_zone(each.zones.front());
-    const std::vector<NodeId> b = nodes_in_zone(each.zones.back());
-    const std::uint16_t profile =
-        network.add_profile({each.latency, spec.loss, spec.duplicate, spec.fifo});
-    for (const NodeId x : a) {
-      for (const NodeId y : b) {
-        network.use_profile(x, y, profile);
-        network.use_profile(y, x, profile);
-      }
-    }
-  }
-}
-
-void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
-  for (const LinkSpec& link : spec.links) {
-    if (!link.changes_profile()) continue;
-    // Links that shared a profile also share the changed profile.
-    std::map<std::uint16_t, std::uint16_t> new_profile_by_old;
-    const auto change = [&](NodeId from, NodeId to) {
-      const auto [number, is_new] =
-          new_profile_by_old.try_emplace(network.profile_number(from, to));
-      if (is_new) {
-        LinkProfile profile = network.profile(from, to);
-        if (link.latency) profile.latency = *link.latency;
-        if (link.loss) profile.loss = *link.loss;
-        if (link.duplicate) profile.duplicate = *link.duplicate;
-        if (link.fifo) profile.fifo = *link.fifo;
-        number->second = network.add_profile(std::move(profile));
-      }
-      network.use_profile(from, to, number->second);
-    };
-    for (const NodeId from : named_nodes(link.from, groups)) {
-      for (const NodeId to : named_nodes(link.to, groups)) {
-        if (from == to) continue;
-        change(from, to);
-        if (link.both_ways) change(to, from);
-      }
-    }
-  }
-}
-
-// A client protocol such as Maelstrom's may prescribe the latency between clients and servers. If
-// so, this applies it to those links in place of network.latency.
-void apply_client_latency(const Scenario& scenario, std::uint32_t nodes, LinkProfile profile,
-                          Network& network) {
-  const std::optional<Duration> latency =
-      scenario.dialect() ? scenario.dialect()->client_latency() : std::nullopt;
-  if (!latency) return;
-  profile.latency = Distribution::constant(*latency);
-  const std::uint16_t client_profile = network.add_profile(std::move(profile));
-  for (NodeId server{1}; server.value <= scenario.server_count(); ++server.value) {
-    for (NodeId client{scenario.server_count() + 1}; client.value <= nodes; ++client.value) {
-      network.use_profile(server, client, client_profile);
-      network.use_profile(client, server, client_profile);
-    }
-  }
-}
-
-Network network_of(const Scenario& scenario, const std::vector<Group>& groups,
-                   std::uint32_t nodes) {
-  const NetworkSpec& spec = scenario.network;
-  const LinkProfile default_profile{spec.latency, spec.loss, spec.duplicate, spec.fifo};
-  if (const auto* graph = std::get_if<RouterGraph>(&spec.topology)) {
-    std::vector<std::string> zone_by_node(nodes);
-    for (const ZoneSpec& zone : spec.zones) {
-      for (const NodeId node : named_nodes(zone.nodes, groups))
-        zone_by_node[node.value - 1] = zone.zone;
-    }
-    Network network(scenario.seed, nodes, default_profile, graph->routers());
-    lay_out(*graph, zone_by_node, network, spec.convergence);
-    return network;
-  }
-  Network network(scenario.seed, nodes, default_profile);
-  apply_client_latency(scenario, nodes, default_profile, network);
-  apply_zones(spec, groups, network);
-  lay_out(spec.topology, scenario.server_count(), scenario.seed, network, spec.convergence);
-  apply_links(spec, groups, network);
-  return network;
-}
-
 LinkSet tcp_links(const NetworkSpec& spec, const std::vector<Group>& groups, std::uint32_t nodes) {
   const LinkSet all(NodeSet::first(nodes), NodeSet::first(nodes));
   LinkSet tcp = spec.transport == Transport::tcp ? all : LinkSet();
@@ -252,7 +165,7 @@ World build_world(const Scenario& scenario) {
   add_servers(scenario, jobs.get(), world);
   add_clients(scenario, groups, jobs.get(), world);
   set_members(scenario, groups, world);
-  world.set_network(network_of(scenario, groups, world.node_count()));
+  world.set_network(network_of(scenario, scenario.network, groups));
   if (scenario.network.uses(Transport::tcp))
     world.use_tcp(tcp_links(scenario.network, groups, world.node_count()),
                   scenario.network.tcp_timeout);

@@ -1,63 +1,25 @@
 #include "sim/run/round_trip.h"
 
 #include <algorithm>
-#include <variant>
-
-#include "sim/run/run.h"
 
 namespace ballast {
 namespace {
 
-// Returns the 99th percentile, capped at max_estimated_wait.
 Duration capped_p99(const Distribution& distribution) {
-  return std::min(distribution.at(~std::uint64_t{0} / 100 * 99), max_estimated_wait);
-}
-
-// Sets every latency to its 99th percentile and removes all loss.
-NetworkSpec at_its_slowest(NetworkSpec network) {
-  const auto slow = [](Distribution& distribution) {
-    distribution = Distribution::constant(capped_p99(distribution));
-  };
-  slow(network.latency);
-  for (ZoneLatency& each : network.zone_latency) slow(each.latency);
-  for (LinkSpec& each : network.links) {
-    if (each.latency) slow(*each.latency);
-    each.loss.reset();
-  }
-  if (auto* graph = std::get_if<EdgeList>(&network.topology)) {
-    for (Edge& each : graph->edges) {
-      if (each.latency) slow(*each.latency);
-    }
-  }
-  if (auto* graph = std::get_if<RouterGraph>(&network.topology)) {
-    for (RouterLink& each : graph->links) {
-      slow(each.latency);
-      each.loss = {};
-    }
-  }
-  network.loss = {};
-  network.messages.clear();
-  return network;
+  return capped_percentile(distribution, 99);
 }
 
 // Returns the latency of the slowest path between two servers.
 Duration slowest_path(const Scenario& scenario) {
-  const NetworkSpec& spec = scenario.network;
-  const bool are_links_equal = std::holds_alternative<FullMesh>(spec.topology) &&
-                               spec.zone_latency.empty() && spec.links.empty();
-  if (are_links_equal) return capped_p99(spec.latency);
-  Scenario slow = scenario;
-  slow.network = at_its_slowest(spec);
-  Network network = build_world(slow).network();
+  PathLatencies paths(scenario, 99);
+  if (const std::optional<Duration> common = paths.common()) return *common;
   const std::uint32_t servers = scenario.server_count();
-  Time latest_arrival;
+  Duration slowest;
   for (std::uint32_t from = 1; from <= servers; ++from) {
-    for (std::uint32_t to = 1; to <= servers; ++to) {
-      const Delivery delivery = network.send({from}, {to}, Time{});
-      if (delivery.arrivals > 0) latest_arrival = std::max(latest_arrival, delivery.at[0]);
-    }
+    for (std::uint32_t to = 1; to <= servers; ++to)
+      slowest = std::max(slowest, paths.between({from}, {to}).value_or(Duration{}));
   }
-  return std::min(latest_arrival - Time{}, max_estimated_wait);
+  return slowest;
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "sim/scenario/resource_notes.h"
 #include "sim/scenario/router_problems.h"
 #include "sim/scenario/stores.h"
+#include "sim/scenario/timeout_notes.h"
 
 namespace ballast {
 namespace {
@@ -576,6 +577,7 @@ void note_faults(const Scenario& s, const Notes& notes) {
 void find_notes(Scenario& scenario) {
   const Notes notes(scenario.notes);
   note_groups(scenario, notes);
+  note_short_timeouts(scenario, notes);
   note_network(scenario, notes.within("network", {}));
   if (scenario.workload) note_workload(scenario, notes);
   note_faults(scenario, notes);

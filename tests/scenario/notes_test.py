@@ -289,8 +289,8 @@ class NotesAreTrue(NotesCase):
                  if '"nodes"' in path.read_text() and '"program"' not in path.read_text()]
         results = json.loads(self.ballast("validate", *files, "--json").stdout)["files"]
         self.assertGreater(len(results), 100)
-        self.assertEqual([note for each in results for note in each["notes"]
-                          if note["code"] not in ("overload", "votes_will_split")], [])
+        self.assertEqual([note for each in results for note in each["notes"] if note["code"]
+                          not in ("overload", "votes_will_split", "short_timeout")], [])
 
 
 class Sentences(NotesCase):

@@ -33,6 +33,18 @@ std::string epaxos::Config::problem() const {
          "starts a recovery";
 }
 
+std::vector<TimeoutOption> epaxos::Config::timeouts(const Peers& peers) const {
+  std::vector<TimeoutOption> all{{"recovery_timeout", recovery_timeout.min}};
+  // A repeated message goes to all, so a thrifty replica needs a whole round trip before it.
+  const std::size_t count = peers.members().size();
+  if (thrifty || count - missing_from(fast_quorum, count) > majority(count)) {
+    all.push_back({.option = "resend_interval",
+                   .shortest_wait = resend_interval,
+                   .awaits_stragglers = !thrifty});
+  }
+  return all;
+}
+
 // The timeouts range from short enough to recover instances that are merely slow, to so long that
 // recovery is rare. They stay above a few round trips: below that, every instance would be
 // recovered as a no-op and proposed again.

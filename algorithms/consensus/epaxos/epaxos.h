@@ -140,6 +140,7 @@ struct Config : AlgorithmConfig, FlowControl {
 
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "epaxos";
   static constexpr auto fields =

@@ -127,6 +127,9 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   void notes(const Peers&, Notes notes) const override {
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"view_change_timeout", view_change_timeout.min}};
+  }
 
   static constexpr std::string_view name = "viewstamped_replication";
   static constexpr auto fields =

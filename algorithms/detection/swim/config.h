@@ -46,6 +46,9 @@ struct Config : AlgorithmConfig {
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;
   void notes(const Peers& peers, Notes notes) const override;
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"probe_timeout", probe_timeout}};
+  }
 
   static constexpr std::string_view name = "swim";
   static constexpr auto fields = Fields{

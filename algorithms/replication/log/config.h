@@ -91,6 +91,9 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
   bool can_reach(std::size_t goal) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"max_lag", max_lag}};
+  }
 
   static constexpr std::string_view name = "replica";
   static constexpr auto fields =

@@ -69,6 +69,10 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
   std::string connect(const Peers& peers) override;
   bool can_reach(std::size_t goal) const override;
   void notes(const Peers& peers, Notes notes) const override;
+  // A write has two rounds.
+  std::vector<TimeoutOption> timeouts(const Peers&) const override {
+    return {{"timeout", timeout, 2}};
+  }
 
   static constexpr std::string_view name = "quorum_store";
   static constexpr auto fields =
