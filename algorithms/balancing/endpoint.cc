@@ -114,6 +114,7 @@ void Endpoint::on_message(NodeId from, const Message& message, Step<Endpoint>& s
     accept_probe(job, step);
   } else if (const auto* cancellation = std::get_if<Cancel>(&message)) {
     cancel(from, *cancellation, step);
+    exit_if_drained(step);
   } else if (std::holds_alternative<AskLoad>(message)) {
     is_load_metered_ = true;
     report_to(from, step);
@@ -153,12 +154,24 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     begin_next_job();
   }
   set_done_timer(step);
+  exit_if_drained(step);
+}
+
+// The endpoint finishes the jobs that it has accepted. It refuses new ones, or it might never end.
+void Endpoint::on_stop(Step<Endpoint>& step) {
+  is_stopping_ = true;
+  exit_if_drained(step);
+}
+
+void Endpoint::exit_if_drained(Step<Endpoint>& step) const {
+  if (is_stopping_ && in_flight() == 0) step.exit();
 }
 
 // --- Work ----------------------------------------------------------------------------------------
 
 void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
   step.reach(Goal::job_arrived);
+  if (is_stopping_) return refuse(job, step);
   if (is_load_metered_) {
     job.arrived = now_;
     job.in_flight_at_arrival = static_cast<std::uint32_t>(in_flight() + 1);
@@ -481,6 +494,7 @@ void Endpoint::remember_balancer(NodeId balancer) {
 }
 
 bool Endpoint::is_draining() const {
+  if (is_stopping_) return true;
   return config_.drain && is_during(now_, config_.drain->from, config_.drain->lasts);
 }
 

@@ -234,6 +234,7 @@ class Endpoint : public Algorithm {
   void on_message(NodeId from, const Message& message, Step<Endpoint>& step);
   void on_timer(Timer timer, Step<Endpoint>& step);
   void on_request(const Request& request, Step<Endpoint>& step);
+  void on_stop(Step<Endpoint>& step);
 
   State state() const { return {waiting_count(), jobs_in_service()}; }
   static constexpr std::array metric_names = {queued_requests};
@@ -312,6 +313,7 @@ class Endpoint : public Algorithm {
   void set_done_timer(Step<Endpoint>& step);
   Time advance_service_clock();
   void remember_balancer(NodeId balancer);
+  void exit_if_drained(Step<Endpoint>& step) const;
   bool is_draining() const;
   std::size_t waiting_count() const {
     return fifo_queue_.size() + ranked_heap_.size() - cancelled_in_queue_;
@@ -336,6 +338,7 @@ class Endpoint : public Algorithm {
   // These jobs wait for the shared resource, and keep their servers meanwhile.
   std::vector<Job> waiting_for_resource_;
   std::uint32_t resource_holders_ = 0;
+  bool is_stopping_ = false;
   bool is_expire_timer_set_ = false;
   // This is Time::max() while the timer `done` is not set.
   Time done_timer_at_ = Time::max();

@@ -107,6 +107,14 @@ WakeDelay wake(const CrashLoop& loop, FaultContext& context) {
   return std::nullopt;
 }
 
+WakeDelay begin(const GracefulStop& stop, FaultContext& context) {
+  for (const NodeId node : nodes_of(stop.nodes)) {
+    context.world.stop(node, stop.grace);
+    context.applied().nodes_held_down.push_back(node);
+  }
+  return std::nullopt;
+}
+
 // A restart undoes every crash of the node. A crash without a duration ends when its last node
 // restarts.
 WakeDelay begin(const Restart& restart, FaultContext& context) {

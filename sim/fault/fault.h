@@ -50,7 +50,9 @@ using AnyFault =
                // links between routers
                LinkDown,
                // connections
-               ResetConnection>;
+               ResetConnection,
+               // planned restarts
+               GracefulStop>;
 
 template <class T>
 concept FaultKind = (AnyFault::index_of<T> < AnyFault::names.size());

@@ -13,6 +13,7 @@
 #include "sim/fault/selector.h"
 #include "sim/kernel/condition.h"
 #include "sim/protocol/request.h"
+#include "sim/protocol/step.h"
 
 namespace ballast {
 
@@ -101,6 +102,22 @@ struct CrashLoop {
       field("down", &CrashLoop::down, "The downtime after each crash.").at_least(1),
       field("up", &CrashLoop::up, "The uptime between crashes.").at_least(1),
       field("keep_memory", &CrashLoop::keep_memory, "As for `crash`.")};
+};
+
+struct GracefulStop {
+  Selector nodes;
+  Duration grace = default_grace_period;
+  static constexpr std::string_view name = "stop";
+  static constexpr FaultProperties properties{.phrase = "{} got SIGTERM"};
+  static constexpr std::string_view doc =
+      "A graceful stop: the nodes get SIGTERM. A node without a handler ends at once. Its machine "
+      "keeps all that it has written, and refuses connections. The nodes restart when the fault "
+      "ends; one that is still stopping then is killed first.";
+  static constexpr auto fields =
+      Fields{field("nodes", &GracefulStop::nodes, "The nodes to stop.").needed(),
+             field("grace", &GracefulStop::grace,
+                   "A node that still runs after this time is killed; 0s kills it without SIGTERM.")
+                 .at_least(0)};
 };
 
 struct Restart {

@@ -80,6 +80,7 @@ void Machine::start() {
 
 void Machine::stop(CrashStyle style) {
   is_up_ = false;
+  is_stopping_ = false;
   refuses_connections_ = style.refuses;
   pause_depth_ = 0;
   flags_ &= ~paused_flag;
@@ -98,6 +99,17 @@ std::string Machine::lose_power(const Disk::Journal& journal, Time now, const St
   refuses_connections_ = false;
   nic.lose_power(now);
   return disk.lose_power(journal, clock.monotonic(clock.local(now)), draws);
+}
+
+void Machine::begin_stop(Duration grace, std::optional<Duration> down, EventId cause,
+                         Scheduler& scheduler) {
+  const auto schedule = [&](Duration delay, ScheduledEvent::Kind kind) {
+    scheduler.schedule(saturating_add(scheduler.now(), delay),
+                       {.kind = kind, .node = id, .incarnation = incarnation_, .cause = cause});
+  };
+  if (!std::exchange(is_stopping_, true)) schedule({}, ScheduledEvent::Kind::sigterm);
+  schedule(grace, ScheduledEvent::Kind::sigkill);
+  downtime_after_stop_ = down;
 }
 
 void Machine::restart_after(Duration down, EventId cause, Scheduler& scheduler) {

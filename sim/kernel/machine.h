@@ -84,6 +84,14 @@ class Machine {
   // Returns what the files have lost, in words; see Process::lose_power().
   std::string lose_power(const Disk::Journal& journal, Time now, const Stream& draws);
 
+  // --- A graceful stop, which lasts until the process ends ---
+  bool is_stopping() const { return is_stopping_; }
+  // With `down`, the node restarts by itself that long after its end. A second stop sends no second
+  // signal, and the earlier deadline holds.
+  void begin_stop(Duration grace, std::optional<Duration> down, EventId cause,
+                  Scheduler& scheduler);
+  std::optional<Duration> downtime_after_stop() const { return downtime_after_stop_; }
+
   // --- Automatic restarts. Any other start or crash cancels them. ---
   void restart_after(Duration down, EventId cause, Scheduler& scheduler);
   bool awaits_restart(Incarnation crashed) const {
@@ -212,6 +220,7 @@ class Machine {
     held.effects.sends.swap(effects.sends);
     held.effects.facts_before.swap(effects.facts_before);
     held.effects.records = effects.records;
+    held.effects.exits = effects.exits;
     held.step = step;
     held.journal_size = disk.written();
     unflushed_.push(slot);
@@ -305,6 +314,8 @@ class Machine {
   std::vector<std::uint32_t> deferred_;
   std::uint64_t restart_condition_ = 0;  // 0 means that no FullDisk has crashed the node.
   bool has_restart_queued_ = false;
+  bool is_stopping_ = false;
+  std::optional<Duration> downtime_after_stop_;
   std::int64_t configured_drift_ppb_ = 0;
   Time frozen_reading_;
 };

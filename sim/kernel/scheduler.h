@@ -19,6 +19,9 @@ struct ScheduledEvent {
     deliver,   // A message reaches the node.
     flushed,   // The node's oldest unflushed step becomes durable.
     restart,   // The node restarts by itself.
+    sigterm,   // A graceful stop reaches the process.
+    exit,      // The stopping process ends by itself.
+    sigkill,   // The grace period of the stopping process ends.
     finished,  // The oldest step on the node's CPU ends.
     converge,  // The routes learn of a cut or a healing.
     packet     // A TCP packet arrives, or a TCP timer expires.

@@ -140,6 +140,10 @@ bool World::step(Time limit) {
       if (!node.awaits_restart(event.incarnation)) return false;
       restart(event.node);
       break;
+    case Kind::sigterm:
+    case Kind::exit:
+    case Kind::sigkill:
+      return continue_stop(slot);
     case Kind::packet:
       return messaging_.handle_packet(event_context(), slot);
     case Kind::converge: {
@@ -249,6 +253,30 @@ void World::start(NodeId id) {
   finish_step(node, id, event);
 }
 
+// Returns whether an event was executed. A signal does not wait in the CPU's queue.
+[[gnu::noinline]] bool World::continue_stop(std::uint32_t slot) {
+  const Event event = scheduler_.event(slot);
+  Machine& node = at(event.node);
+  if (node.runs(event.incarnation) && node.is_paused() && event.kind != Kind::sigkill) {
+    node.defer(slot);
+    return false;
+  }
+  scheduler_.release(slot);
+  if (!node.runs(event.incarnation)) return false;
+  if (event.kind == Kind::sigterm) {
+    const EventId step = begin_event(OccurrenceKind::imposed, node.id, event.incarnation.value);
+    event_context().show_command(node.id, "sigterm");
+    StepContext context = begin_step(node, node.id, step);
+    if (node.process->stop(context)) {
+      finish_step(node, node.id, step);
+      return true;
+    }
+    handler_watch_.leave();
+  }
+  end_stop(node, event.kind);
+  return true;
+}
+
 // --- Steps ---------------------------------------------------------------------------------------
 
 [[gnu::always_inline]] inline StepContext World::begin_step(Machine& node, NodeId id,
@@ -311,7 +339,7 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
     }
     return;
   }
-  if (effects_.restart_after) return exit_process(node, id);
+  if (effects_.restart_after && restart_process(node, id)) return;
   if (node.conditions.holds<condition::DoubleSubmit>())
     count_double_submits(effects_.sends, counters_.node_faults);
   if (!effects_.timers.empty()) apply_timers(node, id, step);
@@ -352,7 +380,7 @@ void World::write(Machine& node, NodeId id, EventId step) {
       show(seen);
     }
     if (!node.conditions.empty() && crash_if_write_fails(node, id, step)) return;
-  } else if (effects_.facts.empty() && effects_.sends.empty()) {
+  } else if (effects_.facts.empty() && effects_.sends.empty() && !effects_.exits) {
     return;
   }
   const std::uint64_t bytes = effects_.record_bytes + effects_.record_padding;
@@ -403,6 +431,7 @@ void World::release(NodeId id, const Effects& effects, EventId step, std::string
   }
   for (const Outgoing& outgoing : effects.sends)
     messaging_.send([this] { return event_context(); }, id, outgoing, step, state_after);
+  if (effects.exits) schedule_exit(id, step);
 }
 
 void World::answer_intercepted(const Event& event) {

@@ -95,8 +95,13 @@ class World {
   // The node loses its volatile state and, as `style` says, its unflushed records. If the node is
   // down already, this cancels its automatic restart, and its machine can still lose power.
   void crash(NodeId node, CrashStyle style = {});
+  // Sends SIGTERM, and kills the process if it still runs after `grace`. Either way its machine
+  // keeps all that was written, and refuses connections. A paused node gets the signal when it
+  // resumes.
+  void stop(NodeId node, Duration grace);
   // Boots a crashed node: its durable records are recovered, then it starts. No effect while up. A
   // node that finds a record of its journal unreadable refuses, and stays down.
+  // A node that is still stopping is killed first.
   void restart(NodeId node);
   // A paused node handles no events and completes no flushes, but its clock keeps running. On
   // resume, the queued events run in order, before any others of that instant. Pauses nest, and a
@@ -233,6 +238,7 @@ class World {
   bool dispatch(NodeId id, std::uint64_t sequence);
   inline void flush_completed(const Event& event);
   void start(NodeId id);
+  bool continue_stop(std::uint32_t slot);
 
   // --- Conditions, world_conditions.cc ---
   Stream fault_stream(Purpose purpose, NodeId node, std::uint64_t salt) const;
@@ -256,7 +262,9 @@ class World {
   }
   void report_write_error(Machine& node, NodeId id, EventId step);
   bool crash_if_write_fails(Machine& node, NodeId id, EventId step);
-  void exit_process(Machine& node, NodeId id);
+  bool restart_process(Machine& node, NodeId id);
+  void schedule_exit(NodeId id, EventId step);
+  void end_stop(Machine& node, Kind cause);
   void publish_surviving_facts(Machine& node, NodeId id);
   std::string lose_power(Machine& node, NodeId id);
   bool recover(Machine& node, NodeId id);

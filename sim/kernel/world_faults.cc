@@ -7,6 +7,9 @@
 
 namespace ballast {
 
+// The machine of a process that has ended completes the flush.
+constexpr CrashStyle process_only{.unflushed = Unflushed::all, .refuses = true};
+
 void World::crash(NodeId id, CrashStyle style) {
   Machine& node = at(id);
   node.cancel_restart();
@@ -38,18 +41,44 @@ void World::crash(NodeId id, CrashStyle style) {
     seen.sentence = undone;
     show(seen);
   }
-  if (style.refuses) messaging_.announce_kill(event_context(), id);
+  if (style.refuses && !style.is_orderly) messaging_.announce_kill(event_context(), id);
   messaging_.end_connections(event_context(), id, /*has_event=*/true);
   node.requeue_after_crash(scheduler_);
 }
 
-// Ends a step that has called Step::restart().
-void World::exit_process(Machine& node, NodeId id) {
+void World::stop(NodeId id, Duration grace) {
+  if (!is_up(id) || grace == Duration{}) return crash(id, process_only);
+  at(id).begin_stop(grace, std::nullopt, last_event(), scheduler_);
+}
+
+void World::schedule_exit(NodeId id, EventId step) {
+  if (!at(id).is_stopping()) return;
+  scheduler_.schedule(
+      now(), {.kind = Kind::exit, .node = id, .incarnation = incarnation(id), .cause = step});
+}
+
+void World::end_stop(Machine& node, Kind cause) {
+  event_context().show_command(node.id, cause == Kind::sigkill ? "sigkill" : "exit");
+  CrashStyle style = process_only;
+  style.is_orderly = cause == Kind::exit;
+  crash(node.id, style);
+  if (const auto down = node.downtime_after_stop())
+    node.restart_after(*down, last_event(), scheduler_);
+}
+
+// Follows a handler that has called Step::restart(). Returns whether the process has ended.
+bool World::restart_process(Machine& node, NodeId id) {
   const Duration down = std::max(*effects_.restart_after, Duration{});
+  if (effects_.restart_grace > Duration{}) {
+    if (!node.is_stopping())
+      node.begin_stop(effects_.restart_grace, down, last_event(), scheduler_);
+    return false;
+  }
   discard(effects_);
   node.disk.abandon(effects_);
   crash(id, {.refuses = true});
   node.restart_after(down, last_event(), scheduler_);
+  return true;
 }
 
 void World::administer(NodeId id, const Command& command) {
@@ -69,6 +98,7 @@ void World::administer(NodeId id, const Command& command) {
 
 void World::restart(NodeId id) {
   Machine& node = at(id);
+  if (node.is_stopping()) end_stop(node, Kind::sigkill);
   if (node.is_up() || !recover(node, id)) return;
   ++counters_.restarts;
   start(id);

@@ -9,6 +9,10 @@
 //   on_answer(from, answer, step)   for an answer to Step::call() or Step::proxy()
 //   on_write_error(records, step)   if the disk refuses the records of a handler
 //   on_connection_error(error, step) if a peer's process is killed, or a TCP connection fails
+//   on_stop(step)                   at a graceful stop (SIGTERM)
+//
+// on_stop() is optional: without it, the process ends at once. With it, the node goes on until it
+// calls Step::exit(), or is killed at the end of the grace period.
 //
 // Without on_write_error(), a failed write crashes the node. With it, the handler follows the one
 // that wrote, in the same step. The records are lost, and so are the messages, replies and facts

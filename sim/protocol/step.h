@@ -21,6 +21,9 @@ namespace ballast {
 
 class Process;
 
+// The time between SIGTERM and SIGKILL, as in Kubernetes (terminationGracePeriodSeconds).
+inline constexpr Duration default_grace_period{30'000'000'000};
+
 // The environment that the host provides for one step, independent of the algorithm's types.
 struct StepContext {
   NodeId self;
@@ -285,7 +288,15 @@ class Step {
   // Kills this node's process and its sidecars when the handler returns, and starts them again
   // after `down`, in true time. Meanwhile the machine refuses connections. As in any crash,
   // unflushed records are lost, and so are the other effects of this step.
-  void restart(Duration down) { context_.effects->restart_after = down; }
+  // With a grace period, the step completes and the node is stopped gracefully; see on_stop().
+  void restart(Duration down, Duration grace = {}) {
+    context_.effects->restart_after = down;
+    context_.effects->restart_grace = grace;
+  }
+
+  // Completes a graceful stop: the process ends when this step's messages have left. Handlers may
+  // still run while they wait for the CPU or the disk. Has no effect before on_stop().
+  void exit() { context_.effects->exits = true; }
 
   // Reports that the coverage goal P::goals[goal] was reached. This only increments a counter.
   template <class Goal>

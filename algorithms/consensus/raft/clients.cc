@@ -318,6 +318,29 @@ void Raft::transfer_leadership(const Request& request, Leader& leader, Step<Raft
   send_timeout_now(leader, step);
 }
 
+// A leader that must restart transfers its leadership first, which spares the cluster an election
+// timeout. As in etcd, a node that forwards requests answers the open ones before that.
+void Raft::on_stop(Step<Raft>& step) {
+  stopping_ = Stopping::finishing_requests;
+  continue_stop(step);
+}
+
+// The successor may need this node's vote, so the node stays until the transfer has succeeded or
+// timed out.
+void Raft::continue_stop(Step<Raft>& step) {
+  if (!open_requests_.empty()) return;
+  auto* leader = std::get_if<Leader>(&role_);
+  if (stopping_ == Stopping::finishing_requests) {
+    if (leader == nullptr) return step.exit();
+    stopping_ = Stopping::handing_over;
+    if (!leader->transfer.target) transfer_leadership(Request{}, *leader, step);
+  }
+  const bool is_transferring = leader != nullptr && leader->transfer.target;
+  const bool awaits_successor =
+      std::holds_alternative<raft::Follower>(role_) && !known_leader(step);
+  if (!is_transferring && !awaits_successor) step.exit();
+}
+
 // The reply means that the target has been told to stand. The target may still lose the election.
 void Raft::send_timeout_now(Leader& leader, Step<Raft>& step) {
   const NodeId target = leader.transfer.target;

@@ -19,6 +19,7 @@ using raft::OpenRequest;
 // A session has one request at a time, so a new one shows that its client has given up the last.
 void Raft::open_request(const Request& request, Step<Raft>& step) {
   if (answered_again(machine_, request, Goal::retry_answered_from_session, step)) return;
+  if (stopping_ != Stopping::no) return redirect(request, NodeId{}, step);
   const SessionKey session = session_of(request.id);
   OpenRequest& open = open_requests_[session];
   if (open.request.id.sequence > request.id.sequence) return;

@@ -106,6 +106,7 @@ void Raft::on_timer(Timer timer, Step<Raft>& step) {
     }
   }
   if (config_.forward_requests) continue_forwarding(step);
+  if (stopping_ != Stopping::no) continue_stop(step);
 }
 
 // Not in the paper, but as in etcd. After a long cut, TCP's next retransmission may be two minutes
@@ -204,6 +205,7 @@ void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
     std::visit([&](const auto& m) { receive(from, m, step); }, message);
   }
   if (config_.forward_requests) continue_forwarding(step);
+  if (stopping_ != Stopping::no) continue_stop(step);
 }
 
 // Dissertation 4.2.3: "if a server receives a RequestVote request within the minimum election

@@ -203,6 +203,7 @@ class Raft : public WithMutants<Raft> {
   void on_message(NodeId from, const Message& message, Step<Raft>& step);
   void on_timer(Timer timer, Step<Raft>& step);
   void on_request(const Request& request, Step<Raft>& step);
+  void on_stop(Step<Raft>& step);
   bool is_overloaded(std::uint64_t queued) const;
   State state() const;            // for traces and stories
   ReportedState account() const;  // for the check state_matches_facts
@@ -253,6 +254,7 @@ class Raft : public WithMutants<Raft> {
   // Dissertation 3.10: leadership transfer.
   void administer(const Request& request, raft::Leader& leader, Step<Raft>& step);
   void transfer_leadership(const Request& request, raft::Leader& leader, Step<Raft>& step);
+  void continue_stop(Step<Raft>& step);
   void send_timeout_now(raft::Leader& leader, Step<Raft>& step);
   void receive(NodeId from, const raft::TimeoutNow& request, Step<Raft>& step);
 
@@ -439,6 +441,8 @@ class Raft : public WithMutants<Raft> {
   std::int64_t elapsed_ticks_ = 0;     // since the election timer was reset
   std::int64_t timeout_ticks_ = 0;
   std::vector<raft::FollowerRead> reads_;
+  enum class Stopping : std::uint8_t { no, finishing_requests, handing_over };
+  Stopping stopping_ = Stopping::no;
 
   // These only serve forward_requests.
   std::map<SessionKey, raft::OpenRequest> open_requests_;

@@ -21,7 +21,7 @@ constexpr std::size_t max_timers = 1'000;
 // From a millisecond to a day. Durations are multiples of the max_timeout, and must not overflow.
 constexpr Limits max_timeouts{1'000'000, 86'400'000'000'000};
 
-BALLAST_ENUM(Verb, persist, send, timer, reply, request, observe, fail);
+BALLAST_ENUM(Verb, persist, send, timer, reply, request, observe, fail, exit);
 
 Value parse_answer(std::string_view line) {
   Value answer;
@@ -195,6 +195,9 @@ class EffectReader {
         return observe();
       case Verb::fail:
         return fail();
+      case Verb::exit:
+        object_.finish();
+        return step_.exit();
     }
   }
 
@@ -448,6 +451,7 @@ Hello read_hello(std::string_view line) {
   }
   object.may_have("handles_write_errors", hello.handles_write_errors);
   object.may_have("handles_connection_errors", hello.handles_connection_errors);
+  object.may_have("handles_stop", hello.handles_stop);
   object.may_have("reuse", hello.reuse);
   object.may_have("linearizable", hello.linearizable);
   object.may_have("consistency", hello.consistency);

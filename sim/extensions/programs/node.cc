@@ -128,6 +128,15 @@ class ProgramNode final : public Process {
     ask(begin_event("timer", context).member("timer", timer_name(timer)), context);
   }
 
+  bool stop(StepContext& context) override {
+    if (!settings_.program->hello().handles_stop) return false;
+    is_stopping_ = true;
+    JsonWriter w = begin_event("stop", context);
+    ask(w, context);
+    return true;
+  }
+  bool is_ready() const override { return state_.find(R"("starting":true)") == std::string::npos; }
+
   // A client's own program is a sidecar, and leaves the answers to the client.
   bool owns(PayloadRef payload, Pools&) const override {
     return payload.type != Pools::answer_type;
@@ -169,7 +178,7 @@ class ProgramNode final : public Process {
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
     failed_ = false;
-    is_thawing_ = has_ended_ = false;
+    is_thawing_ = is_stopping_ = has_ended_ = false;
     sockets_ = {};
     conversation_.end();
   }
@@ -282,10 +291,10 @@ class ProgramNode final : public Process {
   }
 
   void ask(JsonWriter& event, StepContext& context) {
-    if (has_ended_) context.effects->restart_after = server()->restart;
+    Step<StepTypes> step(context, message_type_, journal_);
+    if (has_ended_) is_stopping_ ? step.exit() : step.restart(*server()->restart);
     if (failed_ || has_ended_) return;
     event.end_object();
-    Step<StepTypes> step(context, message_type_, journal_);
     try {
       if (error_of_crash_) throw ProgramError(*error_of_crash_);
       const Value answer =
@@ -325,7 +334,7 @@ class ProgramNode final : public Process {
       throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return;
-    if (!server()->restart)
+    if (!server()->restart && !is_stopping_)
       throw ProgramError{.rule = {"server_ended", "the server ended"},
                          .detail = ended->text,
                          .quote = get(answer, "last_words").text};
@@ -356,6 +365,7 @@ class ProgramNode final : public Process {
   ProgramReport report_;
   // Reports depend on the machine's files, so they must not count towards the cost of a run.
   std::uint64_t report_bytes_ = 0;
+  bool is_stopping_ = false;
   bool has_ended_ = false;
   bool is_thawing_ = false;
   std::optional<Time> thawed_;

@@ -38,6 +38,7 @@ struct Hello {
   std::vector<OptionRange> vary;
   bool handles_write_errors = false;
   bool handles_connection_errors = false;
+  bool handles_stop = false;
   bool reuse = true;
   bool linearizable = true;
   std::string consistency;  // see Support

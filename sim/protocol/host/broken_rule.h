@@ -48,6 +48,7 @@ inline constexpr StepRule on_message{"exception_in_on_message", "on_message thro
 inline constexpr StepRule on_request{"exception_in_on_request", "on_request throws no exception"};
 inline constexpr StepRule on_answer{"exception_in_on_answer", "on_answer throws no exception"};
 inline constexpr StepRule on_timer{"exception_in_on_timer", "on_timer throws no exception"};
+inline constexpr StepRule on_stop{"exception_in_on_stop", "on_stop throws no exception"};
 inline constexpr StepRule on_connection_error{"exception_in_on_connection_error",
                                               "on_connection_error throws no exception"};
 inline constexpr StepRule on_write_error{"exception_in_on_write_error",

@@ -21,6 +21,8 @@ concept HasOnRecover =
 template <class P>
 concept HasOnStart = requires(P node, Step<P>& step) { node.on_start(step); };
 template <class P>
+concept HasOnStop = requires(P node, Step<P>& step) { node.on_stop(step); };
+template <class P>
 concept HasOnRequest =
     requires(P node, const Request& request, Step<P>& step) { node.on_request(request, step); };
 template <class P>
@@ -88,6 +90,7 @@ constexpr bool meets_contract() {
   BALLAST_RULE("an algorithm has on_connection_error(const ConnectionError&, Step<P>&), or says "
                "enum Unhandled { on_connection_error };",
                HasOnConnectionError<P> || BALLAST_UNHANDLED(on_connection_error))
+  BALLAST_RULE("on_stop takes a Step<P>&", HasOnStop<P> || !requires { &P::on_stop; })
   BALLAST_RULE("a sidecar or failure detector has on_main_step(const MainStep&), or says "
                "enum Unhandled { on_main_step };",
                !IsSidecar || HasOnMainStep<P> || BALLAST_UNHANDLED(on_main_step))

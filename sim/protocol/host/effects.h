@@ -75,6 +75,8 @@ struct Effects {
   std::uint64_t reached = 0;                // goals, a bit for each; no event ever depends on them
   // If the step ends the process: how long the node stays down. See Step::restart().
   std::optional<Duration> restart_after;
+  Duration restart_grace;  // This is set together with restart_after.
+  bool exits = false;      // See Step::exit(). It waits like a message.
   // If the step has failed, none of its other effects take place.
   std::optional<BrokenRule> broken_rule;
   // Observers see these lines at once, and the world then resets the pointer. They are not part of
@@ -87,6 +89,7 @@ struct Effects {
     sends.swap(other.sends);
     ahead.swap(other.ahead);
     facts_before.swap(other.facts_before);
+    std::swap(exits, other.exits);
     for (const auto count :
          {&Effects::record_bytes, &Effects::record_padding, &Effects::background_bytes,
           &Effects::records, &Effects::replacing, &Effects::records_digest})
@@ -102,6 +105,7 @@ struct Effects {
     record_bytes = record_padding = background_bytes = records = records_digest = reached =
         replacing = 0;
     restart_after.reset();
+    exits = false;
     broken_rule.reset();
   }
 };

@@ -69,6 +69,12 @@ class Hosted final : public Process {
             [&](Step<P>& step) { node_->on_timer(static_cast<typename P::Timer>(timer), step); });
   }
 
+  bool stop([[maybe_unused]] StepContext& context) override {
+    if constexpr (HasOnStop<P>)
+      guarded(context, no_exception::on_stop, [&](Step<P>& step) { node_->on_stop(step); });
+    return HasOnStop<P>;
+  }
+
   bool handles_connection_errors() const override { return HasOnConnectionError<P>; }
   bool handles_write_errors() const override { return HasOnWriteError<P>; }
   void write_failed([[maybe_unused]] std::uint64_t records,

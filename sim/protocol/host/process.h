@@ -65,6 +65,10 @@ class Process {
   // understand means a miswired scenario, and is reported as a broken rule.
   virtual void deliver(NodeId from, PayloadRef payload, StepContext& context) = 0;
   virtual void fire(std::uint32_t timer, StepContext& context) = 0;
+  // Handles SIGTERM. Returns false if the process has no handler, and so ends at once.
+  virtual bool stop(StepContext&) { return false; }
+  // Whether the process has completed its start, including the recovery of its state.
+  virtual bool is_ready() const { return remembers(); }
   // Whether the process goes on after a failed write. If so, write_failed() removes the last
   // `records` records from the journal, and tells the algorithm.
   virtual bool handles_write_errors() const { return false; }

@@ -39,6 +39,11 @@ class WithSidecar final : public ProcessWrapper {
     if (timer < first_timer_) return step_main(context, {}, [&] { inner_->fire(timer, context); });
     step_sidecar(context, [&](StepContext& own) { sidecar_->fire(timer - first_timer_, own); });
   }
+  bool stop(StepContext& context) override {
+    bool has_handler = false;
+    step_main(context, {}, [&] { has_handler = inner_->stop(context); });
+    return has_handler;
+  }
   void write_failed(std::uint64_t records, StepContext& context) override {
     if (detects_) context.detector = sidecar_.get();
     inner_->write_failed(records, context);

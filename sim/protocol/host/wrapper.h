@@ -18,6 +18,8 @@ class ProcessWrapper : public Process {
     inner_->deliver(from, payload, context);
   }
   void fire(std::uint32_t timer, StepContext& context) override { inner_->fire(timer, context); }
+  bool stop(StepContext& context) override { return inner_->stop(context); }
+  bool is_ready() const override { return inner_->is_ready(); }
   bool handles_write_errors() const override { return inner_->handles_write_errors(); }
   void write_failed(std::uint64_t records, StepContext& context) override {
     inner_->write_failed(records, context);

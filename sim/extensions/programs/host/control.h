@@ -92,13 +92,14 @@ struct ControlAnswer {
   unsigned long long input;  // the inode of the pipe that carries the node's messages
 
   // Only the host reads the rest. Tickets number the syncs from 1.
-  long long ticket;       // the one to wait for
-  long long durable;      // all up to this one are on the disk
-  long long failed_from;  // unless 0: this one and the later ones have failed
-  long long stall;        // the number of the fault that stalls a thread; 0 for none
-  long long stall_call;   // the call since the fault began whose thread is stalled, from 1
-  long long inspect;      // whether to write to standard error where each thread waits
-  long long used;         // of disk_size, by the files that have a name
+  long long ticket;         // the one to wait for
+  long long durable;        // all up to this one are on the disk
+  long long failed_from;    // unless 0: this one and the later ones have failed
+  long long stall;          // the number of the fault that stalls a thread; 0 for none
+  long long stall_call;     // the call since the fault began whose thread is stalled, from 1
+  long long inspect;        // whether to write to standard error where each thread waits
+  long long is_terminated;  // whether the node has been sent SIGTERM
+  long long used;           // of disk_size, by the files that have a name
   long long result;
   long long address;
   // For control_stat, whose `result` is the number of the file, or 0; see FileAttributes.

@@ -21,6 +21,11 @@ class HostedIncarnation {
   // Begins the step of an event. Returns true if the event is not meant for the program.
   bool absorbs(const Value& event);
   void queue_line(std::string_view line) { program_.queue_line(line); }
+  // The next run() delivers SIGTERM.
+  void terminate() {
+    program_.terminate();
+    wakes_ = true;
+  }
   // Runs the program until it has used its input and waits. Returns the whole lines that it wrote.
   std::string run();
   // Ends the step: writes the incarnation's own effects into an open array.

@@ -37,6 +37,8 @@ class Stepper {
 
   // Returns whether this changes anything.
   bool set_stall(ThreadStall stall);
+  // Sends SIGTERM when the program next wakes.
+  void terminate() { now_.is_terminated = 1; }
   // Makes the program write to its log where its threads wait. The program is of no use afterwards.
   void inspect();
 

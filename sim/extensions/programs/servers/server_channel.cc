@@ -43,6 +43,10 @@ class ServerChannel final : public Channel {
       return answer_;
     }
     if (kind == "boot") boot(event);
+    if (kind == "stop") {
+      seen_.is_stopping = true;
+      incarnation_->terminate();
+    }
     incarnation_->absorbs(event);
     JsonWriter w(answer_);
     w.begin_object();
@@ -121,7 +125,7 @@ class ServerChannel final : public Channel {
   void watch_port() {
     if (incarnation_->sockets().listens_on(spec_.ready.port)) {
       seen_.has_listened = true;
-    } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended) {
+    } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended && !seen_.is_stopping) {
       incarnation_->report().warnings.insert(Note(
           "port_closed",
           "a server closed its port while processes of its node went on; if it has died behind a "
@@ -167,7 +171,7 @@ class ServerChannel final : public Channel {
   struct {
     std::string role, term;
     bool has_ready_line = false, is_ready = false;
-    bool has_listened = false, has_ended = false;
+    bool has_listened = false, is_stopping = false, has_ended = false;
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::string answer_;

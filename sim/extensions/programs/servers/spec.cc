@@ -237,6 +237,7 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   hello.name = server_name(launch);
   hello.timers = {std::string(sleep_timer)};
   hello.max_timeout = spec.max_timeout;
+  hello.handles_stop = true;
   hello.handles_write_errors = spec.handles_write_errors;
   hello.linearizable = spec.consistency == ServerSpec{}.consistency;
   if (!hello.linearizable) hello.consistency = spec.consistency;

@@ -29,6 +29,7 @@ static struct __attribute__((aligned(page_size))) {
   Process processes[128];  // the first is the one that the simulator has started
   int count;               // the slots that were ever used
   int forks;
+  bool is_terminated;
   struct ControlAnswer answer;
   Nanoseconds time;
 } family;
@@ -55,10 +56,22 @@ static Process* find_process(int id) {
 
 // --- Turns ---------------------------------------------------------------------------------------
 
+// Every process gets the signal, as under systemd, so it also reaches a server behind a script.
+static void terminate_family(void) {
+  family.is_terminated = true;
+  if (family.forks == 0) return send_signal(NULL, SIGTERM);
+  for (Process* each = first; each < first + family.count; ++each) {
+    if (!each->is_alive) continue;
+    each->signals |= (uint64_t)1 << (SIGTERM - 1);
+    each->deadline = now;
+  }
+}
+
 static void report_wait(Nanoseconds deadline, long busy_calls) {
   ask((struct ControlQuestion){.what = deadline == never ? control_no_deadline : deadline,
                                .number = busy_calls});
   if (now < simulator.monotonic) now = simulator.monotonic;
+  if (simulator.is_terminated && !family.is_terminated) terminate_family();
 }
 
 static void wake_watchers(void) {
@@ -193,9 +206,9 @@ void release_parent(void) {
 }
 
 // The simulator watches the first process. If that has only started a daemon, it stays, and ends as
-// the last one does.
+// the last one does. So it does after SIGTERM, which ends a script before its server.
 int end_process(int status) {
-  if (family.forks == 0 || (self == first && status != 0)) return status;
+  if (family.forks == 0 || (self == first && status != 0 && !family.is_terminated)) return status;
   do_close_range(0, ~0U, 0);  // The others must see the end of its pipes in their next turn.
   release_parent();
   self->is_alive = false;
