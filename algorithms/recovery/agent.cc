@@ -19,7 +19,8 @@ class Agent : public Algorithm {
     NodeId store;
     Duration renewal;
     Duration restart_time;
-    BALLAST_DESCRIBE(Config, store, renewal, restart_time);
+    Duration termination_grace;
+    BALLAST_DESCRIBE(Config, store, renewal, restart_time, termination_grace);
   };
 
   explicit Agent(const Config& config) : config_(config) {}
@@ -42,7 +43,7 @@ class Agent : public Algorithm {
     if (assignment == nullptr) return;
     const Machine& machine = assignment->machine;
     if (machine.phase == Phase::restarting && machine.booted == booted_)
-      step.restart(config_.restart_time);
+      step.restart(config_.restart_time, config_.termination_grace);
   }
 
  private:
@@ -58,6 +59,7 @@ std::unique_ptr<Process> StoreConfig::sidecar(NodeId server) const {
   config.store = own_node;
   config.renewal = lease / 4;
   config.restart_time = restart_time;
+  config.termination_grace = termination_grace;
   return make_sidecar<Agent>(config);
 }
 

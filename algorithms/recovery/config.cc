@@ -194,7 +194,8 @@ void StoreConfig::notes(const Peers& peers, Notes notes) const {
   if (agents.empty())
     notes.unused({"lease"}, has_workers ? "workers have this option themselves"
                                         : "the failure_detector watches the machines");
-  if (rolling_restarts.empty()) notes.unused({"restart_time"}, "rolling_restarts is empty");
+  if (rolling_restarts.empty())
+    notes.unused({"restart_time", "termination_grace"}, "rolling_restarts is empty");
   for (std::size_t i = 0; i < rolling_restarts.size(); ++i)
     notes.unless_before("rolling_restarts." + std::to_string(i), rolling_restarts[i],
                         peers.duration);

@@ -82,6 +82,7 @@ struct StoreConfig : AlgorithmConfig {
   Duration lease = second * 40;
   std::vector<Duration> rolling_restarts;
   Duration restart_time = second * 5;
+  Duration termination_grace = default_grace_period;
 
   // Set by connect().
   std::vector<NodeId> controllers;
@@ -126,8 +127,14 @@ struct StoreConfig : AlgorithmConfig {
             "The times, on the store's clock, at which the owner asks for a restart of every "
             "machine in service, as in [\"30s\"]. Not for workers.")
           .group_wide(),
+      field("termination_grace", &StoreConfig::termination_grace,
+            "In a restart, the time from SIGTERM to the kill; 0s kills at once.")
+          .at_least(0)
+          .at_most(longest_ns)
+          .group_wide(),
       field("restart_time", &StoreConfig::restart_time,
-            "How long a restart takes. Meanwhile the machine refuses connections.")
+            "How long a machine stays down after its graceful stop. Meanwhile it refuses "
+            "connections.")
           .at_least(shortest_ns)
           .at_most(longest_ns)
           .group_wide()};

@@ -110,6 +110,7 @@ WakeDelay begin(const Swizzle& swizzle, FaultContext& context);
 WakeDelay begin(const ResetConnection& reset, FaultContext& context);
 WakeDelay begin(const Crash& crash, FaultContext& context);
 WakeDelay begin(const GracefulStop& stop, FaultContext& context);
+WakeDelay begin(const RollingRestart& rolling, FaultContext& context);
 WakeDelay begin(const Restart& restart, FaultContext& context);
 WakeDelay begin(const Pause& pause, FaultContext& context);
 WakeDelay begin(const SlowDisk& slow, FaultContext& context);

@@ -115,6 +115,11 @@ WakeDelay begin(const GracefulStop& stop, FaultContext& context) {
   return std::nullopt;
 }
 
+WakeDelay begin(const RollingRestart&, FaultContext&) {
+  SIM_ASSERT(false, "the injector turns a rolling restart into stops");
+  return std::nullopt;
+}
+
 // A restart undoes every crash of the node. A crash without a duration ends when its last node
 // restarts.
 WakeDelay begin(const Restart& restart, FaultContext& context) {

@@ -52,7 +52,7 @@ using AnyFault =
                // connections
                ResetConnection,
                // planned restarts
-               GracefulStop>;
+               GracefulStop, RollingRestart>;
 
 template <class T>
 concept FaultKind = (AnyFault::index_of<T> < AnyFault::names.size());

@@ -80,6 +80,8 @@ void FaultInjector::derive_target_needs(std::size_t index) {
     }
   });
   asks_for_leader_ = asks_for_leader_ || needs.leader;
+  if (const auto* rolling = action.get_if<RollingRestart>())
+    asks_for_leader_ |= rolling->asks_for_leader();
 }
 
 // Each fault has its own stream, keyed by its time and its rank among the faults of that time.
@@ -140,7 +142,7 @@ void FaultInjector::count_firing(std::size_t index) {
 // Schedules the faults that follow this one.
 void FaultInjector::schedule_dependents(const Firing& firing, FaultBoundary point, Time now) {
   const std::string& id = schedule_[firing.schedule_index].id;
-  if (id.empty()) return;
+  if (id.empty() || firing.is_part_of_rollout) return;
   for (std::size_t i = 0; i < schedule_.size(); ++i) {
     const Fault& fault = schedule_[i];
     if (!fault.after || fault.after->fault != id || fault.after->point != point) continue;
@@ -242,6 +244,8 @@ void FaultInjector::freeze() {
   due_steps_.clear();
   armed_triggers_.clear();
   armed_untils_.clear();
+  active_rollouts_.clear();
+  awaits_started_node_ = false;
   asks_for_leader_ = false;
   triggered_firings_.clear();
 }
@@ -344,7 +348,7 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
     return true;
   }
   count_firing(index);
-  apply(fault, firing, world);
+  fault.action.is<RollingRestart>() ? begin_rollout(fault, firing) : apply(fault, firing, world);
   return true;
 }
 

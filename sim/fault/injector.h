@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +26,23 @@ struct FaultRecord {
   std::string why_suppressed{};
   bool awaits_until = false;       // The event that its `until` names has not happened yet.
   std::size_t schedule_index = 0;  // This is set only if the fault has fired.
+};
+
+// The progress of one firing of a rolling restart.
+struct Rollout {
+  enum class Stage : std::uint8_t { waiting, stopping, starting, ended };
+  Fault fault;  // It has the actual time and explicit nodes.
+  std::size_t applied_index = 0;
+  std::vector<NodeId> remaining;  // These nodes have not been stopped yet.
+  Stage stage = Stage::waiting;
+  Time wait_ends_at = {};
+  bool has_seen_leader = false;
+  // These describe the latest stop.
+  NodeId node = {};
+  std::size_t stop_applied_index = 0;
+  std::size_t stop_history_index = 0;
+
+  const RollingRestart& options() const { return fault.action.get<RollingRestart>(); }
 };
 
 // An entry of the schedule passes through these stages. One with `when` is *armed* until its event
@@ -58,9 +76,15 @@ class FaultInjector {
   // for a role, or for an event, are looked at again whenever act() is called.
   Time next_at() const { return due_steps_.empty() ? Time::max() : due_steps_.front().at; }
   // Whether act() must be called after the current event, regardless of next_at().
-  bool is_waiting() const { return !waiting_firings_.empty() || !triggered_firings_.empty(); }
+  bool is_waiting() const {
+    return !waiting_firings_.empty() || !triggered_firings_.empty() || awaits_started_node_;
+  }
   // Does everything that is due at world.now().
   void act(World& world);
+  // Moves the rolling restarts on. Call this after act().
+  using HasCaughtUp = std::function<bool(NodeId)>;
+  void continue_rollouts(World& world, const HasCaughtUp& has_caught_up);
+  const std::vector<Rollout>& rollouts() const { return rollouts_; }
 
   // Stops the schedule: no fault begins, ends or changes any more. Active faults stay until the
   // caller heals them.
@@ -71,7 +95,7 @@ class FaultInjector {
 
   // These pass a node's reports, crashes and boots on, so that roles such as "leader" stay current.
   void hear(const StatedFact& heard) { roles_.hear(heard); }
-  void crashed(NodeId node, Time at) { roles_.crashed(node, at); }
+  void crashed(NodeId node, Time at);
   void booted(NodeId node, Time at) { roles_.booted(node, at); }
   // Whether a fault selects its nodes by who leads.
   bool asks_for_leader() const { return asks_for_leader_; }
@@ -101,6 +125,7 @@ class FaultInjector {
   struct Firing {
     std::size_t schedule_index = 0;
     NodeId trigger_node;
+    bool is_part_of_rollout = false;  // Other faults follow the whole rollout, and not its stops.
   };
 
   // A firing that is due, but has not found its targets yet.
@@ -155,6 +180,10 @@ class FaultInjector {
   // Takes the next step of an active fault that acts repeatedly, such as a flapping link.
   void wake(std::size_t index, World& world);
   void retire_ended_faults(Time now);
+  void begin_rollout(const Fault& fault, const Firing& firing);
+  NodeId take_next_node(Rollout& rollout, const World& world);
+  void stop_next_node(Rollout& rollout, World& world);
+  void schedule_start(Rollout& rollout, Time stopped_at);
 
   std::vector<Fault> schedule_;
   std::vector<Group> groups_;
@@ -185,6 +214,9 @@ class FaultInjector {
   std::size_t active_or_future_count_ = 0;  // Counts the active faults and the future ones.
   Time last_fault_end_;
   std::vector<FaultRecord> history_;
+  std::vector<Rollout> rollouts_;
+  std::vector<std::size_t> active_rollouts_;  // These elements of rollouts_ go on.
+  bool awaits_started_node_ = false;
   bool has_left_fault_model_ = false;
 };
 

@@ -120,6 +120,39 @@ struct GracefulStop {
                  .at_least(0)};
 };
 
+BALLAST_ENUM(RestartOrder, ascending, descending, leader_last, leader_first);
+BALLAST_ENUM(RestartGate, started, ready, caught_up);
+
+struct RollingRestart {
+  Selector nodes;
+  RestartOrder order = RestartOrder::ascending;
+  Duration grace = default_grace_period;
+  Duration down = 1_s;
+  RestartGate wait_until = RestartGate::ready;
+  Duration wait{};
+  static constexpr std::string_view name = "rolling_restart";
+  static constexpr FaultProperties properties{.instant = true};
+  static constexpr std::string_view doc =
+      "Stops the nodes gracefully and starts them again, one at a time. A run records one `stop` "
+      "for each node. The fault ends after the wait for the last node. Has no duration.";
+  static constexpr auto fields = Fields{
+      field("nodes", &RollingRestart::nodes, "The nodes to restart, such as a group.").needed(),
+      field("order", &RollingRestart::order,
+            "Which of the remaining nodes is next: the one with the lowest or the highest number, "
+            "one that does not lead at that moment, or one that does."),
+      field("grace", &RollingRestart::grace, "As for `stop`.").at_least(0),
+      field("down", &RollingRestart::down, "The time from the end of a process to its new start.")
+          .at_least(1),
+      field("wait_until", &RollingRestart::wait_until,
+            "The next stop waits until the node has started; is ready (a real server meets its "
+            "`ready`, a node without a disk has recovered); or has also caught up (it has the "
+            "entries that were committed before its start, and needs no snapshot)."),
+      field("wait", &RollingRestart::wait, "A fixed wait that follows `wait_until`.").at_least(0)};
+  bool asks_for_leader() const {
+    return order == RestartOrder::leader_last || order == RestartOrder::leader_first;
+  }
+};
+
 struct Restart {
   Selector nodes;
   static constexpr std::string_view name = "restart";

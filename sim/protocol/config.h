@@ -56,6 +56,9 @@ struct Traits {
   // Whether a request takes effect once, however often and at whichever nodes it arrives. Otherwise
   // a write may take effect twice behind a balancer that retries.
   bool removes_duplicates = false;
+  // Whether the nodes state Committed or Executed for one shared log, so that a rolling restart can
+  // wait until a node has caught up.
+  bool replicates_log = false;
   // Whether each node serves requests without the others, so that a health check says it all.
   bool independent_nodes = false;
   // Whether a real proxy may send the group jobs over HTTP. A health check then arrives as a

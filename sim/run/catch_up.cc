@@ -147,4 +147,9 @@ std::vector<CatchUpTracker::Lag> CatchUpTracker::lags() const {
   return all;
 }
 
+bool CatchUpTracker::has_recovered(NodeId node) const {
+  const auto is_recovering = [&](const Lag& lag) { return lag.node == node && lag.is_recovering; };
+  return !commits_.empty() && std::ranges::none_of(lags(), is_recovering);
+}
+
 }  // namespace ballast

@@ -32,6 +32,8 @@ class CatchUpTracker {
   // Includes the waits that are under way. Returns nothing if the group has committed nothing.
   std::optional<Duration> longest(Time now) const;
   std::vector<Lag> lags() const;
+  // Whether the group has committed entries, and the node is not recovering; see Lag.
+  bool has_recovered(NodeId node) const;
 
  private:
   // A log whose last entry is at least a committed one in this order holds it (Raft 5.4.1).

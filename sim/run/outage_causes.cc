@@ -94,14 +94,17 @@ class CauseSearch {
     const Fault &scheduled = scenario_.faults[index], &first = firings.front()->fault;
     FaultExperiment experiment{scenario_, scenario_, *first.after_event};
     // With another seed, a fault on a random node must hit the same one.
-    if (firings.size() == 1) experiment.with_fault.faults[index].action = first.action;
+    const bool is_rollout = scheduled.action.is<RollingRestart>();
+    if (firings.size() == 1 && !is_rollout)
+      experiment.with_fault.faults[index].action = first.action;
     disarm(experiment.without_fault.faults[index]);
     const std::optional<Duration> remaining_downtime = downtime_without_fault(experiment);
     if (!remaining_downtime) return;
     const std::string description =
-        firings.size() == 1 ? describe_fault(first, scenario_.server_count())
-                            : formatted("{} that recurs from {} on", name_of(scheduled.action),
-                                        to_brief_text(first.at));
+        is_rollout ? formatted("{} from {} on", RollingRestart::name, to_brief_text(first.at))
+        : firings.size() == 1 ? describe_fault(first, scenario_.server_count())
+                              : formatted("{} that recurs from {} on", name_of(scheduled.action),
+                                          to_brief_text(first.at));
     report_.causes.push_back(
         {index,
          joined({"the", description, scheduled.id.empty() ? "" : formatted("({})", scheduled.id)},

@@ -88,6 +88,15 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
       happened.faults.push_back(each.fault);
     }
   }
+  // A rolling restart is recorded as its stops, so a fault that still waited for it has no trigger.
+  const auto is_orphan = [&](const Fault& fault) {
+    return fault.after && std::ranges::count(happened.faults, fault.after->fault, &Fault::id) == 0;
+  };
+  for (auto each = happened.faults.begin(); each != happened.faults.end();) {
+    if (!is_orphan(*each++)) continue;
+    happened.faults.erase(each - 1);
+    each = happened.faults.begin();
+  }
   return happened;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/run/elections.h"
 #include "sim/run/metrics.h"
@@ -96,7 +97,7 @@ class Runner final : public RunExtension {
       // Faults act before the events of the same instant. A pause for a sample must not let waiting
       // faults act, or recording would change the run.
       if (next_pause == injector_.next_at()) {
-        injector_.act(world_);
+        inject_faults();
         reseed_if_due();
       }
       stopped_ = observer_.has_violation(world_);
@@ -108,7 +109,7 @@ class Runner final : public RunExtension {
   // ends early, or if a triggered fault schedules an action before then.
   bool execute_until(Time last) {
     while (world_.step(last)) {
-      if (injector_.is_waiting()) injector_.act(world_);
+      if (injector_.is_waiting()) inject_faults();
       stopped_ = observer_.has_violation(world_);
       if (observer_.has_subscription_changed()) world_.observe(&observer_);
       if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
@@ -116,6 +117,14 @@ class Runner final : public RunExtension {
       if (stopped_ || duration_ends_early_ || injector_.next_at() <= last) return false;
     }
     return true;
+  }
+
+  void inject_faults() {
+    injector_.act(world_);
+    if (injector_.rollouts().empty()) return;
+    injector_.continue_rollouts(world_, [this](NodeId node) {
+      return observer_.catch_ups()[observer_.group_of(node)].has_recovered(node);
+    });
   }
 
   void notify_event_checks() {
@@ -257,6 +266,38 @@ class Runner final : public RunExtension {
     }
   }
 
+  // Half a rolling restart says too little about its cost, because the leader may be still to come.
+  void report_rollouts() {
+    const Rollout* unfinished = nullptr;
+    std::optional<Duration> longest;
+    bool lacks_leader = false;
+    for (const Rollout& each : injector_.rollouts()) {
+      if (each.fault.optional) continue;
+      lacks_leader |= each.options().asks_for_leader() && !each.has_seen_leader;
+      if (each.stage == Rollout::Stage::ended) {
+        longest = std::max(longest.value_or(Duration{}), each.wait_ends_at - each.fault.at);
+      } else if (!each.remaining.empty() || each.stage != Rollout::Stage::waiting) {
+        unfinished = &each;
+      }
+    }
+    if (lacks_leader)
+      outcome_.notes.push_back(
+          {"restart_order_without_leader",
+           "the order of a rolling restart had no effect, because no node was seen to lead"});
+    if (longest && options_.recorder != nullptr)
+      outcome_.findings.push_back(
+          Note("rolling_restart_ended", "A rolling restart took " + rounded(*longest))
+              .with("duration", *longest));
+    if (unfinished == nullptr || !outcome_.violations.empty()) return;
+    Note note("rolling_restart_unfinished",
+              formatted("the rolling restart of {} still waited for {} when the run ended",
+                        unfinished->fault.at, world_.name(unfinished->node)));
+    note.with("remaining", std::uint64_t{unfinished->remaining.size()});
+    // The end of the run always cuts off a recurring fault, and random faults may hold a node down.
+    const bool is_expected = longest || scenario_.has_random_faults || outcome_.cut_short;
+    (is_expected ? outcome_.notes : outcome_.reasons).push_back(std::move(note));
+  }
+
   void log_waiting_threads() {
     bool has_logged = false;
     const std::uint32_t servers = scenario_.server_count();
@@ -307,6 +348,7 @@ class Runner final : public RunExtension {
     }
     outcome_.faults = injector_.history();
     note_unmet_end_trigger();
+    report_rollouts();
     if (outcome_.stall) log_waiting_threads();
     outcome_.prefixes = prefix_hasher_.take();
     if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();

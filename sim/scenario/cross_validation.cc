@@ -408,6 +408,8 @@ class CrossValidator {
       }
     } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
       check_timer(fault, *fire);
+    } else if (const auto* rolling = fault.action.get_if<RollingRestart>()) {
+      check_rolling_restart(fault, *rolling);
     } else if (const auto* restart = fault.action.get_if<Restart>()) {
       for (const Selector::Part& part : restart->nodes.parts) {
         const bool by_role = !part.node && part.group.empty();
@@ -418,6 +420,44 @@ class CrossValidator {
                   " is up; name nodes, or \"any\" of those that are down, or \"all\"");
       }
     }
+  }
+
+  // Only a run can tell what a program states, or which node triggers a fault.
+  void check_rolling_restart(const Fault& fault, const RollingRestart& rolling) {
+    Selector named = rolling.nodes;
+    std::erase_if(named.parts, [](const Selector::Part& part) { return part.is(Role::trigger); });
+    for (Selector::Part& part : named.parts) {
+      if (!part.node && part.group.empty()) part.group = scenario_.groups.front().name;
+    }
+    const std::vector<NodeId> targets = members_of(named);
+    std::uint32_t first = 1;
+    const auto check_group = [&](std::string_view name, std::uint32_t count, bool may_show_log,
+                                 bool may_have_leader) {
+      const bool is_hit = std::ranges::any_of(
+          targets, [&](NodeId node) { return node.value >= first && node.value < first + count; });
+      first += count;
+      if (is_hit && rolling.wait_until == RestartGate::caught_up && !may_show_log) {
+        wrong(ErrorCode::conflict, fault.where,
+              "rolling_restart: " + in_quotes(name) +
+                  " shows no replicated log, so wait_until cannot be caught_up; use ready, and a "
+                  "wait such as 5s");
+      }
+      // A sweep draws orders for any group, and marks its faults as optional.
+      if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault.optional) {
+        wrong(ErrorCode::conflict, fault.where,
+              "rolling_restart: " + in_quotes(name) +
+                  " has no leader; use the order ascending or descending");
+      }
+    };
+    for (const NodeGroup& group : scenario_.groups) {
+      const Traits traits = group.traits();
+      const bool has_unknown_facts = group.abilities.has(Ability::visible_steps) &&
+                                     !group.abilities.has(Ability::declared_types);
+      check_group(group.name, group.count, traits.replicates_log || has_unknown_facts,
+                  !traits.independent_nodes && !group.forwards());
+    }
+    check_group("client", scenario_.client_count(), /*may_show_log=*/false,
+                /*may_have_leader=*/false);
   }
 
   void check_one_node(const Fault& fault, const Selector& selector) {

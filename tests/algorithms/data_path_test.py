@@ -208,7 +208,7 @@ class Controller(Case):
                 {"at": f"{5 * n - 2}s", "crash": n} for n in (1, 2, 3)])
             self.assertEqual(self.failed(), 0)
 
-    def test_a_rolling_restart_keeps_its_budget_and_needs_its_drain(self):
+    def test_a_rolling_restart_keeps_its_budget_and_needs_a_drain_or_a_grace_period(self):
         for budget, starts in (1, [12, 21, 30, 39]), (2, [12, 12, 21, 21]):
             self.shipped("recovery/rolling_restart",
                          changes={"controller": {"max_unavailable": budget}})
@@ -216,6 +216,9 @@ class Controller(Case):
             self.assertEqual([round(r["at"]) for r in restarts], starts)
             self.assertEqual(len(self.records("cluster_changed", action="boot")), 8)
         self.shipped("recovery/rolling_restart", changes={"controller": {"drain_time": "0s"}})
+        self.assertEqual(self.failed(), 0)
+        self.shipped("recovery/rolling_restart", changes={"controller": {"drain_time": "0s"},
+                                                          "store": {"termination_grace": "0s"}})
         self.assertGreater(self.failed(), 0)
 
     def test_a_dead_machine_stops_the_rolling_restart(self):

@@ -40,6 +40,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
             .election_timeout = election_timeout,
             .quorums = quorums,
             .removes_duplicates = true,
+            .replicates_log = true,
             .takes_commands = quorums == QuorumSystem{},
             .states_voters = true};
   }

@@ -37,6 +37,7 @@ Traits Config::traits() const {
           .tolerates_disruptive_servers = pre_vote && check_quorum && !heartbeats_are_independent(),
           .quorums = quorums,
           .removes_duplicates = deduplicate,
+          .replicates_log = true,
           .uses_tcp = is_product,
           .has_retrying_clients = !is_product,
           .reports_errors_without_redirect = forward_requests,

@@ -115,7 +115,9 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
 
   // A backup that hears nothing for this long starts a view change.
   Traits traits() const override {
-    return {.inactivity_timeout = view_change_timeout.max, .removes_duplicates = true};
+    return {.inactivity_timeout = view_change_timeout.max,
+            .removes_duplicates = true,
+            .replicates_log = true};
   }
 
   bool can_reach(std::size_t goal) const override {

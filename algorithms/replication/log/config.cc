@@ -13,7 +13,8 @@ Traits ReplicaConfig::traits() const {
   return {.inactivity_timeout = std::max({max_lag, detection, lock_hold_limit}),
           .longest_round_trip = lock_clients.empty() ? Duration::max() : lock_hold_limit / 4,
           .quorums = quorum::Grid{1},
-          .removes_duplicates = true};
+          .removes_duplicates = true,
+          .replicates_log = true};
 }
 
 void ReplicaConfig::vary(Stream& random, Duration round_trip) {
