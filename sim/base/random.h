@@ -12,32 +12,33 @@ namespace ballast {
 // The purpose of a draw. Each purpose has its own family of streams. The numbers are part of a
 // seed's meaning: append, never renumber.
 enum class Purpose : std::uint64_t {
-  delay = 1,            // how long a message takes on a directed link
-  loss = 2,             // whether it is lost there
-  duplicate = 3,        // whether it is delivered twice
-  copy_delay = 4,       // how long the second copy takes
-  timer = 5,            // the length of a node's timer within the range it asked for
-  choice = 6,           // Step::choose
-  flush = 7,            // how long a disk takes to make a write durable
-  arrival = 8,          // when a client sends its next request
-  operation = 9,        // the request's operation
-  key = 10,             // which key it touches
-  work = 11,            // its size, as a quantile of the service time
-  retry = 12,           // where a client turns next and how long it waits
-  tie = 13,             // the order of events at one instant, when the scenario wants it shuffled
-  topology = 14,        // the edges of a random graph
-  clock = 15,           // the offset and drift of a node's clock
-  fault = 16,           // which target a random selector hits
-  hop_delay = 17,       // delays of the later hops of a routed message
-  link_condition = 18,  // the effect of a link condition on a message
-  condition = 30,       // node conditions: service times, timer delays
-  damage = 31,          // the effect of a crash or of disk damage on a journal
-  submit = 32,          // which requests a client sends twice
-  cpu = 33,             // the costs of a CPU
-  nemesis = 40,         // the random faults of a sweep
-  swarm = 41,           // the random options and network of a sweep
-  core = 42,            // which nodes are healed for the liveness phase
-  refusal = 43,         // which random crashes kill only the process
+  delay = 1,             // how long a message takes on a directed link
+  loss = 2,              // whether it is lost there
+  duplicate = 3,         // whether it is delivered twice
+  copy_delay = 4,        // how long the second copy takes
+  timer = 5,             // the length of a node's timer within the range it asked for
+  choice = 6,            // Step::choose
+  flush = 7,             // how long a disk takes to make a write durable
+  arrival = 8,           // when a client sends its next request
+  operation = 9,         // the request's operation
+  key = 10,              // which key it touches
+  work = 11,             // its size, as a quantile of the service time
+  retry = 12,            // where a client turns next and how long it waits
+  tie = 13,              // the order of events at one instant, when the scenario wants it shuffled
+  topology = 14,         // the edges of a random graph
+  clock = 15,            // the offset and drift of a node's clock
+  fault = 16,            // which target a random selector hits
+  hop_delay = 17,        // delays of the later hops of a routed message
+  link_condition = 18,   // the effect of a link condition on a message
+  condition = 30,        // node conditions: service times, timer delays
+  damage = 31,           // the effect of a crash or of disk damage on a journal
+  submit = 32,           // which requests a client sends twice
+  cpu = 33,              // the costs of a CPU
+  nemesis = 40,          // the random faults of a sweep
+  swarm = 41,            // the random options and network of a sweep
+  core = 42,             // which nodes are healed for the liveness phase
+  refusal = 43,          // which random crashes kill only the process
+  planned_restart = 44,  // the graceful stops and rolling restarts of a sweep
 };
 
 // A full-avalanche bijection of 64-bit words: Stafford's variant 13 of the MurmurHash3 finaliser,

@@ -17,7 +17,8 @@ class FamilyGenerator : FaultDraws {
       : FaultDraws(profile, context, seed, family),
         mean_gap_(draw_mean(profile.interval)),
         mean_duration_(draw_mean(profile.duration)),
-        process_kill_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)) {
+        process_kill_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)),
+        planned_restart_random_(seed, Purpose::planned_restart, 0) {
     if (family == Family::triggered) mean_gap_ = scale_time(mean_gap_, TriggerOdds::gap_factor);
     mean_gap_ = std::max(mean_gap_, context.duration / TimingOdds::max_faults_per_family);
   }
@@ -36,6 +37,7 @@ class FamilyGenerator : FaultDraws {
       faults.push_back(std::move(fault));
       at = saturating_add(saturating_add(at, lasts), draw_time_around(mean_gap_));
     }
+    if (family == Family::crash) plan_restarts(faults);
     return faults;
   }
 
@@ -126,10 +128,42 @@ class FamilyGenerator : FaultDraws {
     }
   }
 
+  // May turn the crashes of a schedule into planned restarts. A group without disks keeps its
+  // crashes, because only they spare the majority that holds its state.
+  void plan_restarts(std::vector<Fault>& faults) {
+    using Odds = PlannedRestartOdds;
+    Stream& random = planned_restart_random_;
+    if (context_.is_diskless || !Odds::schedule.happens(random.next())) return;
+    // A run without clients ends its faults at a fixed time, which a rolling restart does not have.
+    // A schedule gets only one, because several at once would take down a majority.
+    bool may_roll = context_.clients > 0;
+    for (Fault& fault : faults) {
+      const auto* crash = fault.action.get_if<Crash>();
+      if (crash == nullptr || !fault.lasts) continue;
+      const Duration lasts = std::max(*fault.lasts, 1_us);
+      const Duration grace =
+          Odds::short_grace.happens(random.next()) ? log_uniform_time(random, 1_us, lasts) : lasts;
+      if (!Odds::rolling.happens(random.next()) || !std::exchange(may_roll, false)) {
+        fault.action = GracefulStop{crash->nodes, grace};
+        continue;
+      }
+      const auto order =
+          static_cast<RestartOrder>(random.below(enumerators(RestartOrder{}).size()));
+      const Duration per_node = lasts / context_.members + 1_ns;
+      fault.action = RollingRestart{.nodes = Selector::all(),
+                                    .order = order,
+                                    .grace = grace,
+                                    .down = per_node,
+                                    .wait = log_uniform_time(random, 1_us, lasts)};
+      fault.lasts.reset();
+    }
+  }
+
   // The constructor draws these two at random, so swapping them would give each seed other faults.
   Duration mean_gap_;
   Duration mean_duration_;
   Stream process_kill_random_;  // Decides whether a crash kills only the process.
+  Stream planned_restart_random_;
   std::optional<TriggerEvent> last_trigger_event_;
 };
 

@@ -112,6 +112,15 @@ struct CrashOdds {
   static constexpr Ratio staggered{1, 4};
 };
 
+// Planned restarts are milder than crashes, so they replace them in few schedules.
+struct PlannedRestartOdds {
+  static constexpr Ratio schedule{1, 8};
+  // In such a schedule, a crash becomes a rolling restart, or else a single graceful stop.
+  static constexpr Ratio rolling{1, 3};
+  // The grace period is short, so that the kill can interrupt the node's handler.
+  static constexpr Ratio short_grace{1, 3};
+};
+
 struct TornWriteOdds {
   // A node with unflushed records crashes, and one record fails its checksum. The survivors are
   // drawn as a subset, or else as a prefix.

@@ -177,3 +177,20 @@ TEST_CASE("log_uniform stays in its range and is even over octaves") {
   CHECK(log_uniform(random, 5, 5) == 5);
   CHECK(log_uniform(random, 1, ~std::uint64_t{0}) >= 1);
 }
+
+TEST_CASE("a minority of the schedules has planned restarts, and none for a group without disks") {
+  const Profile profile = *find_profile("default");
+  NemesisContext diskless = context();
+  diskless.is_diskless = true;
+  constexpr std::uint64_t seeds = 600;
+  for (const std::string_view kind : {GracefulStop::name, RollingRestart::name}) {
+    const auto is_kind = [&](const Fault& fault) { return name_of(fault.action) == kind; };
+    std::uint64_t schedules = 0;
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+      schedules += std::ranges::any_of(draw_fault_schedule(profile, context(), seed), is_kind);
+      CHECK(std::ranges::none_of(draw_fault_schedule(profile, diskless, seed), is_kind));
+    }
+    CHECK(schedules > 0);
+    CHECK(schedules < seeds / 8);
+  }
+}
