@@ -1,6 +1,7 @@
 """Graceful stops and rolling restarts, recomputed from the trace."""
 import json
 import pathlib
+import re
 import sys
 
 import pytest
@@ -74,7 +75,8 @@ def test_an_endpoint_finishes_the_jobs_that_a_kill_loses(transport):
     def failed(grace, seed):
         run = Run(ENDPOINT, stop(1, grace=grace), seed=seed,
                   network={"latency": {"uniform": ["1ms", "5ms"]}, "transport": transport},
-                  workload={"arrivals": {"periodic": "100/s"}, "stop": "1980ms", "timeout": "500ms"})
+                  workload={"arrivals": {"periodic": "100/s"}, "stop": "1980ms",
+                            "timeout": "500ms"})
         return run.summary["metrics"]["failed"]
     for seed in range(1, 6):
         assert failed("0s", seed) > failed("50ms", seed) > failed("1s", seed) == 0
@@ -115,7 +117,8 @@ def test_the_next_stop_follows_the_last_missed_entry():
 
 
 @TRANSPORTS
-@pytest.mark.parametrize("options", [{}, {"wait_until": "caught_up"}, {"grace": "0s", "wait": "1s"}])
+@pytest.mark.parametrize("options", [{}, {"wait_until": "caught_up"},
+                                     {"grace": "0s", "wait": "1s"}])
 def test_the_recorded_stops_give_the_same_run(transport, options):
     more = {"network": {"transport": transport}, "disk": {"flush": "2ms"}}
     run = Run(RAFT, rolling(**options), {"at": "2400ms", "crash": 2, "for": "1s"}, **more)
@@ -133,3 +136,16 @@ def test_a_node_that_cannot_catch_up_halts_the_restart():
 def test_an_endpoint_has_no_log_and_no_leader(options):
     write(ENDPOINT, [rolling(**options)])
     assert simulator.refusal("run", "s.json", code=65)["code"] == "conflict"
+
+
+@pytest.mark.needs("programs", "host")
+@pytest.mark.needs_tool("etcd", "--servers")
+@pytest.mark.parametrize("command", ["{}", 'sh -c "{}; echo ended"'])
+def test_the_real_etcd_hands_over_within_a_heartbeat(command):
+    page = pathlib.Path(__file__).parents[2] / "scenarios/guide/rolling-restart.md"
+    scenario = json.loads(re.search(r"```json real.json(.*?)```", page.read_text(), re.S)[1])
+    etcd = scenario["nodes"]["etcd"]
+    etcd["server"] = command.format(etcd["server"])
+    run = Run(scenario.pop("nodes"), *scenario.pop("faults"), **scenario)
+    assert len(run.times("exit")) == 3
+    assert run.summary["metrics"]["failover_time_ns"] < 100 * MS
