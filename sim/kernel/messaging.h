@@ -155,7 +155,8 @@ template <class LendContext>
       impaired ? message_bytes(context.pools, context.machines, outgoing.payload) : 0;
   Delivery delivery = network_.send(from, outgoing.to, leaves, bytes);
   if (delivery.arrivals > 1 && delivers_requests_once_) {
-    const NodeId client = request_of(context.pools, outgoing.payload).client;
+    NodeId client = request_of(context.pools, outgoing.payload).client;
+    if (!client) client = pool.relayed_request(outgoing.payload.slot).client;
     if (client && client.value <= context.machines.size() && context.machine(client).is_client)
       delivery.arrivals = 1;
   }

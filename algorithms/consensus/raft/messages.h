@@ -167,6 +167,7 @@ struct Written {
 // may take it, and no reply, because the node that was asked answers from its own state machine.
 struct Forward {
   Request request;
+  RequestId relayed_request() const { return request.id; }
   friend constexpr auto operator<=>(const Forward&, const Forward&) = default;
   BALLAST_DESCRIBE(Forward, request);
 };

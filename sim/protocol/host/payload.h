@@ -50,6 +50,10 @@ class AnyPool {
   // The name of the message ("RequestVote") and its fields, for traces.
   virtual std::string_view message_name(std::uint32_t slot) const = 0;
   virtual void write_members(std::uint32_t slot, JsonWriter& w) const = 0;
+  // Returns the client's request that the message passes on, if it has a member function
+  // relayed_request(). Links do not duplicate such a message if they would not duplicate the
+  // request.
+  virtual RequestId relayed_request(std::uint32_t slot) const = 0;
   virtual std::size_t in_use() const = 0;
   // The size of all messages in use, in bytes of a fixed-width encoding: 8 for each word of their
   // descriptions, the same on every machine.
@@ -64,6 +68,19 @@ std::string_view payload_name(const std::variant<Ts...>& v) {
 template <Described T>
 std::string_view payload_name(const T&) {
   return T::name;
+}
+
+template <class T>
+concept RelaysRequest = requires(const T& message) { message.relayed_request(); };
+template <class T>
+RequestId relayed_request([[maybe_unused]] const T& message) {
+  if constexpr (RelaysRequest<T>) return message.relayed_request();
+  return {};
+}
+template <class... Ts>
+  requires(RelaysRequest<Ts> || ...)
+RequestId relayed_request(const std::variant<Ts...>& message) {
+  return std::visit([](const auto& each) { return detail::relayed_request(each); }, message);
 }
 }  // namespace detail
 
@@ -139,6 +156,9 @@ class Pool final : public AnyPool {
   }
   void write_members(std::uint32_t slot, JsonWriter& w) const override {
     ballast::write_members(w, cells_[slot].message);
+  }
+  RequestId relayed_request(std::uint32_t slot) const override {
+    return detail::relayed_request(cells_[slot].message);
   }
   std::size_t in_use() const override { return cells_.in_use(); }
   std::uint64_t bytes() const override { return bytes_; }

@@ -61,6 +61,11 @@ class Forwarding(simulator.Case):
         for count in 1, 3:
             self.sweep(cluster(count), 60, 0, workload=workload)
 
+    def test_no_link_duplicates_a_write_that_its_client_sends_once(self):
+        script = [{"at": "1s", "server": 2, "add": 1}, {"at": "2s", "read": 0}]
+        self.play(cluster(machine="counter", deduplicate=False), 0, faults=[ELECT_N1],
+                  network={"duplicate": "100%"}, workload={"script": script, "retry_after": None})
+
     def test_the_answer_returns_through_a_balancer(self):
         scenario = cluster()
         scenario["nodes"]["lb"] = {"algorithm": "balancer", "members": ["s"]}
