@@ -19,7 +19,8 @@ using raft::OpenRequest;
 // A session has one request at a time, so a new one shows that its client has given up the last.
 void Raft::open_request(const Request& request, Step<Raft>& step) {
   if (answered_again(machine_, request, Goal::retry_answered_from_session, step)) return;
-  if (stopping_ != Stopping::no) return redirect(request, NodeId{}, step);
+  if (stopping_ != Stopping::no || !gets_entries(step))
+    return step.reply_ahead(request.id, Response{Outcome::unknown, 0, {}});
   const SessionKey session = session_of(request.id);
   OpenRequest& open = open_requests_[session];
   if (open.request.id.sequence > request.id.sequence) return;
@@ -80,8 +81,28 @@ void Raft::receive(NodeId, const Forward& forward, Step<Raft>& step) {
   }
 }
 
+// Only a committed removal counts, because another may still be undone.
+void Raft::tell_if_removed(NodeId sender, Step<Raft>& step) const {
+  if (!std::holds_alternative<Leader>(role_) || configuration().is_member(sender)) return;
+  if (configured_at() <= commit_index_)
+    step.send(sender, raft::NotMember{std::max(configured_at(), snapshot_index_)});
+}
+
+void Raft::receive(NodeId, const raft::NotMember& notice, Step<Raft>&) {
+  removed_at_ = std::max(removed_at_, notice.since);
+}
+
+// A spare or a removed node could never answer, and so turns its clients away; in etcd, its process
+// would not run. Once its own log has reached the removal, that log tells whether it is back.
+bool Raft::gets_entries(const Step<Raft>& step) const {
+  return std::holds_alternative<Leader>(role_) ||
+         (commit_index_ >= removed_at_ && configuration().is_member(step.self()));
+}
+
 // Runs after each message and timer, which may have changed the leader or the commit index.
 void Raft::continue_forwarding(Step<Raft>& step) {
+  while (!open_requests_.empty() && !gets_entries(step))
+    give_up(open_requests_.begin()->second.request.id, step);
   if (step.monotonic() >= next_timeout_check_) handle_overdue_requests(step);
   const std::pair leader{term_, known_leader(step)};
   if (std::exchange(last_known_leader_, leader) != leader && leader.second)

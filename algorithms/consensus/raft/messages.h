@@ -172,6 +172,14 @@ struct Forward {
   BALLAST_DESCRIBE(Forward, request);
 };
 
+// With forward_requests, a leader says this to a removed node that still turns to it. The node may
+// never get the entry that has removed it, and would otherwise keep its clients waiting.
+struct NotMember {
+  LogIndex since;  // The committed configuration at this index lacks the receiver.
+  friend constexpr auto operator<=>(const NotMember&, const NotMember&) = default;
+  BALLAST_DESCRIBE(NotMember, since);
+};
+
 // --- Records: "Persistent state on all servers" (Figure 2) -------------------------------------
 
 struct TermAndVote {

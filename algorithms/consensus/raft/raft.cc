@@ -178,6 +178,8 @@ ReportedState Raft::account() const {
 
 void Raft::on_message(NodeId from, const Message& message, Step<Raft>& step) {
   if (config_.peer_timeout) last_contacts_[position_of(from, step.members())] = step.monotonic();
+  if (config_.forward_requests && !std::holds_alternative<raft::NotMember>(message))
+    tell_if_removed(from, step);
   // Dissertation 9.6: a pre-vote asks about a future term and changes no node's term.
   if (const auto* about = std::get_if<PreVote>(&message)) {
     answer_pre_vote(from, *about, step);

@@ -175,7 +175,7 @@ class Raft : public WithMutants<Raft> {
                    raft::PreVote, raft::PreVoteReply, raft::TimeoutNow, raft::TransferVote,
                    raft::Heartbeat, raft::HeartbeatReply, raft::ReadIndex, raft::ReadIndexReply,
                    raft::InstallSnapshot, raft::InstallReply, raft::Written, GetChunk,
-                   SnapshotChunk, raft::Forward>;
+                   SnapshotChunk, raft::Forward, raft::NotMember>;
   using Record = std::variant<raft::TermAndVote, raft::Append, raft::Truncate, raft::Snapshot>;
   using Timer = raft::Timer;
   enum Unhandled { on_write_error, on_connection_error };
@@ -405,6 +405,9 @@ class Raft : public WithMutants<Raft> {
   bool close_request(const RequestId& id);
   void give_up(RequestId id, Step<Raft>& step);
   void receive(NodeId from, const raft::Forward& forward, Step<Raft>& step);
+  void tell_if_removed(NodeId sender, Step<Raft>& step) const;
+  void receive(NodeId from, const raft::NotMember& notice, Step<Raft>& step);
+  bool gets_entries(const Step<Raft>& step) const;
   void continue_forwarding(Step<Raft>& step);
   void submit_to_new_leader(Step<Raft>& step);
   void handle_overdue_requests(Step<Raft>& step);
@@ -449,6 +452,7 @@ class Raft : public WithMutants<Raft> {
   std::vector<raft::Forward> held_forwards_;  // They came while this node knew no leader.
   std::pair<Term, NodeId> last_known_leader_;
   Time next_timeout_check_;
+  LogIndex removed_at_;  // A leader has said that the configuration at this index lacks this node.
   // With peer_timeout, this holds when each member was last heard or dialled, by position.
   std::vector<Time> last_contacts_;
 

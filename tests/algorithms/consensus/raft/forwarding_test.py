@@ -66,6 +66,16 @@ class Forwarding(simulator.Case):
         self.play(cluster(machine="counter", deduplicate=False), 0, faults=[ELECT_N1],
                   network={"duplicate": "100%"}, workload={"script": script, "retry_after": None})
 
+    def test_a_spare_or_removed_node_turns_clients_away_until_it_is_added(self):
+        def order(at, command):
+            return {"at": at, "administer": {"nodes": 1, "command": command, "node": 3}}
+        script = [{"at": at, "server": 3, "write": 1} for at in ("1100ms", "2s", "4s")]
+        removal, addition = order("1s", "remove"), order("3s", "add_learner")
+        self.assertEqual(self.answers(script, [addition], voters=2),
+                         [("info", 20), ("info", 20), ("ok", 60)])
+        self.assertEqual(self.answers(script, [removal, addition], pre_vote=True),
+                         [("info", 40), ("info", 20), ("ok", 60)])
+
     def test_the_answer_returns_through_a_balancer(self):
         scenario = cluster()
         scenario["nodes"]["lb"] = {"algorithm": "balancer", "members": ["s"]}
