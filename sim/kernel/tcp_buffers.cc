@@ -166,7 +166,7 @@ std::uint64_t Tcp::backlog(NodeId node) const {
   std::vector<std::uint64_t> longest;
   longest.reserve(backlogs.size());
   for (const auto& [id, bytes] : backlogs) longest.push_back(bytes);
-  std::ranges::sort(longest, std::greater{});
+  std::ranges::stable_sort(longest, std::greater{});
   const std::uint64_t median = half < longest.size() ? longest[half] : 0;
   std::uint64_t counted = egress.backlog;
   for (const std::uint64_t bytes : longest) counted -= bytes - std::min(bytes, median);

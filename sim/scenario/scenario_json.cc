@@ -344,6 +344,15 @@ bool await_servers(const Value& file, Scenario& s, Reader& r) {
                  formatted("the servers are ready only after {}; raise the duration", *ready));
 }
 
+// Unless the file says otherwise, the clients do not retry if their requests can reach a product
+// whose own client does not.
+void default_to_product_clients(const Value& file, Scenario& s) {
+  if (!s.workload || file.find("workload")->find("retry_after") != nullptr) return;
+  for (const NodeGroup* group : s.reached_from(s.workload_target())) {
+    if (!group->traits().has_retrying_clients) s.workload->retry_after.reset();
+  }
+}
+
 Places places_in(const Value& scenario) {
   const auto position = [&](std::string_view key) {
     const Value* member = scenario.find(key);
@@ -387,9 +396,8 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   read_network(object, nodes_known, s);
   object.may_have("clock", s.clock);
   object.may_have("workload", s.workload);
-  if (s.workload && value.find("duration") == nullptr) {
+  if (s.workload && value.find("duration") == nullptr)
     s.duration = std::max(s.duration, end_of_recording(*s.workload));
-  }
   if (const Value* faults = object.take("faults")) {
     const Reader::Level level = r.enter("faults");
     if (!read_faults(*faults, s.faults, r)) object.fail();
@@ -415,9 +423,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   if (!nodes_known) return std::nullopt;
   const Places places = places_in(value);
   if (!cross_validate(s, places, r) || !readable) return std::nullopt;
-  if (s.workload && !s.workload_target().traits().has_retrying_clients &&
-      value.find("workload")->find("retry_after") == nullptr)
-    s.workload->retry_after.reset();
+  default_to_product_clients(value, s);
   if (const std::string problem = apply_load(s); !problem.empty()) {
     r.error(ErrorCode::conflict, places.workload, problem);
     return std::nullopt;

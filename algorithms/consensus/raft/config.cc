@@ -45,6 +45,13 @@ Traits Config::traits() const {
           .states_voters = true};
 }
 
+// A forwarded request takes a round trip to the leader, and one from there to a quorum.
+std::vector<TimeoutOption> Config::timeouts(const Peers& peers) const {
+  std::vector<TimeoutOption> all = AlgorithmConfig::timeouts(peers);
+  if (forward_requests) all.push_back({"request_timeout", longest_request(), 2});
+  return all;
+}
+
 // Unlike a Paxos ballot, a term has no owner, so any two election quorums must also intersect.
 std::string Config::validate(const Peers& peers) const {
   const std::size_t members = peers.members().size();

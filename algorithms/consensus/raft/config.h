@@ -235,6 +235,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   bool overtakes_disk() const { return parallel_writes || heartbeats_are_independent(); }
 
   Traits traits() const override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   void notes(const Peers& peers, Notes notes) const override;

@@ -2,6 +2,7 @@
 import json
 
 import simulator
+from notes import notes_in, require_note
 
 MS = 1_000_000
 # n1 stands for election at once, and so leads. Every message takes 10 ms, and disks take no time.
@@ -75,6 +76,26 @@ class Forwarding(simulator.Case):
                          [("info", 20), ("info", 20), ("ok", 60)])
         self.assertEqual(self.answers(script, [removal, addition], pre_vote=True),
                          [("info", 40), ("info", 20), ("ok", 60)])
+
+    def test_a_request_timeout_below_two_round_trips_gets_a_note(self):
+        self.answers([{"at": "1s", "write": 1}], request_timeout="30ms")
+        require_note(self.summary(), "short_timeout", setting="nodes.s.config.request_timeout")
+
+    def test_the_clients_of_etcd_do_not_retry_behind_a_balancer_either(self):
+        scenario = cluster(like="etcd")
+        scenario["nodes"]["lb"] = {"algorithm": "balancer", "members": ["s"]}
+        self.play(scenario, 0, workload={"target": "lb"})
+        self.assertEqual(notes_in(self.summary(), "writes_may_repeat"), [])
+
+    def test_a_follower_catches_up_in_messages_of_limited_size(self):
+        for limit, entries in (3500, 3), (10, 1):
+            self.play(cluster(max_batch_bytes=limit), 0, options="--trace messages",
+                      faults=[ELECT_N1, {"at": "1s", "crash": 3, "for": "3s"}],
+                      workload={"arrivals": {"poisson": "20/s"}, "value_size": 1000})
+            records = map(json.loads, (self.folder / "out/trace.jsonl").read_text().splitlines())
+            sizes = [len(each["fields"]["entries"]) for each in records
+                     if (each.get("what"), each.get("name")) == ("sent", "AppendEntries")]
+            self.assertEqual(max(sizes), entries)
 
     def test_the_answer_returns_through_a_balancer(self):
         scenario = cluster()
