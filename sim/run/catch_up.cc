@@ -104,6 +104,11 @@ void CatchUpTracker::set_running(NodeId node, bool is_running, Time now) {
   replica.snapshots = 0;
 }
 
+void CatchUpTracker::forget_log(NodeId node) {
+  replica_of(node).stored = {};
+  replica_of(node).applied = 0;
+}
+
 void CatchUpTracker::update_members(const Replica& source, Time now) {
   members_ = source.stated_members;
   for (Replica& each : replicas_) {

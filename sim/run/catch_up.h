@@ -26,6 +26,8 @@ class CatchUpTracker {
   static FactSet interests();
   void hear(NodeId node, const Fact& fact, Time now);
   void set_running(NodeId node, bool is_running, Time now);
+  // Call this when a node starts without its log, because it has no disk or an empty one.
+  void forget_log(NodeId node);
   // Leaves out the waits that begin after this time.
   void ignore_after(Time end) { end_ = end; }
 

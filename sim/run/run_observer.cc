@@ -195,7 +195,10 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
   } else if (seen.what == OccurrenceKind::booted) {
     injector_.booted(seen.node, seen.at);
     leader_feed_.booted(seen.node);
-    catch_ups_[group_of(seen.node)].set_running(seen.node, true, seen.at);
+    CatchUpTracker& catch_up = catch_ups_[group_of(seen.node)];
+    const Process& process = world.process(seen.node);
+    if (!process.remembers() || process.journal_size() == 0) catch_up.forget_log(seen.node);
+    catch_up.set_running(seen.node, true, seen.at);
     if (const auto down = open_downtimes_.take(seen.node)) downtimes_[*down].to = seen.at;
     queue_for_verification(seen.node, group_of_[seen.node.value]);
     connectivity_changes_ += voters_[group_of_[seen.node.value]].forget(seen.node);

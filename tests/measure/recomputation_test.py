@@ -229,7 +229,7 @@ def longest_stretch(periods):
     return max((end - start for end, start in starts.items()), default=None)
 
 
-def catch_up_time(trace, end, members):
+def catch_up_time(trace, end, members, algorithm):
     """Looks at each committed entry and each incarnation. An entry is known by index and term."""
     commits, lives = {}, []
     for node in members:
@@ -241,6 +241,8 @@ def catch_up_time(trace, end, members):
             installs = fact == "snapshot_installed" or fields.get("taken_over")
             if what == "booted":
                 lives.append({"start": now, "end": end, "states": [], "installs": set()})
+                if algorithm == "viewstamped_replication":  # It has no disk.
+                    log, applied = {}, 0
             elif what == "crashed":
                 lives[-1]["end"] = now
             elif fact in ("appended", "truncated"):
@@ -289,7 +291,15 @@ def test_the_catch_up_time_follows_from_a_trace_with_snapshots(number):
         "nodes": {"db": db}, "workload": everyday.draw_workload(chance, "db"), "faults": faults}
     summary = everyday.run(scenario, trace="facts")
     assert summary["metrics"]["catch_up_time_ns"] == catch_up_time(
-        lines_of("trace.jsonl")[1:], summary["time"], ["n1", "n2", "n3"])
+        lines_of("trace.jsonl")[1:], summary["time"], ["n1", "n2", "n3"], algorithm)
+
+
+def test_replicas_that_restart_empty_are_behind_although_nobody_writes():
+    summary = everyday.run({
+        "duration": "10s", "workload": {"stop": "3s"},
+        "nodes": {"db": {"count": 3, "algorithm": "viewstamped_replication"}},
+        "faults": [{"at": "5s", "crash": [2, 3], "for": "1s"}]})
+    assert summary["metrics"]["catch_up_time_ns"] == 4e9
 
 
 @pytest.mark.parametrize("number", everyday.NUMBERS)
@@ -315,7 +325,8 @@ def test_each_metric_follows_from_the_result_files(number):
         "longest_outage_ns": longest_outage(requests, end),
         "write_outage_ns": longest_outage(writes, end) if writes else None,
         "failover_time_ns": longest_stretch(failovers),
-        "catch_up_time_ns": catch_up_time(trace, end, leaders.members),
+        "catch_up_time_ns": catch_up_time(trace, end, leaders.members,
+                                          scenario["nodes"]["db"]["algorithm"]),
         "elections": leaders.elections,
         "lost_writes": lost_writes(requests) if writes else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
