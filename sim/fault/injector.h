@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -81,9 +80,10 @@ class FaultInjector {
   }
   // Does everything that is due at world.now().
   void act(World& world);
-  // Moves the rolling restarts on. Call this after act().
-  using HasCaughtUp = std::function<bool(NodeId)>;
-  void continue_rollouts(World& world, const HasCaughtUp& has_caught_up);
+  // Returns the nodes that a rolling restart has started, and that must catch up before it goes on.
+  std::vector<NodeId> nodes_to_catch_up() const;
+  // Moves the rolling restarts on. Call this after act(), with those nodes that are still behind.
+  void continue_rollouts(World& world, const std::vector<NodeId>& behind);
   const std::vector<Rollout>& rollouts() const { return rollouts_; }
 
   // Stops the schedule: no fault begins, ends or changes any more. Active faults stay until the

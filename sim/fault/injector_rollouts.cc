@@ -7,13 +7,12 @@
 namespace ballast {
 namespace {
 
-bool passes_gate(const Rollout& rollout, const World& world,
-                 const FaultInjector::HasCaughtUp& has_caught_up) {
+bool passes_gate(const Rollout& rollout, const World& world, const std::vector<NodeId>& behind) {
   const RestartGate gate = rollout.options().wait_until;
   if (!world.is_up(rollout.node)) return false;
   if (gate == RestartGate::started) return true;
   if (world.is_paused(rollout.node) || !world.process(rollout.node).is_ready()) return false;
-  return gate == RestartGate::ready || has_caught_up(rollout.node);
+  return gate == RestartGate::ready || std::ranges::count(behind, rollout.node) == 0;
 }
 
 }  // namespace
@@ -28,13 +27,24 @@ void FaultInjector::begin_rollout(const Fault& fault, const Firing& firing) {
   schedule_dependents(firing, FaultBoundary::start, fault.at);
 }
 
-void FaultInjector::continue_rollouts(World& world, const HasCaughtUp& has_caught_up) {
+std::vector<NodeId> FaultInjector::nodes_to_catch_up() const {
+  std::vector<NodeId> nodes;
+  for (const std::size_t index : active_rollouts_) {
+    const Rollout& each = rollouts_[index];
+    if (each.stage == Rollout::Stage::starting &&
+        each.options().wait_until == RestartGate::caught_up)
+      nodes.push_back(each.node);
+  }
+  return nodes;
+}
+
+void FaultInjector::continue_rollouts(World& world, const std::vector<NodeId>& behind) {
   using Stage = Rollout::Stage;
   awaits_started_node_ = false;
   for (const std::size_t index : active_rollouts_) {
     Rollout& rollout = rollouts_[index];
     if (rollout.stage == Stage::starting && applied_[rollout.stop_applied_index].ended) {
-      if (!passes_gate(rollout, world, has_caught_up)) {
+      if (!passes_gate(rollout, world, behind)) {
         awaits_started_node_ = true;
         continue;
       }

@@ -19,6 +19,19 @@ void count_double_submits(const std::vector<Outgoing>& sends, NodeFaultCounts& c
   }
 }
 
+// Takes an event that is meant for one incarnation of a process, and returns whether to execute it
+// now. The event is dropped if that incarnation has ended.
+bool take_for_process(Machine& node, std::uint32_t slot, Scheduler& scheduler,
+                      bool waits_if_paused) {
+  const bool is_running = node.runs(scheduler.event(slot).incarnation);
+  if (is_running && node.is_paused() && waits_if_paused) {
+    node.defer(slot);
+    return false;
+  }
+  scheduler.release(slot);
+  return is_running;
+}
+
 }  // namespace
 
 // --- Events --------------------------------------------------------------------------------------
@@ -127,12 +140,7 @@ bool World::step(Time limit) {
       flush_completed(event);
       break;
     case Kind::finished:
-      if (node.runs(event.incarnation) && node.is_paused()) {
-        node.defer(slot);
-        return false;
-      }
-      scheduler_.release(slot);
-      if (!node.runs(event.incarnation)) return false;
+      if (!take_for_process(node, slot, scheduler_, /*waits_if_paused=*/true)) return false;
       write_ahead(node, event.node, resume_step(node, event.node));
       break;
     case Kind::restart:
@@ -257,12 +265,7 @@ void World::start(NodeId id) {
 [[gnu::noinline]] bool World::continue_stop(std::uint32_t slot) {
   const Event event = scheduler_.event(slot);
   Machine& node = at(event.node);
-  if (node.runs(event.incarnation) && node.is_paused() && event.kind != Kind::sigkill) {
-    node.defer(slot);
-    return false;
-  }
-  scheduler_.release(slot);
-  if (!node.runs(event.incarnation)) return false;
+  if (!take_for_process(node, slot, scheduler_, event.kind != Kind::sigkill)) return false;
   if (event.kind == Kind::sigterm) {
     const EventId step = begin_event(OccurrenceKind::imposed, node.id, event.incarnation.value);
     event_context().show_command(node.id, "sigterm");

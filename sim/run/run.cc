@@ -122,9 +122,11 @@ class Runner final : public RunExtension {
   void inject_faults() {
     injector_.act(world_);
     if (injector_.rollouts().empty()) return;
-    injector_.continue_rollouts(world_, [this](NodeId node) {
+    std::vector<NodeId> behind = injector_.nodes_to_catch_up();
+    std::erase_if(behind, [this](NodeId node) {
       return observer_.catch_ups()[observer_.group_of(node)].has_recovered(node);
     });
+    injector_.continue_rollouts(world_, behind);
   }
 
   void notify_event_checks() {

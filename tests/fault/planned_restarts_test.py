@@ -110,7 +110,8 @@ def test_a_rolling_restart_keeps_its_order_and_its_times(order, elections):
 def test_the_next_stop_follows_the_last_missed_entry():
     run = Run(RAFT, rolling(order="leader_last", wait_until="caught_up"))
     for boot, next_stop in zip(run.records("booted"), run.times("sigterm")[1:]):
-        needed = max(r["fields"]["index"] for r in run.records("committed") if r["time"] <= boot["time"])
+        needed = max(r["fields"]["index"] for r in run.records("committed")
+                     if r["time"] <= boot["time"])
         assert boot["time"] < next_stop == min(
             r["time"] for r in run.records("appended")
             if r["node"] == boot["node"] and r["fields"]["index"] >= needed)

@@ -383,6 +383,22 @@ void read_ranges(const Value& vary, Hello& hello, Reader& r) {
   });
 }
 
+void read_timers(ObjectReader& object, Hello& hello, Reader& r) {
+  for (const Value& timer : list_in(object, "timers", r)) {
+    const Reader::Level level = r.enter("timers");
+    if (hello.timers.size() == max_timers) {
+      r.error(ErrorCode::too_large, {}, formatted("timers has more than {} names", max_timers));
+      break;
+    }
+    std::string name;
+    if (!read_name(timer, &name, r, {})) continue;
+    if (std::count(hello.timers.begin(), hello.timers.end(), name) > 0) {
+      r.error(ErrorCode::duplicate, {}, "timers has " + in_quotes(name) + " twice");
+    }
+    hello.timers.push_back(std::move(name));
+  }
+}
+
 // Each mistake has a code of its own, so that a sweep reports it as a failure of its own.
 std::string_view code_of_wrong_answer(const Value& answer, const Problems& problems) {
   if (problems.has(ErrorCode::unknown_key)) return "unknown_answer_key";
@@ -422,19 +438,7 @@ Hello read_hello(std::string_view line) {
   Hello hello;
   object.read_member({"name", {}, {}, true}, &hello.name, read_name);
   object.may_have("summary", hello.summary);
-  for (const Value& timer : list_in(object, "timers", r)) {
-    const Reader::Level level = r.enter("timers");
-    if (hello.timers.size() == max_timers) {
-      r.error(ErrorCode::too_large, {}, formatted("timers has more than {} names", max_timers));
-      break;
-    }
-    std::string name;
-    if (!read_name(timer, &name, r, {})) continue;
-    if (std::count(hello.timers.begin(), hello.timers.end(), name) > 0) {
-      r.error(ErrorCode::duplicate, {}, "timers has " + in_quotes(name) + " twice");
-    }
-    hello.timers.push_back(std::move(name));
-  }
+  read_timers(object, hello, r);
   object.may_have("operations", hello.operations);
   object.read_member({.name = "max_timeout", .limits = max_timeouts, .former_name = "patience"},
                      &hello.max_timeout, read_span);
