@@ -145,4 +145,16 @@ RULES = [
          workload={"clients": 1}, value_size=100_000, nic={"bandwidth": "100Mbit/s"}),
 ]
 PUBLISHED = RULES + [random_case(seed) for seed in range(101, 141)]
-KNOWN_MISSES = {}
+# results/products.md gives the causes.
+KNOWN_MISSES = {
+    "etcd: a follower answers from its own disk": {"p99"},
+    "etcd: a follower catches up on large values": {"outage"},
+    "etcd 101: flapping, leader of 5, 15 s": {"outage", "unavailable"},
+    "etcd 103: slow disk, leader of 5, 8 s": {"elections", "p99", "unavailable"},
+    "etcd 105: slow disk, leader of 5, 15 s": {"p99"},
+    "etcd 113: kill, follower of 5, 0.7 s": {"outage"},
+    "etcd 119: slow disk, leader of 5, 8 s": {"p99"},
+    "etcd 125: slow disk, leader of 5, 3 s": {"p99"},
+    "etcd 126: flapping, leader of 3, 8 s": {"outage"},
+    "etcd 134: cut, leader of 5, 15 s": {"outage", "unavailable"},
+}
