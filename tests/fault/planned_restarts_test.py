@@ -7,7 +7,7 @@ import sys
 import pytest
 
 import simulator
-from notes import require_reason
+from notes import notes_in, require_reason
 
 MS = 1_000_000
 RAFT = {"s": {"count": 3, "algorithm": "raft"}}
@@ -126,6 +126,19 @@ def test_the_recorded_stops_give_the_same_run(transport, options):
     recorded = [each["fault"] for each in run.summary["faults"]]
     assert sum("stop" in fault for fault in recorded) == 3
     assert Run(RAFT, *recorded, **more).summary["fingerprint"] == run.summary["fingerprint"]
+
+
+@pytest.mark.needs("programs", "host")
+@pytest.mark.parametrize("ending, code, notes", [("os._exit(0)", 0, 0), ("os._exit(2)", 0, 1),
+                                                 ("os.abort()", 1, 0)])
+def test_a_server_that_fails_while_it_stops_is_reported(ending, code, notes):
+    source = ["import http.server as http, os, signal",
+              f"signal.signal(signal.SIGTERM, lambda *_: {ending})",
+              "http.HTTPServer(('', 80), http.SimpleHTTPRequestHandler).serve_forever()"]
+    server = {"server": "/usr/bin/python3 main.py", "files": {"main.py": source},
+              "client": {"port": 80, "operations": {"work": {"send": "GET /main.py"}}}}
+    run = Run({"s": server}, stop(1), code=code, workload={"arrivals": {"periodic": "2/s"}})
+    assert len(notes_in(run.summary, "unclean_stop")) == notes
 
 
 def test_a_node_that_cannot_catch_up_halts_the_restart():

@@ -369,7 +369,8 @@ void Child::throw_if_ended() const {
       .rule = program_ended,
       .detail = ending + (words.empty() ? ", and wrote nothing to standard error" : ""),
       .quote = words.empty() && status.si_code != CLD_EXITED ? strsignal(status.si_status) : words,
-      .ending = ending};
+      .ending = ending,
+      .exit_status = status.si_status + (status.si_code == CLD_EXITED ? 0 : 128)};
 }
 
 }  // namespace ballast::external

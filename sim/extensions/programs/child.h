@@ -25,6 +25,8 @@ struct ProgramError {
   // For program_ended, this is the detail without the remark that standard error was empty. A
   // server's last words may be in its other output.
   std::string ending = {};
+  // For program_ended, this is the exit code or, as in a shell, 128 plus the number of the signal.
+  int exit_status = 0;
 
   std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
   // Outside a run there is no violation, and the command ends with an error of this code.

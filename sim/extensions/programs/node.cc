@@ -334,7 +334,7 @@ class ProgramNode final : public Process {
       throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return;
-    if (!server()->restart && !is_stopping_)
+    if (!server()->restart && answer.find("stopped") == nullptr)
       throw ProgramError{.rule = {"server_ended", "the server ended"},
                          .detail = ended->text,
                          .quote = get(answer, "last_words").text};

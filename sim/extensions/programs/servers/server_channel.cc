@@ -1,5 +1,7 @@
 #include "sim/extensions/programs/servers/server_channel.h"
 
+#include <csignal>
+
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
@@ -74,6 +76,20 @@ class ServerChannel final : public Channel {
 
   void note_use(const std::string& words) { incarnation_->report().is_used[words] = true; }
 
+  // A server that dies of a bug while it shuts down has ended as at any other time. Some servers
+  // report a stop with an exit code of their own, so that is only worth a note.
+  void judge_shutdown(const ProgramError& end, JsonWriter& w) {
+    const int signal = end.exit_status - 128;
+    if (signal == SIGABRT || signal == SIGSEGV || signal == SIGBUS || signal == SIGILL ||
+        signal == SIGFPE)
+      return;
+    w.member("stopped", true);
+    if (end.exit_status != 0 && signal != SIGTERM)
+      incarnation_->report().warnings.insert(
+          Note("unclean_stop",
+               formatted("a server ended with status {} after SIGTERM", end.exit_status)));
+  }
+
   // Returns the server's output, also if it ends or the host stops it.
   std::string run(JsonWriter& w) try {
     std::string output = incarnation_->run();
@@ -89,6 +105,7 @@ class ServerChannel final : public Channel {
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output);
+    if (seen_.is_stopping) judge_shutdown(error, w);
     w.member("ended", error.ending + (words.empty() ? "" : ": " + words));
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
