@@ -1,6 +1,7 @@
 #include "sim/run/run.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -273,13 +274,20 @@ class Runner final : public RunExtension {
     const Rollout* unfinished = nullptr;
     std::optional<Duration> longest;
     bool lacks_leader = false;
+    const auto entry_of = [&](const Rollout& rollout) {
+      return injector_.history()[rollout.stop_history_index].schedule_index;
+    };
+    std::set<std::size_t> completed_entries;
+    bool has_entry_never_completed = false;
     for (const Rollout& each : injector_.rollouts()) {
-      if (each.fault.optional) continue;
+      if (each.fault.optional || !each.node) continue;
       lacks_leader |= each.options().asks_for_leader() && !each.has_seen_leader;
       if (each.stage == Rollout::Stage::ended) {
         longest = std::max(longest.value_or(Duration{}), each.wait_ends_at - each.fault.at);
+        completed_entries.insert(entry_of(each));
       } else if (!each.remaining.empty() || each.stage != Rollout::Stage::waiting) {
-        unfinished = &each;
+        if (!has_entry_never_completed) unfinished = &each;
+        has_entry_never_completed |= !completed_entries.contains(entry_of(each));
       }
     }
     if (lacks_leader)
@@ -296,7 +304,7 @@ class Runner final : public RunExtension {
                         unfinished->fault.at, world_.name(unfinished->node)));
     note.with("remaining", std::uint64_t{unfinished->remaining.size()});
     // The end of the run always cuts off a recurring fault, and random faults may hold a node down.
-    const bool is_expected = longest || scenario_.has_random_faults || outcome_.cut_short;
+    const bool is_expected = !has_entry_never_completed || scenario_.has_random_faults;
     (is_expected ? outcome_.notes : outcome_.reasons).push_back(std::move(note));
   }
 

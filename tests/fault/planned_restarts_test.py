@@ -141,6 +141,13 @@ def test_a_server_that_fails_while_it_stops_is_reported(ending, code, notes):
     assert len(notes_in(run.summary, "unclean_stop")) == notes
 
 
+def test_half_a_restart_does_not_pass_after_a_canary_or_when_cut_short():
+    canary = rolling(nodes=1) | {"at": "1s"}
+    for faults, more in ([canary], {"duration": "2700ms"}), ([], {"until": "2700ms"}):
+        run = Run(RAFT, *faults, rolling(), code=2, **more)
+        require_reason(run.summary, "rolling_restart_unfinished", remaining=1)
+
+
 def test_a_node_that_cannot_catch_up_halts_the_restart():
     run = Run(RAFT, {"at": "1s", "isolate": 1}, rolling(wait_until="caught_up"), code=2)
     require_reason(run.summary, "rolling_restart_unfinished", remaining=2)
