@@ -114,6 +114,9 @@ void measure_catch_ups(const RunContext& run, const Service& service, MetricValu
   std::vector<CatchUpTracker::Lag> lags;
   for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
     if (!service.has_group(group)) continue;
+    // Only its facts can tell whether a program replicates a log.
+    const NodeGroup& nodes = run.scenario.groups[group];
+    if (nodes.abilities.has(Ability::declared_types) && !nodes.traits().replicates_log) continue;
     const CatchUpTracker& tracker = run.observer.catch_ups()[group];
     longest = std::max(longest, tracker.longest(now));
     for (const CatchUpTracker::Lag& each : tracker.lags()) {
