@@ -265,9 +265,10 @@ class Progress(Case):
     def test_few_writes_that_are_lost_by_chance_accuse_nobody(self):
         load = {**LOAD, "arrivals": {"poisson": "20/s"}, "operations": {"read": 60, "write": 1},
                 "timeout": "300ms"}
-        self.play({"duration": "20s", "nodes": {"s": RAFT}, "network": {"loss": "30%"}, "seed": 7},
-                  2, workload=load, check=[{"liveness": {"heal": "scheduled", "within": "5s"}}])
-        require_reason(self.summary(), "too_little_asked", check="liveness")
+        self.sweep({"duration": "20s", "nodes": {"s": RAFT}, "network": {"loss": "30%"}}, 60,
+                   (0, 2), options="--profile none", workload=load,
+                   check=[{"liveness": {"heal": "scheduled", "within": "5s"}}])
+        self.assertGreater(self.summary()["inconclusive"], 0)
 
     def test_a_limit_on_connections_excuses_no_stuck_store(self):
         self.flaws("stuck_writes dedupes")

@@ -94,7 +94,7 @@ class Rafts(simulator.Case):
                            "--set", 'check=[{"except":"never_commit_entry_prev_terms"}]')
 
     def test_etcd_under_random_faults(self):
-        self.check_adapter(ETCD, ("2", "3", "4"))
+        self.check_adapter(ETCD, range(2, 16))
 
     def test_hashicorp_under_random_faults(self):
         self.check_adapter(HASHICORP + " --no-fast-path --atomic-vote", ("2", "5", "8"), *THREADS,

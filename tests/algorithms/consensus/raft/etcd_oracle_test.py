@@ -13,11 +13,12 @@ from differential import Record, chosen_cases, for_each, misses, row
 from etcd_cases import KNOWN_MISSES, PUBLISHED, RULES, random_case
 from simulator import ROOT
 
+pytestmark = pytest.mark.area
+
 RECORD = Record(pathlib.Path(__file__).with_name("etcd_recorded.json"))
 TO_RECORD = os.environ.get("BALLAST_RECORD_CASES")
 
 
-@pytest.mark.area
 @for_each(PUBLISHED)
 def test_the_model_agrees_with_the_record_and_with_the_published_table(case):
     real, model = RECORD.read()[case.name], case.measure(is_real=False)
