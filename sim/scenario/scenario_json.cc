@@ -430,7 +430,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   }
   if (!s.check.safety && !s.check.linearizable) s.check.linearizable = usual_linearizable(s);
   if (!s.all_have(Ability::instant_start) && !await_servers(value, s, r)) return std::nullopt;
-  find_notes(s);
+  if (problems.empty()) find_notes(s);  // Notes build the network, whose file may have had errors.
   return s;
 }
 
