@@ -149,6 +149,15 @@ Duration cpu_time_with_group(int program, int group) {
 
 }  // namespace
 
+bool ProgramError::has_crashed() const {
+  constexpr std::array signals{SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE};
+  return std::ranges::count(signals, exit_status - 128) > 0;
+}
+
+bool ProgramError::has_stopped_cleanly() const {
+  return exit_status == 0 || exit_status - 128 == SIGTERM;
+}
+
 ErrorCode ProgramError::error_code() const {
   return rule == not_allowed ? ErrorCode::not_allowed : ErrorCode::program_failed;
 }

@@ -31,6 +31,10 @@ struct ProgramError {
   std::string text() const { return BrokenRule{rule, detail, evidence}.text(); }
   // Outside a run there is no violation, and the command ends with an error of this code.
   ErrorCode error_code() const;
+  // Whether the exit status is that of a bug in the program, such as an abort.
+  bool has_crashed() const;
+  // Whether the exit status is one that SIGTERM should lead to.
+  bool has_stopped_cleanly() const;
 };
 
 constexpr StepRule program_ended{"program_ended", "the program ended"};

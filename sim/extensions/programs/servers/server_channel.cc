@@ -1,7 +1,5 @@
 #include "sim/extensions/programs/servers/server_channel.h"
 
-#include <csignal>
-
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
@@ -79,12 +77,9 @@ class ServerChannel final : public Channel {
   // A server that dies of a bug while it shuts down has ended as at any other time. Some servers
   // report a stop with an exit code of their own, so that is only worth a note.
   void judge_shutdown(const ProgramError& end, JsonWriter& w) {
-    const int signal = end.exit_status - 128;
-    if (signal == SIGABRT || signal == SIGSEGV || signal == SIGBUS || signal == SIGILL ||
-        signal == SIGFPE)
-      return;
+    if (end.has_crashed()) return;
     w.member("stopped", true);
-    if (end.exit_status != 0 && signal != SIGTERM)
+    if (!end.has_stopped_cleanly())
       incarnation_->report().warnings.insert(
           Note("unclean_stop",
                formatted("a server ended with status {} after SIGTERM", end.exit_status)));
