@@ -16,7 +16,7 @@ LOAD = {"rate", "double_submit"}
 SHADES = {"network": "#8C8C8C", "load": "#56B4E9", "node": "#E69F00"}
 # Faults without a duration.
 MOMENTARY = {"restart", "clock_jump", "wipe", "rollback", "bit_rot", "misdirected_write",
-             "fire_timer", "crash_loop", "administer", "reset_connection"}
+             "fire_timer", "crash_loop", "administer", "reset_connection", "rolling_restart"}
 COMMON = {"at", "for", "after_event", "id", "after", "delay", "when", "every", "optional",
           "bounded"}
 # The p99 of a short interval often equals its maximum, so the maximum is a pale band behind it.
