@@ -70,6 +70,10 @@ def test_the_unit_of_time_does_not_matter(number):
     # A fault gives up after waiting 5 s for a leader, so only those stay that need not wait.
     while late := first_late_fault(scenario):
         scenario["faults"].remove(late)
+    # They could still have to wait in the reruns that seek causes, so they name their nodes.
+    scenario["faults"] = [{key: value for key, value in each["fault"].items()
+                           if key != "after_event"} for each in everyday.run(scenario)["faults"]]
+    everyday.run(scenario)
     # Both runs are slowed down. Otherwise rounding to the nanosecond would swap two events in
     # a few scenarios, and the runs would part ways.
     resolved = pathlib.Path("out/scenario.resolved.json").read_text()

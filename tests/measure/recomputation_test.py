@@ -229,8 +229,10 @@ def longest_stretch(periods):
     return max((end - start for end, start in starts.items()), default=None)
 
 
-def catch_up_time(trace, end, members, algorithm):
+def catch_up_time(trace, end, members, group):
     """Looks at each committed entry and each incarnation. An entry is known by index and term."""
+    if group.get("config", {}).get("scheme") == "asynchronous":
+        return None  # A scheme that may lose writes has no value.
     commits, lives = {}, []
     for node in members:
         log, applied = {}, 0
@@ -241,7 +243,7 @@ def catch_up_time(trace, end, members, algorithm):
             installs = fact == "snapshot_installed" or fields.get("taken_over")
             if what == "booted":
                 lives.append({"start": now, "end": end, "states": [], "installs": set()})
-                if algorithm == "viewstamped_replication":  # It has no disk.
+                if group["algorithm"] == "viewstamped_replication":  # It has no disk.
                     log, applied = {}, 0
             elif what == "crashed":
                 lives[-1]["end"] = now
@@ -291,7 +293,7 @@ def test_the_catch_up_time_follows_from_a_trace_with_snapshots(number):
         "nodes": {"db": db}, "workload": everyday.draw_workload(chance, "db"), "faults": faults}
     summary = everyday.run(scenario, trace="facts")
     assert summary["metrics"]["catch_up_time_ns"] == catch_up_time(
-        lines_of("trace.jsonl")[1:], summary["time"], ["n1", "n2", "n3"], algorithm)
+        lines_of("trace.jsonl")[1:], summary["time"], ["n1", "n2", "n3"], db)
 
 
 def test_replicas_that_restart_empty_are_behind_although_nobody_writes():
@@ -325,8 +327,7 @@ def test_each_metric_follows_from_the_result_files(number):
         "longest_outage_ns": longest_outage(requests, end),
         "write_outage_ns": longest_outage(writes, end) if writes else None,
         "failover_time_ns": longest_stretch(failovers),
-        "catch_up_time_ns": catch_up_time(trace, end, leaders.members,
-                                          scenario["nodes"]["db"]["algorithm"]),
+        "catch_up_time_ns": catch_up_time(trace, end, leaders.members, scenario["nodes"]["db"]),
         "elections": leaders.elections,
         "lost_writes": lost_writes(requests) if writes else None,
         "messages_per_operation": pytest.approx(messages / successes) if successes else None}
