@@ -268,7 +268,8 @@ class Progress(Case):
         self.sweep({"duration": "20s", "nodes": {"s": RAFT}, "network": {"loss": "30%"}}, 60,
                    (0, 2), options="--profile none", workload=load,
                    check=[{"liveness": {"heal": "scheduled", "within": "5s"}}])
-        self.assertGreater(self.summary()["inconclusive"], 0)
+        reasons = [note.get("values", {}).get("reason") for note in notes_in(self.summary())]
+        self.assertIn("too_little_asked", reasons)
 
     def test_a_limit_on_connections_excuses_no_stuck_store(self):
         self.flaws("stuck_writes dedupes")

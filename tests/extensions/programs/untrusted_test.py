@@ -95,7 +95,7 @@ class Consent(Case):
         server()
         code, question = self.answer("y")
         self.assertEqual(code, 2)
-        self.assertRegex(question, r"echo one; sleep 99'\s+.*echo two; sleep 99'")
+        self.assertRegex(question, r"echo one; sleep 99'\s+command .*echo two; sleep 99'")
         server(config={"word": "two"})
         self.command("run node/cell.json", 2)
         for keys in ({"config": {"word": "evil"}}, {"vary": {"word": ["one", "evil"]}},
