@@ -21,8 +21,8 @@ enum class FaultNeeds : std::uint8_t {
 };
 
 // Two more properties depend on a fault's options, so a kind that has them defines a function:
-//   bool is_outside_fault_model() const       whether it breaks the algorithms' assumptions about
-//   disks Duration own_duration() const   the time after which it ends by itself
+//   - is_outside_fault_model() says whether it breaks the algorithms' assumptions about disks.
+//   - own_duration() returns the time after which it ends by itself.
 struct FaultProperties {
   FaultNeeds needs = FaultNeeds::nothing;
   // The fault has no effect on nodes that lack this ability, and validation says so.

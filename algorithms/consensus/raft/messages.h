@@ -14,13 +14,13 @@ namespace ballast::raft {
 
 struct RequestVote {
   Term term;
-  LogIndex last_index;  // of the candidate's last log entry
+  LogIndex last_index;  // This and last_term identify the candidate's last log entry.
   Term last_term;
   friend constexpr auto operator<=>(const RequestVote&, const RequestVote&) = default;
   BALLAST_DESCRIBE(RequestVote, term, last_index, last_term);
 };
 
-// voteGranted, with the reason for a refusal.
+// This is the paper's voteGranted, with the reason for a refusal.
 BALLAST_ENUM(Vote, granted, stale_term, stale_log, already_voted);
 
 struct VoteReply {
@@ -32,10 +32,12 @@ struct VoteReply {
 
 struct AppendEntries {
   Term term;
-  LogIndex previous_index;  // of the entry before the new ones
+  // This and previous_term identify the entry before the new ones.
+  LogIndex previous_index;
   Term previous_term;
   std::vector<Entry> entries;
-  LogIndex commit_index;  // leaderCommit, limited to the last entry of this message
+  // This is leaderCommit, limited to the last entry of this message.
+  LogIndex commit_index;
   friend auto operator<=>(const AppendEntries&, const AppendEntries&) = default;
   BALLAST_DESCRIBE(AppendEntries, term, previous_index, previous_term, entries, commit_index);
 };
@@ -48,10 +50,12 @@ BALLAST_ENUM(AppendResult, matched, conflict, stale_term);
 struct AppendReply {
   Term term;
   AppendResult result = AppendResult::matched;
-  LogIndex previous_index;  // of the request that this answers
+  LogIndex previous_index;  // Repeats the value from the request.
   LogIndex match_index;
-  Term conflict_term;       // of the entry found at previous_index; 0 if the log ends before it
-  LogIndex conflict_index;  // the first index of that term, or else the last index + 1
+  // After a conflict, these hold the term of the follower's entry at previous_index, and the first
+  // index of that term. If its log is too short, they hold 0 and its last index + 1.
+  Term conflict_term;
+  LogIndex conflict_index;
   friend constexpr auto operator<=>(const AppendReply&, const AppendReply&) = default;
   BALLAST_DESCRIBE(AppendReply, term, result, previous_index, match_index, conflict_term,
                    conflict_index);
@@ -71,7 +75,8 @@ struct PreVote {
 BALLAST_ENUM(PreVoteResult, granted, stale_term, stale_log, leader_alive);
 
 struct PreVoteReply {
-  Term term;  // if granted, the term of the request; if refused, the voter's term
+  // A grant repeats the term of the request, and a refusal has the voter's term.
+  Term term;
   PreVoteResult result = PreVoteResult::granted;
   friend constexpr auto operator<=>(const PreVoteReply&, const PreVoteReply&) = default;
   BALLAST_DESCRIBE(PreVoteReply, term, result);
@@ -105,7 +110,8 @@ struct Heartbeat {
 
 struct HeartbeatReply {
   Term term;
-  std::uint64_t round = 0;  // of the request; 0 if the request had an earlier term
+  // Repeats the request's round, or is 0 if the request had an earlier term.
+  std::uint64_t round = 0;
   friend constexpr auto operator<=>(const HeartbeatReply&, const HeartbeatReply&) = default;
   BALLAST_DESCRIBE(HeartbeatReply, term, round);
 };
@@ -123,7 +129,7 @@ struct ReadIndex {
 struct ReadIndexReply {
   Term term;
   RequestId request;
-  LogIndex index;  // the state after this entry, or a later one, is new enough
+  LogIndex index;  // The state after this entry, or a later one, is new enough.
   friend constexpr auto operator<=>(const ReadIndexReply&, const ReadIndexReply&) = default;
   BALLAST_DESCRIBE(ReadIndexReply, term, request, index);
 };
@@ -132,7 +138,7 @@ struct ReadIndexReply {
 // Without an image, the message is a heartbeat that asks what has become of the snapshot.
 struct InstallSnapshot {
   Term term;
-  LogIndex last_index;  // lastIncludedIndex
+  LogIndex last_index;  // The paper calls this lastIncludedIndex.
   Term last_term;
   std::uint64_t attempt = 0;  // Counts the images sent since the follower last made progress.
   std::vector<std::uint64_t> image;
@@ -149,8 +155,8 @@ BALLAST_ENUM(InstallResult, installed, downloading, missing, stale_term);
 struct InstallReply {
   Term term;
   InstallResult result = InstallResult::installed;
-  LogIndex last_index;        // of the request
-  std::uint64_t attempt = 0;  // of the request
+  LogIndex last_index;  // This and `attempt` repeat the values from the request.
+  std::uint64_t attempt = 0;
   friend constexpr auto operator<=>(const InstallReply&, const InstallReply&) = default;
   BALLAST_DESCRIBE(InstallReply, term, result, last_index, attempt);
 };
@@ -184,7 +190,7 @@ struct NotMember {
 
 struct TermAndVote {
   Term term;
-  NodeId voted_for;  // 0: no vote in this term
+  NodeId voted_for;  // This is 0 if the node has not voted in this term.
   friend constexpr auto operator<=>(const TermAndVote&, const TermAndVote&) = default;
   BALLAST_DESCRIBE(TermAndVote, term, voted_for);
 };

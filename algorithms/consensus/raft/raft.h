@@ -6,8 +6,7 @@
 // commitment rule (5.4), and clients (8): redirection, the no-op at the start of a term, and
 // commands executed exactly once. Each addition of production systems (PreVote, CheckQuorum, reads
 // that bypass the log and more) is an option in config.h, off by default but for batching and
-// pipelining. README.md maps the files
-// to the sections.
+// pipelining. README.md maps the files to the sections.
 #pragma once
 
 #include <algorithm>
@@ -33,25 +32,27 @@
 namespace ballast::raft {
 
 // --- Roles (5.1) -------------------------------------------------------------------------------
+// A vector with an element for each member is indexed by the member's position in Step::members().
 
 struct Follower {
-  NodeId leader;  // of the current term; 0 while unknown
+  NodeId leader;  // This is 0 until the node has heard from the leader of its term.
 };
 
 struct Candidate {
-  std::vector<bool> granted;  // the votes of this term, by position in members()
+  std::vector<bool> granted;  // Says which members have voted for this node in this term.
 };
 
 struct Leader {
   // The leader's view of one member's log.
   struct Progress {
-    LogIndex next_index;   // the next entry to send
-    LogIndex match_index;  // the highest entry known to be replicated there
+    LogIndex next_index;   // The leader sends this entry next.
+    LogIndex match_index;  // The member is known to hold the log up to this entry.
     // Entries are in flight, and the leader sends no more until they are acknowledged. If they are
     // lost, the next heartbeat repeats them, or the reply to an empty heartbeat asks for them.
     bool waiting = false;
-    LogIndex snapshot = {};     // the last index of the snapshot being sent; 0: none
-    std::uint64_t attempt = 0;  // see InstallSnapshot
+    // While a snapshot is being sent, this is its last index, and otherwise 0.
+    LogIndex snapshot = {};
+    std::uint64_t attempt = 0;  // See InstallSnapshot::attempt.
     // Dissertation 10.2.2: once the logs are known to match, the leader sends without waiting for
     // replies. `in_flight` holds the last index of each unacknowledged message, oldest first.
     bool pipelined = false;
@@ -59,40 +60,43 @@ struct Leader {
   };
   // Leadership transfer (dissertation 3.10).
   struct Transfer {
-    NodeId target;                  // 0: none is under way
-    RequestId asked;                // the request to answer
-    bool timeout_now_sent = false;  // in this term; stays set if the transfer is aborted
+    NodeId target;    // This is 0 unless a transfer is under way.
+    RequestId asked;  // The operator has asked for the transfer in this request.
+    // This stays set for the rest of the term, even if the transfer is aborted.
+    bool timeout_now_sent = false;
   };
   // A read that waits until the leader has confirmed its leadership (dissertation 6.4).
   struct Read {
-    Request request;          // only the id is set if a follower asks for a read index
-    NodeId follower;          // that follower; 0 if a client asks
-    LogIndex index;           // "readIndex"
-    std::uint64_t round = 0;  // the round of heartbeats to wait for; 0: none
+    Request request;  // If a follower asks for a read index, only the id is set.
+    NodeId follower;  // This is 0 if a client asks.
+    LogIndex index;   // The dissertation calls this "readIndex".
+    // The read waits for this round of heartbeats. Under a lease, it is 0.
+    std::uint64_t round = 0;
   };
   struct ReadQueue {
-    std::vector<Read> waiting;    // oldest first
-    std::uint64_t round = 0;      // the latest round begun
-    std::uint64_t confirmed = 0;  // the latest round that a quorum has answered
-    std::vector<bool> answered;   // the answers to `round`, by position
-    Time begun;                   // the start of `round`, on this node's clock
-    Time leased_from;             // the start of round `confirmed`
+    std::vector<Read> waiting;    // The oldest read comes first.
+    std::uint64_t round = 0;      // Numbers the latest round of heartbeats.
+    std::uint64_t confirmed = 0;  // Numbers the latest round that a quorum has answered.
+    std::vector<bool> answered;   // Says which members have answered `round`.
+    Time begun;                   // `round` began at this time, by this node's clock.
+    Time leased_from;             // The round `confirmed` began at this time.
     // The first `stalled` reads are confirmed and wait only for the state machine. Scans skip them,
     // or a leader that cannot commit would need quadratic time.
     std::ptrdiff_t stalled = 0;
     bool open() const { return round > confirmed; }
   };
-  std::vector<Progress> progress;  // by position in members(), the leader included
+  std::vector<Progress> progress;  // The leader has an element too.
   // The term is durable. Until then no message of this term may overtake the disk.
   bool term_written = false;
   // The index of this term's no-op. All entries committed in earlier terms precede it.
   LogIndex noop_index;
-  std::vector<bool> heard;  // CheckQuorum: replies since the last check, by position
-  // With strict_reconfig, by position. Times are on the monotonic clock.
+  // With check_quorum, this says which members have replied since the last check.
+  std::vector<bool> heard;
+  // With strict_reconfig, the leader keeps this for each member. Times are on the monotonic clock.
   struct Contact {
-    Time since;  // the member has answered without a gap since then
+    Time since;  // The member has answered without a gap since then.
     Time latest;
-    bool has_answered = false;  // in this term
+    bool has_answered = false;  // Only answers of this term count.
   };
   std::vector<Contact> contacts;
   Transfer transfer;
@@ -101,7 +105,7 @@ struct Leader {
   // request, and answers it when it is applied.
   struct Waiting {
     std::uint64_t sequence = 0;
-    bool asked = false;  // the client has sent the request to this leader, in this term
+    bool asked = false;  // The client has sent the request to this leader, in this term.
   };
   FlatMap<SessionKey, Waiting> waiting;
   // With forward_requests, this holds the commit index that each member has been told, by position.
@@ -132,7 +136,7 @@ struct OpenRequest {
 // The members that have granted a vote, hold an entry or have answered a heartbeat.
 struct Supporters {
   std::size_t count = 0;
-  std::uint64_t set = 0;  // as in Configuration
+  std::uint64_t set = 0;  // This is a bit mask, like those of Configuration.
 };
 
 // The size of a set of voters, and the number of supporters in it.
@@ -205,8 +209,8 @@ class Raft : public WithMutants<Raft> {
   void on_request(const Request& request, Step<Raft>& step);
   void on_stop(Step<Raft>& step);
   bool is_overloaded(std::uint64_t queued) const;
-  State state() const;            // for traces and stories
-  ReportedState account() const;  // for the check state_matches_facts
+  State state() const;            // Traces and stories show this.
+  ReportedState account() const;  // The check state_matches_facts reads this.
   std::vector<NodeMetric> metrics(std::span<const NodeId> members) const;
 
  protected:
@@ -243,7 +247,7 @@ class Raft : public WithMutants<Raft> {
   // Dissertation 9.6, 6.2 and 4.2.3: PreVote and CheckQuorum.
   void answer_pre_vote(NodeId from, const raft::PreVote& request, Step<Raft>& step) const;
   void receive(NodeId from, const raft::PreVoteReply& reply, Step<Raft>& step);
-  void receive(NodeId, const raft::PreVote&, Step<Raft>&) {}  // see answer_pre_vote()
+  void receive(NodeId, const raft::PreVote&, Step<Raft>&) {}  // See answer_pre_vote().
   void receive(NodeId from, const raft::TransferVote& request, Step<Raft>& step);
   bool hears_leader(const Step<Raft>& step) const;
   void forget_leader();
@@ -427,21 +431,22 @@ class Raft : public WithMutants<Raft> {
   // Volatile state.
   LogIndex commit_index_;
   LogIndex applied_index_;
-  StateMachine machine_;  // the effect of all entries up to applied_index_
+  StateMachine machine_;  // It holds the effect of all entries up to applied_index_.
   std::variant<raft::Follower, raft::Candidate, raft::Leader, raft::PreCandidate> role_;
   struct Change {
     LogIndex index;
     raft::Configuration configuration;
   };
-  raft::Configuration base_configuration_;  // up to snapshot_index_
-  std::vector<Change> changes_;             // the configuration entries of the log, in order
+  raft::Configuration base_configuration_;  // It is in force at snapshot_index_.
+  // These are the configuration entries of the log, in order.
+  std::vector<Change> changes_;
   Download<Message> download_;
-  std::vector<std::uint64_t> image_;   // the snapshot up to snapshot_index_
+  std::vector<std::uint64_t> image_;   // Holds the snapshot, which ends at snapshot_index_.
   LogIndex snapshot_index_;            // The log may reach further back; see trailing_entries.
-  std::optional<Time> chunk_sent_at_;  // on the monotonic clock
-  Time started_at_;                    // on the monotonic clock
-  std::optional<Time> heard_at_;       // when the leader was last heard, on this node's clock
-  std::int64_t elapsed_ticks_ = 0;     // since the election timer was reset
+  std::optional<Time> chunk_sent_at_;  // This time and the next are on the monotonic clock.
+  Time started_at_;
+  std::optional<Time> heard_at_;    // The leader was last heard then, by this node's clock.
+  std::int64_t elapsed_ticks_ = 0;  // Counts the ticks since the election timer was reset.
   std::int64_t timeout_ticks_ = 0;
   std::vector<raft::FollowerRead> reads_;
   enum class Stopping : std::uint8_t { no, finishing_requests, handing_over };
