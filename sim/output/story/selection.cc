@@ -506,12 +506,6 @@ class StorySelector {
   // Takes any fault or restart of an involved node, but only crashes and restarts get a statement.
   void add_crash_statement(const TraceRecord& logged) {
     std::vector<Statement>& crashes = selection_.crashes;
-    if (crashes.size() >= max_crash_statements) {
-      // A story that is told by facts keeps its first crashes. In the others, the last crashes
-      // before the violation matter most.
-      if (!selection_.shows_steps && !selection_.servers_are_opaque) return;
-      crashes.erase(crashes.begin());
-    }
     if (logged.what == OccurrenceKind::crashed) {
       crashes.push_back({&logged, Statement::Crashed{}});
     } else if (logged.what == OccurrenceKind::booted && !selection_.servers_are_opaque) {
@@ -519,6 +513,11 @@ class StorySelector {
           selection_.shows_steps ? log_.shown_before(logged, logged.node) : nullptr;
       crashes.push_back({&logged, Statement::Restarted{before}});
     }
+    if (crashes.size() <= max_crash_statements) return;
+    // A story that is told by facts keeps its first crashes. In the others, the last crashes before
+    // the violation matter most.
+    const bool keeps_last = selection_.shows_steps || selection_.servers_are_opaque;
+    crashes.erase(keeps_last ? crashes.begin() : crashes.end() - 1);
   }
 
   // Selects the last faults that had not ended when the story starts, or for a wrong answer the
