@@ -7,7 +7,6 @@ namespace ballast {
 
 using raft::Entry;
 using raft::Follower;
-using raft::FollowerRead;
 using raft::Goal;
 using raft::Heartbeat;
 using raft::HeartbeatReply;
@@ -246,13 +245,9 @@ void Raft::answer_read(const Request& request, Step<Raft>& step) {
 }
 
 // "Followers can help offload the processing of read-only queries. ... a follower issues a request
-// to the leader that just asks for a current readIndex." A session has one request at a time, so a
-// new read replaces its earlier one.
+// to the leader that just asks for a current readIndex."
 void Raft::ask_for_read_index(const Request& request, NodeId leader, Step<Raft>& step) {
-  std::erase_if(reads_, [&](const FollowerRead& read) {
-    return session_of(read.request.id) == session_of(request.id);
-  });
-  reads_.push_back({request, LogIndex{}});
+  follower_reads_.add(request);
   step.send(leader, ReadIndex{term_, request.id});
 }
 
@@ -266,20 +261,15 @@ void Raft::receive(NodeId from, const ReadIndex& request, Step<Raft>& step) {
 }
 
 void Raft::receive(NodeId, const ReadIndexReply& reply, Step<Raft>& step) {
-  for (FollowerRead& read : reads_) {
-    if (read.request.id == reply.request) read.index = reply.index;
-  }
+  follower_reads_.set_index(reply.request, reply.index);
   serve_reads(step);
 }
 
 void Raft::serve_reads(Step<Raft>& step) {
   if (auto* leader = std::get_if<Leader>(&role_)) serve_reads(*leader, step);
-  const LogIndex readable = last_readable();
-  std::erase_if(reads_, [&](const FollowerRead& read) {
-    if (!read.index || read.index > readable) return false;
+  follower_reads_.serve(last_readable(), [&](const Request& request) {
     step.reach(Goal::read_by_follower);
-    answer_read(read.request, step);
-    return true;
+    answer_read(request, step);
   });
 }
 

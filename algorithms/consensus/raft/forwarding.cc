@@ -111,10 +111,7 @@ void Raft::continue_forwarding(Step<Raft>& step) {
 }
 
 bool Raft::awaits_read_index(const OpenRequest& open) const {
-  const auto has_index = [&](const raft::FollowerRead& read) {
-    return read.request.id == open.request.id && read.index;
-  };
-  return bypasses_log(open.request) && std::ranges::none_of(reads_, has_index);
+  return bypasses_log(open.request) && !follower_reads_.has_index(open.request.id);
 }
 
 // A write that went to the old leader is not submitted again, because it may be in the log. A read

@@ -266,7 +266,7 @@ void Raft::become_follower(Term term, Step<Raft>& step) {
     step.observe(TermStarted{term});
     forget_leader();
     // The old leader's read indexes would now arrive with a stale term. Those clients retry.
-    std::erase_if(reads_, [](const raft::FollowerRead& read) { return !read.index; });
+    follower_reads_.drop_those_without_index();
   }
   role_ = Follower{};
 }

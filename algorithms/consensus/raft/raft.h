@@ -23,6 +23,7 @@
 
 #include "algorithms/common/machine.h"
 #include "algorithms/consensus/raft/config.h"
+#include "algorithms/consensus/raft/follower_reads.h"
 #include "algorithms/consensus/raft/log.h"
 #include "algorithms/consensus/raft/messages.h"
 #include "algorithms/consensus/replica.h"
@@ -118,12 +119,6 @@ struct PreCandidate {
 };
 
 BALLAST_ENUM(Role, follower, candidate, leader, pre_candidate);
-
-// A read that a follower answers (dissertation 6.4).
-struct FollowerRead {
-  Request request;
-  LogIndex index;  // the read index; 0 until the leader has sent it
-};
 
 // With forward_requests, a node keeps each request of its own clients until it has answered it.
 // Times are on the monotonic clock.
@@ -448,7 +443,7 @@ class Raft : public WithMutants<Raft> {
   std::optional<Time> heard_at_;    // The leader was last heard then, by this node's clock.
   std::int64_t elapsed_ticks_ = 0;  // Counts the ticks since the election timer was reset.
   std::int64_t timeout_ticks_ = 0;
-  std::vector<raft::FollowerRead> reads_;
+  raft::FollowerReads follower_reads_;
   enum class Stopping : std::uint8_t { no, finishing_requests, handing_over };
   Stopping stopping_ = Stopping::no;
 
