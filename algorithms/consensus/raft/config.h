@@ -177,6 +177,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   std::optional<Heartbeats> heartbeats = {};
   bool pre_vote = false;
   bool check_quorum = false;
+  bool ignore_stale_candidates = false;
   Reads reads = Reads::log;
   bool follower_reads = false;
   bool forward_requests = false;
@@ -260,7 +261,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
           field("like", &Config::like,
                 "Gives the other options the defaults of this product; etcd is version 3.7. All "
                 "versions have ticks, a heartbeat of 100ms, timeouts from 1s to 2s, check_quorum, "
-                "strict_reconfig, forward_requests, no deduplicate, reads: read_index, empty "
+                "ignore_stale_candidates, strict_reconfig, forward_requests, no deduplicate, "
+                "reads: read_index, empty "
                 "heartbeats that wait for the disk, a peer_timeout of 5s, and 512 messages of 1 "
                 "MiB in flight; 3.5 and later have pre_vote. A single election_timeout stands for "
                 "up to twice as much. The group's clients do not retry, unless the workload sets "
@@ -304,6 +306,11 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
               "Whether a leader steps down if it has not heard from a majority for the shortest "
               "election timeout (dissertation 6.2). Nodes that have heard their leader within that "
               "time also ignore candidates (4.2.3)."),
+          field("ignore_stale_candidates", &Config::ignore_stale_candidates,
+                "Whether a node drops a request for its vote in an earlier term, as etcd does. In "
+                "the paper it answers with its own term (5.1), so that the candidate catches up at "
+                "once.")
+              .under("Timing"),
           field(
               "reads", &Config::reads,
               "How reads are served: through the log; at a read_index that a round of heartbeats "

@@ -224,7 +224,7 @@ bool Raft::ignores_later_term(const Message& message, Step<Raft>& step) const {
 void Raft::refuse_stale(NodeId from, const Message& message, Step<Raft>& step) {
   if (std::holds_alternative<RequestVote>(message) ||
       std::holds_alternative<TransferVote>(message)) {
-    step.send(from, VoteReply{term_, Vote::stale_term});
+    if (!config_.ignore_stale_candidates) step.send(from, VoteReply{term_, Vote::stale_term});
   } else if (std::holds_alternative<raft::Heartbeat>(message)) {
     step.send(from, raft::HeartbeatReply{term_, 0});
   } else if (const auto* offer = std::get_if<raft::InstallSnapshot>(&message)) {

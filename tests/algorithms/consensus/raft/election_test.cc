@@ -191,6 +191,15 @@ TEST_CASE("raft 5.1: a server that sees a larger term updates its own and become
   }
 }
 
+TEST_CASE("raft: with ignore_stale_candidates, only a stale leader is told the current term") {
+  raft::Config config;
+  config.ignore_stale_candidates = true;
+  RaftBench node({n1, n2, n3}, config);
+  node.receive(n2, append_entries(5, 0, 0, {noop(5)}));
+  CHECK(node.receive(n3, request_vote(4, 9, 4)).send.empty());
+  CHECK(node.receive(n3, append_entries(4, 0, 0, {})).message<AppendReply>().term == Term{5});
+}
+
 TEST_CASE("raft 5.1: a request with a stale term is rejected with the current one") {
   RaftBench node;
   node.receive(n2, append_entries(5, 0, 0, {noop(5)}));

@@ -143,6 +143,7 @@ RULES = [
     Case("etcd: peers dial again", {"partition": [[1], [2], [3]]}, 28, workload={"timeout": "1s"}),
     Case("etcd: a follower catches up on large values", FAULTS["kill"]("follower"), 15,
          workload={"clients": 1}, value_size=100_000, nic={"bandwidth": "100Mbit/s"}),
+    dataclasses.replace(random_case(134), name="etcd: candidates of an old term get no answer"),
 ]
 PUBLISHED = RULES + [random_case(seed) for seed in range(101, 141)]
 # results/products.md gives the causes.
