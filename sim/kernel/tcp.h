@@ -1,6 +1,7 @@
-// TCP as Linux runs it, without congestion control and flow control. The connections belong to the
-// machines, so they go on while a process is frozen or after it is killed. A segment is one write,
-// whatever it holds. See sim/decisions/0023-one-tcp.md; tests/kernel/linux holds it to Linux.
+// Models TCP as Linux runs it, without congestion control and flow control. The connections belong
+// to the machines, so they go on while a process is frozen or after it is killed. A segment is one
+// write, whatever it holds. See sim/decisions/0023-one-tcp.md; tests/kernel/linux holds the model
+// to Linux.
 //
 // The model knows at once what becomes of a packet. So it sets a timer only after a loss, and
 // schedules an acknowledgement only if that changes something.
@@ -20,7 +21,7 @@
 
 namespace ballast {
 
-// All connections of a world. A value.
+// Holds all connections of a world. A copy is independent of the original.
 //
 // Invariants:
 //   - Each write is given to Host::deliver() or Host::drop() once, and a flow delivers in order.
@@ -30,25 +31,25 @@ namespace ballast {
 //   - A connection exists until both its ends are gone.
 class Tcp final : public Sockets {
  public:
-  // The size to which Linux lets a send buffer grow (tcp_wmem).
+  // Linux lets a send buffer grow to this many bytes (tcp_wmem).
   static constexpr std::uint64_t send_buffer = 4 << 20;
 
   struct Write {
     PayloadRef payload;
-    std::uint64_t message = 0;  // 0 for the end of the stream (FIN)
+    std::uint64_t message = 0;  // The end of the stream (FIN) has the number 0.
     EventId cause;
     Time at;
     std::uint64_t bytes = 0;
-    std::uint64_t damage = 0;  // see Delivery
+    std::uint64_t damage = 0;  // Delivery explains this field.
     bool was_sent = false;
   };
-  // A connection in one direction.
+  // Identifies one direction of a connection.
   struct Path {
     ConnectionId connection;
     NodeId from;
     NodeId to;
   };
-  // A packet on its path, or the timer of that path.
+  // Describes a packet on its path, or a timer of that path.
   struct Packet {
     enum class Kind : std::uint8_t {
       syn,
@@ -60,21 +61,23 @@ class Tcp final : public Sockets {
       alive,
       timer,
       keep_alive_timer,
-      turn  // at the NIC of the sender; it belongs to no connection
+      turn  // A turn at the sender's NIC belongs to no connection.
     };
     Kind kind = Kind::data;
     Path path;
-    std::uint64_t sequence = 0;  // of the segment; an `ack` has the number of bytes delivered
-    std::uint64_t serial = 0;    // of the segment's transmission; an `ack` repeats it
+    // Data has the number of its segment, and an `ack` has the number of bytes delivered.
+    std::uint64_t sequence = 0;
+    // Each transmission of a segment has a new serial number, which its `ack` repeats.
+    std::uint64_t serial = 0;
     bool is_timer() const { return kind >= Kind::timer; }
   };
   struct Passage {
-    std::optional<Time> arrives;  // nothing if the packet is lost
-    bool is_blocked = false;      // a full queue has dropped it
+    std::optional<Time> arrives;  // A lost packet has no arrival time.
+    bool is_blocked = false;      // A full queue has dropped the packet.
   };
   enum class Machine : std::uint8_t { listening, refusing, off };
 
-  // The world around the connections. None of these functions calls back.
+  // Gives the connections access to the world. None of these functions calls back.
   class Host {
    public:
     virtual Time now() const = 0;
@@ -86,7 +89,7 @@ class Tcp final : public Sockets {
     virtual Passage carry(Path path, Write* write, Time leaves) = 0;
     // Arranges a call of handle().
     virtual void schedule(Time at, const Packet& packet) = 0;
-    // `is_late`: at another time than write() has returned.
+    // Hands a write to its receiver. It `is_late` unless write() has returned this time.
     virtual void deliver(Path path, const Write& write, bool is_late) = 0;
     virtual void drop(Path path, const Write& write, DropReason reason) = 0;
     virtual void report(NodeId node, const ConnectionError& error) = 0;
@@ -95,7 +98,7 @@ class Tcp final : public Sockets {
     virtual void note_retransmission(Path path) = 0;
     // A write that a process still waits for has arrived after a timeout.
     virtual void note_backoff(Path path, const Write& write) = 0;
-    // The request that a write is, as the fields of an error.
+    // Returns an error that identifies the request in this write, if it holds one.
     virtual ConnectionError error_about(const Write& write) = 0;
 
    protected:
@@ -126,13 +129,13 @@ class Tcp final : public Sockets {
   // due, or Time::max() if that is not known yet. Returns nothing, and does not take the write, if
   // the connection has ended.
   std::optional<Time> write(Host& host, Path path, const Write& write);
-  // For an answer to a request that has come by way of another node, as with direct server return.
-  // The answer belongs to the asker's own connection, so it needs no handshake and waits for no
-  // other answer.
+  // Writes the answer to a request that has come by way of another node, as with direct server
+  // return. The answer belongs to the asker's own connection, so it needs no handshake and waits
+  // for no other answer.
   Time write_alone(Host& host, Path path, const Write& write);
 
   // --- Events and faults ---
-  // `is_cut`: the link was cut while the packet was on its way.
+  // Handles a scheduled packet. `is_cut` says that its link was cut while it was on its way.
   void handle(Host& host, const Packet& packet, bool is_cut);
   // Closes the connections of a process that has ended. The writes that are not wholly in a send
   // buffer are lost.
@@ -146,63 +149,67 @@ class Tcp final : public Sockets {
   void reset(Host& host, ConnectionId connection);
 
   // --- Inspection ---
-  // The open connections on these links. If `busiest` and some have data on its way,
-  // only those.
+  // Returns the open connections on these links. If `busiest` is set and some of them have data on
+  // its way, it returns only those.
   std::vector<Path> open_on(const LinkSet& links, bool busiest) const;
   bool has_open(const LinkSet& links) const;
-  // When each connection among these nodes will have retransmitted and delivered what it has sent.
-  // It is an estimate for the writes that have not left yet.
+  // Returns when each connection among these nodes will have retransmitted and delivered what it
+  // has sent. The time is an estimate for the writes that have not left yet.
   Time resumes_at(const NodeSet& among) const;
-  // The bytes that wait for a turn at the node's NIC, as NicSpec::backlog counts them.
+  // Returns the bytes that wait for a turn at the node's NIC, as NicSpec::backlog counts them.
   std::uint64_t backlog(NodeId node) const;
   std::uint64_t handshakes() const { return handshakes_; }
   std::uint64_t bytes_held() const { return slots_.size() * 1024 + segments_ * 128; }
 
  private:
-  //   idle    before the handshake
-  //   closed  the process has closed it, and the machine still sends
-  //   gone    the machine has forgotten it
+  // An end is `idle` before the handshake. It is `closed` when the process has closed it and the
+  // machine still sends, and `gone` when the machine has forgotten it.
   enum class State : std::uint8_t { idle, connecting, open, closed, gone };
   struct Segment {
     Write write;
-    std::uint64_t offset = 0;  // of its first byte in the flow
-    std::uint64_t passed = 0;  // the bytes of its next transmission that the NIC has taken
-    std::uint64_t serial = 0;  // of its last transmission; 0 if any acknowledgement may release it
+    std::uint64_t offset = 0;  // The flow has this many bytes before the segment.
+    // The NIC has taken this many bytes of the next transmission.
+    std::uint64_t passed = 0;
+    // Identifies the last transmission. If it is 0, any acknowledgement may release the segment.
+    std::uint64_t serial = 0;
     Time left = {};
     Time announced = Time::max();
     bool has_arrived = false;
   };
-  // An end of a connection, and the data that it sends.
+  // Holds one end of a connection, and the data that it sends.
   struct Flow {
     Path path;
     State state = State::idle;
-    std::vector<Segment> segments;  // from `first` on
+    std::vector<Segment> segments;  // They are numbered from `first`.
     std::uint64_t first = 0;
-    std::uint64_t next = 0;                  // the first one that is not delivered
-    std::set<std::uint64_t> waiting;         // those that are lost or held
-    std::set<std::uint64_t> queued;          // those that wait for the NIC
-    std::uint64_t admitted = 0;              // the first one that waits for room in the send buffer
-    std::optional<std::uint64_t> frozen_at;  // the first one that a frozen process still has
+    std::uint64_t next = 0;           // All earlier segments are delivered.
+    std::set<std::uint64_t> waiting;  // These segments are lost or held.
+    std::set<std::uint64_t> queued;   // These segments wait for the NIC.
+    // This segment and all later ones wait for room in the send buffer.
+    std::uint64_t admitted = 0;
+    // A frozen process still has this segment and all later ones.
+    std::optional<std::uint64_t> frozen_at;
     std::uint64_t serials = 0;
     Time last_arrival;
-    bool is_held = false;  // new segments wait for an acknowledgement
-    // Since the last acknowledgement:
+    bool is_held = false;  // New segments wait for an acknowledgement.
+    // Each acknowledgement resets the next four fields, which form the retransmission timer.
     Time due = Time::max();
     Time gives_up = Time::max();
     std::uint32_t timeouts = 0;
     bool has_probed = false;
 
     std::uint64_t bytes_written = 0;
-    std::uint64_t bytes_freed = 0;  // from the send buffer
+    std::uint64_t bytes_freed = 0;  // These bytes have left the send buffer.
     std::uint64_t bytes_queued = 0;
-    std::uint64_t backlog = 0;  // its part of Egress::backlog
+    std::uint64_t backlog = 0;  // The flow adds this much to Egress::backlog.
     bool awaits_turn = false;
 
     SocketTimeouts options;
-    Time heard;  // the last packet of the peer
+    Time heard;  // The peer's last packet arrived at this time.
     Time keep_alive_due = Time::max();
-    std::uint32_t keep_alives = 0;   // unanswered
-    std::optional<PayloadRef> last;  // see close_after()
+    std::uint32_t keep_alives = 0;  // Counts the unanswered probes.
+    // The flow closes after this write; see close_after().
+    std::optional<PayloadRef> last;
     bool aborts = false;
 
     std::uint64_t end() const { return first + segments.size(); }
@@ -214,31 +221,33 @@ class Tcp final : public Sockets {
     void stop_timer();
   };
   struct Connection {
-    std::array<Flow, 2> flows;  // the first has connected, and the second has accepted
+    // The first end has connected, and the second has accepted.
+    std::array<Flow, 2> flows;
     bool is_shared = false;
-    Port port = 0;  // of dial()
+    Port port = 0;  // Only dial() sets a port.
     Duration connect_timeout;
     Time dialled;
     std::optional<Duration> handshake;
-    Duration round_trip;  // smoothed
+    Duration round_trip;  // The samples are smoothed as in RFC 6298.
     ConnectionError last_request;
 
     bool is_open_on(const LinkSet& links) const;
     Flow& flow_of(NodeId node) { return flows[flows[0].path.from == node ? 0 : 1]; }
   };
-  // The flows that wait for the NIC of one machine.
+  // Holds the flows that wait for the NIC of one machine.
   struct Egress {
     Ring<ConnectionId> round_robin;
     Time next_turn = Time::max();
-    std::uint64_t backlog = 0;  // the bytes that those flows have yet to send
-    Time drained;               // when the backlog will have left
-    std::map<ConnectionId, std::uint64_t> peer_backlogs;  // the parts of shared connections
-    std::uint32_t peers = 0;                              // the machine's entries in shared_
+    std::uint64_t backlog = 0;  // The flows have yet to send this many bytes.
+    Time drained;               // The backlog will have left by this time.
+    // Holds the part of the backlog of each shared connection that has one.
+    std::map<ConnectionId, std::uint64_t> peer_backlogs;
+    std::uint32_t peers = 0;  // Counts the machine's entries in shared_.
   };
 
   Connection* find(ConnectionId id);
   Flow* find(NodeId self, ConnectionId id);
-  // The room of the listener; null if there is none.
+  // Returns how many more connections the listener takes, or null if nobody listens.
   std::uint32_t* room_for(const Connection& connection);
   static std::uint64_t key_of(NodeId from, NodeId to) {
     return std::uint64_t{from.value} << 32 | to.value;
@@ -285,13 +294,14 @@ class Tcp final : public Sockets {
   Slab<Connection> connections_;
   HashMap<ConnectionId, std::uint32_t> slots_;
   std::vector<std::set<ConnectionId>> by_node_;
-  std::vector<Egress> egress_;                   // by node
-  HashMap<std::uint64_t, ConnectionId> shared_;  // by sender and receiver
+  std::vector<Egress> egress_;                   // The index is the node.
+  HashMap<std::uint64_t, ConnectionId> shared_;  // key_of() makes the keys.
   std::vector<std::pair<NodeId, ConnectionId>> closings_;
   std::vector<std::pair<NodeId, ConnectionId>> new_timeouts_;
-  std::map<std::pair<NodeId, Port>, std::uint32_t> listeners_;  // with their room
+  // Holds the number of connections that each listener has room for.
+  std::map<std::pair<NodeId, Port>, std::uint32_t> listeners_;
   std::uint64_t handshakes_ = 0;
-  std::uint64_t segments_ = 0;  // that are neither delivered nor dropped
+  std::uint64_t segments_ = 0;  // Counts those neither delivered nor dropped.
 };
 
 }  // namespace ballast

@@ -1,25 +1,25 @@
-// Viewstamped Replication: a replicated state machine without disks. Source:
+// Viewstamped Replication is a replicated state machine without disks. It follows this paper:
 //
 //   VRR   Liskov and Cowling, "Viewstamped Replication Revisited", MIT-CSAIL-TR-2012-021, 2012.
 //         Section numbers in this folder refer to it.
 //
 //   client      primary of view v      backups
 //     |- Request ->|-- Prepare(v, op) ---->|      4.1: the primary orders requests
-//     |            |<- PrepareOk(v, op) ---|      f of 2f + 1: the request is committed
-//     |<- reply ---|-- Commit(v, op) ----->|      or with the next Prepare
+//     |            |<- PrepareOk(v, op) ---|      f answers commit the request
+//     |<- reply ---|-- Commit(v, op) ----->|      the next Prepare may say so instead
 //
-//   StartViewChange(v)  to all, when the primary is silent         4.2: the next replica, round
-//   DoViewChange(v)     to the new primary, once f others agree    robin, becomes the primary
-//   StartView(v)        from the new primary, once it has f + 1 logs
+// When the primary is silent, the next replica takes over, round robin (4.2). Each replica sends
+// StartViewChange to all, and DoViewChange to the new primary once f others agree. The new primary
+// sends StartView once it has f + 1 logs.
 //
-//   Recovery, RecoveryResponse   4.3: after a crash, f + 1 others restore a replica's state
-//   GetState, NewState           5.2: a lagging replica fetches the requests that it lacks
+// After a crash, a replica sends Recovery, and f + 1 others restore its state with RecoveryResponse
+// (4.3). A lagging replica sends GetState, and NewState brings the requests that it lacks (5.2).
 //
 // A crash erases a replica's state. At most f of 2f + 1 replicas may be down or recovering at once;
 // otherwise the group stays safe but never makes progress again. The disk holds only the number of
 // starts, which serves as the nonce.
 //
-// Three corrections to the paper:
+// The code corrects the paper in three places:
 //
 //   4.3  A message may still be in flight after its sender has crashed and recovered. If a view
 //        change counts that message, acknowledged requests are lost (Michael, Ports, Sharma and
@@ -33,7 +33,7 @@
 //   4.2  A StartView may arrive twice. Only a replica that has not yet entered the view may adopt
 //        its log; the paper does not say so.
 //
-// Not implemented: witnesses (6.1), reads at backups (6.3), reconfiguration (7).
+// Witnesses (6.1), reads at backups (6.3) and reconfiguration (7) are not implemented.
 #pragma once
 
 #include <array>
@@ -57,7 +57,7 @@
 
 namespace ballast::viewstamped_replication {
 
-// Coverage goals: situations that a sweep should reach.
+// A coverage goal is a situation that a sweep should reach.
 enum class Goal : std::uint8_t {
   retry_answered_from_session,
   batch_filled,
@@ -98,7 +98,7 @@ inline constexpr std::array<GoalInfo, 15> goals{{
     {"given_checkpoint", "A replica was sent a checkpoint instead of requests (5.1)."},
 }};
 
-using Bug = MutantOption<struct BugTag>;  // names a class of mutants.cc
+using Bug = MutantOption<struct BugTag>;  // It names a class of mutants.cc.
 
 struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   DurationRange view_change_timeout{{150'000'000}, {300'000'000}};
@@ -203,7 +203,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
     held.leads = std::holds_alternative<viewstamped_replication::Primary>(role_);
     return held;
   }
-  // False until recovery has restored the state that a crash erased (Process::remembers).
+  // Returns false until recovery has restored the state that a crash erased (Process::remembers).
   bool remembers() const {
     return !std::holds_alternative<viewstamped_replication::Recovering>(role_);
   }
@@ -212,7 +212,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   using Goal = viewstamped_replication::Goal;
   using Step_ = Step<ViewstampedReplication>;
 
-  // Normal operation (viewstamped_replication.cc).
+  // Normal operation is in viewstamped_replication.cc.
   virtual void receive(NodeId from, const viewstamped_replication::Prepare& prepare, Step_& step);
   virtual void receive(NodeId from, const viewstamped_replication::PrepareOk& ok, Step_& step);
   virtual void receive(NodeId from, const viewstamped_replication::Commit& commit, Step_& step);
@@ -235,7 +235,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   bool answers_read(const Request& request, const Step_& step) const;
   void await_primary(Step_& step) const;
 
-  // View changes (view_change.cc).
+  // View changes are in view_change.cc.
   void receive(NodeId from, const viewstamped_replication::StartViewChange& start, Step_& step);
   void receive(NodeId from, const viewstamped_replication::DoViewChange& change, Step_& step);
   void receive(NodeId from, const viewstamped_replication::StartView& start, Step_& step);
@@ -253,7 +253,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   void start_view(Step_& step);
   virtual bool has_entered(Term view) const;
 
-  // Recovery and state transfer (recovery.cc).
+  // Recovery and state transfer are in recovery.cc.
   void receive(NodeId from, const viewstamped_replication::Recovery& recovery, Step_& step);
   void receive(NodeId from, const viewstamped_replication::RecoveryResponse& response, Step_& step);
   void receive(NodeId from, const viewstamped_replication::GetState& request, Step_& step);
@@ -272,7 +272,7 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
   void join(const viewstamped_replication::Transfer& state, Term view, Step_& step);
   void receive(NodeId from, const GetChunk& request, Step_& step);
   void receive(NodeId from, const SnapshotChunk& chunk, Step_& step);
-  // Whether the replica needs no download for the state in this message; see download.h.
+  // Returns whether the replica needs no download for the state in this message; see download.h.
   template <class Offer>
   bool has_data(NodeId from, const Offer& offer, const viewstamped_replication::Transfer& state,
                 Step_& step) {
@@ -290,22 +290,22 @@ class ViewstampedReplication : public WithMutants<ViewstampedReplication> {
 
   Config config_;
 
-  // Durable.
-  std::uint64_t incarnation_ = 0;  // how often this replica has started
+  // Only this field is durable.
+  std::uint64_t incarnation_ = 0;  // Counts the starts of this replica.
 
-  // Volatile.
+  // A crash erases the other fields.
   viewstamped_replication::Role role_;
   Term view_;
-  Term last_normal_;  // the latest view in which the status was normal
+  Term last_normal_;  // The status was last normal in this view.
   viewstamped_replication::Log log_;
-  Slot commit_;  // requests up to here are committed and executed
+  Slot commit_;  // The requests up to here are committed and executed.
   Download<Message> download_;
-  StateMachine machine_;           // the effect of the log up to commit_
+  StateMachine machine_;           // It has executed the log up to commit_.
   std::vector<Request> trailing_;  // These are the last requests up to log_.base.
-  StateMachine checkpoint_;        // the effect of the log up to log_.base
+  StateMachine checkpoint_;        // It has executed the log up to log_.base.
   viewstamped_replication::Incarnations incarnations_;
-  Time leased_until_;  // the primary's lease, by this replica's clock
-  // The unanswered GetState, if any.
+  Time leased_until_;  // The primary's lease ends then, by this replica's clock.
+  // Holds the latest GetState until it is answered.
   std::optional<viewstamped_replication::GetState> pending_transfer_;
 };
 
