@@ -168,6 +168,7 @@ void Messaging::write_to_tcp(const EventContext& context, NodeId from, Outgoing 
   const std::optional<Time> due = is_answer && !path.connection
                                       ? tcp_.write_alone(host, path, write)
                                       : tcp_.write(host, path, write);
+  tcp_.note_write(path, step);
   const Delivery delivery{due.has_value(), DropReason::closed, 0, {due.value_or(Time{})}, 0};
   if (context.watched(OccurrenceKind::sent))
     show_sent(context, from, outgoing, message, delivery, step, state);

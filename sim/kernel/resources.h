@@ -77,7 +77,8 @@ struct NicSpec {
              field("backlog", &NicSpec::backlog,
                    "Admission control: the node refuses requests while the NIC needs longer than "
                    "this to send what waits for it; null for no limit. Over TCP, no peer counts "
-                   "for more than the median peer, so a replica that catches up is no overload.")};
+                   "for more than the least delayed of those that got the latest request, so a "
+                   "replica that catches up is no overload.")};
 };
 
 struct DiskSpec {

@@ -123,6 +123,10 @@ class Tcp final : public Sockets {
   ConnectionId dial(NodeId self, NodeId peer, Port port) override;
   void close_after(NodeId self, ConnectionId connection, PayloadRef last, bool aborts) override;
   void set_timeouts(NodeId self, ConnectionId connection, const SocketTimeouts& timeouts) override;
+  // Notes that this step of the node handles a request; see note_write().
+  void note_request(NodeId node, EventId step);
+  // Notes which step has made a write, so that backlog() knows the peers that get the requests.
+  void note_write(Path path, EventId step);
   // Carries out the closings of a step, and starts its keep-alive timers.
   void finish_step(Host& host);
   // Writes to a connection, or to the shared one if the path names none. Returns when the write is
@@ -218,6 +222,9 @@ class Tcp final : public Sockets {
       return sequence < end() ? segments[sequence - first].offset : bytes_written;
     }
     bool needs_ack() const { return !waiting.empty() || bytes_freed < offset_of(next); }
+    bool waits_for_peer() const {
+      return state != State::open || is_held || (queued.empty() && admitted < end());
+    }
     void stop_timer();
   };
   struct Connection {
@@ -243,6 +250,11 @@ class Tcp final : public Sockets {
     // Holds the part of the backlog of each shared connection that has one.
     std::map<ConnectionId, std::uint64_t> peer_backlogs;
     std::uint32_t peers = 0;  // Counts the machine's entries in shared_.
+    // These steps have handled requests, and their writes may still wait for a flush.
+    Ring<EventId> request_steps;
+    // The latest request that was passed on went to these shared connections, in this step.
+    std::vector<ConnectionId> recipients;
+    EventId recipients_step;
   };
 
   Connection* find(ConnectionId id);
@@ -279,6 +291,7 @@ class Tcp final : public Sockets {
   void take_turns(Host& host, NodeId node);
   std::uint64_t send_burst(Host& host, Connection& connection, Flow& flow);
   void count_backlog(Host& host, Flow& flow);
+  std::uint64_t shortest_backlog(NodeId node) const;
 
   void shut(Host& host, Connection& connection, Flow& flow);
   void abort(Host& host, Connection& connection, Flow& flow);

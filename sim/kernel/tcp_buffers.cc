@@ -1,7 +1,6 @@
 // The way of a write to the links: it waits in its process for room in the send buffer, and then in
 // the buffer for its connection's turns at the NIC. See tcp.h.
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "sim/kernel/tcp.h"
@@ -156,20 +155,52 @@ void Tcp::count_backlog(Host& host, Flow& flow) {
   }
 }
 
-// With equal shares, no peer gets more than the median backlog before half of the peers have all
-// their data. Those and the node are a majority, so the rest delays no request.
+// --- Admission control ---------------------------------------------------------------------------
+
+void Tcp::note_request(NodeId node, EventId step) {
+  if (is_used() && egress_[node.value].peers > 0) egress_[node.value].request_steps.push(step);
+}
+
+void Tcp::note_write(Path path, EventId step) {
+  Egress& egress = egress_[path.from.value];
+  Ring<EventId>& steps = egress.request_steps;
+  while (!steps.empty() && steps.front() < step) steps.pop();
+  if (steps.empty() || steps.front() != step || path.connection || path.to == path.from) return;
+  const ConnectionId* shared = shared_.find(key_of(path.from, path.to));
+  if (shared == nullptr) return;
+  if (std::exchange(egress.recipients_step, step) != step) egress.recipients.clear();
+  egress.recipients.push_back(*shared);
+}
+
+// Returns the shortest backlog among the peers that got the latest request. A connection that waits
+// for its peer says nothing about the NIC. If no other is left, any peer may get the next request.
+std::uint64_t Tcp::shortest_backlog(NodeId node) const {
+  constexpr std::uint64_t none = ~std::uint64_t{0};
+  const Egress& egress = egress_[node.value];
+  std::uint64_t shortest = none;
+  for (const ConnectionId id : egress.recipients) {
+    const std::uint32_t* slot = slots_.find(id);
+    if (slot == nullptr) continue;
+    for (const Flow& flow : connections_[*slot].flows) {
+      if (flow.path.from == node && !flow.waits_for_peer())
+        shortest = std::min(shortest, flow.backlog);
+    }
+  }
+  if (shortest != none) return shortest;
+  if (egress.peer_backlogs.size() < egress.peers) return 0;
+  for (const auto& [id, bytes] : egress.peer_backlogs) shortest = std::min(shortest, bytes);
+  return shortest;
+}
+
+// The first copy of a new request waits behind the shortest backlog. The connections have equal
+// shares, so no other peer gets more bytes than that meanwhile.
 std::uint64_t Tcp::backlog(NodeId node) const {
   if (!is_used()) return 0;
   const Egress& egress = egress_[node.value];
-  const auto& backlogs = egress.peer_backlogs;
-  const std::size_t half = std::max<std::size_t>(egress.peers, backlogs.size()) / 2;
-  std::vector<std::uint64_t> longest;
-  longest.reserve(backlogs.size());
-  for (const auto& [id, bytes] : backlogs) longest.push_back(bytes);
-  std::ranges::stable_sort(longest, std::greater{});
-  const std::uint64_t median = half < longest.size() ? longest[half] : 0;
+  if (egress.peer_backlogs.empty()) return egress.backlog;
+  const std::uint64_t shortest = shortest_backlog(node);
   std::uint64_t counted = egress.backlog;
-  for (const std::uint64_t bytes : longest) counted -= bytes - std::min(bytes, median);
+  for (const auto& [id, bytes] : egress.peer_backlogs) counted -= bytes - std::min(bytes, shortest);
   return counted;
 }
 

@@ -212,7 +212,10 @@ bool World::step(Time limit) {
   }
   StepContext context = begin_step(node, id, number);
   if (arrival == Arrival::refused) return refuse(node, id, event, context);
-  if (event.payload.type == Pools::request_type) ++node.usage.requests;
+  if (event.payload.type == Pools::request_type) {
+    ++node.usage.requests;
+    if (node.nic.has_limit()) messaging_.tcp().note_request(id, number);
+  }
   if (node.has_cpu_costs() && event.from != id) {
     charge_message(node, Activity::receiving, event.payload, work_of(event));
   }

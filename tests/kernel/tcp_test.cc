@@ -233,14 +233,14 @@ TEST_CASE("a large write survives a kill only if its rest is in the send buffer"
   }
 }
 
-TEST_CASE("the backlog of a NIC counts no peer for more than the median peer") {
+TEST_CASE("until a node passes a request on, its backlog is the wait for the first of all peers") {
   std::vector<Transfer> transfers;
   for (std::uint32_t behind = 1; behind <= 4; ++behind) {
     transfers.push_back({behind + 1, megabyte, 10});
     TestWorld test(sending(transfers));
     test.run_until(1_s);
     const std::uint64_t rounded = (test.world.tcp().backlog({1}) + megabyte / 2) / megabyte;
-    CHECK(rounded == (behind <= 2 ? 0 : 10 * behind));
+    CHECK(rounded == (behind < 4 ? 0 : 10 * behind));
   }
 }
 
