@@ -58,6 +58,17 @@ class RoundTripMeter {
   std::optional<PathLatencies> paths_;  // It is built when a group first needs it.
 };
 
+// Returns how long a member of a replicated log needs to send one value to all the others. Its
+// heartbeats wait that long, because a value is never split.
+Duration sending_time(const Scenario& scenario, const NodeGroup& group, const Peers& peers) {
+  const std::optional<ByteRate>& bandwidth = scenario.nic_of(group).bandwidth;
+  if (!bandwidth || !scenario.workload || !peers.own().gets_workload ||
+      !peers.own().traits().replicates_log)
+    return {};
+  const std::uint64_t bytes = scenario.workload->value_size * (peers.own().nodes.size() - 1);
+  return bytes == 0 ? Duration{} : bandwidth->time_of(bytes);
+}
+
 // Returns the timeouts by their paths within the group. A variant adds those that it changes.
 std::vector<std::pair<std::string, TimeoutOption>> timeouts_of(const NodeGroup& group,
                                                                const Peers& peers) {
@@ -87,15 +98,20 @@ void note_short_timeouts(const Scenario& scenario, const Notes& notes) {
     const auto timeouts = timeouts_of(group, peers);
     if (timeouts.empty()) continue;
     const Duration slowest = slow.measure(group, peers).max;
+    const Duration sending = sending_time(scenario, group, peers);
     for (const auto& [path, timeout] : timeouts) {
       const Duration head_start =
           timeout.awaits_stragglers ? fast.measure(group, peers).min : Duration{};
-      const Duration needed = (slowest - head_start) * timeout.round_trips;
+      const Duration needed = (slowest - head_start) * timeout.round_trips + sending;
       if (needed < timeout.shortest_wait) continue;
+      const std::string cause =
+          sending > Duration{}
+              ? formatted("; sending one value to all peers takes {}", rounded(sending))
+              : "";
       notes.adopt(setting_note("short_timeout", "nodes." + group.name + "." + path,
                                formatted("may decide the results: a node gives up after {}, but "
-                                         "may have to wait {} without any fault",
-                                         rounded(timeout.shortest_wait), rounded(needed)))
+                                         "may have to wait {} without any fault{}",
+                                         rounded(timeout.shortest_wait), rounded(needed), cause))
                       .with("timeout_ns", timeout.shortest_wait)
                       .with("needed_ns", needed));
     }
