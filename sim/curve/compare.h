@@ -18,16 +18,16 @@ namespace ballast {
 struct RunVerdict {
   Verdict verdict = Verdict::inconclusive;
   bool as_expected = true;
-  std::string why;               // the violation, or the reason why the run is inconclusive
+  std::string why;               // This names the violation, or says why the run is inconclusive.
   std::string reason_code = {};  // This is empty unless the run is inconclusive.
 };
 
 struct VariantTotals : MetricTotals {
   std::uint64_t invoked = 0;
-  std::uint64_t open = 0;                   // when the runs ended
-  std::uint64_t abandoned = 0;              // see RunOutcome
-  std::uint64_t with_failover = 0;          // runs
-  std::uint64_t with_idle_faults = 0;       // runs; see RunOutcome::idle_faults
+  std::uint64_t open = 0;                   // These requests were open when their runs ended.
+  std::uint64_t abandoned = 0;              // This is the sum of RunOutcome::abandoned.
+  std::uint64_t with_failover = 0;          // This many runs had a failover.
+  std::uint64_t with_idle_faults = 0;       // This many runs had RunOutcome::idle_faults.
   bool has_incomplete_final_reads = false;  // This is true if any run has.
   std::vector<RunVerdict> verdicts;         // There is one for each seed.
 
@@ -37,18 +37,18 @@ struct VariantTotals : MetricTotals {
 // All values are in 1024ths of MetricValue::value.
 struct MetricComparison {
   Metric metric;
-  std::vector<MetricEstimate> values;  // by variant; see MetricTotals::estimate()
-  // The variant with the best value, among those without a violation if there are any.
+  std::vector<MetricEstimate> values;  // Each variant has one; see MetricTotals::estimate()
+  // This variant has the best value, among those without a violation if there are any.
   std::size_t best = 0;
-  // Among the variants that have a value, over the seeds with which all of them do. The
+  // These compare the variants that have a value, over the seeds with which all of them do. The
   // difference of two percentiles has no interval.
   std::vector<Difference> differences;
 
-  // Variant a minus variant b; without any values if the pair was not compared.
+  // Returns variant a minus variant b. The result has no values if the pair was not compared.
   Difference between(std::size_t a, std::size_t b) const;
-  // Whether a is significantly better than b.
+  // Returns whether a is significantly better than b.
   bool is_better(std::size_t a, std::size_t b) const;
-  // Whether all variants gave the same value with every seed, or none had a value.
+  // Returns whether all variants gave the same value with every seed, or none had a value.
   bool is_tie() const;
 };
 
@@ -57,13 +57,13 @@ struct PairedComparison {
   Ratio test_confidence;  // This is higher if failed requests give a second chance to win.
   std::vector<VariantTotals> variants;
   std::vector<MetricComparison> metrics;
-  bool without_warmup = true;  // in the latencies that `statistics` measures
-  bool same_jobs = true;       // all variants got the same requests at the same times
+  bool without_warmup = true;  // The latencies that `statistics` measures omit the warm-up.
+  bool same_jobs = true;       // All variants got the same requests at the same times.
 
   // REQUIRES that the metric was compared.
   const MetricComparison& of(std::string_view metric) const;
-  // Whether significantly more requests failed under a than under b. A failed request takes load
-  // away, so a's other requests may then be faster for that reason alone.
+  // Returns whether significantly more requests failed under a than under b. A failed request takes
+  // load away, so a's other requests may then be faster for that reason alone.
   bool fails_more(std::size_t a, std::size_t b) const;
 };
 

@@ -1,9 +1,9 @@
-// The packets between the simulator and the code that runs inside a program: the host (runtime/),
-// or the preloaded library (preload.c). That code asks, and the simulator answers. This header is
-// both C and C++.
+// Defines the packets between the simulator and the code that runs inside a program, which is the
+// host (runtime/) or the preloaded library (preload.c). That code asks, and the simulator answers.
+// This header is both C and C++.
 #pragma once
 
-// The descriptors that the program inherits. Shell scripts use the low numbers themselves.
+// The program inherits these descriptors. Shell scripts use the low numbers themselves.
 enum { control_descriptor = 100, library_descriptor = 101, host_descriptor = 102 };
 // The host keeps a copy of standard output, because a daemon closes its own.
 enum { output_descriptor = 103 };
@@ -14,33 +14,36 @@ enum { output_descriptor = 103 };
 // This folder exists only for the program; see runtime/python.c.
 #define BALLAST_PYTHON_DIRECTORY "/ballast-python"
 
-// The bytes that a node's files may take. A file or a folder also takes some for its name.
+// A node's files may take this many bytes. A file or a folder also takes some for its name.
 enum { disk_size = 1 << 30, size_of_name = 4096 };
 
-// `what` is the monotonic time until which the program waits; `number` is then 0 unless the program
-// is busy and only lets the world catch up. Or `what` is one of these:
+// A question's `what` is usually the monotonic time until which the program waits. Its `number` is
+// then 0, unless the program is busy and only lets the world catch up. Other questions have one of
+// these values in `what`.
 enum {
-  control_no_deadline = -1,  // the program waits for input only
-  control_loaded = -2,       // the program starts
-  control_refused = -3,      // the program has done what `text` says, and gets no answer
-  control_sync = -4,         // fsync of the inode `number`, or a folder's path; gives a `ticket`
-  control_resized = -5,      // the file with the inode `number` now has this `size`
-  control_spinning = -6,     // the thread `text` loops at the address `number`; see also SIGXCPU
-  control_usage = -7,        // answered with `used`
-  control_no_space = -8,     // the machine's own disk is full; the program gets no answer
-  control_written = -9,      // the file with the inode `number` has `size` new bytes from `at` on
-  control_mapped = -10,      // that file can now change through memory
-  control_named = -11,       // the first path is new, and the second is gone; one may be empty
-  control_copied = -12,      // the path is now a private copy of the machine's file
-  control_stat = -13,        // answered with the attributes of the inode `number`
-  control_chmod = -14,       // that file now has the mode `size`
-  control_utime = -15,       // that file now has the modification time `at`
+  control_no_deadline = -1,  // The program waits for input only.
+  control_loaded = -2,       // The program starts.
+  control_refused = -3,      // The program has done what `text` says, and gets no answer.
+  // The program syncs the inode `number`, or the folder with this path. The answer has a `ticket`.
+  control_sync = -4,
+  control_resized = -5,   // The file with the inode `number` now has this `size`.
+  control_spinning = -6,  // The thread `text` loops at the address `number`; see also SIGXCPU.
+  control_usage = -7,     // The program asks how full its disk is. The answer has `used`.
+  control_no_space = -8,  // The machine's own disk is full. The program gets no answer.
+  control_written = -9,   // The file with the inode `number` has `size` new bytes from `at` on.
+  control_mapped = -10,   // The file with the inode `number` can now change through memory.
+  control_named = -11,    // The first path is new, and the second is gone. One may be empty.
+  control_copied = -12,   // The path is now a private copy of the machine's file.
+  control_stat = -13,     // The program asks for the attributes of the inode `number`.
+  control_chmod = -14,    // The file with the inode `number` now has the mode `size`.
+  control_utime = -15,    // The file with the inode `number` now has the modification time `at`.
   // Only the host of a server sends the next four.
-  control_opened = -16,       // the node has opened its own file with this path
-  control_executed = -17,     // a process runs the machine's file with this real path
-  control_look = -18,         // may the node see the machine's file? Has its path and its real path
-  control_real_change = -19,  // the node tries to change the machine's file with this path
-  control_warning = -20       // the two paths are a note's message and its code
+  control_opened = -16,    // The node has opened its own file with this path.
+  control_executed = -17,  // A process runs the machine's file with this real path.
+  // The node asks whether it may see a file of the machine, and gives its path and its real path.
+  control_look = -18,
+  control_real_change = -19,  // The node tries to change the machine's file with this path.
+  control_warning = -20       // A note's message and its code take the place of the two paths.
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.
@@ -50,21 +53,21 @@ enum Look {
   look_behind_own  // The node has a file of its own at this path, so it misses nothing.
 };
 
-// Further values of `what`: calls on the socket `number`. Each has the `result` of its system call.
-// An address is the IPv4 address * 65536 + the port.
+// These further values of `what` are calls on the socket `number`. Each answer has the `result` of
+// the system call. An address is the IPv4 address * 65536 + the port.
 enum {
-  socket_open = -100,        // `size` is 1 for a unix socket; gives the number
-  socket_bind = -101,        // to the address `at`
-  socket_listen = -102,      // with the backlog `size`
-  socket_accept = -103,      // gives the number, and the peer's `address`
-  socket_connect = -104,     // to the address `at`; never waits
-  socket_send = -105,        // the bytes that follow the question
-  socket_receive = -106,     // at most `size` bytes, which end the answer; `at` is 1 for a peek
-  socket_unread = -107,      // FIONREAD
-  socket_shutdown = -108,    // `size` is SHUT_RD, SHUT_WR or SHUT_RDWR
-  socket_close = -109,       // the last descriptor of all processes
-  socket_address = -110,     // gives its own `address`, or the peer's if `size` is 1
-  socket_set_option = -111,  // `at` is the level * 65536 + the name, and `size` the value
+  socket_open = -100,        // `size` is 1 for a unix socket. The result is the socket's number.
+  socket_bind = -101,        // `at` is the local address.
+  socket_listen = -102,      // `size` is the backlog.
+  socket_accept = -103,      // The result is the new socket's number, and `address` is its peer.
+  socket_connect = -104,     // `at` is the peer's address. The call never waits.
+  socket_send = -105,        // The bytes to send follow the question.
+  socket_receive = -106,     // The answer ends with at most `size` bytes. `at` is 1 for a peek.
+  socket_unread = -107,      // The result is the number of unread bytes, as for FIONREAD.
+  socket_shutdown = -108,    // `size` is SHUT_RD, SHUT_WR or SHUT_RDWR.
+  socket_close = -109,       // No process has a descriptor of the socket any more.
+  socket_address = -110,     // The answer has the local `address`, or the peer's if `size` is 1.
+  socket_set_option = -111,  // `at` is the level * 65536 + the name, and `size` is the value.
   socket_get_option = -112
 };
 enum { max_sockets = 8192, max_transfer = 65536 };
@@ -72,7 +75,7 @@ enum { max_sockets = 8192, max_transfer = 65536 };
 // Wall clocks start at this second, 2024-01-01. Files that were there before have this time.
 enum { first_second = 1704067200 };
 
-// In place of an inode.
+// control_sync takes this value in place of an inode, to sync all files.
 enum { sync_everything = -1 };
 
 // Two paths may follow a question in its packet, each with a zero byte at its end.
@@ -81,35 +84,37 @@ struct ControlQuestion {
   long long number;
   long long size;
   long long at;
-  long long wall;  // the program's wall clock in nanoseconds, in a question about a file
+  long long wall;  // A question about a file gives the program's wall clock, in nanoseconds.
   char text[104];
 };
 
 struct ControlAnswer {
-  long long wall;       // in nanoseconds
-  long long monotonic;  // in nanoseconds
+  // Both clocks count nanoseconds.
+  long long wall;
+  long long monotonic;
   unsigned long long seed;
-  unsigned long long input;  // the inode of the pipe that carries the node's messages
+  unsigned long long input;  // The pipe with this inode carries the node's messages.
 
   // Only the host reads the rest. Tickets number the syncs from 1.
-  long long ticket;         // the one to wait for
-  long long durable;        // all up to this one are on the disk
-  long long failed_from;    // unless 0: this one and the later ones have failed
-  long long stall;          // the number of the fault that stalls a thread; 0 for none
-  long long stall_call;     // the call since the fault began whose thread is stalled, from 1
-  long long inspect;        // whether to write to standard error where each thread waits
-  long long is_terminated;  // whether the node has been sent SIGTERM
-  long long used;           // of disk_size, by the files that have a name
+  long long ticket;         // The thread that has asked for a sync waits for this ticket.
+  long long durable;        // All syncs up to this ticket are on the disk.
+  long long failed_from;    // The syncs from this ticket on have failed. 0 means that none has.
+  long long stall;          // The fault with this number stalls a thread. 0 means that none does.
+  long long stall_call;     // The thread of this call stalls. The first call during the fault is 1.
+  long long inspect;        // If this is set, the host writes to standard error where threads wait.
+  long long is_terminated;  // This is set once the node has been sent SIGTERM.
+  long long used;           // The files that have a name take this many bytes of disk_size.
   long long result;
   long long address;
-  // For control_stat, whose `result` is the number of the file, or 0; see FileAttributes.
+  // These answer control_stat, whose `result` is the number of the file, or 0; see FileAttributes.
   long long mode, modified, changed;
-  long long socket_count;  // so many SocketReadiness follow each answer, by the socket's number
-  long long is_server;     // an unmodified one: it may start processes, and its output is its log
-  char host_name[16];      // empty if the program has no network
+  // This many SocketReadiness follow each answer, in the order of the sockets' numbers.
+  long long socket_count;
+  long long is_server;  // An unmodified server may start processes, and its output is its log.
+  char host_name[16];   // The name is empty if the program has no network.
 };
 
 struct SocketReadiness {
-  unsigned short events;   // as poll() has them
-  unsigned short changes;  // counts the edges for EPOLLET
+  unsigned short events;   // The bits are those of poll().
+  unsigned short changes;  // This counts the edges for EPOLLET.
 };
