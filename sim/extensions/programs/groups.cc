@@ -369,9 +369,10 @@ bool ExternalPrograms::fit_to_dialect(Scenario& scenario, Position checks, Reade
     const auto* dialect = static_cast<const external::Dialect*>(group.program->dialect);
     if (dialect == nullptr) continue;
     if (const std::string why = external::why_host_cannot_run(); !why.empty()) {
-      scenario.notes.push_back(
-          setting_note("runs_without_host", "nodes." + group.name,
-                       "runs without the host, so it writes real files: " + why));
+      scenario.notes.push_back(setting_note(
+          "runs_without_host", "nodes." + group.name,
+          "runs without the host, so it writes real files, and a stop ends it without SIGTERM: " +
+              why));
     }
     const std::string name(dialect->name());
     const std::string protocol = "nodes." + group.name + " uses the protocol " + name + ", and so ";

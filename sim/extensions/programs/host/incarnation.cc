@@ -4,6 +4,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/random.h"
+#include "sim/base/text.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
 
@@ -79,6 +80,16 @@ bool HostedIncarnation::absorbs(const Value& event) {
 std::string HostedIncarnation::run() {
   if (is_thawing_) return {};
   return program_.run(wall_, monotonic_, std::exchange(wakes_, false));
+}
+
+// A program that dies of a bug while it shuts down has ended as at any other time. Some programs
+// report a stop with an exit code of their own, so that is only worth a note.
+bool HostedIncarnation::accept_as_stop(const ProgramError& error) {
+  if (!is_stopping_ || error.rule != program_ended || error.has_crashed()) return false;
+  if (!error.has_stopped_cleanly())
+    report_.warnings.insert(Note(
+        "unclean_stop", formatted("a node ended with status {} after SIGTERM", error.exit_status)));
+  return true;
 }
 
 void HostedIncarnation::write_effects(JsonWriter& effects) {

@@ -24,8 +24,12 @@ class HostedIncarnation {
   // The next run() delivers SIGTERM.
   void terminate() {
     program_.terminate();
-    wakes_ = true;
+    wakes_ = is_stopping_ = true;
   }
+  bool is_stopping() const { return is_stopping_; }
+  // Returns whether this error of run() is only the end that SIGTERM has asked for. If so, a
+  // failing exit code is added to the report.
+  bool accept_as_stop(const ProgramError& error);
   // Runs the program until it has used its input and waits. Returns the whole lines that it wrote.
   std::string run();
   // Ends the step: writes the incarnation's own effects into an open array.
@@ -63,6 +67,7 @@ class HostedIncarnation {
   Stepper program_;
   Time wall_, monotonic_;
   bool wakes_ = false;
+  bool is_stopping_ = false;
   bool is_thawing_ =
       false;  // more input comes at this instant, and the program gets it all at once
   bool is_stalled_ = false;

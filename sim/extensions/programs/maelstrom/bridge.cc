@@ -3,6 +3,7 @@
 #include <map>
 
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/maelstrom/body.h"
 #include "sim/extensions/programs/maelstrom/services.h"
@@ -56,21 +57,32 @@ class NodeIncarnation {
 
   // Writes the effects of an event into an open array.
   void handle(const Value& event, JsonWriter& effects) {
-    if (!program_.absorbs(event) && get(event, "event").text == "message") receive(event);
+    if (has_exited_) return;  // Events still arrive while the exit waits for the disk or the CPU.
+    const std::string& kind = get(event, "event").text;
+    if (kind == "stop") program_.terminate();
+    if (!program_.absorbs(event) && kind == "message") receive(event);
     // An answer to the setup releases further input, hence the loop.
-    for (std::string output; !(output = program_.run()).empty();) {
+    for (std::string output; !has_exited_ && !(output = run()).empty();) {
       for (std::string_view rest = output; !rest.empty();) pass_on(take_line(rest), effects);
     }
     const bool may_wake = program_.sleep() && number(event, "monotonic") <= longest_setup;
-    if (!awaited_.empty() && !has_sent_ && !may_wake && !program_.is_held_up()) {
+    if (!awaited_.empty() && !has_sent_ && !may_wake && !program_.is_held_up() &&
+        !program_.is_stopping()) {
       throw ProgramError{{"no_answer", "the node waits without having answered"},
                          " " + awaited_,
                          "; does it end each line, and flush its standard output?"};
     }
     program_.write_effects(effects);
+    if (has_exited_) effects.begin_object().member("do", "exit").end_object();
   }
 
-  void write_members(JsonWriter& answer) { program_.write_members(answer); }
+  // A node is ready, for example for a rolling restart, when it has answered the setup.
+  void write_members(JsonWriter& answer) {
+    program_.write_members(answer);
+    const bool is_starting = !awaited_.empty();
+    if (std::exchange(is_shown_as_starting_, is_starting) != is_starting)
+      answer.key("state").raw(is_starting ? R"({"starting":true})" : "{}");
+  }
   std::string take_log() { return program_.take_log(); }
   std::string inspect() { return program_.inspect(); }
   std::string cache() { return program_.cache(); }
@@ -106,6 +118,14 @@ class NodeIncarnation {
         .member("dest", id_of(self_));
     w.key("body").raw(body).end_object();
     return line;
+  }
+
+  // Returns the whole lines that the node has written, also if it exits after SIGTERM.
+  std::string run() try { return program_.run(); } catch (const ProgramError& error) {
+    if (!program_.accept_as_stop(error)) throw;
+    has_exited_ = true;
+    const std::string output = program_.take_output();
+    return output.substr(0, output.rfind('\n') + 1);
   }
 
   void receive(const Value& event) {
@@ -201,6 +221,8 @@ class NodeIncarnation {
   external::HostedIncarnation program_;
   std::string awaited_ = "init";  // the setup message without an answer; empty after the setup
   bool has_sent_ = false;         // the setup may depend on others
+  bool is_shown_as_starting_ = false;
+  bool has_exited_ = false;
   std::vector<std::string> early_messages_;
   std::map<std::string, std::string> calls_;  // to services: the node's msg_id by ours
 };
@@ -253,6 +275,8 @@ class Bridge final : public external::Channel {
     w.key("operations").raw(operations_of(options_.workload));
     write_json(w.key("max_timeout"), options_.max_timeout);
     w.member("linearizable", options_.workload == WorkloadKind::lin_kv);
+    // Only the host can deliver a signal at the same point of the program in every run.
+    w.member("handles_stop", external::why_host_cannot_run().empty());
   }
 
   external::Launch launch_;

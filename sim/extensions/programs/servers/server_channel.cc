@@ -43,10 +43,7 @@ class ServerChannel final : public Channel {
       return answer_;
     }
     if (kind == "boot") boot(event);
-    if (kind == "stop") {
-      seen_.is_stopping = true;
-      incarnation_->terminate();
-    }
+    if (kind == "stop") incarnation_->terminate();
     incarnation_->absorbs(event);
     JsonWriter w(answer_);
     w.begin_object();
@@ -74,17 +71,6 @@ class ServerChannel final : public Channel {
 
   void note_use(const std::string& words) { incarnation_->report().is_used[words] = true; }
 
-  // A server that dies of a bug while it shuts down has ended as at any other time. Some servers
-  // report a stop with an exit code of their own, so that is only worth a note.
-  void judge_shutdown(const ProgramError& end, JsonWriter& w) {
-    if (end.has_crashed()) return;
-    w.member("stopped", true);
-    if (!end.has_stopped_cleanly())
-      incarnation_->report().warnings.insert(
-          Note("unclean_stop",
-               formatted("a server ended with status {} after SIGTERM", end.exit_status)));
-  }
-
   // Returns the server's output, also if it ends or the host stops it.
   std::string run(JsonWriter& w) try {
     std::string output = incarnation_->run();
@@ -100,7 +86,7 @@ class ServerChannel final : public Channel {
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output);
-    if (seen_.is_stopping) judge_shutdown(error, w);
+    if (incarnation_->accept_as_stop(error)) w.member("stopped", true);
     w.member("ended", error.ending + (words.empty() ? "" : ": " + words));
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
@@ -137,7 +123,8 @@ class ServerChannel final : public Channel {
   void watch_port() {
     if (incarnation_->sockets().listens_on(spec_.ready.port)) {
       seen_.has_listened = true;
-    } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended && !seen_.is_stopping) {
+    } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended &&
+               !incarnation_->is_stopping()) {
       incarnation_->report().warnings.insert(Note(
           "port_closed",
           "a server closed its port while processes of its node went on; if it has died behind a "
@@ -183,7 +170,7 @@ class ServerChannel final : public Channel {
   struct {
     std::string role, term;
     bool has_ready_line = false, is_ready = false;
-    bool has_listened = false, is_stopping = false, has_ended = false;
+    bool has_listened = false, has_ended = false;
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::string answer_;
