@@ -151,8 +151,9 @@ struct CrashStyle {
   Unflushed unflushed = Unflushed::lost;
   Torn torn = Torn::no;
   bool refuses = false;  // only the process dies: its machine closes and refuses connections
-  // The process has ended by itself. It then sends no reset as a datagram, which could overtake its
-  // last answers.
+  bool is_exit = false;  // The process has ended after SIGTERM, and so needed no kill.
+  // The process has handled SIGTERM before its exit. It then sends no reset as a datagram, which
+  // could overtake its last answers.
   bool is_orderly = false;
 };
 

@@ -37,7 +37,8 @@ void World::crash(NodeId id, CrashStyle style) {
   if (watched(OccurrenceKind::crashed)) {
     Occurrence seen = occurrence(OccurrenceKind::crashed, id, event);
     seen.records = lost;
-    seen.is_kill = style.refuses;
+    seen.is_kill = style.refuses && !style.is_exit;
+    seen.is_exit = style.is_exit;
     seen.sentence = undone;
     show(seen);
   }
@@ -60,6 +61,7 @@ void World::schedule_exit(NodeId id, EventId step) {
 void World::end_stop(Machine& node, Kind cause) {
   event_context().show_command(node.id, cause == Kind::sigkill ? "sigkill" : "exit");
   CrashStyle style = process_only;
+  style.is_exit = cause != Kind::sigkill;
   style.is_orderly = cause == Kind::exit;
   crash(node.id, style);
   if (const auto down = node.downtime_after_stop())

@@ -203,7 +203,8 @@ export class Diagram {
       if (stops && width > 3) pen.hatch(x, top, width, height, name === "down" ? "muted" : "bad");
       if (stops) pen.box(x, top, 2, height, name === "down" ? "ink" : "bad");
       else pen.box(x, edge, width, 3, "bad", 0.45);
-      if (name === "down") pen.textWithin(["crashed", "down"], x, y, width, "ink", "panel");
+      const ending = run.trace.isExit(record) ? "exited" : "crashed";
+      if (name === "down") pen.textWithin([ending, "down"], x, y, width, "ink", "panel");
       else if (width > LETTER_WIDTH * label.length) {
         this.minorLabels.push([label, x + width / 2, edge + 4, stops ? "bad" : "muted"]);
       }

@@ -13,17 +13,19 @@ function stepAt({ trace }, record, text, detail = "", causes = trace.chain(recor
 // Nodes that stop or start together share a step.
 function stopSteps(run) {
   const { trace } = run;
+  const verbOf = (record) =>
+    (trace.isExit(record) ? "exited after SIGTERM" : STOPS[trace.kindOf(record).what]);
   const groups = new Map();
   for (const record of run.faults) {
     const { what } = trace.kindOf(record);
     if (groups.size > MAX_TOLD) break;
     if (!STOPS[what] || (what === "booted" && trace.time[record] === 0)) continue;
-    const key = `${what} ${trace.time[record]}`;
+    const key = `${verbOf(record)} ${trace.time[record]}`;
     groups.set(key, [...(groups.get(key) ?? []), record]);
   }
   return [...groups.values()].map((records) => {
     const [record, names] = [records.at(-1), records.map((each) => trace.nameAt(each))];
-    const verb = STOPS[trace.kindOf(record).what];
+    const verb = verbOf(record);
     const node = trace.node[record];
     const led = run.statusAt(node, record - 1).join() === "leader";
     return records.length === 1 ? stepAt(run, record, verb,

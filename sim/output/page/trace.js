@@ -146,6 +146,11 @@ export class Trace {
     return this.kinds[this.kind[record]];
   }
 
+  // Every end of a process has the kind "crashed", also the end of a graceful stop.
+  isExit(record) {
+    return this.kindOf(record).what === "crashed" && this.fields(record).exited === true;
+  }
+
   nameAt(record) {
     return this.nodes[this.node[record]].name;
   }
@@ -267,6 +272,7 @@ export class Trace {
     const node = this.nameAt(record);
     const peer = this.nodes[this.peer[record]]?.name;
     if (what === "fired") return `timer "${this.fields(record).timer}" of ${node} fired`;
+    if (this.isExit(record)) return `${node} exited after SIGTERM`;
     if (what === "logged") return `${node} logged: ${this.fields(record).line}`;
     const text = {
       sent: `${node} sent ${name} to ${peer}`,

@@ -131,6 +131,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       return;
     case OccurrenceKind::crashed:
       append(out, ",\"lost\":", seen.records);
+      if (seen.is_exit) out += ",\"exited\":true";
       if (seen.is_kill) out += ",\"killed\":true";
       if (!seen.sentence.empty()) JsonWriter(out += ",\"files\":").value(seen.sentence);
       return;

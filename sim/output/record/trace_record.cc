@@ -63,6 +63,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return names.words(*seen.fact);
     case OccurrenceKind::persisted:
     case OccurrenceKind::crashed:
+      if (seen.is_exit) return "exited after SIGTERM";
       if (!seen.sentence.empty()) return formatted("{}, {}", name, seen.sentence);
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
@@ -109,6 +110,7 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.reason = seen.reason;
   record.records = seen.records;
   record.is_kill = seen.is_kill;
+  record.is_exit = seen.is_exit;
   record.is_notable = seen.is_notable;
   if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
   if (seen.fact != nullptr) {

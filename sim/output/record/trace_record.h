@@ -32,6 +32,7 @@ struct TraceRecord {
   std::string name;           // of the message, fact, timer or condition; the broken rule
   std::string json;           // the fields of the message
   bool is_kill = false;
+  bool is_exit = false;
   bool is_notable = false;
 
   // These cost more, so only the recorders that need them set them.

@@ -61,7 +61,7 @@ Sentence attempt_sentence(const StallSelection::Attempt& attempt) {
               response_phrase(record.response),
               attempt.drop != nullptr ? ", which was dropped" : ""};
     case Kind::crashed:
-      return {"{} received it and then crashed", attempt.server};
+      return {"{} received it and then went down", attempt.server};
     case Kind::undelivered:
       break;
   }

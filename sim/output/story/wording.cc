@@ -185,7 +185,7 @@ class StoryWriter {
     std::string state = state_text(boot.json, names_, max_state_bytes);
     const TraceRecord* before = restarted.state_before_crash;
     if (before != nullptr && !state.empty() && before->state != boot.json)
-      state += "; the crash changed " + state_change(before->state, boot.json, names_).text;
+      state += "; the restart changed " + state_change(before->state, boot.json, names_).text;
     return formatted("{} started again at {}{}{}.", names_.of(boot.node), to_brief_text(boot.at),
                      state.empty() ? "" : " with ", state);
   }
@@ -232,8 +232,9 @@ class StoryWriter {
                 : ", and at " + to_brief_text(update.write->at) + " wrote " +
                       records_text(update.write->json, names_, Detail::full) + ".";
     if (const TraceRecord* last = update.gone_after) {
+      const char* ending = last->is_exit ? "its exit at " : "its crash at ";
       text += Sentence(" Nothing that {} sent or wrote after {}{} holds it.", update.reader,
-                       last->what == OccurrenceKind::crashed ? "its crash at " : "", last->at);
+                       last->what == OccurrenceKind::crashed ? ending : "", last->at);
     }
     return names_.brief(text);
   }
@@ -320,6 +321,7 @@ class StoryWriter {
       case OccurrenceKind::assertion_failed:
         return action_text(logged);
       case OccurrenceKind::crashed:
+        if (logged.is_exit) return "exited after SIGTERM";
         return logged.is_kill ? "was killed" : "crashed (power loss)";
       case OccurrenceKind::logged:
         return "logged: " + logged.name;
