@@ -19,6 +19,9 @@ enum class Ability : std::uint8_t {
   tcp,        // Some link of the network carries TCP.
   datagrams,  // Some link carries datagrams, which can arrive twice.
   routes,     // The network is no full mesh, so its routes can change.
+  // The nodes can state which entries of a replicated log they have, so that a rolling restart can
+  // wait until one has caught up.
+  visible_log,
 
   // --- Sweeps adapt their faults and their effort to these ---
 

@@ -440,7 +440,8 @@ class CrossValidator {
         wrong(ErrorCode::conflict, fault.where,
               "rolling_restart: " + in_quotes(name) +
                   " shows no replicated log, so wait_until cannot be caught_up; use ready, and a "
-                  "wait such as 5s");
+                  "wait such as 5s",
+              name_of(RestartGate::ready));
       }
       // A sweep draws orders for any group, and marks its faults as optional.
       if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault.optional) {
@@ -450,11 +451,8 @@ class CrossValidator {
       }
     };
     for (const NodeGroup& group : scenario_.groups) {
-      const Traits traits = group.traits();
-      const bool has_unknown_facts = group.abilities.has(Ability::visible_steps) &&
-                                     !group.abilities.has(Ability::declared_types);
-      check_group(group.name, group.count, traits.replicates_log || has_unknown_facts,
-                  !traits.independent_nodes && !group.forwards());
+      check_group(group.name, group.count, scenario_.has(group, Ability::visible_log),
+                  !group.traits().independent_nodes && !group.forwards());
     }
     check_group("client", scenario_.client_count(), /*may_show_log=*/false,
                 /*may_have_leader=*/false);

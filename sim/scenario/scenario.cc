@@ -53,6 +53,8 @@ bool Scenario::has(const NodeGroup& group, Ability ability) const {
       return group.algorithm->writes;
     case Ability::commands:
       return group.support(Operation::administer).served || group.traits().takes_commands;
+    case Ability::visible_log:
+      return group.traits().replicates_log || group.abilities.has(ability);
     case Ability::tcp:
       return network.uses(Transport::tcp);
     case Ability::datagrams:
