@@ -10,6 +10,7 @@ import subprocess
 import pytest
 
 import simulator
+from notes import require_finding
 from python_server import ServerCase
 
 pytestmark = [
@@ -101,6 +102,14 @@ class Products(ServerCase):
         self.play(scenario, 0, expect={"failed": "< 1%"})
         self.play(scenario, 0, faults=[{"at": "1s", "crash": 1, "for": "100ms"}])
         self.assertEqual(self.log(1).count("Loading success"), 2)
+
+    def test_every_group_of_every_starter_completes_a_rolling_restart(self):
+        for name in "etcd", "redis-sentinel", "nats", "haproxy", "nginx":
+            scenario = self.starter(name, duration="9s")
+            for group in scenario["nodes"]:
+                self.play(scenario, 0, faults=[
+                    {"at": "4s", "rolling_restart": {"nodes": group, "down": "500ms"}}])
+                require_finding(self.summary(), "rolling_restart_ended")
 
     def test_the_presets_compare_and_set(self):
         for name in "etcd", "redis-sentinel":
