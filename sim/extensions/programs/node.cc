@@ -135,7 +135,7 @@ class ProgramNode final : public Process {
     ask(w, context);
     return true;
   }
-  bool is_ready() const override { return state_.find(R"("starting":true)") == std::string::npos; }
+  bool is_ready() const override { return !get(parsed(state_), "starting").truth; }
 
   // A client's own program is a sidecar, and leaves the answers to the client.
   bool owns(PayloadRef payload, Pools&) const override {
@@ -303,6 +303,9 @@ class ProgramNode final : public Process {
       if (const Value* report = answer.find("report")) read_report(*report);
       if (settings_.site) obey_host(answer, context);
       conversation_.expect_silence();
+      if (context.effects->exits && !is_stopping_)
+        report_.warnings.insert(
+            Note("exit_without_stop", R"(the effect "exit" does nothing before the event "stop")"));
     } catch (const ProgramError& error) {
       conversation_.abandon();
       if (error.rule == cannot_start || error.rule == not_allowed) throw;
