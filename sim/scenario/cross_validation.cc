@@ -422,10 +422,21 @@ class CrossValidator {
     }
   }
 
+  void refuse_catch_up(const Fault& fault, const std::string& subject) {
+    wrong(ErrorCode::conflict, fault.where,
+          "rolling_restart: " + subject +
+              " shows no replicated log, so wait_until cannot be caught_up; use ready, and a wait "
+              "such as 5s",
+          name_of(RestartGate::ready));
+  }
+
   // Only a run can tell what a program states, or which node triggers a fault.
   void check_rolling_restart(const Fault& fault, const RollingRestart& rolling) {
     Selector named = rolling.nodes;
     std::erase_if(named.parts, [](const Selector::Part& part) { return part.is(Role::trigger); });
+    if (named.parts.empty() && rolling.wait_until == RestartGate::caught_up &&
+        !scenario_.any_has(Ability::visible_log))
+      return refuse_catch_up(fault, "the scenario");
     for (Selector::Part& part : named.parts) {
       if (!part.node && part.group.empty()) part.group = scenario_.groups.front().name;
     }
@@ -436,13 +447,8 @@ class CrossValidator {
       const bool is_hit = std::ranges::any_of(
           targets, [&](NodeId node) { return node.value >= first && node.value < first + count; });
       first += count;
-      if (is_hit && rolling.wait_until == RestartGate::caught_up && !may_show_log) {
-        wrong(ErrorCode::conflict, fault.where,
-              "rolling_restart: " + in_quotes(name) +
-                  " shows no replicated log, so wait_until cannot be caught_up; use ready, and a "
-                  "wait such as 5s",
-              name_of(RestartGate::ready));
-      }
+      if (is_hit && rolling.wait_until == RestartGate::caught_up && !may_show_log)
+        refuse_catch_up(fault, in_quotes(name));
       // A sweep draws orders for any group, and marks its faults as optional.
       if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault.optional) {
         wrong(ErrorCode::conflict, fault.where,
