@@ -7,7 +7,7 @@ import sys
 import pytest
 
 import simulator
-from notes import notes_in, require_reason
+from notes import notes_in, require_note, require_reason
 
 MS = 1_000_000
 RAFT = {"s": {"count": 3, "algorithm": "raft"}}
@@ -25,6 +25,32 @@ for line in sys.stdin:
         "timer": {"effects": [{"do": "persist", "type": "Last"}, {"do": "exit"}]},
     }.get(json.loads(line)["event"], {})), flush=True)
 """
+
+# The node needs 300 ms to start. Its argument, if any, runs 200 ms after SIGTERM.
+MAELSTROM_NODE = """\
+import json, os, signal, sys, time
+def send(source, to, **body):
+    print(json.dumps({"src": source, "dest": to, "body": body}), flush=True)
+def on_sigterm(*_):
+    time.sleep(0.2)
+    send(me, me, type="bye")
+    eval(sys.argv[1])
+if sys.argv[1:]:
+    signal.signal(signal.SIGTERM, on_sigterm)
+time.sleep(0.3)
+for message in map(json.loads, sys.stdin):
+    me, body = message["dest"], message["body"]
+    if "msg_id" in body:
+        send(me, message["src"], type=body["type"] + "_ok", in_reply_to=body["msg_id"],
+             echo=body.get("echo"))
+"""
+SHORT = {"duration": "4s", "workload": {"arrivals": {"periodic": "5/s"}}}
+
+
+def maelstrom(ending="", count=1):
+    pathlib.Path("node.py").write_text(MAELSTROM_NODE)
+    return {"s": {"program": f"{sys.executable} -S node.py {ending and repr(ending)}",
+                  "count": count, "protocol": "maelstrom", "config": {"workload": "echo"}}}
 
 
 def write(nodes, faults, **more):
@@ -94,6 +120,8 @@ def test_a_program_ends_after_its_last_write_or_is_killed(faults, ending, at):
     run = Run({"s": {"program": f"{sys.executable} node.py"}}, *faults, code=2, workload=None,
               disk={"flush": "10ms"})
     assert run.times(ending) == run.times("crashed") == [at * MS]
+    end, = run.records("crashed")
+    assert ("exited" in end, "killed" in end) == (ending == "exit", ending == "sigkill")
 
 
 @pytest.mark.parametrize("order, elections", [("leader_last", [1]), ("leader_first", [2, 3])])
@@ -141,6 +169,74 @@ def test_a_server_that_fails_while_it_stops_is_reported(ending, code, notes):
     assert len(notes_in(run.summary, "unclean_stop")) == notes
 
 
+@pytest.mark.needs("programs", "host")
+@pytest.mark.parametrize("ending, how, at, notes", [
+    ("", "exit", 2000, 0), ("os._exit(0)", "exit", 2200, 0), ("os._exit(2)", "exit", 2200, 1),
+    ("None", "sigkill", 2500, 0)])
+def test_a_maelstrom_node_gets_sigterm(ending, how, at, notes):
+    run = Run(maelstrom(ending), stop(1, grace="500ms"), **SHORT)
+    assert run.times(how) == [pytest.approx(at * MS, abs=10 * MS)]
+    assert bool(run.records("bye")) == bool(ending)
+    assert len(notes_in(run.summary, "unclean_stop")) == notes
+
+
+@pytest.mark.needs("programs", "host")
+def test_a_maelstrom_node_must_not_abort_while_it_stops():
+    run = Run(maelstrom("os.abort()"), stop(1), code=1, **SHORT)
+    assert run.summary["violations"][0]["code"] == "program_ended"
+
+
+@pytest.mark.needs("programs")
+def test_without_the_host_a_maelstrom_node_ends_at_once(monkeypatch):
+    monkeypatch.setenv("BALLAST_NO_HOST", "1")
+    run = Run(maelstrom("os.abort()"), stop(1), **SHORT)
+    assert run.times("exit") == [2000 * MS]
+    require_note(run.summary, "runs_without_host")
+
+
+@pytest.mark.needs("programs")
+def test_a_maelstrom_node_is_ready_after_init_and_shows_no_log():
+    run = Run(maelstrom(count=2), rolling(), **SHORT)
+    assert run.times("sigterm")[1] >= run.times("booted")[0] + 300 * MS
+    for nodes in "s", "trigger":
+        write(maelstrom(), [{"when": "crashed",
+                             "rolling_restart": {"nodes": nodes, "wait_until": "caught_up"}}])
+        error = simulator.refusal("run", "s.json", "--allow-programs", code=65)
+        assert (error["code"], error["suggestion"]) == ("conflict", "ready")
+
+
+def test_no_node_is_behind_an_empty_log():
+    run = Run({"s": {"count": 3, "algorithm": "multi_paxos"}}, rolling(wait_until="caught_up"),
+              workload={"start": "3200ms"})
+    assert run.times("sigterm") == [2000 * MS, 2500 * MS, 3000 * MS]
+
+
+@pytest.mark.needs("programs")
+@pytest.mark.parametrize("state, awaited", [({"starting": True}, "ready"),
+                                            ({"peer": {"starting": True}}, "log")])
+def test_a_restart_says_what_a_program_has_not_shown(state, awaited):
+    boot = {"state": state, "effects": [{"do": "exit"}]}
+    pathlib.Path("node.py").write_text(PROGRAM.replace('"stop":', f'"boot": {boot}, "stop":'))
+    run = Run({"s": {"program": f"{sys.executable} node.py"}}, rolling(wait_until="caught_up"),
+              code=2, workload=None)
+    require_reason(run.summary, "rolling_restart_unfinished", awaited=awaited)
+    require_note(run.summary, "exit_without_stop")
+
+
+@pytest.mark.parametrize("end", ["duration", "until"])
+def test_half_a_stop_meets_no_bound(end):
+    more = {"expect": {"failover_time": "<1ms"}, "network": {"latency": "1ms"}}
+    Run(RAFT, stop("leader"), code=3, **more)
+    run = Run(RAFT, stop("leader"), code=2, **more, **{end: "2000100us"})
+    require_reason(run.summary, "stop_unfinished")
+
+
+@pytest.mark.parametrize("every, notes", [("1s", 1), ("3s", 0)])
+def test_a_restart_that_overtakes_itself_gets_a_note(every, notes):
+    run = Run(RAFT, {"every": every, "rolling_restart": {"nodes": "s", "down": "500ms"}})
+    assert len(notes_in(run.summary, "rolling_restarts_overlap")) == notes
+
+
 def test_half_a_restart_does_not_pass_after_a_canary_or_when_cut_short():
     canary = rolling(nodes=1) | {"at": "1s"}
     for faults, more in ([canary], {"duration": "2700ms"}), ([], {"until": "2700ms"}):
@@ -159,7 +255,7 @@ def test_an_asynchronous_replica_does_not_pass_for_caught_up():
 
 def test_a_node_that_cannot_catch_up_halts_the_restart():
     run = Run(RAFT, {"at": "1s", "isolate": 1}, rolling(wait_until="caught_up"), code=2)
-    require_reason(run.summary, "rolling_restart_unfinished", remaining=2)
+    require_reason(run.summary, "rolling_restart_unfinished", remaining=2, awaited="caught_up")
 
 
 @pytest.mark.parametrize("options", [{"wait_until": "caught_up"}, {"order": "leader_last"}])

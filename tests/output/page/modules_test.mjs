@@ -229,3 +229,10 @@ test("each module imports the functions that it calls", async () => {
     assert.deepEqual(missing, [], file);
   });
 });
+
+test("an exit after SIGTERM is told from a kill", () => {
+  const faults = [{ at: "1s", stop: 1 }, { at: "1500ms", stop: { nodes: 2, grace: "0s" } }];
+  const { trace } = record("quick/raft_leader_crash", "--set", `faults=${JSON.stringify(faults)}`);
+  const ends = [...trace.select(({ what }) => what === "crashed")];
+  assert.deepEqual(ends.map((each) => trace.isExit(each)), [true, false]);
+});
