@@ -37,7 +37,7 @@ struct VariantTotals : MetricTotals {
 // All values are in 1024ths of MetricValue::value.
 struct MetricComparison {
   Metric metric;
-  std::vector<MetricEstimate> values;  // Each variant has one; see MetricTotals::estimate()
+  std::vector<MetricEstimate> values;  // Each variant has one; see MetricTotals::estimate().
   // This variant has the best value, among those without a violation if there are any.
   std::size_t best = 0;
   // These compare the variants that have a value, over the seeds with which all of them do. The
