@@ -123,9 +123,7 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   if (e.runs == 0) return e;
   const Metric& metric = metrics[index];
   if (metric.is_pooled) e.value = WideSigned{requests.value(metric.name).value_or(0)} << fine_bits;
-  // In one run of fifty, a replica may wait hundreds of times as long as usual for an entry.
-  // Such rare runs decide this mean, and an interval from a sample without them would not cover it.
-  if (metric.name == "catch_up_time") return {.runs = e.runs, .value = e.value};
+  if (metric.is_heavy_tailed) return {.runs = e.runs, .value = e.value};
   if (may_spare_leader_by_luck(spared_leader_group_size.value_or(0), e.runs, confidence))
     return {.runs = e.runs, .value = e.value, .lacks_lost_leader = true};
   if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled)

@@ -19,6 +19,7 @@ struct Metric {
   // Whether the value comes from Requests::value(). Over several runs, such a metric is that of all
   // their requests together. Any other metric is the mean of the runs that have a value.
   bool is_pooled = false;
+  bool is_heavy_tailed = false;  // See MetricInfo.
 
   // Names a column or a JSON key: "p99_ns", "lost_writes".
   std::string key() const { return unit == MetricUnit::duration ? name + "_ns" : name; }
@@ -29,7 +30,8 @@ struct Metric {
   static constexpr auto fields =
       Fields{field("name", &Metric::name).needed(), field("unit", &Metric::unit).needed(),
              field("higher_is_better", &Metric::higher_is_better).needed(),
-             field("is_pooled", &Metric::is_pooled).needed()};
+             field("is_pooled", &Metric::is_pooled).needed(),
+             field("is_heavy_tailed", &Metric::is_heavy_tailed)};
 };
 
 // The share that the name of a percentile stands for: p5, p95, p99.9, or p999 for short. Nothing

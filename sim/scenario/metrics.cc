@@ -20,7 +20,8 @@ std::vector<Metric> metrics_for(const Scenario& scenario) {
     for (const MetricInfo& info : list) {
       const std::size_t place = index_of(all, info.name);
       all.resize(std::max(all.size(), place + 1));
-      all[place] = {std::string(info.name), info.unit, info.higher_is_better, is_pooled};
+      all[place] = {std::string(info.name), info.unit, info.higher_is_better, is_pooled,
+                    info.is_heavy_tailed};
     }
   };
   add(request_metrics, true);

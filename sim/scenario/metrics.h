@@ -48,10 +48,15 @@ inline constexpr MetricInfo service_metrics[] = {
      "The longest time for which a group had no working leader, after it had had one. A leader is "
      "lost when it crashes, freezes or cannot reach a quorum. One that steps down or is replaced "
      "was lost when the clients' ongoing outage began, or at the latest when its successor stood."},
-    {"catch_up_time", MetricUnit::duration,
+    // In one run of fifty, a replica may wait hundreds of times as long as usual for an entry.
+    {"catch_up_time",
+     MetricUnit::duration,
      "The longest time for which a running member of a replicated log lacked a committed entry. A "
      "snapshot that leaves the member behind does not end that time; the next entry that it gets "
-     "from the log does."},
+     "from the log does.",
+     {},
+     /*higher_is_better=*/false,
+     /*is_heavy_tailed=*/true},
     {"elections", MetricUnit::count,
      "How often a node became the leader, the first time included. A node shows that by the fact "
      "elected, by its role, or in its log."},

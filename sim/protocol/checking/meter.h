@@ -49,6 +49,9 @@ struct MetricInfo {
   std::string_view summary;
   std::string_view per = {};      // of a rate, as in "per second"
   bool higher_is_better = false;  // `compare` names the winner by this
+  // Rare runs decide the mean of a heavy-tailed metric. An interval from a sample without them
+  // would not cover that mean, so it gets none.
+  bool is_heavy_tailed = false;
 };
 
 struct MetricValue {
