@@ -54,16 +54,6 @@ const RegisterFact<ServedUnderLock> served_under_lock_fact({
     .in_stories = InStories::never,
 });
 
-const RegisterFact<WriteAcknowledged> write_acknowledged_fact({
-    .summary = "A primary or tail has acknowledged a write to its client.",
-    .words =
-        [](const WriteAcknowledged& f) {
-          return Sentence("acknowledged entry {}, a write of key {}, in epoch {}", f.index, f.key,
-                          f.epoch);
-        },
-    .topics = [](const WriteAcknowledged& f) { return Topics{f.index, f.request}; },
-});
-
 const RegisterFact<ReadLocally> read_locally_fact({
     .summary = "A replica of a lossless scheme has answered a read without the log.",
     .words =

@@ -21,16 +21,6 @@ struct ViewChosen {
   BALLAST_DESCRIBE_AS("view_chosen", ViewChosen, epoch, primary, in_sync, unclean);
 };
 
-struct WriteAcknowledged {
-  KeyId key;
-  RequestId request;
-  LogIndex index;
-  Term written_in;
-  Term epoch;
-  BALLAST_DESCRIBE_AS("write_acknowledged", WriteAcknowledged, key, request, index, written_in,
-                      epoch);
-};
-
 struct ReadLocally {
   KeyId key;
   RequestId request;

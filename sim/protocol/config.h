@@ -56,8 +56,8 @@ struct Traits {
   // Whether a request takes effect once, however often and at whichever nodes it arrives. Otherwise
   // a write may take effect twice behind a balancer that retries.
   bool removes_duplicates = false;
-  // Whether the nodes state Committed or Executed for one shared log, so that a rolling restart can
-  // wait until a node has caught up.
+  // Whether every node gets every entry and shows that by Committed, Executed, Decided or a fact
+  // with FactOptions::executed. A rolling restart can then wait until a node has caught up.
   bool replicates_log = false;
   // Whether each node serves requests without the others, so that a health check says it all.
   bool independent_nodes = false;

@@ -156,6 +156,16 @@ const RegisterFact<Committed> committed_fact({
     .in_stories = InStories::never,
 });
 
+const RegisterFact<WriteAcknowledged> write_acknowledged_fact({
+    .summary = "A primary or tail has acknowledged a write to its client.",
+    .words =
+        [](const WriteAcknowledged& f) {
+          return Sentence("acknowledged entry {}, a write of key {}, in epoch {}", f.index, f.key,
+                          f.epoch);
+        },
+    .topics = [](const WriteAcknowledged& f) { return Topics{f.index, f.request}; },
+});
+
 const RegisterFact<SnapshotTaken> snapshot_taken_fact({
     .summary = "The node has saved its state machine in a snapshot.",
     .code = 28,

@@ -89,6 +89,18 @@ struct Committed {
   BALLAST_DESCRIBE_AS("committed", Committed, index, term);
 };
 
+// The node has told a client that the write in an entry has succeeded. A log that may lose writes
+// does so before Committed. `written_in` is the term of the entry, and `epoch` that of the node.
+struct WriteAcknowledged {
+  KeyId key;
+  RequestId request;
+  LogIndex index;
+  Term written_in;
+  Term epoch;
+  BALLAST_DESCRIBE_AS("write_acknowledged", WriteAcknowledged, key, request, index, written_in,
+                      epoch);
+};
+
 // The node has saved its state machine in a snapshot. `index` and `term` name the last entry that
 // the snapshot covers. The covered entries still count as part of the log.
 struct SnapshotTaken {

@@ -263,6 +263,7 @@ class Continuation final : public Observer {
       const CatchUpTracker& tracker = catch_ups_[group];
       period.length = std::max(period.length, tracker.longest(world_.now()).value_or(Duration{}));
       period.has_ended &= tracker.lags().empty();
+      period.is_known &= !tracker.is_in_doubt(world_.now());
     }
     return period;
   }

@@ -106,29 +106,50 @@ Note still_behind(const RunContext& run, const std::vector<CatchUpTracker::Lag>&
       .with("replicas", lags.size());
 }
 
+// Whether the group may have replicas although it has shown no log. Only its facts can tell whether
+// a program replicates one.
+bool may_hide_log(const NodeGroup& group) {
+  return group.count > 1 && !group.abilities.has(Ability::declared_types) && !group.forwards() &&
+         !group.traits().independent_nodes;
+}
+
+// Leaves a bound on catch_up_time unjudged, and makes its run inconclusive.
+void give_up_on_catch_ups(const RunContext& run, std::string_view why) {
+  if (run.scenario.has_random_faults || !has_bound_on("catch_up_time", run.scenario)) return;
+  run.outcome.reasons.push_back(
+      {"catch_up_unknown", formatted("catch_up_time cannot be judged: {}", why)});
+}
+
 void measure_catch_ups(const RunContext& run, const Service& service, MetricValues& values) {
   const Time now = run.world.now();
   // Some entry is on its way in most healthy runs, and gets as much time as a request does.
   const Duration timeout = run.scenario.workload ? run.scenario.workload->timeout : Duration{};
+  std::vector<OngoingPeriod>& periods = run.outcome.ongoing_periods;
+  const auto followed = std::ranges::find(periods, "catch_up_time", &OngoingPeriod::metric);
   std::optional<Duration> longest;
   std::vector<CatchUpTracker::Lag> lags;
   for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
     if (!service.has_group(group)) continue;
-    // Only its facts can tell whether a program replicates a log.
-    const NodeGroup& nodes = run.scenario.groups[group];
-    if (nodes.abilities.has(Ability::declared_types) && !nodes.traits().replicates_log) continue;
     const CatchUpTracker& tracker = run.observer.catch_ups()[group];
-    longest = std::max(longest, tracker.longest(now));
+    const std::optional<Duration> of_group = tracker.longest(now);
+    if (const NodeGroup& nodes = run.scenario.groups[group]; !of_group && may_hide_log(nodes))
+      return give_up_on_catch_ups(
+          run, formatted("the group {} has stated no facts of a log, such as decided", nodes.name));
+    if (followed == periods.end() ? tracker.is_in_doubt(now) : !followed->is_known)
+      return give_up_on_catch_ups(
+          run,
+          "a node has left out a slot that others have decided, so it either lacks the entry or "
+          "has not stated decided or snapshot_installed for it");
+    longest = std::max(longest, of_group);
     for (const CatchUpTracker::Lag& each : tracker.lags()) {
       if (each.is_recovering || now - each.since > timeout) lags.push_back(each);
     }
   }
-  if (!longest) return;
+  if (!longest) return give_up_on_catch_ups(run, "no group has committed entries of a log");
   values.set(service_metric("catch_up_time"), *longest);
   if (lags.empty()) return;
   // A catch-up that no copy of the run has followed may never end.
-  std::vector<OngoingPeriod>& periods = run.outcome.ongoing_periods;
-  if (std::ranges::count(periods, "catch_up_time", &OngoingPeriod::metric) == 0)
+  if (followed == periods.end())
     periods.push_back({"catch_up_time", *longest, /*has_ended=*/false});
   if (run.options.recorder != nullptr) run.outcome.findings.push_back(still_behind(run, lags));
 }
@@ -312,7 +333,10 @@ void judge_bounds(const Scenario& scenario, RunOutcome& outcome) {
                                     "the bounds of expect are not judged: the run was cut short",
                                     "expect"});
   }
+  const bool is_catch_up_unknown =
+      std::ranges::count(outcome.reasons, "catch_up_unknown", &Note::code) > 0;
   for (const Requirement& required : scenario.expect->bounds) {
+    if (is_catch_up_unknown && required.metric.name == "catch_up_time") continue;
     if (!meets(outcome, required)) outcome.missed.push_back(missed_bound(outcome, required));
   }
 }

@@ -50,6 +50,7 @@ struct OngoingPeriod {
   Duration length = {};
   bool has_ended = true;
   bool outlasts_workload = false;  // An outage has ended only because the workload has.
+  bool is_known = true;            // The facts of the nodes show how long a catch-up has taken.
 };
 
 }  // namespace ballast

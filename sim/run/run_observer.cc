@@ -131,6 +131,8 @@ OccurrenceMask RunObserver::wants() const {
     highest_slot_by_group_[group] = std::max(highest_slot_by_group_[group], decided->slot.value);
     settled_by_group_[group].decided(seen.node, decided->slot);
     if (group == target_group_) decided_log_.decide(*decided);
+    if (catch_ups_[group].wants_decisions()) catch_ups_[group].hear(seen.node, *seen.fact, seen.at);
+    return;
   } else if (kind.executes_command) {
     highest_slot_by_group_[group] =
         std::max(highest_slot_by_group_[group], ++executed_by_node_[seen.node.value]);
@@ -274,6 +276,13 @@ void RunObserver::crashed(const Occurrence& seen) {
 void RunObserver::finish(Time at, EventId last, bool cut_short) {
   cut_short ? checks_.cut_short(at, last) : checks_.finish(at, last, has_random_faults_);
   checks_.release();
+}
+
+std::uint64_t RunObserver::bytes_held() const {
+  std::uint64_t bytes = checks_.bytes_held() + history_.bytes_held() + deliveries_.bytes_held() +
+                        decided_log_.bytes_held();
+  for (const CatchUpTracker& each : catch_ups_) bytes += each.bytes_held();
+  return bytes;
 }
 
 std::uint64_t RunObserver::decisions() const {

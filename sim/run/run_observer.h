@@ -101,11 +101,8 @@ class RunObserver final : public Observer {
   std::uint64_t stated(const FactSet& kinds) const { return checks_.stated(kinds); }
   // Counts the changes to links, to the set of running nodes, and to the voters.
   std::uint64_t connectivity_changes() const { return connectivity_changes_; }
-  // Estimates the memory of the checks, the history and the log; see World::bytes_held().
-  std::uint64_t bytes_held() const {
-    return checks_.bytes_held() + history_.bytes_held() + deliveries_.bytes_held() +
-           decided_log_.bytes_held();
-  }
+  // Estimates the memory of the checks, the history and the logs; see World::bytes_held().
+  std::uint64_t bytes_held() const;
 
  private:
   void hear(const Occurrence& seen, const World& world);

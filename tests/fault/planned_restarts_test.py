@@ -249,8 +249,8 @@ def test_an_asynchronous_replica_does_not_pass_for_caught_up():
     nodes = {"s": {"count": 3, "algorithm": "replica", "config": {"scheme": "asynchronous"}},
              "monitor": {"algorithm": "replica_monitor"}}
     Run(nodes, {"at": "1s", "isolate": 2}, expect={"catch_up_time": "<1s"}, code=3)
-    write(nodes, [rolling(wait_until="caught_up")])
-    assert simulator.refusal("run", "s.json", code=65)["code"] == "conflict"
+    run = Run(nodes, {"at": "1s", "isolate": 2}, rolling(wait_until="caught_up"), code=2)
+    require_reason(run.summary, "rolling_restart_unfinished", remaining=1)
 
 
 def test_a_node_that_cannot_catch_up_halts_the_restart():

@@ -13,6 +13,7 @@ import random
 import pytest
 
 import everyday
+from catch_up_oracle import catch_up_time
 from everyday import nanoseconds
 
 pytestmark = [pytest.mark.area, pytest.mark.needs(*everyday.PARTS)]
@@ -227,57 +228,6 @@ def longest_stretch(periods):
     for start, end in periods:
         starts[end] = starts.get(start, start)
     return max((end - start for end, start in starts.items()), default=None)
-
-
-def catch_up_time(trace, end, members, group):
-    """Looks at each committed entry and each incarnation. An entry is known by index and term."""
-    if group.get("config", {}).get("scheme") == "asynchronous":
-        return None  # A scheme that may lose writes has no value.
-    commits, lives = {}, []
-    for node in members:
-        log, applied = {}, 0
-        for record in (each for each in trace if each["node"] == node):
-            what, now, fields = record["what"], record["time"], record.get("fields", {})
-            fact = record["name"] if what == "stated" else None
-            index = fields.get("index", fields.get("slot", fields.get("last_kept")))
-            installs = fact == "snapshot_installed" or fields.get("taken_over")
-            if what == "booted":
-                lives.append({"start": now, "end": end, "states": [], "installs": set()})
-                if group["algorithm"] == "viewstamped_replication":  # It has no disk.
-                    log, applied = {}, 0
-            elif what == "crashed":
-                lives[-1]["end"] = now
-            elif fact in ("appended", "truncated"):
-                log = {i: term for i, term in log.items() if i <= index}
-                log |= {index: fields["term"]} if fact == "appended" else {}
-                applied = min(applied, index)
-            elif installs:
-                log, applied = {}, index
-                lives[-1]["installs"].add(now)
-            elif fact in ("committed", "executed"):
-                applied = index
-                commits[now, index] = log.get(index, "none")
-            else:
-                continue
-            lives[-1]["states"].append((now, log, applied))
-    firsts = []
-    for (time, index), term in sorted(commits.items()):
-        if not firsts or index > firsts[-1][1]:
-            firsts.append((time, index, term))
-
-    def wait(life, commit):
-        since, began = max(commit[0], life["start"]), None
-        longest, states = 0, life["states"]
-        for now, log, applied in states[sum(each[0] <= since for each in states) - 1:]:
-            needed = commit
-            if began is not None and now in life["installs"]:
-                needed = max(each for each in firsts if each[0] <= now)
-            if applied < needed[1] and log.get(needed[1]) != needed[2]:
-                began = since
-            elif began is not None:
-                longest, began = now - began, None
-        return longest if began is None else life["end"] - began
-    return max((wait(life, commit) for life in lives for commit in firsts), default=None)
 
 
 @pytest.mark.parametrize("number", everyday.NUMBERS[:12])

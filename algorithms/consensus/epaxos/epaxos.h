@@ -131,7 +131,9 @@ struct Config : AlgorithmConfig, FlowControl {
 
   // Recovery of a stuck instance begins within two recovery timeouts.
   Traits traits() const override {
-    return {.inactivity_timeout = recovery_timeout.max * 2, .removes_duplicates = true};
+    return {.inactivity_timeout = recovery_timeout.max * 2,
+            .removes_duplicates = true,
+            .replicates_log = true};
   }
 
   bool can_reach(std::size_t goal) const override {

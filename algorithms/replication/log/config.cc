@@ -10,13 +10,11 @@ namespace ballast::replication {
 // says which of them the liveness check may leave dead.
 Traits ReplicaConfig::traits() const {
   const Duration detection = detector.usual_timeout() + detector.interval * 2;
-  return {
-      .inactivity_timeout = std::max({max_lag, detection, lock_hold_limit}),
-      .longest_round_trip = lock_clients.empty() ? Duration::max() : lock_hold_limit / 4,
-      .quorums = quorum::Grid{1},
-      .removes_duplicates = true,
-      // A scheme that may lose writes commits only what all replicas have, so none seems behind.
-      .replicates_log = is_lossless()};
+  return {.inactivity_timeout = std::max({max_lag, detection, lock_hold_limit}),
+          .longest_round_trip = lock_clients.empty() ? Duration::max() : lock_hold_limit / 4,
+          .quorums = quorum::Grid{1},
+          .removes_duplicates = true,
+          .replicates_log = true};
 }
 
 void ReplicaConfig::vary(Stream& random, Duration round_trip) {
