@@ -1,6 +1,7 @@
 #include "algorithms/common/detector.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/fixed_math.h"
 
@@ -70,6 +71,17 @@ DetectorOptions DetectorOptions::every(Duration interval) {
 
 Duration DetectorOptions::usual_timeout() const {
   return timeout_for(*this, phi_factor(*this), interval, {});
+}
+
+TimeoutOption DetectorOptions::first_timeout(MessagePath path) const {
+  Detector fresh(*this);
+  fresh.watch(NodeId{1}, Time{});
+  return {.option = method == Method::fixed_timeout ? "detector.timeout"
+                    : method == Method::nfd_e       ? "detector.margin"
+                                                    : "detector.threshold",
+          .shortest_wait = *fresh.next_deadline(),
+          .path = std::move(path),
+          .sent_after = interval};
 }
 
 void DetectorOptions::notes(Notes notes, bool is_replaced) const {

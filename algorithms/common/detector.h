@@ -16,6 +16,7 @@
 #include "sim/base/ring.h"
 #include "sim/base/time.h"
 #include "sim/base/wide.h"
+#include "sim/protocol/config.h"
 #include "sim/protocol/notes.h"
 
 namespace ballast::detection {
@@ -43,6 +44,9 @@ struct DetectorOptions {
   // Names the options of the other methods; or all but the interval, if the verdicts of the
   // scenario's failure_detector replace those of this detector.
   void notes(Notes notes, bool is_replaced) const;
+  // Describes the wait for a peer's first heartbeat, which takes this path and may leave a whole
+  // interval late. A later heartbeat is late only by the jitter. The options are named `detector`.
+  TimeoutOption first_timeout(MessagePath path) const;
 
   static constexpr std::string_view name = "detector";
   static constexpr auto fields = Fields{

@@ -34,6 +34,7 @@ BALLAST_ENUM(Timer, retry);
 // Each option has a default, and a help text for `ballast describe`.
 struct Config : AlgorithmConfig {
   DurationRange retry = {{50'000'000}, {100'000'000}};
+  std::size_t request_hops(std::size_t) const override { return 2; }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"retry", retry.min}};
   }

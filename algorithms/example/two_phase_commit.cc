@@ -98,6 +98,7 @@ struct Config : AlgorithmConfig {
   bool heuristic_abort = false;
   // A hook: sweeps scale their faults, and their wait for progress, to this time.
   Traits traits() const override { return {.inactivity_timeout = timeout}; }
+  std::size_t request_hops(std::size_t) const override { return 2; }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"timeout", timeout}};
   }

@@ -247,4 +247,55 @@ void ServiceConfig::notes(const Peers& peers, Notes notes) const {
     notes.unused({"lease_checkpoint"}, "a silent session ends before that");
 }
 
+std::vector<TimeoutOption> ServiceConfig::timeouts(const Peers& peers) const {
+  const MessagePath call = request_path(peers.own().nodes, store_nodes, peers);
+  std::vector<TimeoutOption> all{
+      {.option = "master_timeout", .shortest_wait = master_timeout, .path = call}};
+  for (const PeerGroup& group : peers.groups) {
+    const auto* client = group.options<ClientConfig>();
+    if (client == nullptr || client->cell != peers.own().name) continue;
+    // The master confirms with the store that it still leads before it answers a renewal.
+    MessagePath renewal = call;
+    renewal.insert(renewal.begin(), group.nodes);
+    renewal.push_back(group.nodes);
+    all.push_back({.option = "lease",
+                   .shortest_wait = less_drift(lease, max_drift),
+                   .path = renewal,
+                   .sent_after = style == Style::chubby ? lease - margin() : renewal_interval()});
+    // Once the client repeats its renewals, each waits for the store to confirm the one before it.
+    renewal.insert(renewal.end() - 1, call.begin() + 1, call.end());
+    all.push_back({.option = "lease",
+                   .shortest_wait = less_drift(lease, max_drift),
+                   .path = renewal,
+                   .sent_after = retry()});
+  }
+  return all;
+}
+
+std::vector<TimeoutOption> JobConfig::timeouts(const Peers& peers) const {
+  if (!uses_store) return {};
+  return {{.option = "job.retry_after",
+           .shortest_wait = retry_after,
+           .path = request_path(peers.own().nodes, resource_nodes, peers)}};
+}
+
+std::vector<TimeoutOption> ClientConfig::timeouts(const Peers& peers) const {
+  return job.timeouts(peers);
+}
+
+std::vector<TimeoutOption> RedlockConfig::timeouts(const Peers& peers) const {
+  const std::vector<NodeId>& own = peers.own().nodes;
+  std::vector<TimeoutOption> all = job.timeouts(peers);
+  all.push_back({.option = "ttl", .shortest_wait = ttl / 4, .path = {own, server_nodes, own}});
+  return all;
+}
+
+std::vector<TimeoutOption> RedisLockConfig::timeouts(const Peers& peers) const {
+  const MessagePath call = request_path(peers.own().nodes, store_nodes, peers);
+  std::vector<TimeoutOption> all = job.timeouts(peers);
+  all.push_back({.option = "retry_after", .shortest_wait = retry_after, .path = call});
+  all.push_back({.option = "ttl", .shortest_wait = less_drift(ttl, max_drift), .path = call});
+  return all;
+}
+
 }  // namespace ballast::locks

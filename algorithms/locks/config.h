@@ -74,10 +74,7 @@ struct ServiceConfig : AlgorithmConfig {
   void vary(Stream& random, Duration round_trip) override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
-  // An answer takes a round trip to the store, and one within it.
-  std::vector<TimeoutOption> timeouts(const Peers&) const override {
-    return {{"master_timeout", master_timeout, 2}};
-  }
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "lock_service";
   static constexpr auto fields = Fields{
@@ -157,6 +154,8 @@ struct JobConfig {
   std::string connect(const Peers& peers, const std::string& service);
   // The node that guards a key; none if there is no resource.
   NodeId resource_of(std::uint64_t key) const;
+  // Returns the timeouts of the job, for the group that runs it.
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const;
 
   static constexpr std::string_view name = "job";
   static constexpr auto fields = Fields{
@@ -205,6 +204,7 @@ struct ClientConfig : AlgorithmConfig {
   bool can_reach(std::size_t goal) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "lock_client";
   static constexpr auto fields = Fields{

@@ -32,9 +32,7 @@ struct RedisLockConfig : AlgorithmConfig {
 
   Traits traits() const override { return {.inactivity_timeout = ttl}; }
   std::string connect(const Peers& peers) override;
-  std::vector<TimeoutOption> timeouts(const Peers&) const override {
-    return {{"retry_after", retry_after}};
-  }
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "redis_lock";
   static constexpr auto fields = Fields{

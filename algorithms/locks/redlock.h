@@ -81,7 +81,7 @@ struct RedlockConfig : AlgorithmConfig {
 
   Traits traits() const override { return {.inactivity_timeout = ttl}; }
   std::string connect(const Peers& peers) override;
-  std::vector<TimeoutOption> timeouts(const Peers&) const override { return {{"ttl", ttl / 4}}; }
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "redlock";
   static constexpr auto fields =

@@ -168,4 +168,20 @@ std::string PagerConfig::connect(const Peers& peers) {
   return {};
 }
 
+std::vector<TimeoutOption> MonitorConfig::timeouts(const Peers&) const {
+  std::vector<NodeId> exporters;
+  for (const Target& target : scraped) exporters.push_back(target.node);
+  std::vector<TimeoutOption> all{
+      {.option = scrape_timeout <= interval / 2 ? "scrape_timeout" : "interval",
+       .shortest_wait = std::min(scrape_timeout, interval / 2),
+       .path = {monitors, exporters, monitors}}};
+  // A monitor pages too unless it hears in time that the pager has acknowledged another's page.
+  if (pager && monitors.size() > 1) {
+    all.push_back({.option = "peer_timeout",
+                   .shortest_wait = peer_timeout,
+                   .path = {monitors, {pager}, monitors, monitors}});
+  }
+  return all;
+}
+
 }  // namespace ballast::monitoring

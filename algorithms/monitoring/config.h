@@ -158,6 +158,7 @@ struct MonitorConfig : AlgorithmConfig {
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
   std::unique_ptr<Process> sidecar(NodeId server) const override;  // the exporter
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "monitor";
   static constexpr std::string_view yaml_files = "rule_files";

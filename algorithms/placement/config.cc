@@ -143,4 +143,14 @@ void RouterConfig::notes(const Peers&, Notes notes) const {
   if (suspect_after >= timeout) notes.unused({"suspect_after"}, "the timeout comes first");
 }
 
+// A server sends its first heartbeat at once, so only the later ones follow an interval.
+std::vector<TimeoutOption> DirectoryConfig::timeouts(const Peers& peers) const {
+  if (peers.has_detector) return {};
+  TimeoutOption first = detector.first_timeout({servers, nodes});
+  TimeoutOption later = first;
+  first.sent_after = {};
+  later.awaits_stragglers = true;
+  return {first, later};
+}
+
 }  // namespace ballast::placement

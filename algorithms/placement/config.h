@@ -59,6 +59,7 @@ struct DirectoryConfig : AlgorithmConfig {
   bool can_reach(std::size_t goal) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "shard_directory";
   static constexpr auto fields = Fields{
@@ -162,6 +163,8 @@ struct ServerConfig : AlgorithmConfig {
   }
   void vary(Stream& random, Duration round_trip) override;
   std::string connect(const Peers& peers) override;
+  // A server passes the request on to the primary, which waits for the other replicas.
+  std::size_t request_hops(std::size_t) const override { return 3; }
 
   static constexpr std::string_view name = "shard_server";
   static constexpr auto fields = Fields{

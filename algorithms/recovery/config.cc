@@ -229,4 +229,28 @@ void ControllerConfig::notes(const Peers& peers, Notes notes) const {
                  "the cluster_store has no rolling_restarts");
 }
 
+// The controller ignores a read of the leases that takes longer than its period.
+std::vector<TimeoutOption> ControllerConfig::timeouts(const Peers& peers) const {
+  const std::vector<NodeId>& own = peers.own().nodes;
+  std::vector<TimeoutOption> all{
+      {.option = "monitor_period", .shortest_wait = monitor_period, .path = {own, {store}, own}}};
+  if (!has_leases) return all;
+  const StoreConfig& cluster = *peers.only<StoreConfig>()->options<StoreConfig>();
+  const PeerGroup& machines = *peers.find(cluster.machines);
+  const Duration renewal =
+      has_workers ? machines.options<WorkerConfig>()->renewal() : cluster.lease / 4;
+  const MessagePath path{machines.nodes, {store}};
+  // An agent renews its lease as soon as it starts, and a worker at a random time.
+  all.push_back({.option = "startup_grace",
+                 .shortest_wait = startup_grace,
+                 .path = path,
+                 .sent_after = has_workers ? renewal : Duration{}});
+  all.push_back({.option = "grace",
+                 .shortest_wait = grace,
+                 .awaits_stragglers = true,
+                 .path = path,
+                 .sent_after = renewal});
+  return all;
+}
+
 }  // namespace ballast::recovery

@@ -214,6 +214,7 @@ struct ControllerConfig : AlgorithmConfig {
   }
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "controller";
   static constexpr auto fields = Fields{

@@ -102,6 +102,14 @@ struct Traits {
   }
 };
 
+// The successive stops of an exchange of messages. Each stop lists the nodes that it may be.
+using MessagePath = std::vector<std::vector<NodeId>>;
+
+// Returns the path of a request from the callers to the group of these servers, and of its answer.
+// It leads through the members of a group that forwards. REQUIRES a validated scenario.
+MessagePath request_path(const std::vector<NodeId>& callers, const std::vector<NodeId>& servers,
+                         const Peers& peers);
+
 // An option that limits a node's wait for other servers, after which the node gives something up:
 // a leader, a request or a fast path.
 struct TimeoutOption {
@@ -109,8 +117,12 @@ struct TimeoutOption {
   Duration shortest_wait;
   std::int64_t round_trips = 1;  // The awaited answer takes this many without any fault.
   // A wait for stragglers begins when other servers have answered. It must cover only the
-  // difference between a slow and a fast round trip.
+  // difference between a slow and a fast round trip. So must a wait from one heartbeat to the next.
   bool awaits_stragglers = false;
+  // If this is not empty, the node waits for these messages instead of `round_trips`.
+  MessagePath path = {};
+  // The first message may leave this long after the wait has begun, as a periodic heartbeat does.
+  Duration sent_after = {};
 };
 
 // For vary(): draws a size or a count, such as the entries between two snapshots. A third of the
@@ -164,8 +176,11 @@ class AlgorithmConfig {
   // Names the options that have no effect, given the other options and groups. Follows connect().
   virtual void notes(const Peers& peers, Notes notes) const;
   // The timeouts that get a note if the scenario's round trips outlast them. By default this is
-  // Traits::election_timeout, as the option `election_timeout`.
+  // Traits::election_timeout, as the option `election_timeout`. Follows connect().
   virtual std::vector<TimeoutOption> timeouts(const Peers& peers) const;
+  // The number of successive messages within a group of this size between a request and its answer,
+  // without faults or conflicts. The default is 2 for a replicated log, and otherwise 0.
+  virtual std::size_t request_hops(std::size_t nodes) const;
   // A line for `ballast validate` on what follows from the options, such as a hash ring's shares.
   virtual std::string summary(const Peers& peers) const;
   // For `ballast route`: where an idle group sends each key while these members are down.

@@ -1,15 +1,23 @@
 #include "sim/scenario/timeout_notes.h"
 
 #include <algorithm>
-#include <utility>
+#include <set>
 
+#include "sim/base/fixed_math.h"
 #include "sim/base/rounded.h"
 #include "sim/base/sentence.h"
+#include "sim/load/dialect.h"
 #include "sim/scenario/network.h"
 #include "sim/scenario/peer_views.h"
 
 namespace ballast {
 namespace {
+
+std::vector<NodeId> node_range(std::uint32_t first, std::uint32_t count) {
+  std::vector<NodeId> nodes(count);
+  for (NodeId& node : nodes) node.value = first++;
+  return nodes;
+}
 
 // A group waits for its members. One that looks up other groups may wait for any server.
 std::vector<NodeId> awaited_servers(const NodeGroup& group, const Peers& peers) {
@@ -20,42 +28,72 @@ std::vector<NodeId> awaited_servers(const NodeGroup& group, const Peers& peers) 
   return all;
 }
 
-// Measures round trips with every latency and flush at one percentile.
-class RoundTripMeter {
+// Calls `visit` for pairs of different nodes. The smaller set is sampled evenly, so that reading a
+// scenario does not take quadratic time.
+template <class Visit>
+void for_each_pair(const std::vector<NodeId>& senders, const std::vector<NodeId>& receivers,
+                   Visit visit) {
+  constexpr std::size_t max_samples = 16;
+  const bool samples_senders = senders.size() <= receivers.size();
+  const std::vector<NodeId>& sampled = samples_senders ? senders : receivers;
+  const std::size_t samples = std::min(sampled.size(), max_samples);
+  for (const NodeId other : samples_senders ? receivers : senders) {
+    for (std::size_t i = 0; i < samples; ++i) {
+      const NodeId node = sampled[i * sampled.size() / samples];
+      if (node != other) samples_senders ? visit(node, other) : visit(other, node);
+    }
+  }
+}
+
+// Measures delays with every latency and flush at one percentile.
+class DelayMeter {
  public:
-  RoundTripMeter(const Scenario& scenario, std::uint64_t percent)
+  DelayMeter(const Scenario& scenario, std::uint64_t percent)
       : scenario_(scenario), percent_(percent) {}
 
   // Returns the range of the round trips from the group to the servers that it awaits, or zeros if
   // it reaches none. If the algorithm has a disk, each side flushes once.
-  DurationRange measure(const NodeGroup& group, const Peers& peers) {
-    // A larger group is sampled evenly, so that reading a scenario does not take quadratic time.
-    constexpr std::size_t max_senders = 16;
-    if (!paths_) paths_.emplace(scenario_, percent_);
-    const Duration flush = group.algorithm->writes
-                               ? capped_percentile(scenario_.disk_of(group).flush, percent_)
-                               : Duration{};
-    const std::vector<NodeId>& own = peers.own().nodes;
-    const std::size_t senders = std::min(own.size(), max_senders);
+  DurationRange round_trips(const NodeGroup& group, const Peers& peers) {
+    const Duration flushes = flush_of(group) * 2;
     DurationRange range{Duration::max(), {}};
-    for (const NodeId to : awaited_servers(group, peers)) {
-      for (std::size_t i = 0; i < senders; ++i) {
-        const NodeId from = own[i * own.size() / senders];
-        if (from == to) continue;
-        const std::optional<Duration> there = paths_->between(from, to);
-        const std::optional<Duration> back = paths_->between(to, from);
-        if (!there || !back) continue;
-        const Duration trip = *there + *back + flush * 2;
-        range = {std::min(range.min, trip), std::max(range.max, trip)};
-      }
-    }
+    for_each_pair(peers.own().nodes, awaited_servers(group, peers), [&](NodeId from, NodeId to) {
+      const std::optional<Duration> there = between(from, to);
+      const std::optional<Duration> back = between(to, from);
+      if (!there || !back) return;
+      const Duration trip = *there + *back + flushes;
+      range = {std::min(range.min, trip), std::max(range.max, trip)};
+    });
     return {std::min(range.min, range.max), range.max};
   }
 
+  // Returns the slowest delay between two stops of a path. A message within a group follows a
+  // flush.
+  Duration hop(const std::vector<NodeId>& senders, const std::vector<NodeId>& receivers,
+               const Peers& peers) {
+    std::optional<Duration> slowest;
+    for_each_pair(senders, receivers,
+                  [&](NodeId from, NodeId to) { slowest = std::max(slowest, between(from, to)); });
+    if (!slowest || senders != receivers) return slowest.value_or(Duration{});
+    for (std::size_t g = 0; g < peers.groups.size(); ++g) {
+      if (peers.groups[g].nodes == senders && peers.groups[g].algorithm->writes)
+        return *slowest + flush_of(scenario_.groups[g]);
+    }
+    return *slowest;
+  }
+
  private:
+  Duration flush_of(const NodeGroup& group) const {
+    return group.algorithm->writes ? capped_percentile(scenario_.disk_of(group).flush, percent_)
+                                   : Duration{};
+  }
+  std::optional<Duration> between(NodeId from, NodeId to) {
+    if (!paths_) paths_.emplace(scenario_, percent_);
+    return paths_->between(from, to);
+  }
+
   const Scenario& scenario_;
   std::uint64_t percent_;
-  std::optional<PathLatencies> paths_;  // It is built when a group first needs it.
+  std::optional<PathLatencies> paths_;  // It is built when a timeout first needs it.
 };
 
 // Returns how long a member of a replicated log needs to send one value to all the others. Its
@@ -69,53 +107,134 @@ Duration sending_time(const Scenario& scenario, const NodeGroup& group, const Pe
   return bytes == 0 ? Duration{} : bandwidth->time_of(bytes);
 }
 
-// Returns the timeouts by their paths within the group. A variant adds those that it changes.
-std::vector<std::pair<std::string, TimeoutOption>> timeouts_of(const NodeGroup& group,
-                                                               const Peers& peers) {
-  std::vector<std::pair<std::string, TimeoutOption>> found;
-  const auto add = [&](const std::string& path, const std::any& config) {
-    for (const TimeoutOption& timeout : group.algorithm->options(config).timeouts(peers)) {
-      const bool is_known = std::ranges::any_of(found, [&](const auto& each) {
-        return each.second.option == timeout.option &&
-               each.second.shortest_wait == timeout.shortest_wait;
-      });
-      if (!is_known) found.emplace_back(path + std::string(timeout.option), timeout);
+// Compares timeouts with the scenario's delays, and gives each setting at most one note.
+class TimeoutJudge {
+ public:
+  TimeoutJudge(const Scenario& scenario, const Notes& notes)
+      : scenario_(scenario),
+        notes_(notes),
+        slow_(scenario, 99),
+        median_(scenario, 50),
+        fast_(scenario, 1) {}
+
+  // A variant gets notes only on the timeouts that it changes.
+  void judge_group(const NodeGroup& group, const Peers& peers) {
+    const auto timeouts_of = [&](const std::any& given) {
+      const std::any config = group.algorithm->connected(given, peers);
+      return group.algorithm->options(config).timeouts(peers);
+    };
+    const std::vector<TimeoutOption> common = timeouts_of(group.config);
+    for (const TimeoutOption& each : common)
+      judge("nodes." + group.name + ".config.", each, group, peers);
+    for (std::size_t i = 0; i < group.variants.size(); ++i) {
+      for (const TimeoutOption& each : timeouts_of(group.variants[i].config)) {
+        const bool is_inherited = std::ranges::any_of(common, [&](const TimeoutOption& other) {
+          return other.option == each.option && other.shortest_wait == each.shortest_wait &&
+                 other.sent_after == each.sent_after;
+        });
+        if (!is_inherited)
+          judge(formatted("nodes.{}.variants.{}.config.", group.name, i), each, group, peers);
+      }
     }
-  };
-  add("config.", group.config);
-  for (std::size_t i = 0; i < group.variants.size(); ++i)
-    add(formatted("variants.{}.config.", i), group.variants[i].config);
-  return found;
-}
+  }
+
+  // The scenario's failure detector forms one group of all servers, which has no disks.
+  void judge_detector() {
+    NodeGroup group;
+    group.algorithm = scenario_.detector.algorithm;
+    group.config = scenario_.detector.config;
+    Peers peers;
+    peers.groups.push_back(
+        {{}, node_range(1, scenario_.server_count()), group.algorithm, &group.config});
+    peers.groups.back().is_member = true;
+    for (const TimeoutOption& each : group.algorithm->options(group.config).timeouts(peers))
+      judge(formatted("failure_detector.{}.", group.algorithm->name), each, group, peers);
+  }
+
+  // `peers` are those of the workload's target.
+  void judge_clients(const Peers& peers) {
+    const Workload& workload = *scenario_.workload;
+    MessagePath path =
+        request_path(node_range(scenario_.server_count() + 1, scenario_.client_count()),
+                     peers.own().nodes, peers);
+    Duration client_delays;
+    if (const ClientDialect* dialect = scenario_.dialect(); dialect && dialect->client_latency()) {
+      client_delays = *dialect->client_latency() * 2;
+      path.front().clear();
+      path.back().clear();
+    }
+    const Duration needed = along(path, peers) + client_delays;
+    note("workload.timeout", workload.timeout, needed);
+    const bool has_only_jobs =
+        !workload.script && workload.operations.work == workload.operations.total();
+    if (!workload.has_retries_off() && (!has_only_jobs || workload.attempts > 1))
+      note("workload.retry_after", *workload.retry_after, needed);
+  }
+
+ private:
+  void judge(const std::string& prefix, const TimeoutOption& timeout, const NodeGroup& group,
+             const Peers& peers) {
+    Duration needed;
+    if (timeout.path.empty()) {
+      needed = slow_.round_trips(group, peers).max;
+      if (timeout.awaits_stragglers) needed = needed - fast_.round_trips(group, peers).min;
+      needed = needed * timeout.round_trips;
+    } else {
+      needed = along(timeout.path, peers, timeout.awaits_stragglers);
+    }
+    const Duration sending =
+        timeout.path.empty() ? sending_time(scenario_, group, peers) : Duration{};
+    const std::string cause =
+        sending > Duration{}
+            ? formatted("; sending one value to all peers takes {}", rounded(sending))
+            : "";
+    note(prefix + std::string(timeout.option), timeout.shortest_wait,
+         timeout.sent_after + needed + sending, cause);
+  }
+
+  // Estimates the 99th percentile of a path's delay, or its excess over that of a fast message. The
+  // hops are seldom all slow at once, so their excesses over the median add as a root sum of
+  // squares.
+  Duration along(const MessagePath& path, const Peers& peers, bool is_jitter = false) {
+    Duration total;
+    Wide squares = 0;
+    for (std::size_t i = 1; i < path.size(); ++i) {
+      const auto hop = [&](DelayMeter& meter) { return meter.hop(path[i - 1], path[i], peers); };
+      const Duration median = hop(median_);
+      const WideSigned excess = (hop(slow_) - median).ns;
+      squares += static_cast<Wide>(excess * excess);
+      total += is_jitter ? median - hop(fast_) : median;
+    }
+    return total + Duration{static_cast<std::int64_t>(fixed::square_root(squares))};
+  }
+
+  void note(const std::string& setting, Duration timeout, Duration needed,
+            std::string_view cause = {}) {
+    if (needed < timeout || !noted_.insert(setting).second) return;
+    notes_.adopt(setting_note("short_timeout", setting,
+                              formatted("may decide the results: a node gives up after {}, but "
+                                        "may have to wait {} without any fault{}",
+                                        rounded(timeout), rounded(needed), cause))
+                     .with("timeout_ns", timeout)
+                     .with("needed_ns", needed));
+  }
+
+  const Scenario& scenario_;
+  const Notes& notes_;
+  DelayMeter slow_;
+  DelayMeter median_;
+  DelayMeter fast_;
+  std::set<std::string> noted_;
+};
 
 }  // namespace
 
 void note_short_timeouts(const Scenario& scenario, const Notes& notes) {
   PeerViews views(scenario);
-  RoundTripMeter slow(scenario, 99), fast(scenario, 1);
-  for (const NodeGroup& group : scenario.groups) {
-    const Peers& peers = views.of(group);
-    const auto timeouts = timeouts_of(group, peers);
-    if (timeouts.empty()) continue;
-    const Duration slowest = slow.measure(group, peers).max;
-    const Duration sending = sending_time(scenario, group, peers);
-    for (const auto& [path, timeout] : timeouts) {
-      const Duration head_start =
-          timeout.awaits_stragglers ? fast.measure(group, peers).min : Duration{};
-      const Duration needed = (slowest - head_start) * timeout.round_trips + sending;
-      if (needed < timeout.shortest_wait) continue;
-      const std::string cause =
-          sending > Duration{}
-              ? formatted("; sending one value to all peers takes {}", rounded(sending))
-              : "";
-      notes.adopt(setting_note("short_timeout", "nodes." + group.name + "." + path,
-                               formatted("may decide the results: a node gives up after {}, but "
-                                         "may have to wait {} without any fault{}",
-                                         rounded(timeout.shortest_wait), rounded(needed), cause))
-                      .with("timeout_ns", timeout.shortest_wait)
-                      .with("needed_ns", needed));
-    }
-  }
+  TimeoutJudge judge(scenario, notes);
+  for (const NodeGroup& group : scenario.groups) judge.judge_group(group, views.of(group));
+  if (scenario.detector.algorithm != nullptr) judge.judge_detector();
+  if (scenario.workload) judge.judge_clients(views.of(scenario.workload_target()));
 }
 
 }  // namespace ballast

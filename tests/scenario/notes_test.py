@@ -291,6 +291,9 @@ class NotesAreTrue(NotesCase):
         self.assertGreater(len(results), 100)
         self.assertEqual([note for each in results for note in each["notes"] if note["code"]
                           not in ("overload", "votes_will_split", "short_timeout")], [])
+        self.assertEqual([note["setting"] for each in results for note in each["notes"]
+                          if note["code"] == "short_timeout"],
+                         ["nodes.server.config.election_timeout"])  # This is curves/consensus_wan.
 
 
 class Sentences(NotesCase):

@@ -48,6 +48,7 @@ struct Config : AlgorithmConfig {
       notes.unused({"unsafe_quorums"}, "the default quorums always intersect");
     if (fast_turns == 0) notes.unused({"fast_quorum"}, "fast_turns is 0, so no round is fast");
   }
+  std::size_t request_hops(std::size_t) const override { return 2; }
   // A decision takes a second round trip after a collision.
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"retransmit", retransmit.min}, {"takeover_timeout", takeover_timeout.min, 2}};

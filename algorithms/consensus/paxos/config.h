@@ -34,6 +34,8 @@ struct Config : AlgorithmConfig {
   void notes(const Peers&, Notes notes) const override {
     if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
   }
+  // Each of the two phases takes a round trip.
+  std::size_t request_hops(std::size_t) const override { return 4; }
 
   static constexpr std::string_view name = "paxos";
   static constexpr auto fields = Fields{

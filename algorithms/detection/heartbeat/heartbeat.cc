@@ -9,6 +9,10 @@ Traits Config::traits() const {
               std::max({detector.interval, detector.usual_timeout(), detector.max_local_pause})};
 }
 
+std::vector<TimeoutOption> Config::timeouts(const Peers& peers) const {
+  return {detector.first_timeout({peers.members(), peers.own().nodes})};
+}
+
 void Config::vary(Stream& random, Duration round_trip) {
   const auto intervals = [&](std::uint64_t least_tenths, std::uint64_t max_tenths) {
     const auto tenths = static_cast<std::int64_t>(log_uniform(random, least_tenths, max_tenths));

@@ -27,6 +27,7 @@ struct Config : AlgorithmConfig {
   void notes(const Peers&, Notes notes) const override {
     detector.notes(notes.within("detector", detector), false);
   }
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
 
   static constexpr std::string_view name = "heartbeat";
   static constexpr auto fields =

@@ -114,4 +114,25 @@ void ReplicaConfig::notes(const Peers& peers, Notes notes) const {
   detector.notes(notes.within("detector", detector, ReplicaConfig{}.detector), peers.has_detector);
 }
 
+std::vector<TimeoutOption> ReplicaConfig::timeouts(const Peers& peers) const {
+  std::vector<TimeoutOption> all;
+  if (waits_for_all() || min_replicas_to_write > 0) all.push_back({"max_lag", max_lag});
+  if (scheme == Scheme::semi_synchronous && semi_sync_timeout)
+    all.push_back({"semi_sync_timeout", *semi_sync_timeout});
+  if (!peers.has_detector) all.push_back(detector.first_timeout({replicas, monitors}));
+  // The hold limit counts from one call, and must last until the next call has been answered.
+  if (!lock_clients.empty()) {
+    all.push_back({.option = "lock",
+                   .shortest_wait = lock_hold_limit,
+                   .path = {replicas, lock_clients, replicas, lock_clients, replicas},
+                   .sent_after = detector.interval});
+  }
+  return all;
+}
+
+// A client calls the node that answered last: the primary, or the tail, which forwards to the head.
+std::size_t ReplicaConfig::request_hops(std::size_t nodes) const {
+  return is_chain() ? nodes : scheme == Scheme::asynchronous ? 0 : 2;
+}
+
 }  // namespace ballast::replication

@@ -91,9 +91,8 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
   bool can_reach(std::size_t goal) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
-  std::vector<TimeoutOption> timeouts(const Peers&) const override {
-    return {{"max_lag", max_lag}};
-  }
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
+  std::size_t request_hops(std::size_t nodes) const override;
 
   static constexpr std::string_view name = "replica";
   static constexpr auto fields =

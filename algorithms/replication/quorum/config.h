@@ -70,6 +70,7 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
   bool can_reach(std::size_t goal) const override;
   void notes(const Peers& peers, Notes notes) const override;
   // A write has two rounds.
+  std::size_t request_hops(std::size_t) const override { return 4; }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {
     return {{"timeout", timeout, 2}};
   }
