@@ -35,6 +35,8 @@ class CatchUpTracker {
   // Leaves out the waits that begin after this time.
   void ignore_after(Time end) { end_ = end; }
 
+  // Whether the group has shown no committed entry so far.
+  bool is_empty() const { return commits_.empty(); }
   // Includes the waits that are under way. Returns nothing if the group has shown no log.
   std::optional<Duration> longest(Time now) const;
   // Whether longest() rests on a node that has never stated Decided for a slot, although it may

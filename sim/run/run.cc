@@ -1,18 +1,16 @@
 #include "sim/run/run.h"
 
 #include <algorithm>
-#include <map>
-#include <set>
 #include <utility>
 
 #include "sim/base/assert.h"
-#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/run/elections.h"
 #include "sim/run/metrics.h"
 #include "sim/run/outage_causes.h"
 #include "sim/run/outage_findings.h"
 #include "sim/run/outcome.h"
+#include "sim/run/planned_restarts.h"
 #include "sim/run/prefix.h"
 #include "sim/run/program_notes.h"
 #include "sim/run/request_deduplicator.h"
@@ -22,12 +20,6 @@
 
 namespace ballast {
 namespace {
-
-// Says what a rolling restart waits for, as a code and as a clause about its latest node.
-struct Awaited {
-  std::string_view code;
-  std::string_view clause;
-};
 
 class Runner final : public RunExtension {
  public:
@@ -64,9 +56,7 @@ class Runner final : public RunExtension {
     service_metrics_ = measure_service(context(), stopped_);
     if (!stopped_ && !duration_ends_early_ && scenario_.length() < scenario_.duration)
       stop_at_cutoff();
-    if (observer_.violations().empty()) report_unfinished_stop();
-    for (const Rollout& each : injector_.rollouts())
-      awaited_by_rollouts_.push_back(awaited_by(each));
+    planned_restarts_.end_duration();
     const bool is_liveness_required = within_fault_model();
     for (const auto& check : checks_) {
       if (!is_liveness_required && check->property() == Liveness::name) continue;
@@ -132,21 +122,7 @@ class Runner final : public RunExtension {
 
   void inject_faults() {
     injector_.act(world_);
-    if (injector_.rollouts().empty()) return;
-    std::vector<NodeId> behind = injector_.nodes_to_catch_up();
-    std::erase_if(behind, [this](NodeId node) { return has_caught_up(node); });
-    injector_.continue_rollouts(world_, behind);
-  }
-
-  bool has_shown_log(NodeId node) const {
-    return observer_.catch_ups()[observer_.group_of(node)].longest(world_.now()).has_value();
-  }
-
-  // No node lacks anything of an empty log. But a program that shows no entry may only be silent.
-  bool has_caught_up(NodeId node) const {
-    const std::size_t group = observer_.group_of(node);
-    if (has_shown_log(node)) return observer_.catch_ups()[group].has_recovered(node);
-    return group < scenario_.groups.size() && scenario_.groups[group].traits().replicates_log;
+    if (!injector_.rollouts().empty()) planned_restarts_.advance();
   }
 
   void notify_event_checks() {
@@ -288,101 +264,6 @@ class Runner final : public RunExtension {
     }
   }
 
-  // Most of the cost of a stop comes when the process ends, so no bound can be judged before that.
-  void report_unfinished_stop() {
-    for (const FaultRecord& each : injector_.history()) {
-      const Fault& fault = each.fault;
-      if (!each.fired || fault.optional) continue;
-      const Fault& entry = scenario_.faults[each.schedule_index];
-      if (!entry.action.is<GracefulStop>() || entry.every) continue;
-      if (fault.lasts && *fault.lasts <= world_.now() - fault.at) continue;
-      for (const NodeId node : nodes_of(fault.action.get<GracefulStop>().nodes)) {
-        if (!world_.machine(node).is_stopping()) continue;
-        const bool has_bounds = scenario_.expect && !scenario_.expect->bounds.empty();
-        return (has_bounds && !scenario_.has_random_faults ? outcome_.reasons : outcome_.notes)
-            .push_back({"stop_unfinished",
-                        formatted("{} had not ended after the stop at {} when the run did; raise "
-                                  "the duration, or lower the grace",
-                                  world_.name(node), fault.at)});
-      }
-    }
-  }
-
-  Awaited awaited_by(const Rollout& rollout) const {
-    const NodeId node = rollout.node;
-    if (rollout.stage == Rollout::Stage::stopping) return {"exit", "it had not exited"};
-    if (rollout.stage == Rollout::Stage::starting) {
-      if (!world_.is_up(node)) return {"start", "it was down"};
-      if (world_.is_paused(node)) return {"ready", "it was frozen"};
-      if (!world_.process(node).is_ready()) return {"ready", "it had not become ready again"};
-      if (rollout.options().wait_until == RestartGate::caught_up && !has_caught_up(node)) {
-        if (has_shown_log(node)) return {"caught_up", "it had not caught up"};
-        return {"log", "its group had stated no committed entry; use wait_until ready"};
-      }
-    }
-    return {"time", "the fixed wait was not over"};
-  }
-
-  // A recurring restart that overtakes itself stops several nodes at a time.
-  void note_overlapping_rollouts() {
-    std::map<std::size_t, Time> ends;  // This maps an entry of the schedule to its latest end.
-    for (const Rollout& each : injector_.rollouts()) {
-      if (!each.node) continue;
-      Time& end = ends[entry_of(each)];
-      if (each.fault.at < end)
-        return outcome_.notes.push_back(
-            {"rolling_restarts_overlap",
-             formatted("the rolling restart of {} began before the previous one had ended, so "
-                       "several nodes may have been down at once",
-                       each.fault.at)});
-      end = each.stage == Rollout::Stage::ended ? each.wait_ends_at : Time::max();
-    }
-  }
-
-  // Returns the index in the scenario's faults. REQUIRES that the rollout has stopped a node.
-  std::size_t entry_of(const Rollout& rollout) const {
-    return injector_.history()[rollout.stop_history_index].schedule_index;
-  }
-
-  // Half a rolling restart says too little about its cost, because the leader may be still to come.
-  void report_rollouts() {
-    const Rollout* unfinished = nullptr;
-    std::optional<Duration> longest;
-    bool lacks_leader = false;
-    std::set<std::size_t> completed_entries;
-    bool has_entry_never_completed = false;
-    for (const Rollout& each : injector_.rollouts()) {
-      if (each.fault.optional || !each.node) continue;
-      lacks_leader |= each.options().asks_for_leader() && !each.has_seen_leader;
-      if (each.stage == Rollout::Stage::ended) {
-        longest = std::max(longest.value_or(Duration{}), each.wait_ends_at - each.fault.at);
-        completed_entries.insert(entry_of(each));
-      } else if (!each.remaining.empty() || each.stage != Rollout::Stage::waiting) {
-        if (!has_entry_never_completed) unfinished = &each;
-        has_entry_never_completed |= !completed_entries.contains(entry_of(each));
-      }
-    }
-    if (lacks_leader)
-      outcome_.notes.push_back(
-          {"restart_order_without_leader",
-           "the order of a rolling restart had no effect, because no node was seen to lead"});
-    if (longest && options_.recorder != nullptr)
-      outcome_.findings.push_back(
-          Note("rolling_restart_ended", "A rolling restart took " + rounded(*longest))
-              .with("duration", *longest));
-    if (unfinished == nullptr || !outcome_.violations.empty()) return;
-    const auto index = static_cast<std::size_t>(unfinished - injector_.rollouts().data());
-    const Awaited& awaited = awaited_by_rollouts_.at(index);
-    Note note("rolling_restart_unfinished",
-              formatted("the rolling restart of {} still waited for {} when the run ended: {}",
-                        unfinished->fault.at, world_.name(unfinished->node), awaited.clause));
-    note.with("remaining", std::uint64_t{unfinished->remaining.size()})
-        .with("awaited", awaited.code);
-    // The end of the run always cuts off a recurring fault, and random faults may hold a node down.
-    const bool is_expected = !has_entry_never_completed || scenario_.has_random_faults;
-    (is_expected ? outcome_.notes : outcome_.reasons).push_back(std::move(note));
-  }
-
   void log_waiting_threads() {
     bool has_logged = false;
     const std::uint32_t servers = scenario_.server_count();
@@ -433,8 +314,7 @@ class Runner final : public RunExtension {
     }
     outcome_.faults = injector_.history();
     note_unmet_end_trigger();
-    note_overlapping_rollouts();
-    report_rollouts();
+    planned_restarts_.report();
     if (outcome_.stall) log_waiting_threads();
     outcome_.prefixes = prefix_hasher_.take();
     if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
@@ -452,8 +332,7 @@ class Runner final : public RunExtension {
   PrefixHasher prefix_hasher_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> per_event_checks_;
-  // Each rollout gets an element at the end of the duration, before the liveness check heals nodes.
-  std::vector<Awaited> awaited_by_rollouts_;
+  PlannedRestarts planned_restarts_{context()};
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;
   std::uint64_t next_periodic_work_event_ = 0;
