@@ -143,7 +143,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     for (const std::string_view key : {"for", "until"}) {
       if (!is_valid || v.find(key) == nullptr || has_duration(out.action)) continue;
       r.error(ErrorCode::unknown_key, v.find(key)->key_at,
-              in_quotes(named.name) + " happens at once and has no " + in_quotes(key));
+              in_quotes(named.name) + " ends by itself and takes no " + in_quotes(key));
       object.fail();
     }
   } else if (v.is(Value::Kind::object)) {
