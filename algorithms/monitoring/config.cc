@@ -145,8 +145,11 @@ std::string MonitorConfig::connect(const Peers& peers) {
   return receiver.empty() ? "" : unless_known("receiver", receiver, pagers);
 }
 
+std::string PagerConfig::group_problem(const Peers& peers) const {
+  return peers.own().nodes.size() == 1 ? "" : "pager needs a count of 1";
+}
+
 std::string PagerConfig::connect(const Peers& peers) {
-  if (peers.own().nodes.size() != 1) return "pager needs a count of 1";
   Names names;
   for (const PeerGroup& group : peers.groups) {
     const MonitorConfig* monitor = group.options<MonitorConfig>();

@@ -93,6 +93,7 @@ struct PagerConfig : AlgorithmConfig {
   std::string watchdog;
   Duration watchdog_timeout = 300_s;
   std::vector<Expectation> expect;
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers&, Notes notes) const override {
     if (watchdog.empty()) notes.unused({"watchdog_timeout"}, "no watchdog is named");

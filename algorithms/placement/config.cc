@@ -36,9 +36,14 @@ bool DirectoryConfig::can_reach(std::size_t goal) const {
   }
 }
 
+std::string DirectoryConfig::group_problem(const Peers& peers) const {
+  if (peers.only<ServerConfig>() != nullptr) return {};
+  return "shard_directory needs exactly one group that runs shard_server";
+}
+
 std::string DirectoryConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.only<ServerConfig>();
-  if (group == nullptr) return "shard_directory needs exactly one group that runs shard_server";
+  if (group == nullptr) return {};  // group_problem() reports this.
   servers = group->nodes;
   nodes = peers.own().nodes;
   if (std::uint64_t{replicas} + spares > servers.size()) {
@@ -75,11 +80,14 @@ void ServerConfig::vary(Stream& random, Duration round_trip) {
   copy_batch = static_cast<std::uint32_t>(log_uniform(random, 1, 15));
 }
 
+std::string ServerConfig::group_problem(const Peers& peers) const {
+  if (peers.only<DirectoryConfig>() != nullptr) return {};
+  return "shard_server needs exactly one group that runs shard_directory";
+}
+
 std::string ServerConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.only<DirectoryConfig>();
-  if (group == nullptr) {
-    return "shard_server needs exactly one group that runs shard_directory";
-  }
+  if (group == nullptr) return {};  // group_problem() reports this.
   directories = group->nodes;
   first_server = peers.own().nodes.front();
   if (zones.empty()) zones = peers.own().zones;
@@ -121,8 +129,7 @@ std::optional<std::size_t> RouterConfig::shard_of(std::uint64_t key) const {
   return shard_among(shards.size(), sharding, range_width, key);
 }
 
-std::string RouterConfig::connect(const Peers& peers) {
-  shards.clear();
+std::string RouterConfig::group_problem(const Peers& peers) const {
   for (const std::string& member : peers.own().members) {
     const PeerGroup& group = *peers.find(member);
     const Traits traits = group.traits();
@@ -131,10 +138,15 @@ std::string RouterConfig::connect(const Peers& peers) {
       return "shard_router needs members that each store a shard, such as groups of raft, but " +
              in_quotes(member) + " runs " + std::string(group.algorithm->name);
     }
-    if (std::ranges::count(shards, group.nodes) > 0)
+    if (std::ranges::count(peers.own().members, member) > 1)
       return "shard_router has the member " + in_quotes(member) + " twice";
-    shards.push_back(group.nodes);
   }
+  return {};
+}
+
+std::string RouterConfig::connect(const Peers& peers) {
+  shards.clear();
+  for (const std::string& member : peers.own().members) shards.push_back(peers.find(member)->nodes);
   return {};
 }
 

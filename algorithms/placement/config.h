@@ -57,6 +57,7 @@ struct DirectoryConfig : AlgorithmConfig {
   }
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
@@ -162,6 +163,7 @@ struct ServerConfig : AlgorithmConfig {
             .removes_duplicates = true};
   }
   void vary(Stream& random, Duration round_trip) override;
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   // A server passes the request on to the primary, which waits for the other replicas.
   std::size_t request_hops(std::size_t) const override { return 3; }
@@ -205,6 +207,7 @@ struct RouterConfig : AlgorithmConfig {
             .forwarding = Forwarding::proxy,
             .splits_keys = true};
   }
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
   // An answer takes a round trip to the shard, and one within it.

@@ -80,11 +80,17 @@ std::string connect_listeners(ControllerConfig& config, const Peers& peers,
 
 }  // namespace
 
-std::string StoreConfig::connect(const Peers& peers) {
+std::string StoreConfig::group_problem(const Peers& peers) const {
   if (peers.only<StoreConfig>() == nullptr || peers.own().nodes.size() != 1)
     return "cluster_store must run on exactly one node of the scenario";
+  if (peers.only<ControllerConfig>() == nullptr)
+    return "cluster_store needs exactly one group that runs controller";
+  return {};
+}
+
+std::string StoreConfig::connect(const Peers& peers) {
   const PeerGroup* control = peers.only<ControllerConfig>();
-  if (control == nullptr) return "cluster_store needs exactly one group that runs controller";
+  if (control == nullptr) return {};  // group_problem() reports this.
   controllers = control->nodes;
   const PeerGroup* group = peers.find(machines);
   if (group == nullptr) {
@@ -136,17 +142,25 @@ std::string StoreConfig::connect(const Peers& peers) {
   return {};
 }
 
+std::string WorkerConfig::group_problem(const Peers& peers) const {
+  return peers.only<StoreConfig>() == nullptr ? needs_store(name) : "";
+}
+
 std::string WorkerConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.only<StoreConfig>();
-  if (group == nullptr) return needs_store(name);
+  if (group == nullptr) return {};  // group_problem() reports this.
   store = group->nodes.front();
   services = group->options<StoreConfig>()->services;
   return backoff <= max_backoff ? "" : "backoff must not exceed max_backoff";
 }
 
+std::string ControllerConfig::group_problem(const Peers& peers) const {
+  return peers.only<StoreConfig>() == nullptr ? needs_store(name) : "";
+}
+
 std::string ControllerConfig::connect(const Peers& peers) {
   const PeerGroup* group = peers.only<StoreConfig>();
-  if (group == nullptr) return needs_store(name);
+  if (group == nullptr) return {};  // group_problem() reports this.
   store = group->nodes.front();
   const StoreConfig& cluster = *group->options<StoreConfig>();
   const PeerGroup* machines = peers.find(cluster.machines);

@@ -96,6 +96,7 @@ struct StoreConfig : AlgorithmConfig {
                 rolling_restarts.empty() ? second : std::max(second, restart_time)};
   }
   std::unique_ptr<Process> sidecar(NodeId server) const override;
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
 
@@ -157,6 +158,7 @@ struct WorkerConfig : AlgorithmConfig {
     return {static_cast<std::int64_t>(bytes * 1'000 / megabytes_per_second)};
   }
   Traits traits() const override { return {.inactivity_timeout = renewal()}; }
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
 
@@ -212,6 +214,7 @@ struct ControllerConfig : AlgorithmConfig {
   Traits traits() const override {
     return {.inactivity_timeout = grace + toleration + drain_time + min_ready};
   }
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;

@@ -42,6 +42,7 @@ Traits AlgorithmConfig::traits() const { return {}; }
 Support AlgorithmConfig::support(Operation) const { return {}; }
 std::string AlgorithmConfig::problem() const { return {}; }
 std::string AlgorithmConfig::validate(const Peers&) const { return {}; }
+std::string AlgorithmConfig::group_problem(const Peers&) const { return {}; }
 std::string AlgorithmConfig::connect(const Peers&) { return {}; }
 void AlgorithmConfig::notes(const Peers&, Notes) const {}
 std::vector<TimeoutOption> AlgorithmConfig::timeouts(const Peers&) const {

@@ -170,6 +170,9 @@ class AlgorithmConfig {
   virtual std::string problem() const;
   // Returns why the options do not suit the group's members.
   virtual std::string validate(const Peers& peers) const;
+  // Returns a problem that is no option's fault, such as a wrong count or a missing partner group.
+  // This sentence may begin with any word. connect() is called even so, to find further mistakes.
+  virtual std::string group_problem(const Peers& peers) const;
   // Looks up the other groups that the options name, and returns why they do not suit. Runs before
   // each run. If a group overrides this, random faults hit all groups and not only the first.
   virtual std::string connect(const Peers& peers);

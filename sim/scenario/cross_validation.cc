@@ -24,6 +24,7 @@ class CrossValidator {
     check_options(
         [](AlgorithmConfig& config, const Peers& peers) { return config.validate(peers); });
     if (good_) {
+      check_needs_of_algorithms();
       check_options(
           [](AlgorithmConfig& config, const Peers& peers) { return config.connect(peers); });
     }
@@ -162,16 +163,25 @@ class CrossValidator {
     }
   }
 
+  void check_needs_of_algorithms() {
+    PeerViews views(scenario_);
+    for (const NodeGroup& group : scenario_.groups) {
+      const std::string problem =
+          group.algorithm->options(group.config).group_problem(views.of(group));
+      if (!problem.empty())
+        wrong(ErrorCode::invalid_config, group.at, "nodes." + group.name + ": " + problem);
+    }
+  }
+
   void check_options(std::string (*problem_of)(AlgorithmConfig&, const Peers&)) {
     PeerViews views(scenario_);
     for (const NodeGroup& group : scenario_.groups) {
       const Peers& peers = views.of(group);
-      const auto suits = [&](std::any config, std::string path) {
+      const auto suits = [&](std::any config, const std::string& path) {
         const std::string problem = problem_of(group.algorithm->options(config), peers);
-        // A problem begins with the name of an option, or with that of the algorithm.
-        path += problem.starts_with(std::string(group.algorithm->name) + " ") ? ": " : ".config.";
         if (!problem.empty())
-          wrong(ErrorCode::invalid_config, group.at, "nodes." + group.name + path + problem);
+          wrong(ErrorCode::invalid_config, group.at,
+                "nodes." + group.name + path + ".config." + problem);
         return problem.empty();
       };
       if (!suits(group.config, "")) continue;

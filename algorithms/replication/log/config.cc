@@ -40,55 +40,78 @@ bool ReplicaConfig::can_reach(std::size_t goal) const {
   }
 }
 
-std::string ReplicaConfig::connect(const Peers& peers) {
-  std::string mistakes;
-  const auto require = [&](bool holds, const std::string& mistake) {
-    if (!holds) mistakes += (mistakes.empty() ? "" : "; ") + mistake;
+namespace {
+
+// Joins the rules that a scenario breaks, so that the user sees them all at once.
+struct Mistakes {
+  bool require(bool holds, const std::string& mistake) {
+    if (!holds) text += (text.empty() ? "" : "; ") + mistake;
     return holds;
-  };
-  std::size_t watchers = 0;
+  }
+  std::string text;
+};
+
+bool is_monitor_of(const PeerGroup& group, const PeerGroup& replicas) {
+  const auto* monitor = group.options<MonitorConfig>();
+  return monitor != nullptr && monitor->watches(replicas.name);
+}
+
+}  // namespace
+
+std::string ReplicaConfig::group_problem(const Peers& peers) const {
+  const auto watchers = std::ranges::count_if(
+      peers.groups, [&](const PeerGroup& group) { return is_monitor_of(group, peers.own()); });
+  const std::vector<NodeId>& nodes = peers.own().nodes;
+  Mistakes mistakes;
+  mistakes.require(watchers == 1,
+                   "replica needs exactly one group that runs replica_monitor for it");
+  mistakes.require(nodes.size() >= 2, "replica needs a count of 2 or more");
+  mistakes.require(nodes.back().value <= 64, "replica nodes must be among the first 64 nodes");
+  return mistakes.text;
+}
+
+std::string ReplicaConfig::connect(const Peers& peers) {
+  Mistakes mistakes;
   lock_key = 0;
   for (const PeerGroup& group : peers.groups) {
     // Each store has a lock of its own. A shard_directory takes lock 1.
     if (group.options<ReplicaConfig>() != nullptr && &group < &peers.own()) lock_key += 2;
-    const auto* monitor = group.options<MonitorConfig>();
-    if (monitor == nullptr || !monitor->watches(peers.own().name)) continue;
-    monitors = group.nodes;
-    ++watchers;
+    if (is_monitor_of(group, peers.own())) monitors = group.nodes;
   }
-  require(watchers == 1, "replica needs exactly one group that runs replica_monitor for it");
   replicas = peers.own().nodes;
-  require(replicas.size() >= 2, "replica needs a count of 2 or more");
-  require(replicas.back().value <= 64, "replica nodes must be among the first 64 nodes");
-  require(min_insync_replicas <= replicas.size(),
-          "min_insync_replicas must be at most the count, " + std::to_string(replicas.size()));
-  require(!flush_interval || (waits_for_all() && !is_chain()),
-          "flush_interval needs the scheme synchronous or in_sync_replicas");
-  require(min_replicas_to_write < replicas.size(),
-          "min_replicas_to_write must be less than the count, " + std::to_string(replicas.size()));
-  require(acks == Acks::all || scheme == Scheme::in_sync_replicas,
-          "acks needs the scheme in_sync_replicas");
-  require(scheme == Scheme::asynchronous || (min_replicas_to_write == 0 && !max_lag_on_failover),
-          "min_replicas_to_write and max_lag_on_failover need the scheme asynchronous");
-  if (lock.empty()) return mistakes;
+  mistakes.require(
+      min_insync_replicas <= replicas.size(),
+      "min_insync_replicas must be at most the count, " + std::to_string(replicas.size()));
+  mistakes.require(!flush_interval || (waits_for_all() && !is_chain()),
+                   "flush_interval needs the scheme synchronous or in_sync_replicas");
+  mistakes.require(
+      min_replicas_to_write < replicas.size(),
+      "min_replicas_to_write must be less than the count, " + std::to_string(replicas.size()));
+  mistakes.require(acks == Acks::all || scheme == Scheme::in_sync_replicas,
+                   "acks needs the scheme in_sync_replicas");
+  mistakes.require(
+      scheme == Scheme::asynchronous || (min_replicas_to_write == 0 && !max_lag_on_failover),
+      "min_replicas_to_write and max_lag_on_failover need the scheme asynchronous");
+  if (lock.empty()) return mistakes.text;
 
   const PeerGroup* clients = peers.find(lock);
   const std::optional<Duration> hold_limit = clients ? clients->traits().hold_limit : std::nullopt;
-  if (require(hold_limit.has_value(),
-              "lock must name a group that runs lock_client with a hold_limit")) {
+  if (mistakes.require(hold_limit.has_value(),
+                       "lock must name a group that runs lock_client with a hold_limit")) {
     lock_clients = clients->nodes;
     lock_hold_limit = *hold_limit;
-    require(lock_hold_limit > detector.interval * 2,
-            "lock needs a hold_limit above twice the detector's interval, at which it is renewed");
+    mistakes.require(
+        lock_hold_limit > detector.interval * 2,
+        "lock needs a hold_limit above twice the detector's interval, at which it is renewed");
   }
-  return mistakes;
+  return mistakes.text;
 }
 
 std::string MonitorConfig::connect(const Peers& peers) {
   const PeerGroup* group = replicas.empty() ? peers.only<ReplicaConfig>() : peers.find(replicas);
   if (group == nullptr || group->options<ReplicaConfig>() == nullptr) {
-    return replicas.empty() ? "replica_monitor needs exactly one group that runs replica, or the "
-                              "option replicas to name one of several"
+    return replicas.empty() ? "replicas must name the group that replica_monitor watches, unless "
+                              "exactly one group runs replica"
                             : "replicas must name a group that runs replica";
   }
   cluster = *group->options<ReplicaConfig>();

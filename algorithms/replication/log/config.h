@@ -89,6 +89,7 @@ struct ReplicaConfig : AlgorithmConfig, FlowControl {
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   void notes(const Peers& peers, Notes notes) const override;
   std::vector<TimeoutOption> timeouts(const Peers& peers) const override;

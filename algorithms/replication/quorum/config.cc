@@ -3,9 +3,7 @@
 namespace ballast::replication {
 
 std::string StoreConfig::validate(const Peers& peers) const {
-  const std::size_t members = peers.members().size();
-  if (members != peers.own().nodes.size() || !peers.own().is_member)
-    return "quorum_store must be one group, without other members";
+  const std::size_t members = peers.own().nodes.size();
   std::string mistakes;
   if (std::uint64_t{n} + spares > members) {
     mistakes = std::string(spares == 0 ? "n" : "n and spares together") +
@@ -14,6 +12,13 @@ std::string StoreConfig::validate(const Peers& peers) const {
   if (r <= n && w <= n) return mistakes;
   return mistakes + (mistakes.empty() ? "" : "; ") + "r and w must be at most n, " +
          std::to_string(n);
+}
+
+std::string StoreConfig::group_problem(const Peers& peers) const {
+  const std::size_t members = peers.members().size();
+  if (members != peers.own().nodes.size() || !peers.own().is_member)
+    return "quorum_store must be one group, without other members";
+  return {};
 }
 
 std::string StoreConfig::connect(const Peers& peers) {

@@ -66,6 +66,7 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
     limit_pending(cpu.request + cpu.exchange * 8);
   }
   std::string validate(const Peers& peers) const override;
+  std::string group_problem(const Peers& peers) const override;
   std::string connect(const Peers& peers) override;
   bool can_reach(std::size_t goal) const override;
   void notes(const Peers& peers, Notes notes) const override;
