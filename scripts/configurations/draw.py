@@ -139,7 +139,7 @@ class Draw:
             trigger = self.one_of(fault, TRIGGERS if number else TRIGGERS[:-1])
             chosen = (trigger, self.one_of(fault, actions))
             others = [name for name in (*TRIGGERS, *actions) if name not in chosen]
-            is_instant = fault.fields[chosen[1]].description.endswith("Has no duration.")
+            is_instant = chosen[1] in self.options.instant_faults
             if is_instant:
                 others.append("until")
             lasting = ("for",) if not is_instant and self.plan.maybe(0.8) else ()

@@ -18,7 +18,6 @@ class Option:
     fields: dict = dataclasses.field(default_factory=dict)  # of an object
     required: tuple = ()
     parts: tuple = ()  # the forms of an either, or the item of an array
-    description: str = ""  # of a field
 
     def paths(self):
         """The paths of this option and of everything below it."""
@@ -53,8 +52,6 @@ def option(path, schema):
         return Option(path, "enum", default, values=tuple(schema["enum"]))
     fields = {name: option(f"{path}.{name}".lstrip("."), each)
               for name, each in schema.get("properties", {}).items()}
-    for name, field in fields.items():
-        field.description = schema["properties"][name].get("description", "")
     return Option(path, "ratio" if schema["type"] == "number" else schema["type"], default,
                   (schema.get("minimum", 0), schema.get("maximum", 1_000_000)), fields=fields,
                   required=tuple(schema.get("required", ())),
@@ -89,6 +86,8 @@ class Options:
              "properties": {each["name"]: each["schema"]}}
             for each in json.loads(ask("describe", "policies", "--json"))["items"]]})
         self.algorithms["balancer"].fields["policy"] = self.policy
+        faults = json.loads(ask("list", "faults", "--json"))["faults"]
+        self.instant_faults = {each["name"] for each in faults if not each["has_duration"]}
 
     def paths(self):
         roots = (self.scenario, self.group, *self.algorithms.values())

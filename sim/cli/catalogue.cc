@@ -150,7 +150,9 @@ std::string list_as_json(std::span<const Kind> chosen) {
   for (const Kind& kind : chosen) {
     w.key(kind.many).begin_array();
     for (const Entry& entry : kind.entries()) {
-      w.begin_object().member("name", entry.name).member("summary", entry.summary).end_object();
+      w.begin_object().member("name", entry.name).member("summary", entry.summary);
+      if (entry.has_duration) w.member("has_duration", *entry.has_duration);
+      w.end_object();
     }
     w.end_array();
   }

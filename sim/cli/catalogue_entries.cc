@@ -79,7 +79,17 @@ std::vector<Entry> typed_entries(const std::vector<TypeInfo>& types) {
   return entries;
 }
 
-std::vector<Entry> fault_entries() { return typed_entries(fault_infos()); }
+std::vector<Entry> fault_entries() {
+  std::vector<Entry> entries = typed_entries(fault_infos());
+  for (std::size_t kind = 0; kind < AnyFault::names.size(); ++kind) {
+    for (Entry& entry : entries) {
+      if (entry.name == AnyFault::names[kind])
+        entry.has_duration = !AnyFault::properties[kind].instant;
+    }
+  }
+  return entries;
+}
+
 std::vector<Entry> trigger_entries() { return typed_entries(trigger_infos()); }
 
 std::vector<Entry> fact_entries() {

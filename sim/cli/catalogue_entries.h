@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,6 +21,7 @@ struct Entry {
   std::vector<std::string> aliases = {};  // other names under which `describe` finds it
   std::string appendix = {};              // shown after the options
   std::string_view topic = {};            // the heading in a list
+  std::optional<bool> has_duration = {};  // Only faults say whether they take `for` and `until`.
 };
 
 struct Kind {

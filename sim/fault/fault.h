@@ -28,9 +28,6 @@ struct FaultKinds {
   static constexpr std::size_t index_of = index_in<T, std::variant<Ts...>>;
   static constexpr std::array<std::string_view, sizeof...(Ts)> names{Ts::name...};
   static constexpr std::array<FaultProperties, sizeof...(Ts)> properties{Ts::properties...};
-  // The JSON schema has the `doc` texts, so scripts tell by this ending that a fault is instant.
-  static_assert(((Ts::properties.instant == Ts::doc.ends_with("Has no duration.")) && ...),
-                "the doc of each instant fault, and of no other, ends with: Has no duration.");
 };
 
 // Lists every kind of fault. A FaultAction holds a value of one of them.

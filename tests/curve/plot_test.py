@@ -17,6 +17,7 @@ pytestmark = pytest.mark.long
 
 pytest.importorskip("matplotlib", reason="scripts/setup --plot installs matplotlib")
 sys.path.insert(0, str(ROOT / "scripts/plots"))
+import curve  # noqa: E402
 import data  # noqa: E402
 import grids  # noqa: E402
 import inference  # noqa: E402
@@ -195,8 +196,16 @@ class Plots(simulator.Case):
                             "--requests", "1000", "--out", "curve").stdout
         self.assertIn("curve/plots/curve.png", told)
         drawn = (self.folder / "curve/plots/curve.svg").read_text(encoding="utf-8")
-        for words in "p50", "p99", "least_loaded", "in overload", "95 %":
+        for words in "p50", "p99", "least_loaded", "95 %":
             self.assertIn(words, drawn)
+        summary = json.loads((self.folder / "curve/summary.json").read_text())
+        points = summary["lines"][0]["points"]
+        self.assertTrue(any(point["overloaded"] for point in points))
+        _, panel = style.figure()
+        curve.draw_panel(panel, summary, summary["lines"][:1], "throughput")
+        self.assertIn(len(points), [len(line.get_xdata()) for line in panel.lines])
+        title = panel.get_title("left") or panel.get_title()
+        self.assertTrue(title and title in drawn, title)
         again = json.loads(self.plot("curve", "--json").stdout)["pictures"][1]
         self.assertEqual((self.folder / again).read_text(encoding="utf-8"), drawn)
 
@@ -402,9 +411,10 @@ class Numbers(unittest.TestCase):
                          defined_in("fault/network_faults.h", "fault/partition_faults.h",
                                     "fault/link_faults.h", "kernel/link_conditions.h"))
         self.assertEqual(timeline.LOAD, defined_in("fault/load_faults.h"))
-        for kind, described in kinds.items():
-            if described["description"].endswith("Has no duration."):
-                self.assertIn(kind, timeline.MOMENTARY)
+        faults = json.loads(simulator.ballast("list", "faults", "--json").stdout)["faults"]
+        instant = {each["name"] for each in faults if not each["has_duration"]}
+        self.assertIn("restart", instant)
+        self.assertLessEqual(instant, set(timeline.MOMENTARY))
 
     def test_messages_are_counted_for_each_commit(self):
         rows = [{"sent": "100", "decisions": "10", "ok": "5"},
