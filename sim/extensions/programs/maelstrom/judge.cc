@@ -39,7 +39,9 @@ Finding judge_echoes(const Calls& calls) {
     const std::string sent = to_json(get(call.request, "echo"));
     const std::string echoed = to_json(get(call.reply, "echo"));
     if (!succeeded(call) || sent == echoed) continue;
-    return {&call, {"{} has {} instead of {}", reply_to(call), external::excerpt(echoed), sent}};
+    return {&call,
+            {"{} has {} instead of {}", reply_to(call), external::excerpt(echoed), sent},
+            "wrong_echo"};
   }
   return {};
 }
@@ -52,7 +54,8 @@ Finding judge_ids(const Calls& calls) {
     if (const RecordedCall* first = std::exchange(given[id], &call)) {
       return {&call,
               {"the id {} was given out twice: in {}, and in {}", external::excerpt(id),
-               reply_to(*first), reply_to(call)}};
+               reply_to(*first), reply_to(call)},
+              "duplicate_id"};
     }
   }
   return {};
@@ -121,7 +124,7 @@ Finding judge_counter(const Calls& calls) {
     Sentence sentence("{} has the value {}, but the acknowledged deltas add up to {}",
                       reply_to(call), call.operation.result, certain);
     if (below != above) sentence += ", and those of unknown outcome do not explain the difference";
-    return {&call, sentence.about(KeyId{0})};
+    return {&call, sentence.about(KeyId{0}), "wrong_sum"};
   }
   return {};
 }

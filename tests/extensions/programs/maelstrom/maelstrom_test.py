@@ -25,11 +25,11 @@ HERE = pathlib.Path(__file__).resolve().parent
 # Each workload, with the violation of nodes that share no state: its property, code and values.
 WORKLOADS = {
     "echo": None,
-    "unique-ids": ("workload", "", " 1 ", "n1", "n2"),
+    "unique-ids": ("workload", "duplicate_id", " 1 ", "n1", "n2"),
     "broadcast": ("workload", "lost_element"),
     "g-set": ("workload", "lost_element"),
-    "g-counter": ("workload", "", "13.0"),  # the time of the final reads
-    "pn-counter": ("workload", "", "13.0"),
+    "g-counter": ("workload", "wrong_sum", "13.0"),  # the time of the final reads
+    "pn-counter": ("workload", "wrong_sum", "13.0"),
     "kafka": ("workload", "inconsistent_offsets"),
     "lin-kv": ("linearizable", "stale_read"),
     "txn-list-append": ("workload", "isolation", "strict-serializable"),
@@ -159,7 +159,7 @@ class Sweeps(Case):
         polls = "for log in reply.get('msgs', {}).values(): "
         malformed = "assertion", "malformed_reply"
         for kind, change, *violation in [
-                ("echo", "reply['echo'] = 7", "workload", "", " 7", '"text 1"'),
+                ("echo", "reply['echo'] = 7", "workload", "wrong_echo", " 7", '"text 1"'),
                 ("echo", "del reply['echo']", *malformed, '"echo"'),
                 ("echo", "reply['type'] = 'ok'", *malformed, "echo_ok"),
                 ("echo", "reply['in_reply_to'] = -1", *malformed, '"in_reply_to"'),
@@ -288,5 +288,5 @@ for m in map(json.loads, sys.stdin):
         self.assertEqual(["crash" in fault for fault in small["faults"]], [True])
         self.assertEqual(["add" in each for each in small["workload"]["script"]], [True])
         self.command("run small.json --out out", 1)
-        self.require_violation("workload")
+        self.require_violation("workload", code="wrong_sum")
         self.assertEqual(self.results()[-1], 0)
