@@ -74,7 +74,7 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
 }
 
 ExampleRun example_of(const SweepRow& row) {
-  return {row.run, row.seed, row.sentence, row.failure, row.reason_code};
+  return {row.run, row.seed, row.sentence, row.failure, row.code};
 }
 
 }  // namespace
@@ -93,12 +93,13 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   if (outcome.verdict == Verdict::violated) {
     const Violation& first = outcome.violations.front();
     row.property = first.property;
+    row.code = first.code;
     row.fault_kinds = fired_fault_kinds(outcome, random_faults);
     row.failure = failure_id(cause_of(scenario, outcome));
     row.sentence = first.sentence.brief(scenario.server_count());
   } else if (outcome.verdict == Verdict::inconclusive) {
     row.sentence = outcome.reasons.front().message;
-    row.reason_code = outcome.reasons.front().code;
+    row.code = outcome.reasons.front().code;
     row.starved = outcome.is_starved();
   }
   for (const CheckTally& check : outcome.checks) {

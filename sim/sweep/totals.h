@@ -28,7 +28,7 @@ struct SweepRow {
   std::string fault_kinds;
   // The sentence describes the violation, or says why the run is inconclusive.
   std::string sentence;
-  std::string reason_code;  // An inconclusive run has the code of that reason here.
+  std::string code;  // This is the code of that violation or reason.
   // Describes the first bound of `expect` that the run has missed, if there is one.
   std::string missed_bound;
   // Holds the line of runs.csv from the column `seed` on, with its newline.
@@ -76,12 +76,13 @@ struct ExampleRun {
   std::uint64_t seed = 0;
   std::string sentence;
   std::string failure;  // A violated run has its failure_id() here.
-  // If the sentence says why a run is inconclusive or a check is undecided, this is its code.
-  std::string reason_code = {};
-  static constexpr auto fields = Fields{
-      field("run", &ExampleRun::run).needed(), field("seed", &ExampleRun::seed).needed(),
-      field("sentence", &ExampleRun::sentence).needed(),
-      field("failure", &ExampleRun::failure).needed(), field("reason", &ExampleRun::reason_code)};
+  // If the sentence describes a violation, or says why a run is inconclusive or a check is
+  // undecided, this is its code.
+  std::string code = {};
+  static constexpr auto fields =
+      Fields{field("run", &ExampleRun::run).needed(), field("seed", &ExampleRun::seed).needed(),
+             field("sentence", &ExampleRun::sentence).needed(),
+             field("failure", &ExampleRun::failure).needed(), field("code", &ExampleRun::code)};
 };
 
 // The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's

@@ -23,6 +23,12 @@ if platform.machine() != "x86_64":
 BUILD = pathlib.Path(BALLAST).parent
 
 
+def absent_parts_in(errors):
+    """Returns the absent parts that are named in the errors which point to BALLAST_PARTS."""
+    return [word for line in errors.splitlines() if "BALLAST_PARTS" in line
+            for word in re.findall(r"\w+", line) if word in ABSENT]
+
+
 def call(*words, code=0, env=None, **options):
     """Runs a program to its end, and returns its subprocess.CompletedProcess.
 
@@ -37,9 +43,8 @@ def call(*words, code=0, env=None, **options):
         usual["stdin"] = subprocess.DEVNULL  # Otherwise Ballast could ask the terminal for consent.
     done = subprocess.run(words, env={**os.environ, **(env or {})}, check=False,
                           **{**usual, **options})
-    part = re.search(r"needs the part (\w+)", str(done.stderr))
-    if part and part[1] in ABSENT:
-        raise unittest.SkipTest(part[0])
+    if absent := absent_parts_in(str(done.stderr)):
+        raise unittest.SkipTest(f"this build lacks {absent[0]}")
     if code is not None and done.returncode not in (code if isinstance(code, tuple) else [code]):
         raise AssertionError(f"{shlex.join(words)}\nexit code {done.returncode}, expected {code}\n"
                              f"{done.stdout or ''}{done.stderr or ''}")
@@ -55,6 +60,12 @@ def refusal(*words, code=64, **options):
     """Runs a command with --json, requires exactly one error, and returns that error as data."""
     (error,) = json.loads(ballast(*words, "--json", code=code, **options).stdout)["errors"]
     return error
+
+
+def merge_refusals(*words, **options):
+    """Requires that `ballast merge` refuses, and returns the code and the part of each reason."""
+    result = json.loads(ballast("merge", *words, "--json", code=2, **options).stdout)
+    return [(each["code"], each.get("values", {}).get("part")) for each in result["reasons"]]
 
 
 def require_entry(entries, text_key, *values, **fields):

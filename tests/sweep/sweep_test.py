@@ -16,7 +16,7 @@ import pytest
 import commands
 from commands import Case
 from notes import missed_goals
-from simulator import BALLAST, ROOT, refusal, require_error, wait_for_file
+from simulator import BALLAST, ROOT, merge_refusals, refusal, require_error, wait_for_file
 
 pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
@@ -404,7 +404,7 @@ class Interruption(SweepCase):
         first = (*self.words, "--shard", "1/2", "--out", "parts/1", "--resume")
         self.signal_after_rows(self.start(*first), "parts/1.tmp-*/runs.csv", self.count // 8,
                                signal.SIGKILL)
-        self.ballast("merge", "parts", "--out", "out", code=2)
+        self.assertIn(("unreadable_part", "parts"), merge_refusals("parts", "--out", "out"))
         self.assertFalse((self.folder / "out").exists())
         self.ballast(*first)
         self.ballast(*first)  # a scheduler may start a task twice

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include "sim/output/files/manifest.h"
+#include "sim/output/result.h"
 #include "sim/sweep/commands/commands.h"
 #include "sim/sweep/commands/sweep_output.h"
 #include "sim/trials/trials.h"
@@ -19,10 +20,13 @@ void allow_many_files() {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
-ExitCode refuse(const std::vector<std::string>& problems) {
+ExitCode refuse(const std::vector<Note>& problems, Format format) {
   std::string text;
-  for (const std::string& each : problems) text += "ballast merge: " + each + "\n";
+  for (const Note& each : problems) text += "ballast merge: " + each.message + "\n";
   complain(text + "ballast merge: no verdict: these are not all parts of one sweep\n");
+  const ResultRow result{{"verdict", name_of(Verdict::inconclusive)},
+                         {"reasons", json_cell(to_json(problems))}};
+  if (format == Format::json && !print(row_json(result))) return ExitCode::io_error;
   return ExitCode::inconclusive;
 }
 
@@ -32,14 +36,14 @@ ExitCode execute_merge(const Arguments& arguments) {
   const std::string out = arguments.text("--out");
   const std::uint64_t begun = wall_milliseconds();
   const FoundParts found = find_parts(arguments.all("DIRS"));
-  if (!found.problems.empty()) return refuse(found.problems);
+  if (!found.problems.empty()) return refuse(found.problems, format);
   const SweepPart whole = join_parts(found.parts);
   allow_many_files();
   std::vector<std::string> folders;
   for (const FoundPart& each : found.parts) folders.push_back(each.folder);
   ResultDirectory directory(out.empty() ? in_results(whole.plan.result_folder) : out, folders);
-  const std::string error = write_merged(found.parts, whole, directory);
-  if (!error.empty()) return refuse({error});
+  if (const auto problem = write_merged(found.parts, whole, directory))
+    return refuse({*problem}, format);
   directory.commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
   if (out.empty()) point_at("results/latest", whole.plan.result_folder);
   return show_sweep(SweepResult(whole), directory.path(), format, arguments.has("--quiet"), paint);

@@ -27,6 +27,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
     rows.push_back(
         {{"id", kind.id},
          {"property", kind.property},
+         {"code", kind.first.code},
          {"how", kind.fault_kinds},
          {"runs", kind.runs},
          {"at_least", percent(interval.low, Bound::lower)},

@@ -32,6 +32,11 @@ std::vector<std::string> part_subfolders(const std::string& folder) {
   return subfolders;
 }
 
+// Returns a problem with the message "FOLDER: PREDICATE".
+Note part_problem(NoteCode code, const std::string& folder, const std::string& predicate) {
+  return Note(code, folder + ": " + predicate).with("part", folder);
+}
+
 // Reads parts and collects their errors.
 class PartCollector {
  public:
@@ -40,14 +45,16 @@ class PartCollector {
     std::error_code ignored;
     const bool is_part = fs::exists(fs::symlink_status(file, ignored));
     if (std::string link = is_part ? link_error_inside(folder) : ""; !link.empty())
-      return add_problem(link);
+      return add_problem(Note("symbolic_link", link).with("part", folder));
     const FileText text = read_file(file, result_file_bytes);
-    if (text.status != FileStatus::complete) return add_problem(text.why);
+    if (text.status != FileStatus::complete)
+      return add_problem(Note("unreadable_part", text.why).with("part", folder));
     Problems problems;
     std::optional<SweepPart> part = read_part(text.text, file, problems);
     if (!part) {
       const std::vector<Problem> why = problems.sorted();
-      add_problem(file + ": " + (why.empty() ? "not a part of a sweep" : why.front().sentence));
+      const std::string mistake = why.empty() ? "not a part of a sweep" : why.front().sentence;
+      add_problem(Note("invalid_part", file + ": " + mistake).with("part", folder));
       return;
     }
     parts_.push_back({folder, std::move(*part)});
@@ -66,8 +73,9 @@ class PartCollector {
     for (const FoundPart& each : parts_) {
       const auto [before, is_new] = folder_by_shard.emplace(each.part.shard.index, each.folder);
       if (!is_new) {
-        add_problem(formatted("{}: shard {} is there twice; also {}", each.folder,
-                              each.part.shard.index, before->second));
+        add_problem(part_problem(
+            "duplicate_shard", each.folder,
+            formatted("shard {} is there twice; also {}", each.part.shard.index, before->second)));
       }
     }
     std::string missing;
@@ -80,37 +88,34 @@ class PartCollector {
     }
     if (unlisted > 0 && !missing.empty()) missing += " and " + with_commas(unlisted) + " more";
     if (!missing.empty()) {
-      add_problem(formatted("missing of {} shards: {}", count, missing));
+      add_problem(Note("missing_shards", formatted("missing of {} shards: {}", count, missing)));
     }
   }
 
   const std::vector<FoundPart>& parts() const { return parts_; }
-  const std::vector<std::string>& problems() const { return problems_; }
-  void add_problem(std::string sentence) { problems_.push_back(std::move(sentence)); }
+  const std::vector<Note>& problems() const { return problems_; }
+  void add_problem(Note problem) { problems_.push_back(std::move(problem)); }
 
  private:
   void check_against_first(const FoundPart& first, const FoundPart& each) {
     const SweepPlan& expected = first.part.plan;
     const SweepPlan& actual = each.part.plan;
-    const std::string unlike_first = ", unlike " + first.folder;
-    if (each.part.shard.count != first.part.shard.count) {
-      add_problem(
-          formatted("{}: one of {} shards{}", each.folder, each.part.shard.count, unlike_first));
-    }
-    if (expected.tool != actual.tool)
-      add_problem(each.folder + ": made by " + actual.tool + unlike_first);
-    if (expected.tool == actual.tool && expected.build != actual.build) {
-      add_problem(each.folder + ": made by another build of " + actual.tool + unlike_first);
-    }
-    if (expected.seeds != actual.seeds)
-      add_problem(each.folder + ": has the seeds " + actual.seeds + unlike_first);
+    const auto differs = [&](NoteCode code, const std::string& how) {
+      add_problem(part_problem(code, each.folder, how + ", unlike " + first.folder));
+    };
+    if (each.part.shard.count != first.part.shard.count)
+      differs("different_shard_count", formatted("one of {} shards", each.part.shard.count));
+    if (expected.tool != actual.tool) differs("different_version", "made by " + actual.tool);
+    if (expected.tool == actual.tool && expected.build != actual.build)
+      differs("different_build", "made by another build of " + actual.tool);
+    if (expected.seeds != actual.seeds) differs("different_seeds", "has the seeds " + actual.seeds);
     if (expected.axis_paths != actual.axis_paths || expected.cells.size() != actual.cells.size()) {
-      add_problem(each.folder + ": has another grid or other files" + unlike_first);
+      differs("different_grid", "has another grid or other files");
     } else {
       for (std::size_t i = 0; i < expected.cells.size(); ++i) {
         if (expected.cells[i] == actual.cells[i]) continue;
-        add_problem(each.folder + ": has another scenario " + cell_label(actual, actual.cells[i]) +
-                    unlike_first);
+        differs("different_scenario",
+                "has another scenario " + cell_label(actual, actual.cells[i]));
       }
     }
     // Mask the members that were compared above, so that no difference is reported twice.
@@ -121,9 +126,10 @@ class PartCollector {
     rest.axis_paths = expected.axis_paths;
     rest.cells = expected.cells;
     if (plan_json(rest) != plan_json(expected))
-      add_problem(each.folder + ": was made with other options" + unlike_first);
+      differs("different_options", "was made with other options");
     if (!each.part.complete) {
-      add_problem(each.folder + ": not complete; its shard made " + early_stop_text(each.part));
+      add_problem(part_problem("incomplete_part", each.folder,
+                               "not complete; its shard made " + early_stop_text(each.part)));
     }
   }
 
@@ -131,7 +137,7 @@ class PartCollector {
   static constexpr std::uint64_t max_listed_shards = 20;
 
   std::vector<FoundPart> parts_;
-  std::vector<std::string> problems_;
+  std::vector<Note> problems_;
 };
 
 // Reads runs.csv of one part.
@@ -190,8 +196,9 @@ class VerdictCounts {
   std::vector<std::array<std::uint64_t, verdict_count>> counts_by_cell_;
 };
 
-// Interleaves the rows of all parts in run order. Returns an error message or an empty string.
-std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory& directory) {
+// Interleaves the rows of all parts in run order. Returns the first problem, if any.
+std::optional<Note> join_rows(const std::vector<FoundPart>& parts,
+                              const ResultDirectory& directory) {
   const SweepPlan& plan = parts.front().part.plan;
   const SeedList seeds = SeedList::parse(plan.seeds);
   const RunNumbering runs(plan.cells.size(), seeds);
@@ -203,7 +210,7 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
   for (const FoundPart& each : parts) {
     RowReader& reader = readers.emplace_back(each);
     if (!reader.next(row) || row != csv_header(plan))
-      return reader.folder() + ": runs.csv has no header";
+      return part_problem("missing_header", reader.folder(), "runs.csv has no header");
   }
   out << csv_header(plan);
   for (std::uint64_t run = 0; run < runs.size(); ++run) {
@@ -213,27 +220,30 @@ std::string join_rows(const std::vector<FoundPart>& parts, const ResultDirectory
     const std::string expected_prefix =
         csv_prefix(plan, runs.cell(run)) + std::to_string(runs.seed(run)) + ",";
     if (!from.next(row) || !row.starts_with(expected_prefix)) {
-      return formatted("{}: runs.csv has no row where seed {} should stand", from.folder(),
-                       runs.seed(run));
+      return part_problem(
+                 "missing_row", from.folder(),
+                 formatted("runs.csv has no row where seed {} should stand", runs.seed(run)))
+          .with("seed", runs.seed(run));
     }
     tallies[shard].add(runs.cell(run), std::string_view(row).substr(expected_prefix.size()));
     out << row;
   }
   for (RowReader& each : readers) {
-    if (each.next(row)) return each.folder() + ": runs.csv has more rows than runs";
+    if (each.next(row))
+      return part_problem("extra_rows", each.folder(), "runs.csv has more rows than runs");
   }
   for (std::size_t i = 0; i < parts.size(); ++i) {
     if (tallies[i].agrees(parts[i].part.totals)) continue;
-    return parts[i].folder + ": the verdicts in runs.csv do not match part.json";
+    return part_problem("inconsistent_verdicts", parts[i].folder,
+                        "the verdicts in runs.csv do not match part.json");
   }
   close_or_throw(out, directory.shown("runs.csv"));
   return {};
 }
 
-// Copies each failure from the part with its earliest run. Returns an error message or an empty
-// string.
-std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals& totals,
-                          const ResultDirectory& directory) {
+// Copies each failure from the part with its earliest run. Returns the first problem, if any.
+std::optional<Note> copy_failures(const std::vector<FoundPart>& parts, const SweepTotals& totals,
+                                  const ResultDirectory& directory) {
   for (std::size_t i = 0; i < totals.recorded_kind_count(); ++i) {
     const FailureKind& kind = totals.kinds[i];
     for (const FoundPart& each : parts) {
@@ -241,7 +251,8 @@ std::string copy_failures(const std::vector<FoundPart>& parts, const SweepTotals
         if (theirs.id != kind.id || theirs.first.run != kind.first.run) continue;
         const fs::path from = fs::path(each.folder) / failure_folder(kind);
         std::error_code error;
-        if (!fs::is_directory(from, error)) return from.string() + " is missing";
+        if (!fs::is_directory(from, error))
+          return Note("missing_failure", from.string() + " is missing").with("part", each.folder);
         directory.copy(from.string(), failure_folder(kind));
       }
     }
@@ -258,7 +269,8 @@ FoundParts find_parts(const std::vector<std::string>& folders) {
     if (subfolders.empty()) found.add(named);
     for (const std::string& folder : subfolders) {
       const std::string link = link_error(folder);
-      link.empty() ? found.add(folder) : found.add_problem(link);
+      link.empty() ? found.add(folder)
+                   : found.add_problem(Note("symbolic_link", link).with("part", folder));
     }
   }
   found.check_form_one_sweep();
@@ -276,11 +288,10 @@ SweepPart join_parts(const std::vector<FoundPart>& parts) {
   return whole;
 }
 
-std::string write_merged(const std::vector<FoundPart>& parts, const SweepPart& whole,
-                         const ResultDirectory& directory) {
-  std::string error = join_rows(parts, directory);
-  if (error.empty()) error = copy_failures(parts, whole.totals, directory);
-  if (!error.empty()) return error;
+std::optional<Note> write_merged(const std::vector<FoundPart>& parts, const SweepPart& whole,
+                                 const ResultDirectory& directory) {
+  if (auto problem = join_rows(parts, directory)) return problem;
+  if (auto problem = copy_failures(parts, whole.totals, directory)) return problem;
   write_sweep(SweepResult(whole), "", directory);
   if (whole.plan.is_single_scenario()) {
     directory.copy((fs::path(parts.front().folder) / "scenario.resolved.json").string(),

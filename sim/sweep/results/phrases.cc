@@ -54,7 +54,7 @@ void mention_undecided_checks(const SweepResult& result, std::vector<Note>& note
                                                 each.first.seed, each.first.sentence))
               .with("check", each.check)
               .with("seed", each.first.seed)
-              .with("reason", each.first.reason_code));
+              .with("reason", each.first.code));
     }
   }
 }
@@ -96,8 +96,7 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& not
   const auto mention = [&](NoteCode code, std::string_view label, std::uint64_t runs,
                            const ExampleRun& first) {
     Note note = Note(code, count_with_example(runs, first)).labelled(label);
-    notes.push_back(
-        note.with("runs", runs).with("seed", first.seed).with("reason", first.reason_code));
+    notes.push_back(note.with("runs", runs).with("seed", first.seed).with("reason", first.code));
   };
   if (sum.first_inconclusive) {
     mention("inconclusive_runs", "inconclusive", sum.inconclusive - sum.starved,

@@ -361,6 +361,8 @@ class Commands(Case):
                          0, cwd=self.top / folder)
         self.command("merge a/part b/part --out whole", 0, "HELD")
         self.command("merge a/part changed/part --out mixed", 2, "changed/part:", "s.json")
+        self.assertIn(("different_scenario", "changed/part"),
+                      simulator.merge_refusals("a/part", "changed/part"))
 
     def test_no_descendant_survives(self):
         # The program and its child hold a named pipe, which ends when both are dead.

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 import simulator
-from simulator import BALLAST
+from simulator import BALLAST, merge_refusals
 
 pytestmark = pytest.mark.area
 
@@ -95,7 +95,7 @@ class Consent(Case):
         server()
         code, question = self.answer("y")
         self.assertEqual(code, 2)
-        self.assertRegex(question, r"echo one; sleep 99'\s+command .*echo two; sleep 99'")
+        self.assertRegex(question, r"echo one; sleep 99'\s*\n.*echo two; sleep 99'")
         server(config={"word": "two"})
         self.command("run node/cell.json", 2)
         for keys in ({"config": {"word": "evil"}}, {"vary": {"word": ["one", "evil"]}},
@@ -322,10 +322,12 @@ class Results(Case):
         link = next(self.here.glob("parts/*/failures/*")) / "more"
         link.symlink_to(self.folder / "secrets")
         self.command("merge parts --out merged", 2, str(link.relative_to(self.here)))
+        self.assertEqual(merge_refusals("parts")[0][0], "symbolic_link")
         link.unlink()
         (self.here / "parts/1").rename(self.folder / "elsewhere")
         (self.here / "parts/1").symlink_to(self.folder / "elsewhere")
         self.command("merge parts --out merged", 2, "parts/1")
+        self.assertIn(("symbolic_link", "parts/1"), merge_refusals("parts"))
         self.command("merge parts/1 parts/2 --out merged", 1)  # the user names this link
 
     def test_a_part_cannot_forge_a_command(self):
@@ -339,6 +341,8 @@ class Results(Case):
 
         forge(arguments=["--allow-programs", "--quiet"])
         self.command("merge parts --out merged", 2, "parts/1/part.json", "parts/2/part.json")
+        self.assertEqual(merge_refusals("parts"),
+                         [("invalid_part", "parts/1"), ("invalid_part", "parts/2")])
         forge(arguments=["--program", "touch forged"])
         self.command("merge parts --out merged", 1)
         for name in ("summary.json", "summary.md", "junit.xml", "report.html"):
