@@ -18,12 +18,15 @@ void LivelockDetector::record_state(const World& world, std::uint32_t servers) {
   ++visits_by_state_[digest];
 }
 
+bool LivelockDetector::is_livelock() const {
+  // A state may come twice by chance. This limit decides only the explanation, and not the verdict.
+  constexpr std::uint64_t min_visits_for_livelock = 3;
+  return state_changes_ > 1 && state_changes_ / visits_by_state_.size() >= min_visits_for_livelock;
+}
+
 Sentence LivelockDetector::describe_activity() const {
   if (state_changes_ <= 1) return "no node changed its state meanwhile: they are stuck";
-  // A state may come twice by chance. This limit decides only the wording, and not the verdict.
-  constexpr std::uint64_t min_visits_for_livelock = 3;
-  const std::uint64_t visits_per_state = state_changes_ / visits_by_state_.size();
-  if (visits_per_state >= min_visits_for_livelock) {
+  if (is_livelock()) {
     return "meanwhile the nodes went through " + with_commas(visits_by_state_.size()) + " states " +
            with_commas(state_changes_) +
            " times, which repeat except for time and term numbers: a livelock";

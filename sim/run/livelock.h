@@ -13,6 +13,8 @@ namespace ballast {
 class LivelockDetector {
  public:
   void record_state(const World& world, std::uint32_t servers);
+  // Returns whether the recorded states repeat, as opposed to standing still or moving on.
+  bool is_livelock() const;
   Sentence describe_activity() const;
 
  private:

@@ -372,6 +372,7 @@ class CoreLiveness final : public RunCheck {
             ? observe_stall(world, deadline.last_answer())
             : diagnose_stall(world, deadline.last_answer(), progress_timeout_, missed.awaited);
     if (missed.awaited.is_interrupted()) return cannot_judge({"interrupted", "interrupted"});
+    evidence.is_livelock = livelock_.is_livelock();
     judged_count_ = 1;
     std::vector<NodeId> servers = core_.nodes;
     std::erase_if(servers, [&](NodeId node) { return node.value > server_count_; });

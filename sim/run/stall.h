@@ -57,6 +57,7 @@ struct StallEvidence {
   std::vector<NodeId> damaged = {};              // These nodes cannot start.
   std::vector<ActiveCondition> conditions = {};  // These act on disks, clocks and CPUs.
   bool awaits_leader = false;  // What is missing is a stable leader, and not an answer.
+  bool is_livelock = false;    // The healed core was seen to repeat the same states.
 };
 
 // Collects the evidence from the world at the time of the violation.

@@ -9,6 +9,7 @@
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
 #include "tests/support/scenario_text.h"
@@ -90,12 +91,13 @@ TEST_CASE("an algorithm that makes no progress after healing violates liveness")
   s.network.latency = Distribution::constant(400_ms);
   s.check.liveness->timeout_multiple = 20;
   // Every seed stalls, and some stalls are recognised as a livelock.
-  for (std::string sentence; sentence.find("livelock") == std::string::npos; ++s.seed) {
+  for (bool is_livelock = false; !is_livelock; ++s.seed) {
     REQUIRE(s.seed < 20);
     const RunOutcome outcome = run(s);
     REQUIRE(outcome.verdict == Verdict::violated);
     CHECK(outcome.violations.front().property == "liveness");
-    sentence = outcome.violations.front().sentence.text();
+    is_livelock = outcome.stall.value().is_livelock;
+    const std::string sentence = outcome.violations.front().sentence.text();
     CHECK(outcome.violations.front().code == "no_answer");
     CHECK_MESSAGE(figures_in(sentence).include("6s"), sentence);
   }
@@ -430,7 +432,8 @@ TEST_CASE("recurring states are not a livelock if another seed escapes them") {
   // All five stand for election at the same instant, for ever.
   const RunOutcome coincide = judged(R"("150ms")", 1);
   REQUIRE(coincide.verdict == Verdict::violated);
-  CHECK(coincide.violations.front().sentence.text().find("livelock") != std::string::npos);
+  CHECK(coincide.stall.value().is_livelock);
+  check_golden("run/livelock", coincide.violations.front().sentence.text());
 }
 
 TEST_CASE("a request from before the healing must be answered if its client still waits") {
