@@ -159,6 +159,7 @@ TEST_CASE("clients go by their own names") {
   CHECK(names.of(NodeId{4}) == "c1");
   const Sentence sentence("{} went to {}, not to n5", RequestId{{5}, 0, 7}, NodeId{2});
   CHECK(figures_in(names.of(sentence)) == "request 7, c2, n2, n5");
+  check_golden("output/names_of_clients", names.of(sentence));
 }
 
 TEST_CASE("a sentence is about the terms, entries, ballots, requests and nodes that it names") {

@@ -3,8 +3,10 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/command/arguments.h"
 #include "sim/protocol/register.h"
 #include "tests/support/figures.h"
+#include "tests/support/golden.h"
 #include "tests/support/notes.h"
 #include "tests/support/print.h"
 
@@ -304,6 +306,8 @@ TEST_CASE("progress is violated if nothing is answered in time once the last fau
   CHECK((Time{} + 4_s <= asked && asked < Time{} + 5_s));
   CHECK(figures_in(outcome.violations.front().sentence) ==
         formatted("healed 4.000, asked {}, limit 2s", asked));
+  check_golden("run/no_answer_after_faults", replaced(outcome.violations.front().sentence.text(),
+                                                      formatted("{}", asked), "ASKED"));
 }
 
 TEST_CASE("progress is checked only if the world was healed, and for long enough") {

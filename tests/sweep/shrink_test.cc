@@ -100,6 +100,7 @@ TEST_CASE("shrinking removes irrelevant items") {
   CHECK(shrunk.after.duration < 300_ms);
   CHECK(shrunk.scenario.seed == 5);
   CHECK(figures_in(to_text(shrunk.after, shrunk.before)).include("faults 2/6, operations 0/1"));
+  check_golden("sweep/shrunk_size", to_text(shrunk.after, shrunk.before));
 }
 
 TEST_CASE("shrinking handles the longest possible durations") {

@@ -50,6 +50,7 @@ TEST_CASE("ejects outliers: three failures in a row, while all endpoints are up"
     serve(n3, Ending::completed);
     serve(n2, Ending::timed_out);
     CHECK(claims.figures() == "n1: n2 at 0.016, 3 failures");
+    check_golden("algorithms/balancing/not_ejected", claims.violation().sentence.text());
     return;
   }
   SUBCASE("the endpoint is ejected") {
@@ -150,6 +151,7 @@ TEST_CASE("conservation: only a request in flight may be routed") {
   claims.state(n1, routed(1, n2));
   CHECK(claims.violation().code == "routed_without_admission");
   CHECK(claims.figures() == "n1: request 1 of n9, ticket 1, at 0.003, to n2");
+  check_golden("algorithms/balancing/routed_without_admission", claims.violation().sentence.text());
 }
 
 TEST_CASE("conservation: tickets are given out in order") {
@@ -175,6 +177,7 @@ TEST_CASE("conservation: a request that is never ended") {
   const Violation& violation = claims.violation();
   CHECK(violation.code == "overdue");
   CHECK(claims.figures() == "n1: request 1 of n9 at 0.001, deadline 1s, to n2, now 6.004");
+  check_golden("algorithms/balancing/overdue", violation.sentence.text());
   CHECK(violation.witnesses.front() == admission);
 }
 

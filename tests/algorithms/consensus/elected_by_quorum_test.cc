@@ -2,6 +2,7 @@
 
 #include "algorithms/consensus/viewstamped_replication/facts.h"
 #include "tests/support/claims.h"
+#include "tests/support/golden.h"
 #include "tests/support/print.h"
 
 namespace ballast::elected_by_quorum_test {
@@ -24,6 +25,7 @@ TEST_CASE("elected by quorum: only votes for the leader in its own term count") 
   SUBCASE("not of an earlier term") {
     claims.state(n1, Elected{{2}});
     CHECK(claims.figures() == "n1: term 2 at 0.004, voters n1");
+    check_golden("algorithms/consensus/elected_without_quorum", claims.violation().sentence.text());
     CHECK(claims.violation().witnesses == std::vector<EventId>{{3}, {4}});
   }
   SUBCASE("not those that another candidate got") {

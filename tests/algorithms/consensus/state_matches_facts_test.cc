@@ -50,6 +50,7 @@ TEST_CASE("state matches facts: a node changes its state without a fact") {
     claims.hold(n1, held);
     CHECK(claims.violation().code == "while_running");
     CHECK(claims.figures() == "n1: none in term 2 at 0.006, n2 in term 2 at 0.002");
+    check_golden("algorithms/consensus/unstated_vote", claims.violation().sentence.text());
   }
   SUBCASE("its log") { held.last_index = {2}; }
   SUBCASE("its commit index") { held.commit_index = {3}; }
@@ -85,6 +86,7 @@ TEST_CASE("state matches facts: the state after a restart") {
     claims.hold(n1, held);
     CHECK(claims.violation().code == "after_restart");
     CHECK(claims.figures() == "n1: none in term 2 at 0.007, n2 in term 2 at 0.002");
+    check_golden("algorithms/consensus/vote_lost_in_restart", claims.violation().sentence.text());
   }
 }
 

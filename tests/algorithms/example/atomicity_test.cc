@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "tests/support/claims.h"
+#include "tests/support/golden.h"
 
 namespace ballast::two_phase_commit {
 
@@ -46,6 +47,7 @@ TEST_CASE("atomicity: decisions agree, and a commit needs every vote") {
     claims.state(first, TxnDecided{txn, true});
     CHECK(claims.violation().code == "missing_votes");
     CHECK(claims.figures() == "n1: transaction 7 of n1, votes 1 of 2");
+    check_golden("algorithms/atomicity_missing_votes", claims.violation().sentence.text());
   }
   SUBCASE("a node may not reverse its decision after a crash") {
     claims.state(second, TxnPrepared{txn});

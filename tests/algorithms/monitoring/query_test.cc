@@ -7,6 +7,8 @@
 
 #include "algorithms/monitoring/monitor.h"
 #include "sim/base/pattern.h"
+#include "tests/support/errors.h"
+#include "tests/support/golden.h"
 
 namespace ballast::monitoring {
 namespace {
@@ -202,9 +204,11 @@ TEST_CASE("operators bind as in Prometheus") {
 }
 
 TEST_CASE("a valid query outside the subset names the part") {
+  ErrorTable table;
   for (const char* text : {"ln(x)", "x @ 5", "x offset -1m", "x ^ y", "stddev by (a) (x)",
                            "x{a=~'[[:alpha:]]'}", "x{a='\\t'}"})
-    CHECK_MESSAGE(!query(text).unsupported.empty(), std::string(text));
+    table.add(text, query(text).unsupported);
+  check_golden("algorithms/monitoring/unsupported_queries", table.text());
 }
 
 TEST_CASE("a malformed query is refused") {

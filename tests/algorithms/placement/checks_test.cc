@@ -7,6 +7,7 @@
 
 #include "algorithms/placement/facts.h"
 #include "tests/support/figures.h"
+#include "tests/support/golden.h"
 
 namespace ballast::placement {
 namespace {
@@ -60,6 +61,8 @@ TEST_CASE("shard_ownership rejects a second owner, an overlap and a reused epoch
   judge.place(5, 2, n1);
   CHECK(judge.latest().code == "epoch_went_back");
   CHECK(figures_in(judge.latest().sentence).include("epoch 2 after 2"));
+  judge.place(5, 1, n1);
+  check_golden("algorithms/placement/epoch_went_back", judge.latest().sentence.text());
 }
 
 TEST_CASE("shard_fencing allows a late answer, but not to a new request") {
@@ -92,6 +95,7 @@ TEST_CASE("replicas_apart rejects a missing replica only while a server could ta
   judge.hear(n3, ServerMarked{n2, {1}, true, true});
   judge.hear(n3, PlacementSettled{3});
   CHECK(figures_in(judge.latest().sentence).include("servers 1 of 2"));
+  check_golden("algorithms/placement/too_few_servers", judge.latest().sentence.text());
 }
 
 }  // namespace ballast::placement

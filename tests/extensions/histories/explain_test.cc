@@ -254,6 +254,7 @@ TEST_CASE("later results of open operations make a core smaller") {
   CHECK(why.core == std::vector<std::uint32_t>{0, 10});
   CHECK(why.irreducible);
   CHECK(figures_in(why.sentence).include("dequeue 9 0.00000004 0.000000041, dequeue 1 0.00000006"));
+  check_golden("extensions/histories/dequeue_out_of_order", why.sentence);
 }
 
 TEST_CASE("the prefix is the shortest also where a search waits for another operation") {

@@ -255,6 +255,7 @@ TEST_CASE("times must run forwards and appear on all lines or none") {
 )");
   REQUIRE(codes_of(problems, ErrorPlaces::shown) == "2:1 inconsistent_history, 3:1 missing_key");
   CHECK(figures_in(problems.sorted()[0].sentence) == "process 0, line 1");
+  check_golden("extensions/histories/wrong_times", problems.to_text());
   CHECK(problems.sorted()[1].sentence.find("\"time\"") != std::string::npos);
 }
 

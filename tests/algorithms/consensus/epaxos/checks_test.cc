@@ -72,6 +72,7 @@ TEST_CASE("nontriviality: a command that nobody proposed; a no-op is none") {
   CHECK(claims.accepted());
   claims.state(n2, committed({n3, 1}, 11));
   CHECK(claims.figures() == "n2: 11 in n3.1 at 0.004");
+  check_golden("algorithms/consensus/epaxos_not_proposed", claims.violation().sentence.text());
 }
 
 TEST_CASE("stability: a replica commits something else, or accepts again, after a crash") {
