@@ -7,7 +7,7 @@ const percent = (share) => `${Number((100 * share).toPrecision(2))} %`;
 function failureList({ failures, runs }) {
   const link = (directory) => Object.assign(element("a", "Open its page"),
     { href: `./${directory}/report.html` });
-  return failures.length > 0 && [element("h2", "Failures by kind"),
+  return failures.length > 0 && [element("h2.failures", "Failures by kind"),
     table("rows", ["property", "runs", "the first of them"], failures.map((each) => [
       [element("b.bad", each.property), each.how && element("p.muted", `after ${each.how}`),
         each.directory && element("p", link(each.directory))],
@@ -81,7 +81,7 @@ const outageChart = ({ outage, outages }) => outage && [element("h2", "Outages")
 function coveragePanel(coverage) {
   const goals = coverage.filter(({ open }) => open > 0).sort((a, b) => a.runs - b.runs);
   const reached = goals.filter(({ runs }) => runs > 0).length;
-  return goals.length > 0 && [element("h2", "Coverage"), element("details",
+  return goals.length > 0 && [element("h2.coverage", "Coverage"), element("details",
     element("summary", `The runs reached ${reached} of ${counted(goals.length, "goal")}. ` +
       "A goal is a rare situation that is worth testing; ballast describe GOAL explains it."),
     table("rows", ["goal", "runs that reached it"], goals.map(({ algorithm, goal, runs }) =>

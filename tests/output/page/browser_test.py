@@ -18,6 +18,11 @@ SCENARIOS = ROOT / "scenarios"
 DUEL = SCENARIOS / "quick/paxos_duel.json"
 LAYOUT = (ROOT / "tests/output/page/layout.js").read_text("utf-8")
 FIGURE_8 = SCENARIOS / "bugs/raft_commit_prior_term.json"
+# Gives a record as data: its node, its kind, its peer and its fields.
+RECORD = """((trace, i) => {
+  const { what, name } = trace.kindOf(i);
+  return [trace.nameAt(i), what !== "stated" && what, name, trace.nodes[trace.peer[i]]?.name,
+    JSON.stringify(trace.fields(i))].filter(Boolean).join(" "); })"""
 
 
 class PageCase(commands.Case):
@@ -44,7 +49,18 @@ class PageCase(commands.Case):
         return self.js(f"[...document.querySelectorAll('{selector}')].map(e => e.textContent)")
 
     def focus(self):
-        return self.texts(".effects b")[0]
+        """Returns the record in focus as RECORD does, and requires that the page shows it."""
+        self.assertEqual(self.texts(".effects b")[0],
+                         self.js("views[0].run.trace.describe(views[0].focus)"))
+        return self.js(f"{RECORD}(views[0].run.trace, views[0].focus)")
+
+    def story_link(self, node, kind):
+        """Returns an expression for the link of the story's first row with this node and kind."""
+        return f"""(() => {{
+          const row = views[0].run.story.rows
+            .find(row => row.node === '{node}' && row.kind === '{kind}');
+          return [...document.querySelectorAll('.story .link')].find(link =>
+            link.closest('tr').textContent.endsWith(row.node + row.text + row.detail)); }})()"""
 
     def require_headline(self, check, pattern, **fields):
         """The heading is the sentence of this violation."""
@@ -56,10 +72,10 @@ class PageCase(commands.Case):
         return hash(self.js("document.querySelector('canvas').toDataURL()"))
 
     def place(self, text):
-        """Returns the middle of the last thing in the diagram whose record has this text."""
+        """Returns the middle of the last thing in the diagram whose RECORD has this text."""
         return self.js(f"""(() => {{
           const {{ ends: [a, b] }} = views[0].diagram.pen.hits
-            .findLast(hit => hit.run.trace.describe(hit.record).includes('{text}'));
+            .findLast(hit => {RECORD}(hit.run.trace, hit.record).includes('{text}'));
           const box = document.querySelector('canvas').getBoundingClientRect();
           return [box.x + (a[0] + b[0]) / 2, box.y + (a[1] + b[1]) / 2]; }})()""")
 
@@ -67,10 +83,12 @@ class PageCase(commands.Case):
 class Pages(PageCase):
     def test_the_duel_says_why_the_value_is_adopted(self):
         self.show(DUEL)
-        self.assertEqual(self.focus(), "n1 prepared (ballot 1.n1)")
+        self.assertRegex(self.focus(), "^n1 prepared ")
+        self.assertIn("1.n1", self.texts(".effects b")[0])
         self.js(LAYOUT)
-        self.assertLess({"Prepare: ballot 1.n3", "Accept: ballot 1.n1, value 111", "✓ decided 111"},
+        self.assertLess({"Prepare: ballot 1.n3", "Accept: ballot 1.n1, value 111"},
                         set(self.js("drawn")))
+        self.assertRegex("\n".join(map(str, self.js("drawn"))), r"(?m)^✓.* 111$")
         self.assertEqual(self.js("['1.n1', '1.n3'].map(b => views[0].run.termColour(b))"),
                          ["term0", "term1"])
         self.assertNotIn("()", self.texts(".states")[0])
@@ -79,14 +97,15 @@ class Pages(PageCase):
             self.key(key)
             self.assertEqual(self.texts(current + " .number"), [number])
         self.assertRegex(self.texts(current)[0], r"111.*333.*n1\D+111")
+        play = self.texts(".action span")[0]
         self.key("r", *["Tab"] * 9, "Enter")
-        self.assertEqual(self.texts(".action span")[0], "Pause")
+        self.assertNotEqual(self.texts(".action span")[0], play)
         self.js("new Promise(done => setInterval(() => views[0].sceneIndex > 0 && done(), 50))")
         self.key("Enter")
         paused = self.js("views[0].playhead")
         self.browser.next_frame()
         self.assertEqual([self.js("views[0].playhead"), self.texts(".action span")[0]],
-                         [paused, "Play"])
+                         [paused, play])
 
     def test_no_text_is_cut_or_overlaps(self):
         uneven = [SCENARIOS / "guide/uneven.json", "--vary", "policy=random,least_loaded"]
@@ -116,28 +135,28 @@ class Pages(PageCase):
         self.assertEqual(self.texts(".scene:last-child td.disputed"), ["1✓", "1", "1", "1", "2"])
         self.assertEqual(self.texts("td.changed")[0], "leader")
         for key, focus, violated in (
-                ("r", "n5 elected", 2), ("p", "n5 received VoteReply from n4", 1),
-                ("n", "n5 elected", 2), ("v", "n1 committed (index 2", 1),
+                ("r", "n5 elected", 2), ("p", "n5 received VoteReply n4", 1),
+                ("n", "n5 elected", 2), ("v", 'n1 committed {"index":2', 1),
                 ("M", "n1 received", 0), ("f", "n1 cut", 0), ("f", "n1 crashed", 1),
                 ("f", "n5 booted", 1), ("f", "n5 lifted", 1), ("f", "n1 lifted", 0),
-                ("m", "n1 sent", 0), ("m", "n1 received", 0), ("c", "to n1", 0)):
+                ("m", "n1 sent", 0), ("m", "n1 received", 0), ("c", " n1 {", 0)):
             self.key(key)
             self.assertIn(focus, self.focus(), key)
             self.assertEqual(len(self.texts(".checks .bad")), violated, key)
-        self.assertIn("n1 crashed", self.texts(".story tr:has(.link)")[0])  # the earliest sentence
-        self.js("[...document.querySelectorAll('.story .link')]"
-                ".find(link => link.closest('tr').textContent.includes('n1 committed')).focus()")
+        earliest = self.js("document.querySelector('.story .link').textContent")
+        self.assertEqual(earliest, self.js(self.story_link("n1", "crashed") + ".textContent"))
+        self.js(self.story_link("n1", "committed") + ".focus()")
         self.key("Enter")
         self.assertIn("n1 committed", self.focus())
         self.key(*"+" * 30)
         self.assertAlmostEqual(self.js("views[0].range.to - views[0].range.from"), 4, 3)
-        self.place("n1 received AppendReply from n3")
+        self.place("n1 received AppendReply n3")
 
     def test_the_pointer_follows_causes_and_the_address_keeps_the_moment(self):
         self.show(FIGURE_8)
-        place = self.place("n5 received VoteReply from n4 (term 2")
+        place = self.place('n5 received VoteReply n4 {"term":2')
         self.browser.mouse(*place, "Moved")
-        self.assertRegex(self.texts(".tip")[0], "granted.*n4 received RequestVote")
+        self.assertRegex(self.texts(".tip")[0], r"granted.*n4\D*RequestVote")
         for focus in ("n5 received VoteReply", "n4 sent VoteReply", "n4 received RequestVote"):
             self.browser.click(*place)
             self.assertIn(focus, self.focus())
@@ -229,7 +248,9 @@ class Pages(PageCase):
                      "--out", "sweep")
         self.open("sweep/report.html")
         self.assertEqual(self.texts(".grid td:first-child")[-2:], ["0%", "5%"])
-        self.assertRegex("|".join(self.texts("h2")), r"^Failures.*By network.loss.*Coverage$")
+        first, *between, last = self.texts("h2")
+        self.assertEqual([first, last], self.texts("h2.failures") + self.texts("h2.coverage"))
+        self.assertIn("network.loss", "|".join(between))
         self.assertRegex(self.js("document.body.innerText"), r"run bug.json .*--seed \d")
         self.open("sweep/" + self.js("document.links[0].getAttribute('href')"))
         self.assertEqual(len(set(self.texts(".runs button"))), 2)  # the shrunk and the full run
@@ -247,7 +268,8 @@ class Pages(PageCase):
         self.assertIn("n1 crashed", self.focus())
         self.assertEqual(self.js("new Set(views[0].diagram.pen.hits.map(hit => hit.run)).size"), 2)
         self.key("o", "f")
-        self.assertRegex(self.texts(".event")[0], "^B: .* 0.380.*n1 crashed")
+        self.assertRegex(self.texts(".event")[0], "^B: .* 0.380")
+        self.assertIn("n1 crashed", self.focus())
         for width in 1400, 390:
             self.open("d.html", size=(width, 900))
             self.assertEqual(self.js(LAYOUT), [])
@@ -258,13 +280,19 @@ class Pages(PageCase):
                   "--set", "on_marked_down=end_requests", code=2)
         self.assertRegex("\n".join(self.texts(".request td")), "(?m)^Request.*n1.*n4.*down$")
         rows = self.js("[0, 1, 2].map(row => views[0].strips[2].describe(3.4e9, 40 + 28 * row))")
-        self.assertEqual(["down" in row for row in rows], [False, False, True])
-        self.assertEqual(rows[2], "n4: 0 in flight, down, marked down")
+        # The crashed endpoint has two further remarks: its band, and the balancer's verdict on it.
+        self.assertEqual([row.count(", ") for row in rows], [0, 0, 2])
+        band = self.js("views[0].run.bands[4].items.find(band => band.name === 'down').label")
+        self.assertRegex(rows[2], rf"^n4\D+0\D*, {re.escape(band)}, ")
         reds = self.js("""[0, 1, 2, 3, 4].map(row => { const { pen, strips } = views[0].diagram;
           return pen.context.getImageData(pen.x(3.28e9), strips[2].top + 45 + 28 * row, 1, 1)
             .data[0]; })""")
         self.assertEqual(reds.index(min(reds)), 2, "the crashed endpoint has the highest bar")
-        self.assertNotRegex(self.texts(".states")[0], r"\d{12}|decided nothing")
+        self.assertNotRegex(self.texts(".states")[0], r"\d{12}")
+        decided = [name for name, count in self.read("my run/summary.json")["checks"].items()
+                   if count]
+        self.assertEqual(self.js("document.querySelector('.checks details').lastChild.data"),
+                         ", ".join(decided))
 
     def test_the_page_says_what_it_lacks(self):
         self.show(DUEL, "--trace=facts")

@@ -16,6 +16,7 @@ import { Run } from "../../../sim/output/page/run.js";
 import { entryRemark, opening } from "../../../sim/output/page/story.js";
 import { coarseBuckets } from "../../../sim/output/page/sweep.js";
 import { parseCsv, parseJson, seconds, shellQuoted } from "../../../sim/output/page/text.js";
+import { checkGolden } from "../../support/golden.mjs";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 const folder = fs.mkdtempSync(`${os.tmpdir()}/ballast-page-`);
@@ -34,6 +35,13 @@ function record(scenario, ...options) {
   return Object.assign(new Run(parseJson(data).runs[0], records), { read, lines });
 }
 const figure8 = record("bugs/raft_commit_prior_term");
+
+// Returns the node, the kind and the peer of a record, as in "n5 received VoteReply n4".
+function dataOf(trace, i) {
+  const { what, name } = trace.kindOf(i);
+  return [trace.nameAt(i), what !== "stated" && what, name, trace.nodes[trace.peer[i]]?.name]
+    .filter(Boolean).join(" ");
+}
 
 function assertSameRecords({ trace, lines }) {
   const wanted = lines("trace.jsonl").slice(1).filter((line) => line.what !== "flushed");
@@ -93,52 +101,68 @@ test("the scenes of Figure 8 follow the two versions of the entry", () => {
     ["n5", "elected", true, "2 n1"]]);
   const { trace } = figure8;
   assert.ok(range.from > 0 && trace.event[cursor] === figure8.summary.violations[0].event);
-  assert.deepEqual(trace.chain(scenes[4].record, 99).map((i) => trace.describe(i, false)), [
-    "n5 elected", "n5 received VoteReply from n4", "n4 sent VoteReply to n5",
-    "n4 received RequestVote from n5", "n5 sent RequestVote to n4",
-    'timer "election" of n5 fired']);
+  const chain = trace.chain(scenes[4].record, 99);
+  assert.deepEqual(chain.map((i) => dataOf(trace, i)), [
+    "n5 elected", "n5 received VoteReply n4", "n4 sent VoteReply n5",
+    "n4 received RequestVote n5", "n5 sent RequestVote n4", "n5 fired"]);
+  checkGolden("output/page/records",
+    chain.flatMap((i) => [trace.describe(i, false), `  ${trace.describe(i)}`]));
 });
 
-const told = (...words) => opening(record(...words)).scenes.flatMap(({ main }) => main)
-  .map(({ node, text }) => `${node} ${text}`.trim());
+// Returns the steps of a run: the data of their records, and their wording.
+function told(...words) {
+  const run = record(...words);
+  const { scenes } = opening(run);
+  const rows = scenes.flatMap(({ main }) => main);
+  return {
+    data: rows.map((row) => (row.record >= 0 ? dataOf(run.trace, row.record) : row.kind)),
+    texts: rows.map(({ node, text }) => `${node} ${text}`.trim()),
+    details: scenes.map(({ detail }) => detail.trim()).filter(Boolean),
+  };
+}
 
 test("a run that held is told in steps", () => {
-  assert.deepEqual(told("quick/paxos_duel"), ["n1 prepared ballot 1.n1",
-    "n1 asked all to accept 111 in ballot 1.n1", "n1 accepted 111 in ballot 1.n1",
-    "n3 prepared ballot 1.n3, which overtakes 1.n1", "n3 refused ballot 1.n1",
-    "n1 promised ballot 1.n3, and reported 111",
-    "n3 asked all to accept 111 in ballot 1.n3, and not its own 333",
-    "n1 decided: 111 is chosen"]);
-  assert.match(told("quick/paxos_duel", "--set", "workload.script.1.at=12ms").at(-1), /333 is/);
+  const duel = told("quick/paxos_duel");
+  assert.deepEqual(duel.data, ["n1 prepared", "n1 accept_asked", "n1 accepted", "n3 prepared",
+    "n3 sent Refused n1", "n1 promised", "n3 accept_asked", "n1 decided"]);
+  checkGolden("output/page/duel", duel.texts);
+  const early = told("quick/paxos_duel", "--set", "workload.script.1.at=12ms");
+  assert.match(`${early.data.at(-1)}: ${early.texts.at(-1)}`, /^n\d decided: .*333/);
   const script = [3, 1].map((server, i) =>
     ({ at: `${10 + i}ms`, client: i + 1, server, propose: server }));
-  assert.match(told("quick/paxos_duel", "--set", `workload.script=${JSON.stringify(script)}`)
-    .join(), /^n3 prepared ballot 1.n3,n1 prepared ballot 1.n1,.*refused ballot 1.n1/);
+  const late = told("quick/paxos_duel", "--set", `workload.script=${JSON.stringify(script)}`);
+  assert.match(late.data.join(), /^n3 prepared,n1 prepared,.*sent Refused n1/);
+  checkGolden("output/page/late_ballot", late.texts);
   const failover = record("quick/raft_leader_crash");
   const steps = opening(failover).scenes.map((step) => {
     const { name, what } = failover.trace.kindOf(step.record);
     return `${step.node} ${name || what}`;
   });
   assert.match(steps.join(), /^(n\d) crashed,(n\d) campaigned,\2 elected,c\d returned,\1 booted$/);
-  assert.match(told("two_phase_commit/three_shards").join(), /Request.*Prepare.*Vote.*completed/);
-  assert.match(told("balancing/endpoint_crashes", "--trace-cap", "100").join(),
-    /^n4 crashed,n1 \D*n4\D* down,n4 restarted,n1 \D*n4\D* up$/);
+  const commit = told("two_phase_commit/three_shards");
+  assert.match(commit.texts.join(), /Request.*Prepare.*Vote/);
+  assert.match(commit.data.at(-1), /^c\d+ returned$/);
+  checkGolden("output/page/endpoint_crash",
+    told("balancing/endpoint_crashes", "--trace-cap", "100").texts);
 });
 
 test("a step says only what happened", () => {
-  const details = (...words) => opening(record(...words)).scenes.map((s) => s.detail).join();
-  assert.doesNotMatch(details("quick/paxos_duel", "--trace-cap", "85"), /quorum|first vote/);
-  assert.doesNotMatch(details("bugs/paxos_quorums_apart", "--set", "faults=[]", "--seed", "2"),
-    /later proposer/);
-  assert.deepEqual(details("fast_paxos/uncoordinated").match(/first value|collided/g),
-    ["first value", "collided"]);
-  assert.deepEqual(told("guide/first", "--set",
-    'faults=[{"at":"1s","pause":"n1","for":"3s"},{"at":"2s","crash":"n1"}]'),
-  ["n1 paused", "n1 crashed"]);
-  assert.match(told("faults/crash_at_write").join(), /crashed/);
-  assert.match(told("bugs/raft_vote_not_persisted", "--set",
-    'network.messages=[{"from":3,"to":1,"nth":1,"message":"VoteReply","lost":true}]').join(),
-  /n3 sent VoteReply to n1, and the network lost it/);
+  checkGolden("output/page/details", [
+    "> The first records are missing, so no step may speak of a quorum or a first vote.",
+    ...told("quick/paxos_duel", "--trace-cap", "85").details,
+    "> The quorums do not overlap, so no step may promise what later proposers hear.",
+    ...told("bugs/paxos_quorums_apart", "--set", "faults=[]", "--seed", "2").details,
+    "> Only the first fast round takes any value, and only the second follows a collision.",
+    ...told("fast_paxos/uncoordinated").details]);
+  const stops = told("guide/first", "--set",
+    'faults=[{"at":"1s","pause":"n1","for":"3s"},{"at":"2s","crash":"n1"}]');
+  assert.deepEqual(stops.data, ["n1 paused", "n1 crashed"]);
+  assert.match(told("faults/crash_at_write").data.join(), /crashed/);
+  const loss = told("bugs/raft_vote_not_persisted", "--set",
+    'network.messages=[{"from":3,"to":1,"nth":1,"message":"VoteReply","lost":true}]');
+  const lost = loss.data.indexOf("n3 dropped VoteReply n1");
+  assert.ok(lost >= 0, loss.data.join());
+  checkGolden("output/page/faults", [...stops.texts, loss.texts[lost]]);
 });
 
 test("faults become bands, also before the last records", () => {
@@ -147,11 +171,12 @@ test("faults become bands, also before the last records", () => {
     .map((fault, i) => ({ ...fault, at: `${[1, 1, 1, 4, 5, 8][i]}00ms`, for: "200ms" }));
   const run = record("quick/raft_leader_crash", "--until", "1200ms", "--trace-cap", "20",
     "--set", `faults=${JSON.stringify(faults)}`);
-  const bands = run.nodes.flatMap(({ id, name }) => run.bands[id].items
-    .map(({ label, from, to }) => `${name} ${label} ${from / 1e8}-${to / 1e8}`));
-  assert.deepEqual(bands, ["n1 down 1-3", "n1 no link to n5 8-10", "n2 paused 1-3",
-    "n3 slow disk 1-3", "n4 cut off 4-5", "n4 cut off 5-6", "n4 cut off 6-7",
-    "n5 no link to n1 8-10"]);
+  const bands = run.nodes.flatMap(({ id }) => run.bands[id].items);
+  const spans = bands
+    .map(({ node, name, from, to }) => `n${node} ${name} ${from / 1e8}-${to / 1e8}`);
+  assert.deepEqual(spans, ["n1 down 1-3", "n1 cut 8-10", "n2 paused 1-3", "n3 slow_flush 1-3",
+    "n4 cut 4-5", "n4 cut 5-6", "n4 cut 6-7", "n5 cut 8-10"]);
+  checkGolden("output/page/bands", bands.map(({ label }, i) => `${spans[i]}: ${label}`));
 });
 
 test("a capped page keeps a stale read from the middle of the run", () => {
@@ -185,8 +210,10 @@ test("queues agree with endpoints.csv, and operations with the history", () => {
 
 test("filters combine", () => {
   const layer = new Layer(figure8, ["n1", "n5"], { kinds: ["RequestVote"], terms: ["4"] });
-  assert.deepEqual(layer.messages.items.map((i) => figure8.trace.describe(i)),
-    ["n5 sent RequestVote to n1 (term 4, last_index 2, last_term 2)"]);
+  const { trace } = figure8;
+  assert.deepEqual(layer.messages.items.map((i) => dataOf(trace, i)), ["n5 sent RequestVote n1"]);
+  const fields = trace.fields(layer.messages.items[0]);
+  assert.deepEqual([fields.term, fields.last_index, fields.last_term], [4, 2, 2]);
 });
 
 test("the axis", () => {
