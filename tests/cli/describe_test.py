@@ -17,12 +17,12 @@ class Describe(simulator.Case):
     def test_the_common_options_come_first(self):
         short, whole = describe("balancer"), describe("balancer", "--all")
         self.assertLess(short.count("\n"), 70)
-        self.assertRegex(short, r"(?s)\npolicy: .*\nRetries: backoff, .*--all")
+        topic = re.search(r"(?s)\npolicy: .*\n([^\n]+): backoff, .*--all", short)[1]
         self.assertNotIn("hedge.delay", short)
-        self.assertRegex(whole, r"(?s)\npolicy: .*\nRetries:\n.*\nhedge.delay: ")
+        self.assertRegex(whole, rf"(?s)\npolicy: .*\n{re.escape(topic)}:\n.*\nhedge.delay: ")
         self.assertLessEqual(max(map(len, whole.splitlines())), 100)
         self.assertIn("\narrivals: ", describe("workload"))
-        self.command("list policies", 0, "Hashing: bounded_load")
+        self.assertRegex(self.ballast("list", "policies").stdout, r"\w:\s+bounded_load\b")
 
     def test_synonyms(self):
         for word, part in {"SLO": "--objective", "downtime": "longest_outage", "fsync": "flush",

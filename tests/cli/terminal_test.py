@@ -43,9 +43,9 @@ class Case(StormCase):
 
     def options(self):
         """The long options of each command, according to --help."""
-        listed = self.ballast("help", "--all").stdout.split("\nOptions\n")[0]
+        listed = self.ballast("help", "--all").stdout
         return {name: re.findall(r"^  (?:-\w,)?(--[\w-]+)", self.ballast("help", name).stdout, re.M)
-                for name in re.findall(r"^  (\S+)", listed, re.M)}
+                for name in re.findall(r"^  (\w\S*)", listed, re.M)}
 
 
 class Texts(Case):

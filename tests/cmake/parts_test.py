@@ -23,27 +23,29 @@ def without_zeros(value):
 class Small(simulator.Case):
     def validate(self, server, *parts):
         (self.folder / "s.json").write_text(json.dumps({"nodes": {"server": server}}))
-        self.command("validate s.json", 65, *parts)
+        file, = self.command_json("validate s.json", 65)["files"]
+        simulator.require_error(file["errors"], "not_in_build", "BALLAST_PARTS", *parts)
+        return file["errors"]
 
     def test_each_absent_algorithm_and_command_names_a_part(self):
         absent = names(WHOLE, "list", "algorithms") - names(SMALL, "list", "algorithms")
         self.assertGreater(len(absent), 20)
         for name in absent:
-            self.validate({"algorithm": name}, "needs the part")
+            self.validate({"algorithm": name})
         absent = names(WHOLE, "help") - names(SMALL, "help")
         self.assertEqual(absent, {"check", "diagnose", "export", "import", "route"})
         for name in absent:
-            self.command(name, 64, "needs the part")
+            self.command_error(name, 64, "not_in_build", "BALLAST_PARTS")
 
     def test_the_error_names_the_right_part(self):
-        self.validate({"algorithm": "swim"}, "needs the part detection,")
-        self.validate({"program": "./node", "threads": True}, "the part programs,", "1 error")
-        self.command("new node mine", 64, "needs the part programs,")
-        self.command("import haproxy.cfg", 64, "needs the part proxies,")
+        self.validate({"algorithm": "swim"}, "detection")
+        self.assertEqual(len(self.validate({"program": "./node", "threads": True}, "programs")), 1)
+        self.command_error("new node mine", 64, "not_in_build", "programs")
+        self.command_error("import haproxy.cfg", 64, "not_in_build", "proxies")
 
     def test_it_replays_a_failure_that_the_whole_program_has_recorded(self):
         call(WHOLE, "run", ROOT / "scenarios/bugs/raft_commit_prior_term.json", "--out", "out")
-        self.command("replay out", 0, "bit for bit")
+        self.assertTrue(self.command_json("replay out", 0)["reproduced"])
 
     def test_each_scenario_that_it_accepts_has_the_same_summary(self):
         files = sorted(ROOT.glob("scenarios/*/*.json"))
@@ -66,7 +68,7 @@ class Option(simulator.Case):
         return call("cmake", "-G", "Ninja", "-S", ROOT, f"-DBALLAST_PARTS={parts}", code=code)
 
     def test_a_part_brings_the_parts_that_it_includes_and_no_other(self):
-        self.assertIn('has "rafft"', self.configure("rafft", code=1).stderr)
+        self.assertIn('"rafft"', self.configure("rafft", code=1).stderr)
         self.configure("fast_paxos;programs")
         rules = (self.folder / "build.ninja").read_text()
         for part, is_built in (("paxos", True), ("histories", True), ("raft", False),

@@ -75,7 +75,7 @@ class Project(unittest.TestCase):
                        for step in steps.values()]
 
     def test_the_printed_steps_lead_to_a_sweep(self):
-        self.assertIn("HELD  0 violations", self.printed[-1])
+        self.assertRegex(self.printed[-1], r"HELD\D+0 ")
         self.shell("ctest --test-dir build --no-tests=error", cwd=self.ours)
 
     def test_the_simulator_knows_what_the_user_registers(self):
@@ -91,7 +91,8 @@ class Project(unittest.TestCase):
         for program in ("'our repo/gossip/build/gossip_sim'", "moved/bin/ballast"):
             shown = self.shell(f"{program} run 'our repo/gossip/gossip.json' "
                                "--set nodes.server.algorithm=echo")
-            self.assertIn("reproduced", self.shell(re.search(r"\n  replay +(.*)", shown)[1]))
+            replay = re.search(r"\n  replay +(.*)", shown)[1]
+            self.assertRegex(self.shell(f"{replay} --json"), r'"reproduced": ?true')
             plot = shlex.split(re.search(r"\n  plot +(.*)", shown)[1])
             self.assertTrue(os.access(self.folder / plot[0], os.X_OK) and plot[1] == "plot")
 

@@ -70,7 +70,7 @@ class Release(unittest.TestCase):
                      *(self.documents / "scenarios/guide" / name for name in TUTORIALS))
 
     def test_the_first_example_of_the_help(self):
-        example = re.search(r"Examples:\n +(.*)", self.succeed("ballast", "run", "--help"))[1]
+        example = re.search(r"\n +(\S*ballast run .*)", self.succeed("ballast", "run", "--help"))[1]
         self.assertIn("HELD", self.succeed(*shlex.split(example)))
 
     def test_the_archive_is_complete_and_does_not_name_the_source(self):

@@ -79,24 +79,24 @@ class Contract(unittest.TestCase):
     def test_a_misspelt_handler_gets_one_sentence(self):
         for handler in re.findall(r"void (on_\w+)", COMPLETE):
             with self.subTest(handler):
-                self.assert_one_sentence(f"void {handler}(", "void misspelt(", f"has {handler}(")
+                self.assert_one_sentence(f"void {handler}(", "void misspelt(", f" {handler}(")
 
     def test_a_handler_with_other_parameters_gets_one_sentence(self):
-        self.assert_one_sentence("std::vector<Record>&", "Record&", "has on_write_error(")
+        self.assert_one_sentence("std::vector<Record>&", "Record&", " on_write_error(")
 
     def test_an_algorithm_with_operations_must_handle_requests(self):
         self.assert_one_sentence("void on_request(", """enum Unhandled { on_request };
             static constexpr std::array operations = {Operation::work};
-            void other(""", "lists operations")
+            void other(""", "operations")
 
     def test_a_wrong_type_gets_one_sentence(self):
         for old, new, words in (
-                ("std::variant<Store>", "Store", "Record is a std::variant"),
-                ("BALLAST_DESCRIBE(Store, n);", "", "Record is a std::variant"),
-                ("BALLAST_DESCRIBE(Ping, n);", "", "Message is a std::variant"),
-                ("BALLAST_ENUM(Bell, first)", "enum class Bell { first }", "Timer is an enum"),
-                ("using Timer", "struct Config {}; using Timer", "Config derives"),
-                ("using Timer", "int state() const; using Timer", "state() is const")):
+                ("std::variant<Store>", "Store", "Record = std::variant"),
+                ("BALLAST_DESCRIBE(Store, n);", "", "Record = std::variant"),
+                ("BALLAST_DESCRIBE(Ping, n);", "", "Message = std::variant"),
+                ("BALLAST_ENUM(Bell, first)", "enum class Bell { first }", "BALLAST_ENUM(Timer"),
+                ("using Timer", "struct Config {}; using Timer", "AlgorithmConfig"),
+                ("using Timer", "int state() const; using Timer", "state()")):
             with self.subTest(old=old, new=new):
                 self.assert_one_sentence(old, new, words)
 

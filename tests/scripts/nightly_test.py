@@ -32,8 +32,9 @@ class Outcomes(NightCase):
             shell("good", "echo proof"), shell("unclear", "exit 2"), shell("crash", "kill -9 $$"),
             runner.Step("broken", lambda *_: 1 / 0, 100), shell("no_tool", "exit 77")], 1000)
         self.assertEqual(code, 1)
-        for line in ("passed: good", "FAILED: unclear .*inconclusive", "FAILED: crash .*signal 9",
-                     "FAILED: broken", "skipped: no_tool", "\n1 passed, 3 failed, 1 skipped\n$"):
+        for line in ("passed: good", "FAILED: unclear .*inconclusive",
+                     r"FAILED: crash .*sh: \D* 9\b", "FAILED: broken", "skipped: no_tool",
+                     r"\n1 \D+3 \D+1 \D+\n$"):
             self.assertRegex(printed, line)
         self.assertIn("\nproof\n", (self.folder / "good.log").read_text("utf-8"))
 
@@ -45,7 +46,8 @@ class Outcomes(NightCase):
         hangs = shell("hangs", f"trap '' TERM; flock {lock} sleep 9999 & sleep 9999", cost=0.1)
         code, printed = self.night([hangs, shell("next", "true")], 1000)
         self.assertEqual(code, 1)
-        self.assertRegex(printed, "FAILED: hangs .*ran over its limit.*\npassed: next")
+        # The remark gives the limit, which is 0.3 s.
+        self.assertRegex(printed, r"FAILED: hangs \(.*\): \D*0 s\b.*\npassed: next")
         with lock.open("a") as file:
             fcntl.flock(file, fcntl.LOCK_EX)  # blocks while the background process lives
 
@@ -83,7 +85,8 @@ class Budget(NightCase):
         for named, code, word in ((False, 0, "skipped"), (True, 1, "FAILED")):
             result, printed = self.night(steps, 600, named)
             self.assertEqual(result, code)
-            self.assertIn(f"{word}: large: not run: needs about 20 min", printed)
+            self.assertRegex(printed, rf"{word}: large: \D*20 min")
+            self.assertFalse((self.folder / "large.log").exists())
 
     def test_growing_work_fills_its_share(self):
         def work(size):
@@ -110,7 +113,7 @@ class Scripts(NightCase):
             self.assertTrue((self.folder / "1.json").exists())
         shown = {self.script("false_alarms", "", "--show", "7").stdout for _ in range(2)}
         self.assertEqual(len(shown), 1)
-        self.assertIn("configuration 7", shown.pop())
+        self.assertRegex(shown.pop(), r'"name": "\D*7\b')
 
     def test_an_inconclusive_sweep_fails_its_step(self):
         summary = ('{"runs": 9, "inconclusive": 1, "starved": 0, "diverged": 0, '

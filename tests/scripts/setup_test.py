@@ -43,11 +43,12 @@ class Setup(Machine):
         (self.prefix / "include/CLI/CLI.hpp").unlink()
         told = advice_of_setup(PATH=str(self.bin))
         self.assertEqual(told.returncode, 69)
-        for line in ("there is no apt-get", "Ubuntu +sudo apt-get install ninja-build libcli11-dev",
+        for line in ("Ubuntu +sudo apt-get install ninja-build libcli11-dev",
                      "Fedora +sudo dnf install ninja-build cli11-devel",
                      "macOS .* brew install ninja cli11",
                      "-c conda-forge cxx-compiler cmake ninja .* libboost-devel"):
             self.assertRegex(told.stderr, line + "\n")
+        self.assertRegex(told.stderr, "(?m)^ballast: (?!.*sudo).*apt-get")
 
     def test_python_does_not_start_in_the_working_directory(self):
         self.write("bin/python3", f"pwd >'{self.prefix}/started_in'")
@@ -57,7 +58,7 @@ class Setup(Machine):
         self.assertEqual((self.prefix / "started_in").read_text(), "/\n")
 
     def test_a_package_without_a_name_elsewhere_is_not_dropped_in_silence(self):
-        self.assertRegex(advice_of_setup("--scale").stderr, "dnf install .* # without parallel")
+        self.assertRegex(advice_of_setup("--scale").stderr, "dnf install .* #.* parallel")
 
     def test_apt_without_root_gives_the_same_advice(self):
         self.write("bin/apt-get")
@@ -65,7 +66,7 @@ class Setup(Machine):
         user = Stranger(self.prefix)
         user.environment["PATH"] = str(self.bin)
         told = user.run("source/scripts/setup", capture_output=True)
-        self.assertRegex(told.stderr, "(?s)needs root.*conda create")
+        self.assertRegex(told.stderr, r"(?ms)^ballast: [^\n]*sudo.*conda create")
         self.assertEqual(told.returncode, 69)
 
     def test_libraries_beside_the_path_or_in_the_prefixes_of_cmake_suffice(self):
@@ -130,12 +131,13 @@ class FirstBuild(Machine):
         self.write("bin/cmake", f'echo "$4" >>built; cp "{self.prefix}/program" "$2/$4"')
 
     def call(self, *words):
-        """Returns the program that ran, the targets built so far, and whether it said so."""
+        """Returns the program that ran, the targets built so far, and whether the script has said
+        that the program with only Raft does not suffice."""
         done = subprocess.run([self.prefix / "source/scripts/ballast", *words], cwd=self.prefix,
                               env={"PATH": f"{self.bin}:/bin:/usr/bin"}, text=True,
                               capture_output=True, check=True)
         return (os.path.basename(done.stdout.strip()), (self.prefix / "built").read_text().split(),
-                "building the rest" in done.stderr)
+                "Raft" in done.stderr)
 
     def test_the_rest_is_built_once_and_only_when_a_command_needs_it(self):
         small, both = ["small_ballast"], ["small_ballast", "ballast"]

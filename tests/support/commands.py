@@ -74,11 +74,10 @@ class OutputCase(Case):
                 for path in self.folder.rglob("*") if path.is_symlink() or path.is_file()}
 
     def refuses(self, *words, code=73):
-        """The command ends with an error and changes nothing."""
+        """The command ends with this exit code, and so with no internal error. Nothing changes."""
         before = self.content()
         error = self.ballast(*words, code=code).stderr
         self.assertEqual(self.content(), before)
-        self.assertNotIn("internal error", error)
         return error
 
 

@@ -1,5 +1,6 @@
 """Histories as others record them: stores that were not empty, spellings, workloads of Jepsen."""
 import json
+import re
 import subprocess
 
 from commands import Case
@@ -332,7 +333,7 @@ class Workloads(Foreign):
                 continue
             model = line.split()[0]
             text = self.ballast("describe", "model", model).stdout
-            example = text[text.index("Example: ") + len("Example: "):].splitlines()[0]
+            example = re.search(r'(?m)\{.*"f":.*\}$', text)[0]
             with self.subTest(model=model):
                 event = json.loads(example)
                 self.assertIn(f"  {event['f']}: ", text)

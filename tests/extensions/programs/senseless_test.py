@@ -100,8 +100,10 @@ def facts():
     for name in sorted({fact["name"] for fact in listed} - {"invoked", "returned"}):
         keys = set(re.findall(r'"(\w+)"', mistakes(observe(name, {}))))
         shapes[name] = {key: shape(name, lambda v, key=key: {key: v}) for key in sorted(keys)}
-        for check in judged("describe", "fact", name).partition("Checks: ")[2].split(", "):
+        # The description ends with the list of the checks.
+        for check in judged("describe", "fact", name).rpartition(": ")[2].split(", "):
             heard.setdefault(check, []).append(name)
+    assert "decided" in heard["agreement"] and 2**32 - 1 in shapes["elected"]["term"]
     return shapes, list(heard.values())
 
 

@@ -499,8 +499,9 @@ class Repeats(Case):
                 text=True, capture_output=True, check=False, **user)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             results = results_in(out)
+            fingerprint = json.loads((out / "summary.json").read_text())["fingerprint"]
             shutil.rmtree(out)
-            return re.search(r"fingerprint +(\w+)", done.stdout)[1], results
+            return fingerprint, results
 
         # The runs are each other's load.
         with concurrent.futures.ThreadPoolExecutor(2 * len(cores[:4])) as pool:

@@ -60,7 +60,7 @@ class Products(ServerCase):
                                   cwd=folders[number % 2], env={"PATH": f"{tools}:{os.defpath}"},
                                   text=True, capture_output=True, check=False, **user)
             self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
-            seen.add((re.search(r"fingerprint +(\w+)", done.stdout)[1],
+            seen.add((json.loads((out / "summary.json").read_text())["fingerprint"],
                       hash((out / "trace.jsonl").read_text())))
         self.assertEqual(len(seen), 1, seen)
 
