@@ -91,7 +91,7 @@ class Project(unittest.TestCase):
         for program in ("'our repo/gossip/build/gossip_sim'", "moved/bin/ballast"):
             shown = self.shell(f"{program} run 'our repo/gossip/gossip.json' "
                                "--set nodes.server.algorithm=echo")
-            replay = re.search(r"\n  replay +(.*)", shown)[1]
+            replay = re.search(r"\S  +(\S.* replay .*)", shown)[1]
             self.assertRegex(self.shell(f"{replay} --json"), r'"reproduced": ?true')
             plot = shlex.split(re.search(r"\n  plot +(.*)", shown)[1])
             self.assertTrue(os.access(self.folder / plot[0], os.X_OK) and plot[1] == "plot")

@@ -281,7 +281,8 @@ class Progress(Case):
         self.flaws("stuck_writes")
         self.play(behind("shard_router", {"s": register(), "r": RAFT}), 1,
                   faults=self.STUCK["faults"], check=[{"liveness": {"within": "6s"}}])
-        self.require_violation("liveness", "write", "shard 0", code="class_unanswered")
+        stuck = self.require_violation("liveness", code="class_unanswered")
+        self.assertRegex(stuck["sentence"], r"write\D+0\b")  # The number is that of the shard.
 
     def test_a_guessed_quorum_accuses_nobody_and_the_advice_settles_it(self):
         scenario = {"duration": "1s", "workload": LOAD, "check": ["liveness"],
@@ -347,7 +348,9 @@ class Progress(Case):
             "s": {"count": 3, "algorithm": "shard_server"},
             "d": {"algorithm": "shard_directory", "config": {"bug": "never_fails_over"}}}},
             30, 1, options="--profile none --fail-fast --trace none", check=["liveness"])
-        self.require_violation("liveness", "shard", code="class_unanswered")
+        stuck = self.require_violation("liveness", code="class_unanswered")
+        # The operation is followed by its shard, the number of its requests, and a time.
+        self.assertRegex(stuck["sentence"], r"(read|write)\D+\d+ \D+\d+ \D+\d+\.\d")
 
     def test_missed_goals_change_the_exit_code_only_on_request(self):
         scenario = {"duration": "1s", "nodes": {"s": RAFT}, "workload": LOAD}
