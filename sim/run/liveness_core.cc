@@ -54,8 +54,9 @@ class ProgressDeadline {
   Duration time_without_answer() const {
     return {(deadline_ - last_answer_).ns / 1'000'000 * 1'000'000};
   }
+  // Early progress must not take away the time that the backlog of a slow link needs.
   void renew(Time now) {
-    deadline_ = std::min(saturating_add(now, progress_timeout_), hard_deadline_);
+    deadline_ = std::clamp(saturating_add(now, progress_timeout_), deadline_, hard_deadline_);
   }
   void cut_short(Time now) { deadline_ = hard_deadline_ = now; }
   void answered(Time now) { last_answer_ = now; }
