@@ -96,17 +96,6 @@ class DelayMeter {
   std::optional<PathLatencies> paths_;  // It is built when a timeout first needs it.
 };
 
-// Returns how long a member of a replicated log needs to send one value to all the others. Its
-// heartbeats wait that long, because a value is never split.
-Duration sending_time(const Scenario& scenario, const NodeGroup& group, const Peers& peers) {
-  const std::optional<ByteRate>& bandwidth = scenario.nic_of(group).bandwidth;
-  if (!bandwidth || !scenario.workload || !peers.own().gets_workload ||
-      !peers.own().traits().replicates_log)
-    return {};
-  const std::uint64_t bytes = scenario.workload->value_size * (peers.own().nodes.size() - 1);
-  return bytes == 0 ? Duration{} : bandwidth->time_of(bytes);
-}
-
 // Compares timeouts with the scenario's delays, and gives each setting at most one note.
 class TimeoutJudge {
  public:
@@ -183,7 +172,7 @@ class TimeoutJudge {
       needed = along(timeout.path, peers, timeout.awaits_stragglers);
     }
     const Duration sending =
-        timeout.path.empty() ? sending_time(scenario_, group, peers) : Duration{};
+        timeout.path.empty() ? value_broadcast_time(scenario_, group) : Duration{};
     const std::string cause =
         sending > Duration{}
             ? formatted("; sending one value to all peers takes {}", rounded(sending))
@@ -228,6 +217,20 @@ class TimeoutJudge {
 };
 
 }  // namespace
+
+Duration value_sending_time(const Scenario& scenario, const NodeGroup& group) {
+  const std::optional<ByteRate>& bandwidth = scenario.nic_of(group).bandwidth;
+  if (!bandwidth || !scenario.workload || scenario.workload->value_size == 0 ||
+      !scenario.gets_workload(group))
+    return {};
+  return bandwidth->time_of(scenario.workload->value_size);
+}
+
+Duration value_broadcast_time(const Scenario& scenario, const NodeGroup& group) {
+  const Duration one = value_sending_time(scenario, group);
+  if (one == Duration{} || !group.traits().replicates_log) return {};
+  return std::min(one, max_estimated_wait / group.count) * (group.count - 1);
+}
 
 void note_short_timeouts(const Scenario& scenario, const Notes& notes) {
   PeerViews views(scenario);

@@ -60,3 +60,13 @@ def test_the_backlog_of_a_slow_link_is_no_stall(algorithm):
     scenario["workload"]["retry_after"] = "250ms"
     run(scenario, code=(0, 2), duration="5s", nic={}, network={"fifo": True}, check=["liveness"],
         faults=[fault])
+
+
+def test_a_sweep_draws_no_election_timeout_that_one_value_outlasts():
+    Path("s.json").write_text(json.dumps(group("raft", "datagram", 600_000, 1)))
+    for seed in range(1, 21):
+        simulator.ballast("run", "s.json", "--profile", "default", "--seed", seed, "--until", "1ms",
+                          "--out", "out", code=2)
+        told = simulator.ballast("validate", "out/scenario.resolved.json", "--json").stdout
+        notes = notes_in(json.loads(told)["files"][0], "short_timeout")
+        assert not [each for each in notes if each["setting"].endswith("election_timeout")], seed
