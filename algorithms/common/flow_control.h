@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "sim/base/describe.h"
@@ -96,5 +97,11 @@ class InFlight {
  private:
   std::vector<Position> ends_;
 };
+
+// Adds the note slow_catch_up if a message with so many values, as a lagging replica gets it, takes
+// longer to send than `interval`. That is the value of `option`, after which the sender repeats
+// the message or the receiver gives up.
+void note_slow_catch_up(std::uint64_t values, std::string_view option, Duration interval,
+                        const Peers& peers, const Notes& notes);
 
 }  // namespace ballast

@@ -80,6 +80,9 @@ struct Peers {
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
   bool gets_retried_updates = false;        // from the clients
   bool has_slow_disk = false;               // a flush of the own group takes longer than a message
+  // Each value of the workload has this many bytes, and occupies the own group's NIC for this long.
+  std::uint64_t value_size = 0;
+  Duration value_sending_time = {};
 
   const PeerGroup& own() const { return groups[own_index]; }
   // The member list of the own group's nodes, ascending.

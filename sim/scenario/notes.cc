@@ -43,6 +43,8 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   peers.never_asked.clear();
   peers.duration = s.duration;
   if (s.workload) peers.job_model = s.workload->jobs.name();
+  peers.value_size = s.workload ? s.workload->value_size : 0;
+  peers.value_sending_time = value_sending_time(s, group);
   peers.gets_retried_updates =
       peers.own().gets_workload && !s.workload->has_retries_off() &&
       std::ranges::any_of(group.algorithm->operations, [&](Operation each) {

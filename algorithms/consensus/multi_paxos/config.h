@@ -9,6 +9,7 @@
 #include "algorithms/common/flow_control.h"
 #include "algorithms/consensus/download.h"
 #include "algorithms/consensus/multi_paxos/types.h"
+#include "algorithms/consensus/replica.h"
 #include "sim/base/random.h"
 #include "sim/base/time.h"
 #include "sim/protocol/config.h"
@@ -49,7 +50,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   }
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
-  void notes(const Peers&, Notes notes) const override {
+  void notes(const Peers& peers, Notes notes) const override {
+    note_slow_catch_up(max_repeated(*this), "heartbeat", heartbeat, peers, notes);
     if (quorums == QuorumSystem{}) notes.unused({"unsafe_quorums"}, "majorities always intersect");
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }

@@ -154,6 +154,11 @@ void Config::notes(const Peers& peers, Notes notes) const {
     notes.add("writes_may_repeat", "deduplicate",
               "is off, so a write that a client retries may take effect twice; with "
               "workload.retry_after: null, clients send each write once, as etcd's Go client does");
+  // A heartbeat repeats the unacknowledged entries unless it is empty.
+  const bool repeats = !heartbeats_are_empty();
+  note_slow_catch_up(entries_per_message(peers.value_size),
+                     repeats ? "heartbeat" : "election_timeout",
+                     repeats ? heartbeat : election_timeout.min, peers, notes);
   if (!forward_requests) notes.unused({"request_timeout"}, "forward_requests is off");
   if (is_product && peers.has_slow_disk && !parallel_writes)
     notes.add("product_writes_in_parallel", "like",

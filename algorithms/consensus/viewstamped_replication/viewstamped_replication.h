@@ -126,7 +126,8 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
 
   void adapt_defaults(const CpuCosts& cpu) override { adapt_flow(cpu); }
   void vary(Stream& random, Duration round_trip) override;
-  void notes(const Peers&, Notes notes) const override {
+  void notes(const Peers& peers, Notes notes) const override {
+    note_slow_catch_up(max_repeated(*this), "commit_interval", commit_interval, peers, notes);
     if (!lease) notes.unused({"drift_ppm"}, "lease is null, and only a lease relies on clocks");
   }
   std::vector<TimeoutOption> timeouts(const Peers&) const override {

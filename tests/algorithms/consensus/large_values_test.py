@@ -31,8 +31,8 @@ def run(scenario, code=0, **more):
     return json.loads(Path("out/summary.json").read_text())
 
 
-def crash(nodes, duration="10s", at="2s"):
-    return [{"at": at, "crash": {"nodes": nodes, "refuse": True}, "for": duration}]
+def crash(nodes):
+    return [{"at": "2s", "crash": {"nodes": nodes, "refuse": True}, "for": "10s"}]
 
 
 @pytest.mark.parametrize("algorithm", LEADERS)
@@ -70,3 +70,20 @@ def test_a_sweep_draws_no_election_timeout_that_one_value_outlasts():
         told = simulator.ballast("validate", "out/scenario.resolved.json", "--json").stdout
         notes = notes_in(json.loads(told)["files"][0], "short_timeout")
         assert not [each for each in notes if each["setting"].endswith("election_timeout")], seed
+
+
+@pytest.mark.parametrize("algorithm", [*LEADERS, "epaxos", "replica"])
+@pytest.mark.parametrize("value_size", [5_000, 100_000])
+def test_the_return_of_a_replica_is_harmless_or_has_a_note(algorithm, value_size):
+    scenario = group(algorithm, "tcp", value_size, 20)
+    scenario["workload"]["retry_after"] = "1s"
+    summary = run(scenario, faults=crash("follower" if algorithm in LEADERS else "n3"))
+    assert bool(notes_in(summary, "slow_catch_up")) == (value_size == 100_000)
+    assert value_size == 100_000 or summary["metrics"]["failed"] == 0
+
+
+def test_a_limit_on_the_bytes_of_a_message_cures_raft():
+    scenario = group("raft", "tcp", 100_000, 20, max_batch_bytes=300_000, empty_heartbeats=True)
+    summary = run(scenario, faults=crash("follower"))
+    assert (summary["metrics"]["failed"], summary["metrics"]["elections"]) == (0, 1)
+    assert not notes_in(summary, "slow_catch_up")
