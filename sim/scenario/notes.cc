@@ -402,6 +402,26 @@ void note_transport(const Scenario& s, const Notes& notes) {
   }
 }
 
+// The kernel gives two peers one connection in each direction, and a node one queue of events. Most
+// faults do not show that, but under these two a replicated product has been measured to differ
+// from its model; see results/products.md.
+void note_limits_of_product_models(const Scenario& s, const Notes& notes) {
+  const auto flaps = [](const Fault& each) { return each.action.is<Flap>(); };
+  const auto pauses = [](const Fault& each) { return each.action.is<Pause>(); };
+  for (const NodeGroup& group : s.groups) {
+    const Traits traits = group.traits();
+    if (!traits.uses_tcp || !traits.replicates_log) continue;
+    if (std::ranges::any_of(s.faults, flaps))
+      notes.add("product_has_several_connections", "nodes." + group.name,
+                "differs from its product on a flapping link: all its messages to a peer stall "
+                "together, so it may hold more or fewer elections");
+    if (std::ranges::any_of(s.faults, pauses))
+      notes.add("product_thaws_in_any_order", "nodes." + group.name,
+                "differs from its product after a pause: it handles its backlog in the order of "
+                "arrival, so a deposed leader loses writes that the product may pass on");
+  }
+}
+
 void note_network(const Scenario& s, const Notes& notes) {
   if (const auto* graph = std::get_if<RouterGraph>(&s.network.topology)) {
     for (const std::string& zone : isolated_zones(*graph, s.network)) {
@@ -580,6 +600,7 @@ void find_notes(Scenario& scenario) {
   const Notes notes(scenario.notes);
   note_groups(scenario, notes);
   note_short_timeouts(scenario, notes);
+  note_limits_of_product_models(scenario, notes);
   note_network(scenario, notes.within("network", {}));
   if (scenario.workload) note_workload(scenario, notes);
   note_faults(scenario, notes);

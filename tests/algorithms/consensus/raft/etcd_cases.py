@@ -145,17 +145,17 @@ RULES = [
          workload={"clients": 1}, value_size=100_000, nic={"bandwidth": "100Mbit/s"}),
     dataclasses.replace(random_case(134), name="etcd: candidates of an old term get no answer"),
 ]
-PUBLISHED = RULES + [random_case(seed) for seed in range(101, 141)]
+PUBLISHED = RULES + [random_case(seed) for seed in range(201, 241)]
 # results/products.md gives the causes.
 KNOWN_MISSES = {
     "etcd: a follower answers from its own disk": {"p99"},
     "etcd: a follower catches up on large values": {"outage"},
-    "etcd 101: flapping, leader of 5, 15 s": {"outage", "unavailable"},
-    "etcd 103: slow disk, leader of 5, 8 s": {"elections", "p99", "unavailable"},
-    "etcd 105: slow disk, leader of 5, 15 s": {"p99"},
-    "etcd 113: kill, follower of 5, 0.7 s": {"outage"},
-    "etcd 119: slow disk, leader of 5, 8 s": {"p99"},
-    "etcd 125: slow disk, leader of 5, 3 s": {"p99"},
-    "etcd 126: flapping, leader of 3, 8 s": {"outage"},
-    "etcd 134: cut, leader of 5, 15 s": {"outage", "unavailable"},
+    "etcd 213: freeze, leader of 3, 3 s": {"unavailable"},
+    "etcd 216: slow disk, leader of 5, 3 s": {"unavailable"},
+    "etcd 223: power loss, leader of 3, 8 s": {"outage"},
+    "etcd 225: flapping, leader of 5, 15 s": {"outage", "p99"},
+    "etcd 227: power loss, follower of 5, 0.7 s": {"unavailable"},
+    "etcd 235: power loss, leader of 3, 0.7 s": {"outage"},
+    "etcd 237: flapping, follower of 5, 15 s": {"elections", "outage"},
+    "etcd 240: slow disk, leader of 5, 3 s": {"p99"},
 }

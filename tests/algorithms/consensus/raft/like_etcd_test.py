@@ -78,8 +78,11 @@ class LikeEtcd(simulator.Case):
     def test_a_difference_is_noted_where_it_matters(self):
         scenario = {"nodes": model(3), "workload": {"start": "3s"}}
         self.play(scenario, 0)
-        for code in "product_writes_in_parallel", "product_syncs_database":
-            self.assertEqual(notes_in(self.summary(), code), [])
+        self.assertEqual(notes_in(self.summary()), [])
+        for code, fault in [("product_has_several_connections", {"flap": {"between": [1, 2]}}),
+                            ("product_thaws_in_any_order", {"pause": 1})]:
+            self.play(scenario, 0, faults=[{"at": "5s", "for": "1s", **fault}])
+            require_note(self.summary(), code)
         self.play(scenario, 0, disk={"flush": "20ms"})
         require_note(self.summary(), "product_writes_in_parallel")
         self.play(scenario, 0, faults=[{"at": "5s", "slow_disk": {"nodes": 1, "flush": "50ms"}}])
