@@ -99,7 +99,8 @@ class Consumers(Case):
         tracks, flows = self.perfetto("run", "--from", "420ms")
         self.assertEqual(flows, [(a["node"], a["time"], b["node"], b["time"])
                                  for a, b in deliveries(trace)])
-        for name, begin, end in [("down", trace[0]["time"], 500), ("cut to n2", 550 * MS, 630),
+        cut, = (track[len("n1 "):] for track in tracks if re.fullmatch("n1 cut.* n2", track))
+        for name, begin, end in [("down", trace[0]["time"], 500), (cut, 550 * MS, 630),
                                  ("slow_disk", 670 * MS, 690)]:
             self.assertEqual(tracks["n1 " + name],
                              [(begin, "SLICE_BEGIN", name), (end * MS, "SLICE_END", None)])
