@@ -50,7 +50,8 @@ class Choice(simulator.Case):
     def test_an_algorithm_and_a_change_in_it_get_the_same_tests(self):
         wanted = {RAFT, f"{RAFT}/paper", f"{RAFT}/etcd.py", f"{RAFT}:mutants",
                   f"{RAFT}/etcd_oracle.py", f"{RAFT}/forwarding.py", f"{RAFT}/elected.py",
-                  "algorithms/consensus", "algorithms/consensus/snapshot_size.py", *ALWAYS}
+                  "algorithms/consensus", "algorithms/consensus/snapshot_size.py",
+                  "algorithms/consensus/large_values.py", *ALWAYS}
         self.assertEqual(self.chosen("raft"), wanted)
         self.assertEqual(self.chosen("--changed"), ALWAYS)
         self.write(f"{RAFT}/checks/new.cc")
