@@ -129,10 +129,10 @@ struct Config : AlgorithmConfig, FlowControl {
 
   Support support(Operation operation) const override { return support_by(machine, operation); }
 
-  // Recovery of a stuck instance begins within two recovery timeouts.
   void notes(const Peers& peers, Notes notes) const override {
     note_slow_catch_up(max_repeated(*this), "resend_interval", resend_interval, peers, notes);
   }
+  // Recovery of a stuck instance begins within two recovery timeouts.
   Traits traits() const override {
     return {.inactivity_timeout = recovery_timeout.max * 2,
             .removes_duplicates = true,
