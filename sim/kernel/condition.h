@@ -151,7 +151,7 @@ struct CrashStyle {
   Unflushed unflushed = Unflushed::lost;
   Torn torn = Torn::no;
   bool refuses = false;  // only the process dies: its machine closes and refuses connections
-  bool is_exit = false;  // The process has ended after SIGTERM, and so needed no kill.
+  bool is_exit = false;  // The process has ended by itself or after SIGTERM, without a kill.
   // The process has handled SIGTERM before its exit. It then sends no reset as a datagram, which
   // could overtake its last answers.
   bool is_orderly = false;

@@ -99,7 +99,7 @@ struct Occurrence {
   std::string_view sentence;             // assertion_failed, imposed, lifted, damaged, crashed
   const BrokenRule* broken_rule = nullptr;   // assertion_failed
   bool is_kill = false;                      // crashed: Only the process was killed.
-  bool is_exit = false;                      // crashed: The process ended after SIGTERM.
+  bool is_exit = false;                      // crashed: The process ended without a kill.
   bool is_notable = false;                   // logged: see LogLine
   Duration step;                             // clock_set
   const LinkSet* links = nullptr;            // cut, healed; imposed, lifted: of links

@@ -76,9 +76,10 @@ bool World::restart_process(Machine& node, NodeId id) {
       node.begin_stop(effects_.restart_grace, down, last_event(), scheduler_);
     return false;
   }
+  const CrashStyle style{.refuses = true, .is_exit = effects_.exits};
   discard(effects_);
   node.disk.abandon(effects_);
-  crash(id, {.refuses = true});
+  crash(id, style);
   node.restart_after(down, last_event(), scheduler_);
   return true;
 }

@@ -295,7 +295,8 @@ class Step {
   }
 
   // Completes a graceful stop: the process ends when this step's messages have left. Handlers may
-  // still run while they wait for the CPU or the disk. Has no effect before on_stop().
+  // still run while they wait for the CPU or the disk. Before on_stop(), this only makes a
+  // restart() of the same step count as the process's own exit, and not as a kill.
   void exit() { context_.effects->exits = true; }
 
   // Reports that the coverage goal P::goals[goal] was reached. This only increments a counter.

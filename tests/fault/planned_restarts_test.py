@@ -275,3 +275,13 @@ def test_the_real_etcd_hands_over_within_a_heartbeat(command):
     run = Run(scenario.pop("nodes"), *scenario.pop("faults"), **scenario)
     assert len(run.times("exit")) == 3
     assert run.summary["metrics"]["failover_time_ns"] < 100 * MS
+
+
+@pytest.mark.needs("programs")
+def test_a_server_that_ends_by_itself_was_not_killed():
+    pathlib.Path("node.py").write_text("import time\ntime.sleep(3)\n")
+    server = {"command": f"{sys.executable} -S node.py", "restart": "1s"}
+    run = Run({"s": {"server": server}}, {"at": "5s", "crash": {"nodes": 1, "refuse": True}},
+              code=(0, 2), workload=None)
+    assert [("exited" in end, "killed" in end) for end in run.records("crashed")] == [
+        (True, False), (False, True)]

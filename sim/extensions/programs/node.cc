@@ -292,7 +292,8 @@ class ProgramNode final : public Process {
 
   void ask(JsonWriter& event, StepContext& context) {
     Step<StepTypes> step(context, message_type_, journal_);
-    if (has_ended_) is_stopping_ ? step.exit() : step.restart(*server()->restart);
+    if (has_ended_) step.exit();
+    if (has_ended_ && !is_stopping_) step.restart(*server()->restart);
     if (failed_ || has_ended_) return;
     event.end_object();
     try {

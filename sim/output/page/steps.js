@@ -14,7 +14,7 @@ function stepAt({ trace }, record, text, detail = "", causes = trace.chain(recor
 function stopSteps(run) {
   const { trace } = run;
   const verbOf = (record) =>
-    (trace.isExit(record) ? "exited after SIGTERM" : STOPS[trace.kindOf(record).what]);
+    (trace.isExit(record) ? "exited" : STOPS[trace.kindOf(record).what]);
   const groups = new Map();
   for (const record of run.faults) {
     const { what } = trace.kindOf(record);

@@ -272,7 +272,7 @@ export class Trace {
     const node = this.nameAt(record);
     const peer = this.nodes[this.peer[record]]?.name;
     if (what === "fired") return `timer "${this.fields(record).timer}" of ${node} fired`;
-    if (this.isExit(record)) return `${node} exited after SIGTERM`;
+    if (this.isExit(record)) return `${node} exited`;
     if (what === "logged") return `${node} logged: ${this.fields(record).line}`;
     const text = {
       sent: `${node} sent ${name} to ${peer}`,

@@ -63,7 +63,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return names.words(*seen.fact);
     case OccurrenceKind::persisted:
     case OccurrenceKind::crashed:
-      if (seen.is_exit) return "exited after SIGTERM";
+      if (seen.is_exit) return "exited";
       if (!seen.sentence.empty()) return formatted("{}, {}", name, seen.sentence);
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");

@@ -321,7 +321,7 @@ class StoryWriter {
       case OccurrenceKind::assertion_failed:
         return action_text(logged);
       case OccurrenceKind::crashed:
-        if (logged.is_exit) return "exited after SIGTERM";
+        if (logged.is_exit) return "exited";
         return logged.is_kill ? "was killed" : "crashed (power loss)";
       case OccurrenceKind::logged:
         return "logged: " + logged.name;
