@@ -311,6 +311,10 @@ class ProgramNode final : public Process {
       conversation_.abandon();
       if (error.rule == cannot_start || error.rule == not_allowed) throw;
       failed_ = true;
+      if (error.rule == program_ended && is_stopping_ && !is_hosted_ && error.exit_status == 0)
+        report_.warnings.insert(Note("quit_after_stop",
+                                     R"(a program must answer "stop" and all later events; to end )"
+                                     R"(the node, it returns the effect {"do": "exit"})"));
       const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered;
       context.effects->broken_rule = {error.rule, error.detail, error.evidence, error.quote,
                                       is_wrong_setting};
