@@ -594,6 +594,26 @@ void note_faults(const Scenario& s, const Notes& notes) {
   }
 }
 
+// Returns the notes that may depend on which kinds of faults the scenario has.
+std::vector<Note> fault_dependent_notes(const Scenario& s) {
+  std::vector<Note> found;
+  note_groups(s, Notes(found));
+  note_limits_of_product_models(s, Notes(found));
+  return found;
+}
+
+// Adds one fault of each kind that the profile draws and that such a note looks for.
+Scenario with_sample_faults(Scenario s, const Profile& profile) {
+  const std::pair<Family, FaultAction> samples[] = {{Family::bandwidth, LinkBandwidth{}},
+                                                    {Family::flapping, Flap{}},
+                                                    {Family::pause, Pause{}},
+                                                    {Family::slow, SlowDisk{}}};
+  for (const auto& [family, action] : samples) {
+    if (lists(profile.families, family)) s.faults.emplace_back().action = action;
+  }
+  return s;
+}
+
 }  // namespace
 
 void find_notes(Scenario& scenario) {
@@ -637,6 +657,17 @@ std::vector<Note> notes_of(const Scenario& scenario) {
   if (scenario.expect && std::ranges::any_of(scenario.expect->bounds, limits_losses) &&
       may_miss_lost_writes(scenario))
     all.push_back(inexact_lost_writes_note());
+  return all;
+}
+
+std::vector<Note> notes_of(const Scenario& scenario, const Profile& profile) {
+  const std::vector<Note> before = fault_dependent_notes(scenario);
+  const std::vector<Note> after = fault_dependent_notes(with_sample_faults(scenario, profile));
+  std::vector<Note> all = notes_of(scenario);
+  std::erase_if(all, [&](const Note& each) { return lists(before, each) && !lists(after, each); });
+  for (const Note& each : after) {
+    if (!lists(before, each)) all.push_back(each);
+  }
   return all;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/base/note.h"
+#include "sim/fault/profile.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -17,6 +18,8 @@ void find_notes(Scenario& scenario);
 // Scenario::notes, followed by the notes that depend on the duration and the rate. Commands change
 // these two after a scenario is read.
 std::vector<Note> notes_of(const Scenario& scenario);
+// Returns the notes for runs to which this profile adds random faults.
+std::vector<Note> notes_of(const Scenario& scenario, const Profile& profile);
 
 // Whether the scenario's history cannot show every lost write, and the note that says so.
 bool may_miss_lost_writes(const Scenario& scenario);

@@ -33,7 +33,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   // The seed in the file must not affect the digest: a sweep uses its own seeds.
   scenario.seed = seeds[0];
   cell.name = scenario.name;
-  cell.notes = notes_of(scenario);
+  cell.notes = profile ? notes_of(scenario, *profile) : notes_of(scenario);
   if (profile && scenario.check.heals(Heal::scheduled) && adds_liveness(*profile, scenario)) {
     cell.notes.push_back(
         {"liveness_heals_core",
