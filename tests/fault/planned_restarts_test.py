@@ -279,10 +279,10 @@ def test_the_real_etcd_hands_over_within_a_heartbeat(command):
 
 @pytest.mark.needs("programs")
 def test_a_server_that_ends_by_itself_was_not_killed():
-    pathlib.Path("node.py").write_text("import time\ntime.sleep(3)\n")
-    server = {"command": f"{sys.executable} -S node.py", "restart": "1s"}
-    run = Run({"s": {"server": server}}, {"at": "5s", "crash": {"nodes": 1, "refuse": True}},
-              code=(0, 2), workload=None)
+    server = {"server": f"{sys.executable} -S main.py", "restart": "1s",
+              "files": {"main.py": ["import time", "time.sleep(3)"]}}
+    run = Run({"s": server}, {"at": "5s", "crash": {"nodes": 1, "refuse": True}},
+              code=2, workload=None)
     assert [("exited" in end, "killed" in end) for end in run.records("crashed")] == [
         (True, False), (False, True)]
 
