@@ -410,12 +410,6 @@ void EndpointConfig::notes(const Peers& peers, Notes notes) const {
   } else if (queue_limit == 0) {
     notes.unused({"max_wait", "discipline"}, "queue_limit is 0, so no request waits");
   }
-  for (std::size_t i = 0; i < gray_failures.size(); ++i) {
-    const std::string path = "gray_failures." + std::to_string(i);
-    notes.unless_before(path, gray_failures[i].from, peers.duration);
-    if (gray_failures[i].kind == GrayFailure::slow) continue;
-    notes.within(path, gray_failures[i]).unused({"factor"}, "the kind is not slow");
-  }
   if (drain) notes.unless_before("drain", drain->from, peers.duration);
   if (reports) reports->notes(notes.within("reports", *reports));
 }

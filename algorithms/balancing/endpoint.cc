@@ -11,8 +11,6 @@ using balancing::AskLoad;
 using balancing::Cancel;
 using balancing::Discipline;
 using balancing::Draining;
-using balancing::GrayFailure;
-using balancing::GrayFailureOptions;
 using balancing::ProbeReply;
 using balancing::ReportWhen;
 
@@ -22,22 +20,15 @@ namespace {
 constexpr Duration max_service_time{std::int64_t{10} * 365 * 86'400 * 1'000'000'000};
 
 // Returns how long a job takes at this speed, if it takes `service` at speed 1.
-Duration service_time_at_speed(Duration service, const Ratio& speed, std::uint32_t slowdown) {
-  if (slowdown == 1 && speed == Ratio{1, 1}) return std::min(service, max_service_time);
-  const Wide ns = static_cast<Wide>(service.ns) * speed.denominator / speed.numerator * slowdown;
+Duration service_time_at_speed(Duration service, const Ratio& speed) {
+  if (speed == Ratio{1, 1}) return std::min(service, max_service_time);
+  const Wide ns = static_cast<Wide>(service.ns) * speed.denominator / speed.numerator;
   return {static_cast<std::int64_t>(std::min<Wide>(ns, static_cast<Wide>(max_service_time.ns)))};
 }
 
 bool is_during(Time now, Duration from, Duration lasts) {
   const Time begins = Time{} + from;
   return begins <= now && now < saturating_add(begins, lasts);
-}
-
-// Decides whether a gray failure affects one request or probe. It may draw a random number.
-bool gray_failure_applies(const GrayFailureOptions& failure, Time now, Step<Endpoint>& step) {
-  const Ratio& share = failure.share;
-  return is_during(now, failure.from, failure.lasts) && !share.is_zero() &&
-         (!(share < Ratio{1, 1}) || step.choose(share.denominator) < share.numerator);
 }
 
 // Virtual time counts in 1/16 ns. More bits would reduce rounding errors, but overflow sooner.
@@ -68,7 +59,7 @@ std::uint64_t balancing::EndpointConfig::capacity() const {
     constexpr std::uint64_t per_ns_to_milli_per_second = std::uint64_t{1'000} * 1'000'000'000;
     return static_cast<std::uint64_t>(static_cast<Wide>(per_ns_to_milli_per_second) * servers / ns);
   };
-  const Duration mean = service_time_at_speed(service_mean, speed, 1);
+  const Duration mean = service_time_at_speed(service_mean, speed);
   if (!shared_resource) return milli_jobs_per_second(concurrency, mean);
   const Duration mean_hold_time = std::min(mean_of(shared_resource->hold_time), max_service_time);
   return std::min(milli_jobs_per_second(concurrency, mean + mean_hold_time),
@@ -147,11 +138,11 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
   done_timer_at_ = Time::max();
   while (!running_tasks_.empty() && running_tasks_.front().end <= advance_service_clock()) {
     std::pop_heap(running_tasks_.begin(), running_tasks_.end());
-    const Job job = running_tasks_.back().job;
+    Job job = running_tasks_.back().job;
     running_tasks_.pop_back();
     if (begin_next_stage(job)) continue;
     finish_job(job, step);
-    begin_next_job();
+    begin_next_job(step);
   }
   set_done_timer(step);
   exit_if_drained(step);
@@ -161,6 +152,15 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
 void Endpoint::on_stop(Step<Endpoint>& step) {
   is_stopping_ = true;
   exit_if_drained(step);
+}
+
+std::optional<Endpoint::Timer> Endpoint::on_degradation(const Degradation& degradation, Time now) {
+  errors_ = degradation.errors;
+  if (degradation.slowdown == work_clock_.slowdown()) return std::nullopt;
+  work_clock_.set_slowdown(degradation.slowdown, now);
+  // The timer is due now. If a step comes before it and sets it, that must be for the new speed.
+  done_timer_at_ = Time::max();
+  return Timer::done;
 }
 
 void Endpoint::exit_if_drained(Step<Endpoint>& step) const {
@@ -177,14 +177,11 @@ void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
     job.in_flight_at_arrival = static_cast<std::uint32_t>(in_flight() + 1);
     if (job.path.proxy) remember_balancer(job.path.proxy);
   }
-  if (!config_.gray_failures.empty()) {
-    apply_gray_failure(job, step);
-    if (job.will_fail && job.slowdown == 0) return report_and_reply(job, /*succeeded=*/false, step);
-  }
+  if (fails_without_work(job, step)) return report_and_reply(job, /*succeeded=*/false, step);
   const bool has_free_server = jobs_in_service() < config_.concurrency;
   if (has_free_server || (is_processor_sharing() &&
                           running_tasks_.size() < config_.concurrency + config_.queue_limit)) {
-    begin_job(job);
+    begin_job(job, step);
     set_done_timer(step);
   } else if (!is_processor_sharing() && waiting_count() < config_.queue_limit) {
     enqueue(job, step);
@@ -209,11 +206,8 @@ void Endpoint::accept_probe(Job& probe, Step<Endpoint>& step) {
   if (waiting_count() < config_.queue_limit) enqueue(probe, step);
 }
 
-void Endpoint::answer_probe(const Job& probe, Step<Endpoint>& step) const {
-  const bool fails =
-      std::ranges::any_of(config_.gray_failures, [&](const GrayFailureOptions& each) {
-        return each.kind == GrayFailure::unavailable && gray_failure_applies(each, now_, step);
-      });
+void Endpoint::answer_probe(Job probe, Step<Endpoint>& step) const {
+  const bool fails = errors_.probes && is_hit_by_errors(probe, step);
   if (probe.request.client)
     return step.reply(probe.request,
                       {fails || is_draining() ? Outcome::failed : Outcome::ok, 0, {}}, probe.path);
@@ -223,24 +217,14 @@ void Endpoint::answer_probe(const Job& probe, Step<Endpoint>& step) const {
   step.send(probe.path.proxy, ProbeReply{probe.work}, probe.connection);
 }
 
-// Only the first gray failure that affects the job applies.
-void Endpoint::apply_gray_failure(Job& job, Step<Endpoint>& step) const {
-  for (const GrayFailureOptions& failure : config_.gray_failures) {
-    if (!gray_failure_applies(failure, now_, step)) continue;
-    switch (failure.kind) {
-      case GrayFailure::black_hole:
-      case GrayFailure::unavailable:
-        job.will_fail = true;
-        job.slowdown = 0;
-        return;
-      case GrayFailure::zombie:
-        job.will_fail = true;
-        return;
-      case GrayFailure::slow:
-        job.slowdown = failure.factor;
-        return;
-    }
-  }
+bool Endpoint::is_hit_by_errors(Job& job, Step<Endpoint>& step) const {
+  if (errors_.share.is_zero()) return false;
+  if (!job.error_draw) job.error_draw = static_cast<std::uint32_t>(step.choose(1ULL << 32));
+  return errors_.share.happens(std::uint64_t{*job.error_draw} << 32);
+}
+
+bool Endpoint::fails_without_work(Job& job, Step<Endpoint>& step) const {
+  return !errors_.after_work && is_hit_by_errors(job, step);
 }
 
 void Endpoint::push_to_queue(const Job& job) {
@@ -263,19 +247,19 @@ void Endpoint::push_to_queue(const Job& job) {
 }
 
 // Begins the next queued job, if any.
-void Endpoint::begin_next_job() {
+void Endpoint::begin_next_job(Step<Endpoint>& step) {
   while (!fifo_queue_.empty()) {
     const bool cancelled = fifo_queue_.front().cancelled;
-    if (!cancelled) begin_job(fifo_queue_.front());
+    if (!cancelled) begin_job(fifo_queue_.front(), step);
     fifo_queue_.pop();
     if (!cancelled) return;
     --cancelled_in_queue_;
   }
   while (!ranked_heap_.empty()) {
     std::pop_heap(ranked_heap_.begin(), ranked_heap_.end());
-    const Job job = ranked_heap_.back().job;
+    Job job = ranked_heap_.back().job;
     ranked_heap_.pop_back();
-    if (!job.cancelled) return begin_job(job);
+    if (!job.cancelled) return begin_job(job, step);
     --cancelled_in_queue_;
   }
 }
@@ -328,7 +312,7 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
     if (was_shared_resource) leave_shared_resource();
     if (is_load_metered_)
       meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
-    begin_next_job();
+    begin_next_job(step);
     // If the timer was set for the cancelled job, it fires early and is set again.
     return set_done_timer(step);
   }
@@ -336,7 +320,7 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
       std::find_if(waiting_for_resource_.begin(), waiting_for_resource_.end(), is_target);
   if (blocked != waiting_for_resource_.end()) {
     waiting_for_resource_.erase(blocked);
-    begin_next_job();
+    begin_next_job(step);
     return set_done_timer(step);
   }
   for (std::size_t i = 0; i < fifo_queue_.size(); ++i) {
@@ -353,10 +337,10 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   }
 }
 
-void Endpoint::begin_job(const Job& job) {
-  if (job.is_probe) return begin_task(job, {});
-  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed,
-                                                 std::max(job.slowdown, 1u));
+void Endpoint::begin_job(Job& job, Step<Endpoint>& step) {
+  job.is_skipped = !job.is_probe && fails_without_work(job, step);
+  if (job.is_probe || job.is_skipped) return begin_task(job, {});
+  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed);
   if (!config_.shared_resource) return begin_task(job, service);
   Job half = job;
   half.stage = Stage::first_half;
@@ -390,8 +374,7 @@ bool Endpoint::begin_next_stage(Job job) {
   if (job.stage != Stage::shared_resource) return false;
   leave_shared_resource();
   job.stage = Stage::second_half;
-  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed,
-                                                 std::max(job.slowdown, 1u));
+  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed);
   begin_task(job, service - service / 2);
   return true;
 }
@@ -412,12 +395,12 @@ void Endpoint::leave_shared_resource() {
   enter_shared_resource(job);
 }
 
-void Endpoint::finish_job(const Job& job, Step<Endpoint>& step) {
+void Endpoint::finish_job(Job& job, Step<Endpoint>& step) {
   if (is_load_metered_) {
     meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
   }
   if (job.is_probe) return answer_probe(job, step);
-  report_and_reply(job, !job.will_fail, step);
+  report_and_reply(job, !job.is_skipped && !is_hit_by_errors(job, step), step);
 }
 
 void Endpoint::report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
@@ -443,13 +426,14 @@ void Endpoint::reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
 }
 
 // Advances and returns the clock that Task::end refers to. Under processor sharing this is virtual
-// time, which advances at the rate min(1, servers / jobs). Otherwise it is the monotonic clock.
+// time, which advances at the rate min(1, servers / jobs). Otherwise it is the work clock.
 Time Endpoint::advance_service_clock() {
-  if (!is_processor_sharing()) return now_;
+  const Time work = work_clock_.reading_at(now_);
+  if (!is_processor_sharing()) return work;
   const auto jobs = static_cast<std::int64_t>(running_tasks_.size());
   const auto servers = static_cast<std::int64_t>(config_.concurrency);
-  const Duration elapsed = (now_ - virtual_time_updated_at_) * (1 << virtual_time_fraction_bits);
-  virtual_time_updated_at_ = now_;
+  const Duration elapsed = (work - virtual_time_updated_at_) * (1 << virtual_time_fraction_bits);
+  virtual_time_updated_at_ = work;
   if (jobs > servers) {
     virtual_time_ += {static_cast<std::int64_t>(static_cast<Wide>(elapsed.ns) *
                                                 static_cast<std::uint64_t>(servers) /
@@ -473,11 +457,10 @@ void Endpoint::set_done_timer(Step<Endpoint>& step) {
         (static_cast<Wide>(static_cast<std::uint64_t>(std::max<std::int64_t>(left.ns, 0))) * jobs +
          unit - 1) /
         unit;
-    end = saturating_add(now_, {static_cast<std::int64_t>(wait)});
-    if (end == done_timer_at_) return;
-  } else if (end >= done_timer_at_) {
-    return;
+    end = saturating_add(work_clock_.reading_at(now_), {static_cast<std::int64_t>(wait)});
   }
+  end = std::max(work_clock_.time_of(end), now_);
+  if (is_processor_sharing() ? end == done_timer_at_ : end >= done_timer_at_) return;
   done_timer_at_ = end;
   step.set_timer(Timer::done, done_timer_at_ - now_);
 }

@@ -20,6 +20,7 @@
 
 #include "algorithms/balancing/load_meter.h"
 #include "algorithms/balancing/messages.h"
+#include "algorithms/balancing/work_clock.h"
 #include "sim/base/distribution.h"
 #include "sim/base/ring.h"
 #include "sim/protocol/algorithm.h"
@@ -34,35 +35,6 @@ namespace balancing {
 // The queueing discipline. With processor sharing there is no queue: all requests share the servers
 // evenly.
 BALLAST_ENUM(Discipline, fifo, lifo, priority, processor_sharing);
-
-// Gray failures: the endpoint misbehaves although it runs. Only the last kind fails probes.
-//   black_hole  fails every request at once, so that it looks idle and attracts more
-//   zombie      works on every request, and then fails it
-//   slow        takes `factor` times as long for new requests
-//   unavailable  like black_hole, but answers probes with an error too
-BALLAST_ENUM(GrayFailure, black_hole, zombie, slow, unavailable);
-
-struct GrayFailureOptions {
-  GrayFailure kind = GrayFailure::black_hole;
-  Duration from;
-  Duration lasts = Duration::max();
-  Ratio share{1, 1};
-  std::uint32_t factor = 10;
-  static constexpr std::string_view name = "gray_failure";
-  static constexpr auto fields = Fields{
-      field("kind", &GrayFailureOptions::kind,
-            "black_hole: fails requests at once. zombie: works on them and fails them. slow: takes "
-            "longer for them. These three pass probes. unavailable: answers requests and probes "
-            "with 503.")
-          .needed(),
-      field("from", &GrayFailureOptions::from,
-            "When it begins, by the endpoint's monotonic clock."),
-      field("for", &GrayFailureOptions::lasts, "How long it lasts; to the end unless given."),
-      field("share", &GrayFailureOptions::share, "The share of requests that are affected."),
-      field("factor", &GrayFailureOptions::factor, "For slow: the factor on service times.")
-          .at_least(1)
-          .at_most(1'000'000)};
-};
 
 struct DrainOptions {
   Duration from;
@@ -126,7 +98,6 @@ struct EndpointConfig : AlgorithmConfig {
   std::uint32_t concurrency = 1;
   std::uint64_t queue_limit = 1'000'000;
   Discipline discipline = Discipline::fifo;
-  std::vector<GrayFailureOptions> gray_failures;
   std::optional<DrainOptions> drain;
   std::optional<ReportOptions> reports;
   std::vector<RequestKindOptions> kinds;
@@ -163,8 +134,6 @@ struct EndpointConfig : AlgorithmConfig {
       field("discipline", &EndpointConfig::discipline,
             "The order of service: fifo, lifo, priority (see priority_levels), or "
             "processor_sharing, where all requests share the servers."),
-      field("gray_failures", &EndpointConfig::gray_failures,
-            "Failures of a running endpoint; the first that applies to a request counts."),
       field("drain", &EndpointConfig::drain,
             "A period in which the endpoint asks for no new requests and finishes those it has."),
       field("reports", &EndpointConfig::reports,
@@ -235,6 +204,7 @@ class Endpoint : public Algorithm {
   void on_timer(Timer timer, Step<Endpoint>& step);
   void on_request(const Request& request, Step<Endpoint>& step);
   void on_stop(Step<Endpoint>& step);
+  std::optional<Timer> on_degradation(const Degradation& degradation, Time now);
 
   State state() const { return {waiting_count(), jobs_in_service()}; }
   static constexpr std::array metric_names = {queued_requests};
@@ -256,14 +226,16 @@ class Endpoint : public Algorithm {
     // These two are set only while the load is metered. The count includes this job.
     Time arrived;
     std::uint32_t in_flight_at_arrival = 0;
-    bool will_fail = false;
+    // This random word decides whether `fail_requests` hits the job. It is drawn only once, because
+    // a job is tested up to three times, and would otherwise fail more often than the fault says.
+    std::optional<std::uint32_t> error_draw;
+    // The job has met that fault at the head of the queue, and fails without any work.
+    bool is_skipped = false;
     // A probe that came as a message keeps its round in `work`. A read request is a probe too.
     bool is_probe = false;
     ConnectionId connection;
     // A cancelled job stays in the queue, and is skipped when its turn comes.
     bool cancelled = false;
-    // A gray failure multiplies the service time by this factor. At 0, the job fails at once.
-    std::uint32_t slowdown = 1;
     Stage stage = Stage::whole;
     // The job is refused if it is still queued at this time.
     Time expires_at = Time::max();
@@ -293,20 +265,21 @@ class Endpoint : public Algorithm {
 
   void accept_job(Job& job, Step<Endpoint>& step);
   void accept_probe(Job& probe, Step<Endpoint>& step);
-  void answer_probe(const Job& probe, Step<Endpoint>& step) const;
+  void answer_probe(Job probe, Step<Endpoint>& step) const;
   void enqueue(Job& job, Step<Endpoint>& step);
   void refuse(const Job& job, Step<Endpoint>& step);
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);
-  void apply_gray_failure(Job& job, Step<Endpoint>& step) const;
+  bool is_hit_by_errors(Job& job, Step<Endpoint>& step) const;
+  bool fails_without_work(Job& job, Step<Endpoint>& step) const;
   void push_to_queue(const Job& job);
-  void begin_next_job();
-  void begin_job(const Job& job);
+  void begin_next_job(Step<Endpoint>& step);
+  void begin_job(Job& job, Step<Endpoint>& step);
   void begin_task(const Job& job, Duration service);
   bool begin_next_stage(Job job);
   void enter_shared_resource(Job job);
   void leave_shared_resource();
   void expire_queued_jobs(Step<Endpoint>& step);
-  void finish_job(const Job& job, Step<Endpoint>& step);
+  void finish_job(Job& job, Step<Endpoint>& step);
   void report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step);
   void reply(const Job& job, bool succeeded, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
@@ -343,11 +316,14 @@ class Endpoint : public Algorithm {
   // This is Time::max() while the timer `done` is not set.
   Time done_timer_at_ = Time::max();
 
+  balancing::WorkClock work_clock_;
+  RequestErrors errors_;
+
   // Under processor sharing, virtual time is the service that a job present since the start would
   // have received, in units of 1/16 ns. With four jobs on one server, it advances at a quarter of
   // the usual rate. The virtual end of a task therefore stays fixed while other jobs come and go.
   Time virtual_time_;
-  Time virtual_time_updated_at_;
+  Time virtual_time_updated_at_;  // This is a reading of work_clock_.
 
   // The handlers first read the monotonic clock into this field.
   Time now_;

@@ -94,6 +94,9 @@ bool Reader::unknown_key(const Value& member, std::span<const std::string_view> 
   std::string sentence = "unknown key " + in_quotes(member.key) + " in " + std::string(path());
   if (const std::string part = needs_absent_part(member.key); !part.empty())
     return error(ErrorCode::not_in_build, member.key_at, sentence + part);
+  if (const auto advice = hints_ == nullptr ? "" : hints_->successor_of(member.key);
+      !advice.empty())
+    return error(ErrorCode::unknown_key, member.key_at, sentence + "; " + std::string(advice));
   // Deep in a document, a key of another place is more often a wrong word than a wrong place.
   if (hints_ != nullptr && path().find('[') == std::string_view::npos &&
       path().find(".config") == std::string_view::npos) {

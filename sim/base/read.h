@@ -50,13 +50,15 @@
 
 namespace ballast {
 
-// Knows a format well enough to add to its errors. Both return an empty string if they cannot help.
+// Knows a format well enough to add to its errors. A function that cannot help returns "".
 class FormatHints {
  public:
   // An example of the list or object that belongs at this path of a Reader.
   virtual std::string example(std::string_view path) const = 0;
   // The places where a key is valid.
   virtual std::string places_of(std::string_view key) const = 0;
+  // Says what has taken the place of a key that the format no longer has.
+  virtual std::string_view successor_of(std::string_view key) const = 0;
 
  protected:
   ~FormatHints() = default;

@@ -22,6 +22,7 @@ enum class Ability : std::uint8_t {
   // The nodes can state which entries of a replicated log they have, so that a rolling restart can
   // wait until one has caught up.
   visible_log,
+  gray_failures,  // The nodes serve jobs, which a fault can slow down or fail.
 
   // --- Sweeps adapt their faults and their effort to these ---
 

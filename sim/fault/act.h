@@ -119,6 +119,7 @@ WakeDelay begin(const ClockDrift& drift, FaultContext& context);
 WakeDelay begin(const CrashAtWrite& crash, FaultContext& context);
 WakeDelay begin(const CrashLoop& loop, FaultContext& context);
 WakeDelay begin(const SlowNode& slow, FaultContext& context);
+WakeDelay begin(const FailRequests& failure, FaultContext& context);
 WakeDelay begin(const Wipe& wipe, FaultContext& context);
 WakeDelay begin(const Rollback& rollback, FaultContext& context);
 WakeDelay begin(const FireTimer& fire, FaultContext& context);

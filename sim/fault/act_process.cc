@@ -162,6 +162,12 @@ WakeDelay begin(const SlowNode& slow, FaultContext& context) {
   return std::nullopt;
 }
 
+WakeDelay begin(const FailRequests& failure, FaultContext& context) {
+  impose(context, failure.nodes,
+         condition::FailingRequests{{failure.share, failure.after_work, failure.probes}});
+  return std::nullopt;
+}
+
 WakeDelay begin(const Wipe& wipe, FaultContext& context) {
   for (const NodeId node : nodes_of(wipe.nodes)) {
     crash_and_hold_down(context, node, /*keep_memory=*/false);

@@ -49,7 +49,9 @@ using AnyFault =
                // connections
                ResetConnection,
                // planned restarts
-               GracefulStop, RollingRestart>;
+               GracefulStop, RollingRestart,
+               // gray failures
+               FailRequests>;
 
 template <class T>
 concept FaultKind = (AnyFault::index_of<T> < AnyFault::names.size());

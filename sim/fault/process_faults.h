@@ -205,14 +205,36 @@ struct SlowNode {
       "The nodes take more time for each message and timer; later events queue up in order. When "
       "the fault ends, the remaining queue is handled at the usual speed. For the time that a "
       "healthy node takes, see `cpu`.";
-  static constexpr auto fields =
-      Fields{field("nodes", &SlowNode::nodes, "The nodes to slow down.").needed(),
-             field("service", &SlowNode::service,
-                   "The time that is added before each step; null for 10ms without a factor, and "
-                   "for none with one."),
-             field("factor", &SlowNode::factor, "Multiplies the costs of the nodes' `cpu`.")
-                 .at_least(1)
-                 .at_most(1'000'000)};
+  static constexpr auto fields = Fields{
+      field("nodes", &SlowNode::nodes, "The nodes to slow down.").needed(),
+      field("service", &SlowNode::service,
+            "The time that is added before each step; null for 10ms without a factor, and "
+            "for none with one."),
+      field("factor", &SlowNode::factor,
+            "Multiplies the costs of the nodes' `cpu`, and the service times of endpoints. The "
+            "speed changes as the fault begins and ends, also for queued and running requests.")
+          .at_least(1)
+          .at_most(1'000'000)};
+};
+
+struct FailRequests {
+  Selector nodes;
+  Ratio share{1, 1};
+  bool after_work = false;
+  bool probes = false;
+  static constexpr std::string_view name = "fail_requests";
+  static constexpr FaultProperties properties{.ability = Ability::gray_failures,
+                                              .phrase = "{} answered with errors"};
+  static constexpr std::string_view doc =
+      "The endpoints answer with an error, such as 503. This also hits the requests that they have "
+      "queued or begun, if those end during the fault.";
+  static constexpr auto fields = Fields{
+      field("nodes", &FailRequests::nodes, "The endpoints that fail.").needed(),
+      field("share", &FailRequests::share, "The share of the requests that fail.").at_most(1),
+      field("after_work", &FailRequests::after_work,
+            "Whether a request is served before it fails. Otherwise it fails at once, so that the "
+            "endpoint looks idle and may attract more requests: a black hole."),
+      field("probes", &FailRequests::probes, "Whether the same share of health checks fails too.")};
 };
 
 struct Wipe {

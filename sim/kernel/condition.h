@@ -14,6 +14,7 @@
 #include "sim/base/random.h"
 #include "sim/base/time.h"
 #include "sim/protocol/checking/fault_timeline.h"
+#include "sim/protocol/degradation.h"
 
 namespace ballast {
 
@@ -58,8 +59,8 @@ struct CrashOnWrite {
   std::optional<Duration> down;  // until it restarts by itself
 };
 
-// Each step waits for a service time, one step after the other, and the CPU's costs grow by
-// a factor. The disk is not affected.
+// Each step waits for a service time, one step after the other. The CPU's costs and the work on
+// jobs grow by a factor. The disk is not affected.
 struct SlowSteps {
   static constexpr std::string_view name = "slow_steps";
   static constexpr FaultTarget target = FaultTarget::cpu;
@@ -112,13 +113,19 @@ struct StalledThread {
   std::uint64_t call = 1;  // see ThreadStall
 };
 
+// A server of jobs answers with errors.
+struct FailingRequests : RequestErrors {
+  static constexpr std::string_view name = "failing_requests";
+  static constexpr FaultTarget target = FaultTarget::answers;
+};
+
 }  // namespace condition
 
 using NodeCondition =
     std::variant<condition::SlowFlush, condition::Stall, condition::LyingFlush, condition::FullDisk,
                  condition::CrashOnWrite, condition::SlowSteps, condition::LateTimers,
                  condition::Drift, condition::FrozenClock, condition::RateMultiplier,
-                 condition::DoubleSubmit, condition::StalledThread>;
+                 condition::DoubleSubmit, condition::StalledThread, condition::FailingRequests>;
 
 // Identifies an imposed condition. The number 0 means none.
 struct ConditionId {

@@ -78,6 +78,13 @@ void Machine::start() {
   cancel_restart();
 }
 
+void Machine::inform_process(Timers& timers, Scheduler& scheduler) {
+  process->set_load(conditions.load());
+  const Time monotonic = clock.monotonic(clock.local(scheduler.now()));
+  if (const auto timer = process->degrade(conditions.degradation(), monotonic))
+    timers.expire_now(id, *timer, scheduler);
+}
+
 void Machine::stop(CrashStyle style) {
   is_up_ = false;
   is_stopping_ = false;

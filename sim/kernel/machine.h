@@ -77,6 +77,8 @@ class Machine {
   bool refuses_connections() const { return refuses_connections_; }
   // Begins the next incarnation. REQUIRES that the node is down.
   void start();
+  // Tells the process what the present conditions do to its load and to its work.
+  void inform_process(Timers& timers, Scheduler& scheduler);
   // Begins a crash. The caller then empties the queues with stop_cpu(), discard_unflushed() and
   // requeue_after_crash(), and tells observers in between.
   void stop(CrashStyle style);

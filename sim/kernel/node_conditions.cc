@@ -38,6 +38,14 @@ Load NodeConditions::load() const {
   return load;
 }
 
+Degradation NodeConditions::degradation() const {
+  Degradation degradation;
+  if (const std::optional<Ratio> factor = cost_factor()) degradation.slowdown = *factor;
+  if (const Imposed* failing = newest<condition::FailingRequests>())
+    degradation.errors = std::get<condition::FailingRequests>(failing->what);
+  return degradation;
+}
+
 // The time names the stall, so that removing another fault leaves the program's events as they are.
 ThreadStall NodeConditions::thread_stall() const {
   ThreadStall stall;

@@ -45,6 +45,7 @@ class NodeConditions {
   }
 
   Load load() const;
+  Degradation degradation() const;
   ThreadStall thread_stall() const;
   // The factor by which SlowSteps raises the CPU's costs, if it holds.
   std::optional<Ratio> cost_factor() const {

@@ -252,6 +252,7 @@ void World::flush_completed(const Event& event) {
 void World::start(NodeId id) {
   Machine& node = at(id);
   node.start();
+  node.inform_process(timers_, scheduler_);
   const EventId event = begin_event(OccurrenceKind::booted, id, node.incarnation().value);
   StepContext context = begin_step(node, id, event);
   node.process->start(context);

@@ -22,6 +22,8 @@ bool changes_nothing(const NodeCondition& what) {
   if (const auto* twice = std::get_if<condition::DoubleSubmit>(&what)) {
     return twice->share.is_zero();
   }
+  if (const auto* failing = std::get_if<condition::FailingRequests>(&what))
+    return failing->share.is_zero();
   return false;
 }
 
@@ -50,7 +52,7 @@ ConditionId World::impose(NodeId id, NodeCondition what) {
   const ConditionId number{id, imposed.number};
   event_context().show_condition(OccurrenceKind::imposed, id, imposed.what);
   refresh_drift(node, id);
-  node.process->set_load(node.conditions.load());
+  node.inform_process(timers_, scheduler_);
   if (std::holds_alternative<condition::StalledThread>(imposed.what)) {
     if (const auto timer = node.process->stall_thread(node.conditions.thread_stall()))
       timers_.expire_now(id, *timer, scheduler_);
@@ -64,7 +66,7 @@ void World::lift(ConditionId condition) {
   const NodeConditions::Imposed imposed = node.conditions.remove(condition.number);
   event_context().show_condition(OccurrenceKind::lifted, condition.node, imposed.what);
   refresh_drift(node, condition.node);
-  node.process->set_load(node.conditions.load());
+  node.inform_process(timers_, scheduler_);
   end_condition(node, condition.node, imposed);
 }
 

@@ -10,6 +10,7 @@
 //   on_write_error(records, step)   if the disk refuses the records of a handler
 //   on_connection_error(error, step) if a peer's process is killed, or a TCP connection fails
 //   on_stop(step)                   at a graceful stop (SIGTERM)
+//   on_degradation(degradation, now) optional, for a server of jobs; see degradation.h
 //
 // on_stop() is optional: without it, the process ends at once. With it, the node goes on until it
 // calls Step::exit(), or is killed at the end of the grace period.
@@ -45,6 +46,7 @@
 #include <variant>
 
 #include "sim/protocol/config.h"
+#include "sim/protocol/degradation.h"
 #include "sim/protocol/goal.h"
 #include "sim/protocol/step.h"
 

@@ -37,7 +37,7 @@ class Notes {
   // that the message begins with the setting, as it does in a list that other Notes have filled.
   void adopt(Note note) const;
 
-  // The notes on a struct within these options, such as "detector" or "gray_failures.0".
+  // The notes on a struct within these options, such as "detector" or "kinds.0".
   template <Described T>
   Notes within(std::string_view name, const T& given, const T& usual = {}) const {
     return within(name, changed_fields(given, usual));

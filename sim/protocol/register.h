@@ -41,6 +41,7 @@ class Register {
             .connects = !std::same_as<decltype(&Config::connect), decltype(&NoConfig::connect)>,
             .forgets = can_forget,
             .detects = DetectsFailures<P>,
+            .degrades = can_degrade,
             .writes = !std::same_as<typename P::Record, Algorithm::Record>,
             .message_type = sends ? &typeid(typename P::Message) : nullptr,
             .messages = names_of(Type<typename P::Message>{}),
@@ -53,6 +54,7 @@ class Register {
  private:
   using Config = typename P::Config;
   static constexpr bool can_forget = requires { &P::remembers; };
+  static constexpr bool can_degrade = requires { &P::on_degradation; };
   static_assert(std::size(P::goals) <= max_goals, "a step keeps a bit for each goal");
 
   static const AlgorithmConfig& view(const std::any& config) {

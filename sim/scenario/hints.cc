@@ -164,6 +164,13 @@ std::string ScenarioHints::example(std::string_view path) const {
   return (key.empty() ? "" : in_quotes(key) + ": ") + example;
 }
 
+std::string_view ScenarioHints::successor_of(std::string_view key) const {
+  if (key != "gray_failures") return {};
+  return R"(these are faults now, as in "faults": [)"
+         R"({"at": "1s", "for": "2s", "slow_node": {"nodes": 1, "factor": 10}}, )"
+         R"({"at": "4s", "for": "2s", "fail_requests": {"nodes": 1, "share": "20%"}}])";
+}
+
 std::string ScenarioHints::places_of(std::string_view key) const {
   static const std::vector<OptionRow> rows = scenario_keys();
   std::vector<std::string> places;

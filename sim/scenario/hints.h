@@ -12,6 +12,7 @@ class ScenarioHints final : public FormatHints {
 
   std::string example(std::string_view path) const override;
   std::string places_of(std::string_view key) const override;
+  std::string_view successor_of(std::string_view key) const override;
 
  private:
   const Value& document_;

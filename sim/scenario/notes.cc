@@ -365,6 +365,8 @@ std::string why_lacking(Ability ability) {
       return "its nodes do not serve the operation administer";
     case Ability::named_timers:
       return "its nodes keep their timers to themselves";
+    case Ability::gray_failures:
+      return "its nodes are no endpoints";
     case Ability::tcp:
       return R"(the network needs "transport": "tcp")";
     case Ability::datagrams:
@@ -478,9 +480,14 @@ class IdleFault {
     }
   }
   std::string of(const SlowNode& slow) const {
-    const auto has_costs = [&](const NodeGroup& group) { return s_.cpu_of(group).has_costs(); };
+    const auto has_costs = [&](const NodeGroup& group) {
+      return s_.cpu_of(group).has_costs() || s_.has(group, Ability::gray_failures);
+    };
     const bool is_idle = slow.factor && !slow.service && !may_hit(slow.nodes, has_costs);
     return is_idle ? "its nodes have no cpu costs for the factor to multiply" : "";
+  }
+  std::string of(const FailRequests& failure) const {
+    return failure.share.is_zero() ? "share is 0" : "";
   }
   std::string of(const ClockJump& jump) const { return jump.by == Duration{} ? "by is 0" : ""; }
   std::string of(const ClockStrobe& strobe) const {

@@ -55,6 +55,8 @@ bool Scenario::has(const NodeGroup& group, Ability ability) const {
       return group.support(Operation::administer).served || group.traits().takes_commands;
     case Ability::visible_log:
       return group.traits().replicates_log || group.abilities.has(ability);
+    case Ability::gray_failures:
+      return group.algorithm->degrades;
     case Ability::tcp:
       return network.uses(Transport::tcp);
     case Ability::datagrams:

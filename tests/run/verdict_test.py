@@ -196,12 +196,13 @@ class NoFalsePass(Case):
 
 class NoFalseAccusation(Case):
     def test_max_fails_may_skip_an_endpoint(self):
-        ill = {"gray_failures": [{"kind": "black_hole", "from": "1s", "for": "1s"}]}
+        faults = [{"at": "1s", "fail_requests": "ill", "for": "1s"}]
         config = {"policy": "smooth_weighted_round_robin", "max_fails": 1}
         self.play({"duration": "5s", "workload": {"arrivals": {"periodic": "10/s"}}, "nodes": {
             "balancer": {"algorithm": "balancer", "members": ["well", "ill"],
                          "config": config},
-            "well": {"algorithm": "endpoint"}, "ill": {"algorithm": "endpoint", "config": ill}}}, 0)
+            "well": {"algorithm": "endpoint"}, "ill": {"algorithm": "endpoint"}},
+            "faults": faults}, 0)
 
     def test_a_proxy_promises_and_serves_only_what_its_members_do(self):
         for mode in ("proxy", "direct"):

@@ -55,7 +55,8 @@ SHARDS = changed(cluster("shard_directory", 1, b={"algorithm": "shard_server", "
 ENDPOINT = changed(cluster("endpoint", 1), {"faults": []})
 BALANCER = changed(cluster("balancer", 1, b={"algorithm": "endpoint", "count": 4}), {
     "nodes.a.members": ["b"], "workload.arrivals.poisson": "200/s", "workload.keys": 50,
-    "nodes.b.config.gray_failures": [{"kind": "zombie", "share": "20%"}], "faults.0.crash": 2})
+    "faults.0.crash": 2,
+    "faults.1": {"at": "0s", "fail_requests": {"nodes": "b", "share": "20%", "after_work": True}}})
 INFERENCE = changed(cluster("inference_server", 1), {
     "workload.inference": {"answer": 10}, "workload.arrivals.poisson": "10/s", "faults": []})
 ROUTER = changed(BALANCER, {"nodes.b": {"algorithm": "inference_server", "count": 4},
@@ -139,8 +140,6 @@ UNUSED = [
     (ENDPOINT, {".kinds": [{"service": "5ms"}]}, {".service": "1ms"}),
     (ENDPOINT, {".discipline": "processor_sharing"}, {".max_wait": "1ms"}),
     (ENDPOINT, {".queue_limit": 0}, {".max_wait": "1ms", ".discipline": "lifo"}),
-    (ENDPOINT, {".gray_failures": [{"kind": "zombie", "share": "50%"}]},
-     {".gray_failures.0.factor": 3}),
     (BALANCER, {"nodes.b.config.reports": {}}, {"nodes.b.config.reports.interval": "1ms"}),
     (INFERENCE, {}, {".transfer_token": "1ms", "workload.inference.think": "1s",
                      "workload.inference.context": 5, "workload.inference.trace_block": 5}),
@@ -160,7 +159,6 @@ UNUSED = [
     (cluster("paxos"), {}, {"workload.keys": 5, ".unsafe_quorums": True}),
     (ENDPOINT, {}, {"workload.retry_after": "1ms", "workload.retry_budget": "1%",
                     "disk.flush": "1s", "nodes.a.disk.flush": "1s"}),
-    (ENDPOINT, {".gray_failures": []}, {".gray_failures.0": {"kind": "slow", "from": "50s"}}),
     (RAFT, {"expect.verdict": "held"}, {"expect.property": "agreement"}),
     (RAFT, {"network.links": []}, {"network.links.0": {"from": 1, "to": 2}}),
     (RAFT, {"network.messages": []},

@@ -19,7 +19,8 @@ namespace ballast {
 //   cpu, disk, clock        that part of a node
 //   load                    the requests of a client
 //   command                 an operator's command, or a timer that is fired early
-BALLAST_ENUM(FaultTarget, crash, pause, link, cpu, disk, clock, load, command);
+//   answers                 the answers of a server, which are errors
+BALLAST_ENUM(FaultTarget, crash, pause, link, cpu, disk, clock, load, command, answers);
 
 // Overlapping faults of one name at one place are one period. A fault without a duration, such as a
 // jump of the clock, has a period that ends when it begins.

@@ -75,6 +75,15 @@ class Hosted final : public Process {
     return HasOnStop<P>;
   }
 
+  std::optional<std::uint32_t> degrade([[maybe_unused]] const Degradation& degradation,
+                                       [[maybe_unused]] Time monotonic) override {
+    if constexpr (requires { &P::on_degradation; }) {
+      if (const auto timer = node_->on_degradation(degradation, monotonic))
+        return static_cast<std::uint32_t>(*timer);
+    }
+    return std::nullopt;
+  }
+
   bool handles_connection_errors() const override { return HasOnConnectionError<P>; }
   bool handles_write_errors() const override { return HasOnWriteError<P>; }
   void write_failed([[maybe_unused]] std::uint64_t records,

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "sim/protocol/degradation.h"
 #include "sim/protocol/host/normalised_state.h"
 #include "sim/protocol/host/standing.h"
 #include "sim/protocol/reported_state.h"
@@ -121,6 +122,10 @@ class Process {
   virtual bool remembers() const { return true; }
   // Changes a client's request rate and duplicates. Other processes ignore this.
   virtual void set_load(const Load&) {}
+  // Begins or ends a gray failure, and returns the timer to fire; see degradation.h.
+  virtual std::optional<std::uint32_t> degrade(const Degradation&, Time /*monotonic*/) {
+    return std::nullopt;
+  }
   // For a program with threads: begins or ends a stall, and returns the timer that wakes the
   // program.
   virtual std::optional<std::uint32_t> stall_thread(ThreadStall) { return std::nullopt; }

@@ -53,6 +53,9 @@ class ProcessWrapper : public Process {
   }
   bool remembers() const override { return inner_->remembers(); }
   void set_load(const Load& load) override { inner_->set_load(load); }
+  std::optional<std::uint32_t> degrade(const Degradation& degradation, Time monotonic) override {
+    return inner_->degrade(degradation, monotonic);
+  }
   std::optional<std::uint32_t> stall_thread(ThreadStall stall) override {
     return inner_->stall_thread(stall);
   }

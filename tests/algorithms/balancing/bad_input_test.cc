@@ -20,6 +20,7 @@ struct Balanced {
   std::string members = R"(["endpoint"])";
   std::string count = "3";
   std::string workload = R"("arrivals": { "poisson": "100/s" })";
+  std::string faults = {};
 };
 std::string balanced_json(const Balanced& b) {
   return R"({ "name": "input", "duration": "5s", "nodes": {
@@ -28,7 +29,7 @@ std::string balanced_json(const Balanced& b) {
     "endpoint": { "algorithm": "endpoint", "count": )" +
          b.count + R"(, "config": { )" + b.endpoint + R"( } } },
     "network": { "latency": "100us" }, "workload": { )" +
-         b.workload + " } }";
+         b.workload + R"( }, "faults": [)" + b.faults + "] }";
 }
 Problems balanced_problems(const Balanced& b) {
   Problems problems;
@@ -143,15 +144,17 @@ TEST_CASE("a load at or above capacity is allowed, with a note") {
 
 TEST_CASE("with all endpoints ejected, requests are rejected unless panic mode routes them") {
   const std::string eject = R"("policy": "random", "outlier": {"max_share": 1})";
-  const std::string ill = R"("gray_failures": [{"kind": "black_hole", "from": "1s"}])";
-  const RunOutcome nobody = balanced_run({eject, ill});
+  const std::string ill = R"({"at": "1s", "fail_requests": "endpoint"})";
+  const RunOutcome nobody = balanced_run({.balancer = eject, .faults = ill});
   CHECK(nobody.violations.empty());
   // Each of the three is ejected after five failures.
   CHECK(nobody.routed == nobody.ok + 15);
   CHECK(nobody.fail > 300);
-  const RunOutcome panic = balanced_run({eject + R"(, "panic_threshold": "50%")", ill});
+  const RunOutcome panic =
+      balanced_run({.balancer = eject + R"(, "panic_threshold": "50%")", .faults = ill});
   CHECK(panic.routed == panic.ok + panic.fail);
   // Envoy's default limit lets only the first endpoint be ejected.
-  const RunOutcome usual = balanced_run({R"("policy": "random", "outlier": {})", ill});
+  const RunOutcome usual =
+      balanced_run({.balancer = R"("policy": "random", "outlier": {})", .faults = ill});
   CHECK(usual.routed > usual.ok + 100);
 }

@@ -1,4 +1,4 @@
-// Disciplines, gray_failures, reports and cancellation of an endpoint.
+// Disciplines, draining, reports and cancellation of an endpoint.
 #include <doctest/doctest.h>
 
 #include <map>
@@ -148,53 +148,7 @@ TEST_CASE("only the balancer that sent a request cancels it") {
   CHECK(endpoint.state().in_progress == 1);
 }
 
-// --- GrayFailure
-// -------------------------------------------------------------------------------------
-
-TEST_CASE("a black hole fails requests at once, while probes find it well") {
-  EndpointWithOptions endpoint(
-      R"({"gray_failures": [{"kind": "black_hole", "from": "1s", "for": "1s"}]})");
-  CHECK(endpoint.take(1).replies.empty());
-  endpoint.at(1_s);
-  const auto step = endpoint.take(2);
-  CHECK(failed(step) == Tickets{2});
-  CHECK(endpoint.receive(n1, Probe{7}).message<ProbeReply>().round == 7);
-  CHECK(endpoint.state().waiting == 0);
-  CHECK(done(endpoint.finish(1012_ms)).size() == 1);  // what it had before is done well
-  endpoint.at(2_s);
-  CHECK(endpoint.take(3).replies.empty());
-}
-
-TEST_CASE("a zombie works on requests and then fails them") {
-  EndpointWithOptions endpoint(R"({"gray_failures": [{"kind": "zombie"}]})");
-  CHECK(endpoint.take(1).timer(EndpointTimer::done)->min == 12_ms);
-  CHECK(endpoint.receive(n1, Probe{1}).messages<ProbeReply>() == 1);
-  CHECK(failed(endpoint.finish(12_ms)) == Tickets{1});
-}
-
-TEST_CASE("a slow endpoint multiplies the service time of new requests") {
-  EndpointWithOptions endpoint(R"({"gray_failures": [{"kind": "slow", "factor": 3}]})");
-  CHECK(endpoint.take(1).timer(EndpointTimer::done)->min == 36_ms);
-}
-
-TEST_CASE("a gray failure may affect only a share of the requests") {
-  EndpointWithOptions endpoint(
-      R"({"gray_failures": [{"kind": "black_hole", "share": "25%"}], "service": "0s"})");
-  int failures = 0;
-  for (std::uint64_t i = 1; i <= 4'000; ++i) {
-    failures += failed(endpoint.take(i)).size() == 1;
-    endpoint.fire(EndpointTimer::done);
-  }
-  CHECK(failures > 1'000 - 110);  // four standard deviations of a binomial count
-  CHECK(failures < 1'000 + 110);
-}
-
-TEST_CASE("a client that asks directly is told of failures") {
-  EndpointWithOptions endpoint(R"({"gray_failures": [{"kind": "black_hole"}]})");
-  const auto step = endpoint.ask({{client, 0, 1}, {Operation::work, 0, 0, 0, 0}});
-  REQUIRE(step.replies.size() == 1);
-  CHECK(step.replies[0].response.outcome == Outcome::failed);
-}
+// --- Draining ------------------------------------------------------------------------------------
 
 TEST_CASE("a draining endpoint says so, and finishes what it has") {
   EndpointWithOptions endpoint(R"({"drain": {"from": "1s", "for": "1s"}})");

@@ -67,9 +67,9 @@ class Observed(Case):
         blink = self.observe([fault("1s", "1ms", crash=2)])
         self.assert_blames(blink, "n2", "restarts")
 
-    def test_a_gray_failure_needs_no_fault(self):
-        ill = balanced(gray_failures=[{"kind": "zombie", "from": "1s"}])
-        self.assert_blames(self.rerun([], clock=None, **ill), "n3", "upstream_errors")
+    def test_an_endpoint_that_answers_with_errors(self):
+        errors = {"at": "1s", "fail_requests": {"nodes": 3, "after_work": True}}
+        self.assert_blames(self.observe([errors], **balanced()), "n3", "upstream_errors")
 
     def test_a_clock_jump_is_not_a_slow_link(self):
         jump = {"at": "1s", "clock_jump": {"nodes": 4, "by": "1h"}}
@@ -113,10 +113,9 @@ class States(Case):
 
     def test_an_endpoint_is_compared_with_its_peers_in_other_groups(self):
         pool = balanced()
-        pool["nodes"]["odd"] = {"algorithm": "endpoint", "config": {
-            "service": "10ms", "gray_failures": [{"kind": "black_hole"}]}}
+        pool["nodes"]["odd"] = {"algorithm": "endpoint", "config": {"service": "10ms"}}
         pool["nodes"]["balancer"]["members"].append("odd")
-        self.assertEqual(self.observe([], **pool)["named"], ["n5"])
+        self.assertEqual(self.observe([{"at": "0s", "fail_requests": 5}], **pool)["named"], ["n5"])
 
     def test_a_bound_that_the_run_misses_is_the_objective(self):
         slow = balanced(service="25ms") | {"network": {"latency": "100us"}}

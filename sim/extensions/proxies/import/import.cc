@@ -201,23 +201,18 @@ std::string servers_text(const Draft& draft, const Load& load) {
     "store": { "count": 3, "algorithm": "raft" },
     "cell": { "count": 2, "algorithm": "lock_service", "config": { "lock_delay": "0s" } },
     "patroni": { "algorithm": "lock_client", "config": { "hold_limit": "30s" } })";
-  const std::string variant = R"(,
-      "variants": [{ "nodes": [2], "config": { "gray_failures": [
-        { "kind": "unavailable", "from": )" +
-                              json_of(draft.answers.fault_at) +
-                              ", \"for\": " + json_of(fault_length) + " }] } }]";
   return head + R"(, "algorithm": "endpoint",
                 "config": { )" +
-         load.server + " }" + (draft.answers.fault == ServerFault::error ? variant : "") + " }";
+         load.server + " } }";
 }
 
 std::string fault_text(const Draft& draft) {
   const ServerFault fault = draft.answers.fault;
-  if (fault == ServerFault::error) return "";
-  const std::string action = fault == ServerFault::freeze ? R"("pause": { "nodes": 2 })"
-                             : fault == ServerFault::lose
-                                 ? R"("crash": { "nodes": 2 })"
-                                 : R"("crash": { "nodes": 2, "refuse": true })";
+  const std::string action =
+      fault == ServerFault::freeze  ? R"("pause": { "nodes": 2 })"
+      : fault == ServerFault::error ? R"("fail_requests": { "nodes": 2, "probes": true })"
+      : fault == ServerFault::lose  ? R"("crash": { "nodes": 2 })"
+                                    : R"("crash": { "nodes": 2, "refuse": true })";
   const std::string line =
       R"("faults": [{ "at": )" + json_of(draft.answers.fault_at) + ", " + action +
       (draft.is_patroni ? " }]," : ", \"for\": " + json_of(fault_length) + " }],");

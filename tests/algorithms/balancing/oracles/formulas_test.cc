@@ -119,7 +119,7 @@ TEST_CASE("a closed loop: mean value analysis") {
 
 TEST_CASE("retries of independent failures: success 1 - p^(N+1), load success / (1 - p)") {
   Queue q = without_queueing();
-  q.endpoint = R"(, "gray_failures": [{"kind": "black_hole", "share": "20%"}])";
+  q.faults = R"([{"at": "0s", "fail_requests": {"nodes": "endpoint", "share": "20%"}}])";
   q.config = R"(, "retries": 3, "independent_attempts": true)";
   const RunOutcome outcome = run(scenario_of(q, R"({ "max_requests": 60000 })"));
   CHECK(outcome.violations.empty());

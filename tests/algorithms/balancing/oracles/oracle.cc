@@ -65,7 +65,8 @@ std::string scenario_json(const Queue& q, const std::string& statistics) {
          (q.policy.empty() ? "" : balancer) + endpoint + R"( }, "network": { "latency": )" +
          q.latency + R"( }, "workload": { "arrivals": )" + q.arrivals +
          R"(, "timeout": "100000s", "operations": { "work": 1 })" + q.workload +
-         R"( }, "statistics": )" + statistics + R"(, "budget": { "events": 1000000000000 } })";
+         R"( }, "faults": )" + q.faults + R"(, "statistics": )" + statistics +
+         R"(, "budget": { "events": 1000000000000 } })";
 }
 
 Scenario scenario_of(const Queue& queue, const std::string& statistics) {

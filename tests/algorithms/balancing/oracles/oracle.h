@@ -26,6 +26,7 @@ struct Queue {
   std::string latency = R"("0s")";  // of the network, one way
   std::string endpoint = {};        // more endpoint options, with a leading comma
   std::string workload = {};        // more workload options, with a leading comma
+  std::string faults = "[]";
 };
 std::string scenario_json(const Queue& queue, const std::string& statistics);
 Scenario scenario_of(const Queue& queue, const std::string& statistics);

@@ -64,13 +64,11 @@ def scenario(case, trial, proxy):
                   "queue_probes": case.checks_wait}
         if case.idle:
             config["keepalive_timeout"] = seconds(case.idle)
-        if case.fault in ("503", "unavailable") and n in case.victims:
-            kind = case.fault.replace("503", "black_hole")
-            config["gray_failures"] = [{"kind": kind, "from": seconds(begin), **period}]
         nodes[f"s{n}"] = {"algorithm": "endpoint", "config": config}
     victims = {"nodes": [n + 1 for n in case.victims]}
     fault = {"kill": {"crash": {**victims, "refuse": True}}, "freeze": {"pause": victims},
-             "lose": {"crash": victims}}
+             "lose": {"crash": victims}, "503": {"fail_requests": victims},
+             "unavailable": {"fail_requests": {**victims, "probes": True}}}
     if case.fault.endswith("%"):
         fault[case.fault] = {"loss": {"rate": case.fault, "to": victims["nodes"]}}
     return {"name": "products", "seed": 1 + trial, "network": {"latency": seconds(case.latency)},
