@@ -85,6 +85,7 @@ class FamilyGenerator : FaultDraws {
   FaultAction draw_disk_fault();
   FaultAction draw_clock_fault();
   FaultAction draw_pause();
+  FaultAction draw_gray_failure();
   FaultAction draw_slowdown();
   FaultAction draw_flap();
   FaultAction draw_triggered_fault();
@@ -376,7 +377,20 @@ FaultAction FamilyGenerator::draw_pause() {
   return pause;
 }
 
+FaultAction FamilyGenerator::draw_gray_failure() {
+  const Selector victim =
+      Selector::of({context_.endpoints[random_.below(context_.endpoints.size())]});
+  if (coin_flip())
+    return SlowNode{.nodes = victim, .factor = Ratio{draw(SlowdownOdds::work_factor), 1}};
+  FailRequests failure = fault_on<FailRequests>(victim);
+  failure.share = {1, draw(SlowdownOdds::requests_per_error)};
+  failure.after_work = coin_flip();
+  failure.probes = coin_flip();
+  return failure;
+}
+
 FaultAction FamilyGenerator::draw_slowdown() {
+  if (!context_.endpoints.empty() && chance(SlowdownOdds::gray_failure)) return draw_gray_failure();
   if (chance(SlowdownOdds::slow_disk)) {
     SlowDisk disk = fault_on<SlowDisk>(draw_server_set());
     disk.flush = Distribution::uniform({}, draw_effect_time());

@@ -23,6 +23,7 @@ struct NemesisContext {
   Duration duration;                // Faults begin within this time.
   bool targets_all_groups = false;  // Faults also hit the servers outside the first group.
 
+  std::vector<NodeId> endpoints;  // These servers, of any group, have Ability::gray_failures.
   // The remaining fields describe the first group's algorithm.
   std::vector<std::string> timers;  // The nemesis may fire the timers with these names early.
   bool is_diskless = false;         // It has no disk, so crashes must leave a majority with state.

@@ -153,6 +153,11 @@ struct SlowdownOdds {
   // The service time is at most this fraction of TimingOdds::effect_time, so 1 % of the timeout.
   // The node should be slow, not overloaded.
   static constexpr Ratio service_time_factor{1, 300};
+  // If there are endpoints, this share of the family slows down their work, or fails it. The ranges
+  // reach from a loss that spare capacity or one retry hides, to that of the whole server.
+  static constexpr Ratio gray_failure{2, 3};
+  static constexpr LogRange work_factor{2, 20};
+  static constexpr LogRange requests_per_error{1, 16};
 };
 
 struct ClientFaultOdds {

@@ -34,7 +34,7 @@ namespace ballast {
 //   crash       nodes that lose their memory, one, several or all, and come back or not
 //   torn        crashes during a write
 //   pause       paused nodes
-//   slow        slow nodes and disks
+//   slow        slow nodes and disks, and endpoints that answer with errors
 //   disk        full disks, failing writes, detected bit rot, within a minority
 //   clock       clocks that jump, drift, swing and stop, and late timers
 //   leadership  needless elections

@@ -229,6 +229,13 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.duration = scenario.length();
   context.is_diskless = first.algorithm->forgets;
   context.targets_all_groups = has_connected_groups(scenario);
+  NodeId node;
+  for (const NodeGroup& group : scenario.groups) {
+    for (std::uint32_t i = 0; i < group.count; ++i) {
+      node = node.next();
+      if (scenario.has(group, Ability::gray_failures)) context.endpoints.push_back(node);
+    }
+  }
   context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
   context.may_count_ticks = !first.abilities.has(Ability::timeout_timers);
   context.has_threads = first.abilities.has(Ability::threads);
