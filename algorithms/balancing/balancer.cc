@@ -413,12 +413,7 @@ void Balancer::forward_directly(PendingRequest& pending, Step<Balancer>& step) {
 }
 
 Request Balancer::copy_for_attempt(const PendingRequest& pending) const {
-  Request request = pending.request;
-  if (config_.independent_attempts && pending.picks > 0 && !config_.prompts &&
-      request.command.operation == Operation::work) {
-    request.command.work = mix(request.command.work + pending.picks);
-  }
-  return request;
+  return config_.prompts ? pending.request : retries_.next_attempt(pending.request, pending, now_);
 }
 
 void Balancer::send_attempt(PendingRequest& pending, const Request& request, std::uint32_t endpoint,

@@ -33,19 +33,11 @@ void note_weights(const BalancerConfig& config, const Notes& notes) {
 }
 
 void note_retries(const BalancerConfig& config, const Notes& notes) {
-  if (config.retries == 0) {
-    notes.unused({"backoff", "retry_timeout"}, "retries is 0");
-  } else if (const std::optional<BackOff>& backoff = config.backoff;
-             backoff && config.retries == 1) {
-    notes.within("backoff", *backoff)
-        .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
-  }
+  config.note_unused_retry_options(notes);
   if (config.retries == 0 && !config.hedge) {
     notes.unused({"retry_budget", "independent_attempts", "reselections", "non_idempotent"},
                  "a request has only one attempt; set retries or hedge");
   }
-  if (config.per_try_timeout > config.timeout)
-    notes.unused({"per_try_timeout"}, "timeout ends the request earlier");
   if (config.hedge && config.hedge->delay > config.timeout) {
     notes.add("hedge_after_timeout", "hedge.delay",
               "exceeds timeout, so only a failure sends a copy");
@@ -100,6 +92,7 @@ std::string_view first_proxy_only_option(const BalancerConfig& config) {
       {"hedge", config.hedge.has_value()},
       {"per_try_timeout", config.per_try_timeout > Duration{}},
       {"cancel", config.cancel},
+      {"propagate_deadline", config.propagate_deadline},
       {"connect_timeout", config.connect_timeout > Duration{}},
       {"max_fails", config.max_fails > 0},
       {"max_connections", !config.max_connections.empty()},
@@ -159,13 +152,6 @@ struct NoRandomness {
 };
 
 }  // namespace
-
-bool BalancerConfig::retries_on(RetryOn failure) const {
-  const bool is_connect = failure == RetryOn::refused || failure == RetryOn::connect_timeout;
-  return std::ranges::any_of(retry_on, [&](RetryOn each) {
-    return each == failure || (is_connect && each == RetryOn::connect);
-  });
-}
 
 std::string_view BalancerConfig::hashed_bytes(const std::string* key_name, std::uint64_t number,
                                               std::string& buffer) const {
@@ -386,6 +372,7 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
   if (sidecar_members.size() == endpoints_of(peers).size()) {
     notes.unused({"cancel"},
                  "only an endpoint, an inference server or a balancer can cancel a request");
+    notes.unused({"propagate_deadline"}, "only an endpoint drops expired jobs");
   }
   if (peers.has_detector && probes_in_rounds())
     notes.unused({"probe_failures"}, "the scenario's failure_detector checks the endpoints");
@@ -393,7 +380,7 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
     notes.add("detector_ignored", "probe_schedule",
               "is not rounds, so the balancer ignores the failure_detector");
   if (peers.job_model == InferenceWorkload::name)
-    notes.unused({"independent_attempts"},
+    notes.unused({"independent_attempts", "propagate_deadline"},
                  "this option is for plain jobs, and the workload sends prompts");
 }
 

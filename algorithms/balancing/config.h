@@ -13,7 +13,6 @@
 
 #include "algorithms/balancing/admission.h"
 #include "algorithms/balancing/autoscaler.h"
-#include "algorithms/balancing/budget.h"
 #include "algorithms/balancing/messages.h"
 #include "algorithms/balancing/options.h"
 #include "algorithms/balancing/outlier.h"
@@ -43,22 +42,15 @@ constexpr auto enumerators(Product) {
 }
 
 // The table `fields` below documents each option.
-struct BalancerConfig : AlgorithmConfig {
+struct BalancerConfig : AlgorithmConfig, RetryOptions {
   PolicyChoice policy{"round_robin"};
   std::vector<std::uint64_t> weights;
-  Duration timeout = 1_s;
-  std::uint32_t retries = 0;
   Duration probe_interval = 100_ms;
   std::uint64_t probe_failures = 3;
   BalancerBug bug = {};
-  std::optional<BackOff> backoff;
-  Duration per_try_timeout;
-  std::optional<BudgetOptions> retry_budget;
   std::optional<HedgeOptions> hedge;
   // Whether the balancer sends a Cancel for an attempt that has timed out.
   bool cancel = false;
-  // Whether each attempt of a request draws a service time of its own.
-  bool independent_attempts = false;
   // The policy may pick again this often if it picks an endpoint that the request has tried.
   std::uint32_t reselections = 0;
   std::uint32_t max_in_flight = 0;
@@ -92,9 +84,6 @@ struct BalancerConfig : AlgorithmConfig {
   std::uint32_t max_fails = 0;
   Duration fail_timeout = 10_s;
   Duration connect_timeout;
-  std::vector<RetryOn> retry_on{RetryOn::connect, RetryOn::reset, RetryOn::timeout,
-                                RetryOn::status};
-  RetryTo retry_to = RetryTo::any;
   // After a refused connection, a retry at the same endpoint waits this long.
   Duration turnaround;
   std::vector<std::uint32_t> max_connections;
@@ -106,8 +95,6 @@ struct BalancerConfig : AlgorithmConfig {
   ProbeType probe_type = ProbeType::status;
   // With this option, failed requests count against an endpoint's probes.
   std::optional<ObserveOptions> observe;
-  std::optional<Duration> retry_timeout;
-  Ratio non_idempotent;
   // These three limit the requests that wait for one endpoint, those in progress at all endpoints
   // together, and all that wait in the balancer.
   std::uint32_t max_queue = 0;
@@ -121,7 +108,6 @@ struct BalancerConfig : AlgorithmConfig {
   bool queues_at_endpoints() const {
     return max_queue > 0 && (policy.text == "leastconn" || policy.text == "least_connections");
   }
-  bool retries_on(RetryOn failure) const;
   // Returns whether a request goes to the backups when all regular endpoints are full or have
   // failed it, even though they are up. nginx does this.
   bool falls_back_to_backups() const {
@@ -199,6 +185,11 @@ struct BalancerConfig : AlgorithmConfig {
           .under("Retries"),
       field("cancel", &BalancerConfig::cancel,
             "Whether attempts that time out are cancelled at their endpoints.")
+          .under("Retries"),
+      field("propagate_deadline", &BalancerConfig::propagate_deadline,
+            "Whether each attempt of a job says how long the balancer will wait for it, as "
+            "grpc-timeout does. An endpoint drops a job whose deadline has passed in its queue. "
+            "The client's own deadline is passed on in any case.")
           .under("Retries"),
       field("independent_attempts", &BalancerConfig::independent_attempts,
             "Whether each retry or hedge draws a new service time, as when endpoints are slow at "

@@ -119,6 +119,7 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   job.request = request.id;
   job.priority = request.command.key % config_.priority_levels;
   job.work = request.command.work;
+  if (const auto left = request.command.time_left()) job.deadline = saturating_add(now_, *left);
   job.connection = step.connection();
   if (config_.keepalive_timeout && job.connection && request.command.operation == Operation::work &&
       open_requests_by_connection_[job.connection]++ == 0)
@@ -224,7 +225,7 @@ bool Endpoint::is_hit_by_errors(Job& job, Step<Endpoint>& step) const {
 }
 
 bool Endpoint::fails_without_work(Job& job, Step<Endpoint>& step) const {
-  return !errors_.after_work && is_hit_by_errors(job, step);
+  return now_ >= job.deadline || (!errors_.after_work && is_hit_by_errors(job, step));
 }
 
 void Endpoint::push_to_queue(const Job& job) {

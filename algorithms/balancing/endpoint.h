@@ -229,7 +229,7 @@ class Endpoint : public Algorithm {
     // This random word decides whether `fail_requests` hits the job. It is drawn only once, because
     // a job is tested up to three times, and would otherwise fail more often than the fault says.
     std::optional<std::uint32_t> error_draw;
-    // The job has met that fault at the head of the queue, and fails without any work.
+    // The job has met that fault or its deadline in the queue, and fails without any work.
     bool is_skipped = false;
     // A probe that came as a message keeps its round in `work`. A read request is a probe too.
     bool is_probe = false;
@@ -239,6 +239,8 @@ class Endpoint : public Algorithm {
     Stage stage = Stage::whole;
     // The job is refused if it is still queued at this time.
     Time expires_at = Time::max();
+    // The sender has said that it waits only until this time.
+    Time deadline = Time::max();
   };
   // The LIFO and priority queues serve the lowest rank first, and equal ranks in order of arrival.
   struct RankedJob {

@@ -6,9 +6,12 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "sim/base/describe.h"
 #include "sim/base/rate.h"
+#include "sim/protocol/notes.h"
+#include "sim/protocol/retry.h"
 
 namespace ballast::balancing {
 
@@ -17,81 +20,6 @@ using namespace literals;
 inline constexpr std::int64_t second_ns = 1'000'000'000;
 
 // --- Retries ------------------------------------------------------------------------------------
-
-// Retry n waits for min(base * multiplier^(n - 1), max), changed by the jitter to
-//   none          exactly that                 full    anything from 0 to that
-//   proportional  from 0.8 to 1.2 of it        equal   from a half of it to all of it
-BALLAST_ENUM(Jitter, none, full, equal, proportional);
-struct BackOff {
-  Duration base = 25_ms;
-  std::uint32_t multiplier = 2;
-  Duration max = 250_ms;
-  Jitter jitter = Jitter::full;
-  static constexpr std::string_view name = "backoff";
-  static constexpr auto fields = Fields{
-      field("base", &BackOff::base, "The delay of the first retry: Envoy's 25 ms."),
-      field("multiplier", &BackOff::multiplier, "The factor by which each further delay grows.")
-          .at_least(1)
-          .at_most(1'000),
-      field("max", &BackOff::max, "The longest delay; Envoy uses 10 times the base."),
-      field("jitter", &BackOff::jitter,
-            "full: from 0 to the delay (Envoy). equal: from half of it. proportional: 20 % more or "
-            "less (gRPC A6).")};
-};
-
-namespace budget {
-// This budget follows the retry throttling of gRPC's proposal A6.
-struct Throttle {
-  std::uint32_t max_tokens = 10;
-  Ratio token_ratio{1, 10};
-  static constexpr std::string_view name = "throttle";
-  static constexpr std::string_view doc =
-      "Failures cost tokens and successes earn them; retries need more than half of max_tokens.";
-  static constexpr auto fields = Fields{
-      field("max_tokens", &Throttle::max_tokens, "The initial and the largest number of tokens.")
-          .at_least(1)
-          .at_most(1'000'000),
-      field("token_ratio", &Throttle::token_ratio, "The tokens that a success earns.")
-          .at_most(1'000'000)};
-};
-// This budget follows Envoy's retry_budget.
-struct Share {
-  Ratio percent{1, 5};
-  std::uint32_t min_concurrency = 3;
-  static constexpr std::string_view name = "share";
-  static constexpr std::string_view doc =
-      "Limits the retries in flight to a share of all requests in flight.";
-  static constexpr auto fields =
-      Fields{field("percent", &Share::percent, "The allowed share of the requests in flight."),
-             field("min_concurrency", &Share::min_concurrency,
-                   "The number of retries that is always allowed.")};
-};
-// This budget follows Finagle's RetryBudget.
-struct Leaky {
-  Ratio percent{1, 5};
-  std::uint32_t min_per_second = 10;
-  Duration ttl = 10_s;
-  static constexpr std::string_view name = "leaky";
-  static constexpr std::string_view doc =
-      "Each request earns part of a retry, which expires; a reserve refills every second.";
-  static constexpr auto fields =
-      Fields{field("percent", &Leaky::percent, "Retries per request.").at_most(1'000),
-             field("min_per_second", &Leaky::min_per_second,
-                   "Retries per second that are always allowed."),
-             field("ttl", &Leaky::ttl, "How long earned retries stay usable.").at_least(second_ns)};
-};
-// This budget follows the token bucket of M. Brooker (2022-02-28).
-struct Tokens {
-  Ratio per_request{1, 10};
-  std::uint32_t cap = 5;
-  static constexpr std::string_view name = "tokens";
-  static constexpr std::string_view doc = "Each request earns part of a token; a retry costs one.";
-  static constexpr auto fields = Fields{
-      field("per_request", &Tokens::per_request, "The tokens that a request earns.").at_most(1'000),
-      field("cap", &Tokens::cap, "The initial and the largest number of tokens.").at_least(1)};
-};
-}  // namespace budget
-using BudgetOptions = std::variant<budget::Throttle, budget::Share, budget::Leaky, budget::Tokens>;
 
 struct HedgeOptions {
   Duration delay = 10_ms;
@@ -126,6 +54,28 @@ constexpr bool may_have_reached_endpoint(RetryOn failure) {
 // A retry goes to any endpoint, to the same one, usually to another than the last (redispatch), or
 // to one that the request has not tried.
 BALLAST_ENUM(RetryTo, any, same, redispatch, untried);
+
+// The rules for the attempts of a request. A balancer and an endpoint's call share them, and each
+// documents those that it offers.
+struct RetryOptions {
+  Duration timeout = 1_s;
+  std::uint32_t retries = 0;
+  std::optional<BackOff> backoff;
+  Duration per_try_timeout;
+  std::optional<BudgetOptions> retry_budget;
+  std::vector<RetryOn> retry_on{RetryOn::connect, RetryOn::reset, RetryOn::timeout,
+                                RetryOn::status};
+  RetryTo retry_to = RetryTo::any;
+  std::optional<Duration> retry_timeout;
+  Ratio non_idempotent;
+  // Whether each attempt of a request draws a service time of its own.
+  bool independent_attempts = false;
+  bool propagate_deadline = false;
+
+  bool retries_on(RetryOn failure) const;
+  // Notes the options that the others leave without an effect.
+  void note_unused_retry_options(const Notes& notes) const;
+};
 
 // --- Connections --------------------------------------------------------------------------------
 

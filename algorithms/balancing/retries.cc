@@ -2,9 +2,27 @@
 
 #include <algorithm>
 
-#include "algorithms/balancing/balancer.h"
+#include "sim/base/random.h"
 
 namespace ballast::balancing {
+
+bool RetryOptions::retries_on(RetryOn failure) const {
+  const bool is_connect = failure == RetryOn::refused || failure == RetryOn::connect_timeout;
+  return std::ranges::any_of(retry_on, [&](RetryOn each) {
+    return each == failure || (is_connect && each == RetryOn::connect);
+  });
+}
+
+void RetryOptions::note_unused_retry_options(const Notes& notes) const {
+  if (retries == 0) {
+    notes.unused({"backoff", "retry_timeout"}, "retries is 0");
+  } else if (backoff && retries == 1) {
+    notes.within("backoff", *backoff)
+        .unused({"multiplier", "max"}, "retries is 1, and the first retry waits for base");
+  }
+  if (per_try_timeout > timeout)
+    notes.unused({"per_try_timeout"}, "timeout ends the request earlier");
+}
 
 bool Retries::allows(const Request& request, const AttemptHistory& history,
                      std::optional<RetryOn> failure, Time now) const {
@@ -35,32 +53,16 @@ bool Retries::keeps_endpoint(const AttemptHistory& history, LastEndpoint last) c
          (last.is_only_candidate || (last.is_hashed && history.retries + 1 < config_->retries));
 }
 
-Duration Retries::backoff(std::uint32_t retry, Step<Balancer>& step) const {
-  const BackOff& options = *config_->backoff;
-  Wide delay = static_cast<Wide>(static_cast<std::uint64_t>(options.base.ns));
-  const auto max_ns = static_cast<std::uint64_t>(std::max(options.max, options.base).ns);
-  for (std::uint32_t i = 1; i < retry && delay < max_ns; ++i) delay *= options.multiplier;
-  const auto delay_ns = static_cast<std::uint64_t>(std::min<Wide>(delay, max_ns));
-  std::uint64_t shortest_ns = delay_ns;
-  std::uint64_t range = 1;
-  switch (options.jitter) {
-    case Jitter::none:
-      break;
-    case Jitter::full:
-      shortest_ns = 0;
-      range = delay_ns + 1;
-      break;
-    case Jitter::equal:
-      shortest_ns = delay_ns / 2;
-      range = delay_ns - shortest_ns + 1;
-      break;
-    case Jitter::proportional:
-      // gRPC's proposal A6 waits from 0.8 to 1.2 times the delay.
-      shortest_ns = delay_ns / 5 * 4;
-      range = delay_ns / 5 * 2 + 1;
-      break;
-  }
-  return {static_cast<std::int64_t>(shortest_ns + (range > 1 ? step.choose(range) : 0))};
+Request Retries::next_attempt(Request request, const AttemptHistory& history, Time now) const {
+  Command& job = request.command;
+  if (job.operation != Operation::work) return request;
+  if (config_->independent_attempts && history.picks > 0) job.work = mix(job.work + history.picks);
+  const Duration age = now - history.arrived_at;
+  if (const std::optional<Duration> left = job.time_left()) job.limit_time(*left - age);
+  if (!config_->propagate_deadline) return request;
+  job.limit_time(config_->timeout - age);
+  if (config_->per_try_timeout > Duration{}) job.limit_time(config_->per_try_timeout);
+  return request;
 }
 
 }  // namespace ballast::balancing

@@ -1,18 +1,14 @@
-// A balancer's rules for sending a request again: whether, where and when.
+// The rules by which balancers and endpoints send a request again: whether, where and when.
 #pragma once
 
 #include <memory>
 #include <optional>
 
-#include "algorithms/balancing/budget.h"
-#include "algorithms/balancing/config.h"
+#include "algorithms/balancing/options.h"
+#include "sim/protocol/retry.h"
 #include "sim/protocol/step.h"
 
-namespace ballast {
-
-class Balancer;
-
-namespace balancing {
+namespace ballast::balancing {
 
 // The attempts of one request so far.
 struct AttemptHistory {
@@ -30,7 +26,7 @@ struct AttemptHistory {
 // Decides whether, where and when a request is sent again, and owns the retry budget.
 class Retries {
  public:
-  explicit Retries(std::shared_ptr<const BalancerConfig> config)
+  explicit Retries(std::shared_ptr<const RetryOptions> config)
       : config_(std::move(config)), budget_(config_->retry_budget) {}
 
   // Returns whether the options allow a retry after this failure. `failure` is empty
@@ -56,14 +52,19 @@ class Retries {
   // Returns whether the next retry goes to the same endpoint, without a new pick.
   bool keeps_endpoint(const AttemptHistory& history, LastEndpoint last) const;
   // Returns the wait before a retry; the first has the number 1. REQUIRES the option backoff.
-  Duration backoff(std::uint32_t retry, Step<Balancer>& step) const;
+  template <class P>
+  Duration backoff(std::uint32_t retry, Step<P>& step) const {
+    return config_->backoff->draw_wait(retry, [&](std::uint64_t n) { return step.choose(n); });
+  }
+  // Returns the request for the next attempt, with its size and its deadline. A deadline in
+  // `request` counts from history.arrived_at. REQUIRES that the request is no prompt.
+  Request next_attempt(Request request, const AttemptHistory& history, Time now) const;
 
  private:
-  std::shared_ptr<const BalancerConfig> config_;
+  std::shared_ptr<const RetryOptions> config_;
   RetryBudget budget_;
   // Counts the requests in flight that have been sent more than once.
   std::uint64_t repeated_requests_ = 0;
 };
 
-}  // namespace balancing
-}  // namespace ballast
+}  // namespace ballast::balancing

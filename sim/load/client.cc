@@ -14,6 +14,16 @@ Workload effective_workload(Workload workload) {
   return workload;
 }
 
+// The bucket starts empty, or many clients with few requests each would exceed the share.
+RetryBudget budget_of(const Workload& workload) {
+  if (!workload.retry_budget) return {};
+  // Without a cap, a long healthy period would save up enough tokens for a retry storm.
+  constexpr std::uint32_t max_retries_in_burst = 10;
+  RetryBudget budget(budgets::Tokens{*workload.retry_budget, max_retries_in_burst});
+  budget.clear();
+  return budget;
+}
+
 Duration since_start(const Workload& workload, Time now) { return now - (Time{} + workload.start); }
 
 bool has_stopped(const Workload& workload, Time now) {
@@ -32,7 +42,7 @@ Client::Client(ClientSettings settings)
       jobs_(std::move(settings.jobs)),
       read_backs_(server_chooser_.target_count()),
       final_reads_(workload_.final_reads, server_chooser_.target_count()),
-      retry_limiter_(workload_.retry_budget) {
+      retry_budget_(budget_of(workload_)) {
   reseed(settings.seed);
   if (workload_.script) {
     request_source_ = RequestSource::script;
@@ -110,6 +120,7 @@ void Client::crash(std::uint64_t) {
   final_reads_.forget_outstanding();
   timeout_deadlines_.clear();
   retry_deadlines_.clear();
+  backoffs_.clear();
   deadline_timer_due_ = Time::max();
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -14,7 +15,6 @@
 #include "sim/load/command_generator.h"
 #include "sim/load/extra_reads.h"
 #include "sim/load/players.h"
-#include "sim/load/retry_limiter.h"
 #include "sim/load/server_chooser.h"
 #include "sim/load/sessions.h"
 #include "sim/load/workload.h"
@@ -102,6 +102,7 @@ class Client final : public Process {
   void handle_start_of_streamed_reply(PayloadRef payload, StepContext& context);
   void handle_connection_error(const ConnectionError& error, StepContext& context);
   void handle_overload(std::uint32_t session_index, StepContext& context);
+  void retry_unanswered(std::uint32_t session_index, StepContext& context);
   void handle_deadlines(StepContext& context);
   void end_request(std::uint32_t session_index, Completion outcome, std::int64_t value,
                    StepContext& context, Duration min_think_time = {});
@@ -136,7 +137,9 @@ class Client final : public Process {
   Ring<Deadline> timeout_deadlines_;
   Ring<Deadline> retry_deadlines_;
   Time deadline_timer_due_ = Time::max();
-  RetryLimiter retry_limiter_;
+  // These retries wait for their backoff. The waits differ, so a queue would not be in order.
+  std::multimap<Time, Deadline> backoffs_;
+  RetryBudget retry_budget_;
   Stream duplicate_stream_;  // Decides which requests are sent twice; see Load::twice.
   std::optional<Time> last_success_;
 };

@@ -40,7 +40,7 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
     if (requested.expected == substitution->value) command.expected = substitution->replacement;
   }
   final_reads_.note_command(requested);
-  retry_limiter_.note_operation();
+  retry_budget_.record_request(context.local_now);
 
   const bool is_job = command.operation == Operation::work;
   session.is_busy = true;
@@ -50,7 +50,7 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
   // The parts of the previous request may have used up to `fan_out` sequence numbers.
   session.sequence += session.sequence == 0 ? 1 : workload_.fan_out;
   session.parts.reset(is_job ? workload_.fan_out : 1);
-  session.job_attempts = 1;
+  session.attempts = 1;
   session.immediate_resends = 0;
   const std::uint32_t round_robin_index =
       session_index + static_cast<std::uint32_t>(session.sequence);
@@ -65,9 +65,9 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
 
 [[gnu::always_inline]] inline void Client::set_deadlines(std::uint32_t session_index,
                                                          StepContext& context) {
-  const ClientSession& session = sessions_[session_index];
+  ClientSession& session = sessions_[session_index];
   const Time now = context.local_now;
-  const Time timeout = saturating_add(now, workload_.timeout);
+  const Time timeout = session.times_out_at = saturating_add(now, workload_.timeout);
   // Dropping obsolete timeouts now keeps the queue short. The timer needs no change, because it is
   // still early enough for the remaining ones.
   while (!timeout_deadlines_.empty() && timeout_deadlines_.front().at <= timeout &&
@@ -92,6 +92,8 @@ void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
     Command command = session.command;
     // The size of a part derives from that of the job, so a retry repeats the same size.
     if (part > 0) command.work = draw(session.command.work, part);
+    if (workload_.propagate_deadline && command.operation == Operation::work && !jobs_)
+      command.limit_time(session.times_out_at - context.local_now);
     const RequestId id = sessions_.request_id(context.self, session_index, part);
     const PayloadRef payload{Pools::request_type,
                              context.pools->requests().put(Request{id, command}, 1)};
@@ -108,7 +110,7 @@ void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
 void Client::retry_within_budget(std::uint32_t session_index, StepContext& context) {
   ClientSession& session = sessions_[session_index];
   session.was_retry_due = true;
-  if (!retry_limiter_.try_spend()) return;
+  if (!retry_budget_.try_spend(context.local_now, /*in_flight=*/0, /*retries_in_flight=*/0)) return;
   server_chooser_.move_to_next_target(session.route);
   send_attempt(session_index, context);
 }
@@ -217,6 +219,16 @@ void Client::handle_overload(std::uint32_t session_index, StepContext& context) 
   end_request(session_index, outcome_of_refusal(session.command.operation), 0, context);
 }
 
+void Client::retry_unanswered(std::uint32_t session_index, StepContext& context) {
+  ClientSession& session = sessions_[session_index];
+  if (++session.attempts < workload_.attempts || session.command.operation != Operation::work) {
+    retry_deadlines_.push({saturating_add(context.local_now, *workload_.retry_after), session_index,
+                           session.sequence});
+  }
+  session.immediate_resends = 0;
+  retry_within_budget(session_index, context);
+}
+
 // Timeouts come first, so that a request is not retried at the instant at which it times out.
 void Client::handle_deadlines(StepContext& context) {
   const Time now = context.local_now;
@@ -235,16 +247,20 @@ void Client::handle_deadlines(StepContext& context) {
     const Deadline due = retry_deadlines_.front();
     retry_deadlines_.pop();
     if (is_obsolete(due)) continue;
-    ClientSession& session = sessions_[due.session];
-    const bool is_job = session.command.operation == Operation::work;
-    if (!is_job || ++session.job_attempts < workload_.attempts) {
-      retry_deadlines_.push(
-          {saturating_add(now, *workload_.retry_after), due.session, due.sequence});
+    if (!workload_.backoff) {
+      retry_unanswered(due.session, context);
+      continue;
     }
-    session.immediate_resends = 0;
-    retry_within_budget(due.session, context);
+    const Duration wait =
+        workload_.backoff->draw_wait(sessions_[due.session].attempts,
+                                     [&](std::uint64_t n) { return context.choices->below(n); });
+    backoffs_.emplace(saturating_add(now, wait), due);
   }
-  Time earliest = Time::max();
+  while (!backoffs_.empty() && backoffs_.begin()->first <= now) {
+    const Deadline due = backoffs_.extract(backoffs_.begin()).mapped();
+    if (!is_obsolete(due)) retry_unanswered(due.session, context);
+  }
+  Time earliest = backoffs_.empty() ? Time::max() : backoffs_.begin()->first;
   if (!timeout_deadlines_.empty()) earliest = std::min(earliest, timeout_deadlines_.front().at);
   if (!retry_deadlines_.empty()) earliest = std::min(earliest, retry_deadlines_.front().at);
   arm_deadline_timer(earliest, context);

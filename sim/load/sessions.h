@@ -93,7 +93,9 @@ struct ClientSession {
   Command command;
   RequestParts parts;
   RequestRoute route;
-  std::uint32_t job_attempts = 0;
+  // Counts the first attempt, and the retries that retry_after has made due.
+  std::uint32_t attempts = 0;
+  Time times_out_at;
   // Redirects and connection errors make the client send again without waiting. This counts them
   // since the request began or its retry deadline last expired.
   std::uint32_t immediate_resends = 0;

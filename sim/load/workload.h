@@ -16,6 +16,7 @@
 #include "sim/load/script.h"
 #include "sim/protocol/job_model.h"
 #include "sim/protocol/request.h"
+#include "sim/protocol/retry.h"
 
 namespace ballast {
 
@@ -179,6 +180,8 @@ struct Workload {
   std::optional<Duration> retry_after = 250_ms;
   std::uint32_t attempts = 1;
   std::optional<Ratio> retry_budget;
+  std::optional<BackOff> backoff;
+  bool propagate_deadline = false;
   Duration start;
   std::optional<Duration> stop;
   // The next three members are not in `fields`; workload.cc reads, writes and documents them. The
@@ -278,6 +281,11 @@ struct Workload {
       field("retry_budget", &Workload::retry_budget,
             "A client's retries as a share of its operations, with bursts of up to ten; null for "
             "no limit."),
+      field("backoff", &Workload::backoff,
+            "A further wait before each retry that retry_after has made due; null for none."),
+      field("propagate_deadline", &Workload::propagate_deadline,
+            "Whether each attempt of a job says how much of the timeout is left, so that endpoints "
+            "drop it once the client has given up."),
       field("start", &Workload::start,
             "The time at which requests start. With real servers, the default is the time at which "
             "they are ready."),

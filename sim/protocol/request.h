@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "sim/base/describe.h"
 #include "sim/base/sentence.h"
@@ -59,10 +60,20 @@ struct Command {
   Operation operation = Operation::read;
   std::uint64_t key = 0;      // administer: an Administration
   std::int64_t value = 0;     // the value to write, propose, add, enqueue or append
-  std::int64_t expected = 0;  // cas: the expected current value
+  std::int64_t expected = 0;  // cas: the expected current value; work: see time_left()
   std::uint64_t work = 0;     // the job's size, as a quantile of the service time
   friend constexpr auto operator<=>(const Command&, const Command&) = default;
   BALLAST_DESCRIBE(Command, operation, key, value, expected, work);
+
+  // A plain job may say how long its sender will wait for it. As with the header grpc-timeout, the
+  // time is relative, so that the clocks of the nodes need not agree.
+  constexpr std::optional<Duration> time_left() const {
+    return expected > 0 ? std::optional(Duration{expected}) : std::nullopt;
+  }
+  // Sets time_left(), unless it is shorter already. A deadline that has passed becomes 1 ns.
+  constexpr void limit_time(Duration left) {
+    if (expected <= 0 || left.ns < expected) expected = left.ns > 0 ? left.ns : 1;
+  }
 
   // Whether the command has the workload's value_size in every message and record that holds it.
   constexpr bool carries_value() const {

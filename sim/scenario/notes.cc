@@ -258,14 +258,17 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
   } else if (!workload.retry_after) {
     notes.unused({"attempts"}, "retry_after is null, so no client retries");
   }
+  if (!asks_for(workload, Operation::work) || workload.jobs || s.dialect() != nullptr)
+    notes.unused({"propagate_deadline"}, "only plain jobs for simulated servers carry a deadline");
   if (!workload.retry_after) {
-    notes.unused({"retry_budget"}, "retry_after is null, so no client retries");
+    notes.unused({"retry_budget", "backoff"}, "retry_after is null, so no client retries");
   } else if (only_jobs && workload.attempts == 1) {
-    notes.unused({"retry_after", "retry_budget"}, "a job is retried only if attempts is above 1");
+    notes.unused({"retry_after", "retry_budget", "backoff"},
+                 "a job is retried only if attempts is above 1");
   } else if (*workload.retry_after >= workload.timeout) {
-    notes.unused({"retry_after", "retry_budget"}, "a client gives up at its timeout of " +
-                                                      to_text(workload.timeout) +
-                                                      ", before the first retry");
+    notes.unused({"retry_after", "retry_budget", "backoff"},
+                 "a client gives up at its timeout of " + to_text(workload.timeout) +
+                     ", before the first retry");
   }
 }
 

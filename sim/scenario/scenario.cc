@@ -318,7 +318,8 @@ std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Grou
 }
 
 bool asks_until_answered(const Workload& workload) {
-  return !workload.has_retries_off() && !workload.retry_budget && workload.operations.work == 0;
+  return !workload.has_retries_off() && !workload.retry_budget && !workload.backoff &&
+         workload.operations.work == 0;
 }
 
 Duration inactivity_timeout_of(const Scenario& scenario) {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "algorithms/balancing/policies/decay.h"
 #include "algorithms/balancing/policies/two_distinct.h"
+#include "sim/base/decay.h"
 
 namespace ballast::balancing::brpc_p2c_policy {
 namespace {

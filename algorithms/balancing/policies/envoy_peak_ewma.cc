@@ -1,5 +1,5 @@
-#include "algorithms/balancing/policies/decay.h"
 #include "algorithms/balancing/policies/two_distinct.h"
+#include "sim/base/decay.h"
 
 namespace ballast::balancing::envoy_peak_ewma_policy {
 namespace {

@@ -1,7 +1,7 @@
 #include <algorithm>
 
-#include "algorithms/balancing/policies/decay.h"
 #include "algorithms/balancing/policies/part.h"
+#include "sim/base/decay.h"
 
 namespace ballast::balancing::locality_load_policy {
 namespace {

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "algorithms/balancing/policies/decay.h"
 #include "algorithms/balancing/policies/ring_hosts.h"
 #include "algorithms/common/hashing.h"
+#include "sim/base/decay.h"
 
 namespace ballast::balancing::random_aperture_policy {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "algorithms/balancing/admission.h"
 #include "algorithms/balancing/balancer.h"
-#include "algorithms/balancing/budget.h"
 #include "algorithms/balancing/outlier.h"
+#include "sim/protocol/retry.h"
 #include "tests/support/bench.h"
 #include "tests/support/read_text.h"
 
@@ -37,7 +37,7 @@ int steps_until(F step) {
 
 TEST_CASE("a throttle stops retries when failures have cost half of `max_tokens`") {
   const auto failures = [](const std::string& option) {
-    RetryBudget retries(options_of<budget::Throttle>(option));
+    RetryBudget retries(options_of<budgets::Throttle>(option));
     for (int i = 0; i < 100; ++i) retries.record_success();  // a full budget earns nothing
     return steps_until([&] {
       retries.record_failure();
@@ -51,7 +51,7 @@ TEST_CASE("a throttle stops retries when failures have cost half of `max_tokens`
 TEST_CASE("an empty throttle earns `token_ratio` for each success") {
   // A retry needs more than 5 tokens.
   const auto successes = [](const std::string& option) {
-    RetryBudget retries(options_of<budget::Throttle>(option));
+    RetryBudget retries(options_of<budgets::Throttle>(option));
     for (int i = 0; i < 10; ++i) retries.record_failure();
     return steps_until([&] {
       retries.record_success();
@@ -64,7 +64,7 @@ TEST_CASE("an empty throttle earns `token_ratio` for each success") {
 
 TEST_CASE("an empty budget of tokens earns `per_request` for each request") {
   const auto requests = [](const std::string& option) {
-    RetryBudget retries(options_of<budget::Tokens>(option));
+    RetryBudget retries(options_of<budgets::Tokens>(option));
     steps_until([&] { return !retries.try_spend({}, 1, 0); });
     return steps_until([&] {
       retries.record_request({});

@@ -2,8 +2,8 @@
 #include <doctest/doctest.h>
 
 #include "algorithms/balancing/admission.h"
-#include "algorithms/balancing/budget.h"
 #include "algorithms/balancing/outlier.h"
+#include "sim/protocol/retry.h"
 
 namespace ballast::balancing_mechanisms_test {
 namespace {
@@ -12,14 +12,13 @@ using namespace literals;
 using balancing::Breaker;
 using balancing::ConcurrencyLimiter;
 using balancing::OutlierDetector;
-using balancing::RetryBudget;
 using balancing::Throttle;
 using balancing::TokenBucket;
 
 Time at(Duration since) { return Time{} + since; }
 
 TEST_CASE("gRPC's throttle: retries while more than half of the tokens are left") {
-  RetryBudget budget(balancing::BudgetOptions(balancing::budget::Throttle{}));
+  RetryBudget budget(BudgetOptions(budgets::Throttle{}));
   for (int i = 0; i < 4; ++i) budget.record_failure();  // 6 of 10 left
   CHECK(budget.try_spend({}, 1, 0));
   budget.record_failure();
@@ -29,7 +28,7 @@ TEST_CASE("gRPC's throttle: retries while more than half of the tokens are left"
 }
 
 TEST_CASE("Envoy's budget: a fifth of the requests in flight, and three in any case") {
-  RetryBudget budget(balancing::BudgetOptions(balancing::budget::Share{}));
+  RetryBudget budget(BudgetOptions(budgets::Share{}));
   CHECK(budget.try_spend({}, 1, 2));
   CHECK(!budget.try_spend({}, 15, 3));
   CHECK(budget.try_spend({}, 20, 3));
@@ -37,9 +36,9 @@ TEST_CASE("Envoy's budget: a fifth of the requests in flight, and three in any c
 }
 
 TEST_CASE("Finagle's budget: a fifth of a retry for each request, and a reserve each second") {
-  balancing::budget::Leaky options;
+  budgets::Leaky options;
   options.min_per_second = 2;
-  RetryBudget budget{balancing::BudgetOptions(options)};
+  RetryBudget budget{BudgetOptions(options)};
   for (int i = 0; i < 10; ++i) budget.record_request({});
   for (int i = 0; i < 4; ++i) CHECK(budget.try_spend({}, 1, 0));  // two of each
   CHECK(!budget.try_spend({}, 1, 0));
@@ -49,7 +48,7 @@ TEST_CASE("Finagle's budget: a fifth of a retry for each request, and a reserve 
 }
 
 TEST_CASE("a token bucket of a tenth per request allows one retry for ten requests") {
-  RetryBudget budget(balancing::BudgetOptions(balancing::budget::Tokens{}));
+  RetryBudget budget(BudgetOptions(budgets::Tokens{}));
   for (int i = 0; i < 5; ++i) CHECK(budget.try_spend({}, 1, 0));
   CHECK(!budget.try_spend({}, 1, 0));
   for (int i = 0; i < 11; ++i) budget.record_request({});

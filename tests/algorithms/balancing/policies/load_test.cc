@@ -1,5 +1,5 @@
 // Policies that look at load, against numbers worked out by hand from their definitions.
-#include "algorithms/balancing/policies/decay.h"
+#include "sim/base/decay.h"
 #include "tests/algorithms/balancing/policies/picker.h"
 
 namespace ballast::balancing::policy_load_test {

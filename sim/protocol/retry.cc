@@ -1,18 +1,37 @@
-#include "algorithms/balancing/budget.h"
+#include "sim/protocol/retry.h"
 
 #include <algorithm>
 
-#include "algorithms/balancing/policies/decay.h"
+#include "sim/base/decay.h"
 
-namespace ballast::balancing {
+namespace ballast {
+
+DurationRange BackOff::waits_before(std::uint32_t retry) const {
+  Wide ns = static_cast<Wide>(base.ns);
+  const auto max_ns = static_cast<Wide>(std::max(max, base).ns);
+  for (std::uint32_t i = 1; i < retry && ns < max_ns; ++i) ns *= multiplier;
+  const Duration delay{static_cast<std::int64_t>(std::min(ns, max_ns))};
+  switch (jitter) {
+    case Jitter::none:
+      break;
+    case Jitter::full:
+      return {{}, delay};
+    case Jitter::equal:
+      return {delay / 2, delay};
+    case Jitter::proportional:
+      // gRPC's proposal A6 waits from 0.8 to 1.2 times the delay.
+      return {delay / 5 * 4, std::min(delay / 5, Duration::max() / 6) * 6};
+  }
+  return {delay, delay};
+}
 
 RetryBudget::RetryBudget(const std::optional<BudgetOptions>& options) : options_(options) {
   if (!options_) return;
-  if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
+  if (const auto* throttle = std::get_if<budgets::Throttle>(&*options_)) {
     tokens_ = throttle->max_tokens * one_token;
-  } else if (const auto* tokens = std::get_if<budget::Tokens>(&*options_)) {
+  } else if (const auto* tokens = std::get_if<budgets::Tokens>(&*options_)) {
     tokens_ = tokens->cap * one_token;
-  } else if (const auto* leaky = std::get_if<budget::Leaky>(&*options_)) {
+  } else if (const auto* leaky = std::get_if<budgets::Leaky>(&*options_)) {
     reserve_ = leaky->min_per_second * one_token;
   }
 }
@@ -25,9 +44,9 @@ std::int64_t RetryBudget::to_token_units(const Ratio& ratio) {
 
 void RetryBudget::record_request(Time now) {
   if (!options_) return;
-  if (const auto* tokens = std::get_if<budget::Tokens>(&*options_)) {
+  if (const auto* tokens = std::get_if<budgets::Tokens>(&*options_)) {
     tokens_ = std::min(tokens_ + to_token_units(tokens->per_request), tokens->cap * one_token);
-  } else if (const auto* leaky = std::get_if<budget::Leaky>(&*options_)) {
+  } else if (const auto* leaky = std::get_if<budgets::Leaky>(&*options_)) {
     decay_tokens(now);
     tokens_ += to_token_units(leaky->percent);
   }
@@ -35,7 +54,7 @@ void RetryBudget::record_request(Time now) {
 
 void RetryBudget::record_success() {
   if (!options_) return;
-  if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
+  if (const auto* throttle = std::get_if<budgets::Throttle>(&*options_)) {
     tokens_ =
         std::min(tokens_ + to_token_units(throttle->token_ratio), throttle->max_tokens * one_token);
   }
@@ -43,16 +62,16 @@ void RetryBudget::record_success() {
 
 void RetryBudget::record_failure() {
   if (!options_) return;
-  if (std::holds_alternative<budget::Throttle>(*options_))
+  if (std::holds_alternative<budgets::Throttle>(*options_))
     tokens_ = std::max(tokens_ - one_token, std::int64_t{0});
 }
 
 bool RetryBudget::try_spend(Time now, std::uint64_t in_flight, std::uint64_t retries_in_flight) {
   if (!options_) return true;
-  if (const auto* throttle = std::get_if<budget::Throttle>(&*options_)) {
+  if (const auto* throttle = std::get_if<budgets::Throttle>(&*options_)) {
     return 2 * tokens_ > throttle->max_tokens * one_token;
   }
-  if (const auto* share = std::get_if<budget::Share>(&*options_)) {
+  if (const auto* share = std::get_if<budgets::Share>(&*options_)) {
     const std::uint64_t allowed = share->percent.of(in_flight);
     return retries_in_flight < std::max<std::uint64_t>(allowed, share->min_concurrency);
   }
@@ -66,15 +85,15 @@ bool RetryBudget::try_spend(Time now, std::uint64_t in_flight, std::uint64_t ret
 // Earned tokens decay exponentially with the time constant ttl, where Finagle expires them in
 // slices. The reserve refills within a second.
 void RetryBudget::decay_tokens(Time now) {
-  const auto* leaky = std::get_if<budget::Leaky>(&*options_);
+  const auto* leaky = std::get_if<budgets::Leaky>(&*options_);
   if (leaky == nullptr) return;
   const Duration elapsed = now - decayed_at_;
   decayed_at_ = now;
   tokens_ = decayed(tokens_, elapsed, leaky->ttl);
   const std::int64_t full = leaky->min_per_second * one_token;
   const Wide filled = static_cast<Wide>(static_cast<std::uint64_t>(full)) *
-                      static_cast<std::uint64_t>(std::min(elapsed.ns, second_ns)) / second_ns;
+                      static_cast<std::uint64_t>(std::min(elapsed.ns, (1_s).ns)) / (1_s).ns;
   reserve_ = std::min(full, reserve_ + static_cast<std::int64_t>(filled));
 }
 
-}  // namespace ballast::balancing
+}  // namespace ballast

@@ -6,7 +6,7 @@
 #include "sim/base/fixed_math.h"
 #include "sim/base/time.h"
 
-namespace ballast::balancing {
+namespace ballast {
 
 // x * exp(-elapsed / constant), to the nearest integer. REQUIRES x >= 0 and constant > 0.
 constexpr std::int64_t decayed(std::int64_t x, Duration elapsed, Duration constant) {
@@ -19,4 +19,4 @@ constexpr std::int64_t decayed(std::int64_t x, Duration elapsed, Duration consta
   return fixed::times_power_of_two(x, -static_cast<std::int64_t>(halvings));
 }
 
-}  // namespace ballast::balancing
+}  // namespace ballast
