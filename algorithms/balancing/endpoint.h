@@ -191,6 +191,7 @@ class Endpoint : public Algorithm {
   static constexpr std::string_view name = "endpoint";
   static constexpr std::string_view summary =
       "A server behind a balancer: one queue, random service times, a limit of concurrency.";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations{Operation::work};
   enum class Goal : std::uint8_t { job_arrived };
   static constexpr std::array goals = {GoalInfo{

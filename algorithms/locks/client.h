@@ -43,6 +43,7 @@ class LockClient : public WithMutants<LockClient> {
   static constexpr std::string_view summary =
       "Runs jobs under the distributed locks of a lock_service, and caches its files (Burrows "
       "2006).";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations = {Operation::read, Operation::write, Operation::work,
                                             Operation::acquire, Operation::release};
   static constexpr auto goals = client_goals;

@@ -76,6 +76,7 @@ class RedisLock : public WithMutants<RedisLock> {
   static constexpr std::string_view summary =
       "Runs jobs under a lock on one Redis primary, with a watchdog. A failover can lose the "
       "lock.";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations = {Operation::work};
   using Config = RedisLockConfig;
   using Message = locks::Message;

@@ -31,6 +31,7 @@ class RedisServer : public WithMutants<RedisServer> {
  public:
   static constexpr std::string_view name = "redlock_server";
   static constexpr std::string_view summary = "An independent Redis server for redlock.";
+  static constexpr bool uses_members = false;
   struct Config : AlgorithmConfig {
     RedisBug bug = {};
     static constexpr std::string_view name = "redlock_server";
@@ -112,6 +113,7 @@ class Redlock : public Algorithm {
   static constexpr std::string_view summary =
       "Runs jobs under Redis's distributed lock, which has no fencing token and is unsafe under "
       "pauses (Kleppmann 2016).";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations = {Operation::work};
   using Config = RedlockConfig;
   using Message = locks::Message;

@@ -26,6 +26,7 @@ class Resource : public WithMutants<Resource> {
   static constexpr std::string_view name = "fenced_resource";
   static constexpr std::string_view summary =
       "A resource behind a lock, which refuses writes with an old fencing token (Burrows 2006).";
+  static constexpr bool uses_members = false;
   static constexpr auto goals = resource_goals;
   struct Config : AlgorithmConfig {
     ResourceBug bug = {};

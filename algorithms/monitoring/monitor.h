@@ -58,6 +58,7 @@ class Monitor : public WithMutants<Monitor>, public Engine {
   static constexpr std::string_view name = "monitor";
   static constexpr std::string_view summary =
       "Scrapes servers, evaluates rules and sends pages, like Prometheus with Alertmanager.";
+  static constexpr bool uses_members = false;
   enum class Goal : std::uint8_t { round_ended };
   static constexpr std::array goals = {GoalInfo{
       "round_ended", "A monitor scraped its targets and evaluated its rules.",

@@ -21,6 +21,7 @@ class Pager : public Algorithm {
   static constexpr std::string_view name = "pager";
   static constexpr std::string_view summary =
       "Receives the pages of monitors, and raises an alert of its own when they fall silent.";
+  static constexpr bool uses_members = false;
   using Config = PagerConfig;
   using Message = monitoring::Message;
   using Record = std::variant<PageAck>;

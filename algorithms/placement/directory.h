@@ -52,6 +52,7 @@ class Directory : public WithMutants<Directory> {
   static constexpr std::string_view summary =
       "Sharding and replica placement: assigns shards to the nodes of shard_server, by consistent "
       "hashing, rendezvous, copysets or load.";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations = {Operation::administer};
   static constexpr auto goals = directory_goals;
   using Config = DirectoryConfig;

@@ -57,6 +57,7 @@ class Server : public WithMutants<Server> {
   static constexpr std::string_view summary =
       "A node of a sharded, linearizable key-value store. Holds the shards that shard_directory "
       "assigns to it.";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations = {Operation::read, Operation::write, Operation::cas};
   static constexpr auto goals = server_goals;
   using Config = ServerConfig;

@@ -36,6 +36,7 @@ class Controller : public WithMutants<Controller> {
   static constexpr std::string_view summary =
       "Automatic recovery as in Kubernetes: evicts silent machines within a budget, and reassigns "
       "their tasks.";
+  static constexpr bool uses_members = false;
   using Config = ControllerConfig;
   using Message = recovery::Message;
   using Timer = ControllerTimer;

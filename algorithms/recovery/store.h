@@ -35,6 +35,7 @@ class Store : public WithMutants<Store> {
   static constexpr std::string_view name = "cluster_store";
   static constexpr std::string_view summary =
       "The desired and the observed state of a cluster; refuses stale writes and fenced attempts.";
+  static constexpr bool uses_members = false;
   enum class Goal : std::uint8_t {
     cluster_managed,
     stale_write_refused,

@@ -29,6 +29,7 @@ class Worker : public WithMutants<Worker> {
   static constexpr std::string_view summary =
       "Runs a controller's tasks under a node lease, restarts them with back-off, and "
       "re-replicates their data.";
+  static constexpr bool uses_members = false;
   // The revision is durable, so that an old Assignment cannot revive a stopped attempt.
   struct Progress {
     std::uint64_t incarnation = 0;

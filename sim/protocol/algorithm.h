@@ -74,6 +74,8 @@ struct Algorithm {
   using Timer = NoTimer;                    // an enumeration of BALLAST_ENUM
   // The requests that it serves.
   static constexpr std::array<Operation, 0> operations{};
+  // If this is false, the algorithm never reads its members, and a scenario may not name any.
+  static constexpr bool uses_members = true;
   // The situations that sweeps should reach.
   static constexpr std::array<GoalInfo, 0> goals{};
   // The names that metrics() returns.

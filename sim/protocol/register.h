@@ -42,6 +42,7 @@ class Register {
             .forgets = can_forget,
             .detects = DetectsFailures<P>,
             .degrades = can_degrade,
+            .uses_members = P::uses_members,
             .writes = !std::same_as<typename P::Record, Algorithm::Record>,
             .message_type = sends ? &typeid(typename P::Message) : nullptr,
             .messages = names_of(Type<typename P::Message>{}),

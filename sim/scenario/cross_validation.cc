@@ -104,6 +104,15 @@ class CrossValidator {
     for (const NodeGroup& group : scenario_.groups) {
       if (!group.forwards() && group.members == std::vector{group.name}) continue;
       const std::string setting = "nodes." + group.name + ".members";
+      if (!group.algorithm->uses_members) {
+        wrong(ErrorCode::invalid_config, group.at,
+              setting + " means nothing to " + std::string(group.algorithm->name) + "; " +
+                  (group.algorithm->degrades
+                       ? R"(name a dependency in its config, as in "calls": [{"to": )" +
+                             in_quotes(group.members.back()) + "}]"
+                       : "remove it"));
+        continue;
+      }
       if (scenario_.serving_groups(group).empty()) {
         wrong(ErrorCode::invalid_config, group.at,
               setting + " must name a group that answers the requests");

@@ -34,6 +34,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
   static constexpr std::string_view name = "inference_server";
   static constexpr std::string_view summary =
       "Runs a language model as vLLM does: continuous batching, chunked prefill, a prefix cache.";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations{Operation::work};
 
   explicit InferenceServer(const Config& config);

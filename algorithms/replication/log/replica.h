@@ -60,6 +60,7 @@ class Replica : public WithMutants<Replica> {
   static constexpr std::string_view summary =
       "Primary-replica replication of a log: primary-backup, chain replication with CRAQ, or "
       "Kafka's in-sync replicas. Needs replica_monitor for failover.";
+  static constexpr bool uses_members = false;
   static constexpr std::array operations = {Operation::read, Operation::write, Operation::cas,
                                             Operation::administer};
   static constexpr auto goals = replica_goals;

@@ -34,6 +34,7 @@ struct AlgorithmInfo {
   bool forgets = false;   // has remembers()
   bool detects = false;   // has has_declared_failed()
   bool degrades = false;  // has on_degradation()
+  bool uses_members = true;
   // The following are known from the types. A program has no types, and keeps these defaults.
   bool writes = true;                               // has a Record
   const std::type_info* message_type = nullptr;     // null without a Message
