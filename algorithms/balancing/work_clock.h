@@ -32,8 +32,8 @@ class WorkClock {
 
   // Returns the monotonic time at which the clock reaches `reading` at its present rate.
   Time time_of(Time reading) const {
-    const Duration work = reading - reading_at_change_;
-    if (is_healthy() || work <= Duration{}) return saturating_add(changed_at_, work);
+    const Duration work = std::max(reading - reading_at_change_, Duration{});
+    if (is_healthy()) return saturating_add(changed_at_, work);
     const Wide ns = (static_cast<Wide>(work.ns) * slowdown_.numerator + slowdown_.denominator - 1) /
                     slowdown_.denominator;
     const auto longest = static_cast<Wide>(Duration::max().ns);

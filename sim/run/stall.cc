@@ -95,6 +95,7 @@ bool repair_node(Obstacle obstacle, NodeId node, World& world) {
       break;
     case Obstacle::disk:
     case Obstacle::timing:
+    case Obstacle::errors:
       for (const ActiveCondition& each : world.conditions(node)) {
         if (obstacle_of(each.what) != obstacle) continue;
         world.lift(each.id);
@@ -154,6 +155,7 @@ StallCause diagnose(World world, const Experiment& recovers) {
 std::optional<Obstacle> obstacle_of(const NodeCondition& c) {
   const FaultTarget target = std::visit([](const auto& held) { return held.target; }, c);
   if (target == FaultTarget::load) return std::nullopt;
+  if (target == FaultTarget::answers) return Obstacle::errors;
   return target == FaultTarget::disk ? Obstacle::disk : Obstacle::timing;
 }
 

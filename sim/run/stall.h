@@ -21,14 +21,15 @@ struct RequestClass;
 
 // The kinds of faults that can be in force. If several would each cause a stall alone, the
 // diagnosis names the first.
-enum class Obstacle : std::uint8_t { cut, crash, pause, disk, timing, link };
+enum class Obstacle : std::uint8_t { cut, crash, pause, disk, timing, link, errors };
 constexpr auto enumerators(Obstacle) {
-  return std::array<std::string_view, 6>{"cut links",   "crashed nodes",        "paused nodes",
-                                         "disk faults", "slow nodes or clocks", "degraded links"};
+  return std::array<std::string_view, 7>{
+      "cut links",      "crashed nodes",    "paused nodes", "disk faults", "slow nodes or clocks",
+      "degraded links", "failing endpoints"};
 }
 
-// Returns whether a condition of a node is a fault of its disk or of its timing. Returns nothing
-// for a change of a client's load, because undoing that would only add requests.
+// Returns whether a condition of a node is a fault of its disk, its timing or its answers. Returns
+// nothing for a change of a client's load, because undoing that would only add requests.
 std::optional<Obstacle> obstacle_of(const NodeCondition& c);
 
 // Says which faults keep the clients from getting answers, as found by repairing or omitting them.
