@@ -7,6 +7,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/sentence.h"
+#include "sim/base/time.h"
 
 namespace ballast {
 
