@@ -17,10 +17,6 @@ using balancing::ProbeReply;
 using balancing::RetryOn;
 
 namespace {
-// Servers with stale hints about the leader can redirect a request in a cycle. A higher limit
-// follows longer chains of hints, but wastes more round trips on a cycle.
-constexpr std::uint32_t max_redirects = 4;
-
 // Returns the index of a failure in the arrays of Balancer::AttemptCounts.
 std::size_t failure_counter_index(RetryOn failure) {
   return static_cast<std::size_t>(failure > RetryOn::status ? RetryOn::connect : failure);
@@ -263,7 +259,7 @@ std::optional<Balancer::RedirectTarget> Balancer::redirect_target(const PendingR
                                                                   std::uint32_t asked, NodeId from,
                                                                   NodeId leader,
                                                                   Step<Balancer>& step) {
-  if (pending.redirects == max_redirects) return std::nullopt;
+  if (pending.redirects == balancing::max_redirects) return std::nullopt;
   const Member& member = members_[asked];
   if (const Member* named = find_member(leader)) {
     return named->up ? std::optional(RedirectTarget{index_of(leader), leader}) : std::nullopt;

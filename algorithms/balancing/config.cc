@@ -388,7 +388,50 @@ void ReportOptions::notes(Notes notes) const {
   if (when != ReportWhen::periodic) notes.unused({"interval"}, "when is not periodic");
 }
 
+Traits EndpointConfig::traits() const {
+  Traits traits{.independent_nodes = true, .answers_http = true};
+  for (const CallOptions& call : calls) {
+    traits.inactivity_timeout = std::max(traits.inactivity_timeout, call.timeout);
+    traits.longest_round_trip = std::min(traits.longest_round_trip, call.attempt_timeout());
+  }
+  return traits;
+}
+
+std::string EndpointConfig::connect(const Peers& peers) {
+  std::vector<std::string> problems;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    if (const std::string problem = calls[i].connect(peers); !problem.empty())
+      problems.push_back(formatted("calls[{}].{}", i, problem));
+  }
+  return joined(problems, "; ");
+}
+
+std::vector<Callee> EndpointConfig::callees() const {
+  std::vector<Callee> all;
+  for (const CallOptions& call : calls) all.push_back({call.to, call.count});
+  return all;
+}
+
+std::vector<TimeoutOption> EndpointConfig::timeouts(const Peers& peers) const {
+  std::vector<TimeoutOption> all;
+  for (const CallOptions& call : calls) {
+    all.push_back({.option = "calls",
+                   .shortest_wait = call.attempt_timeout(),
+                   .path = request_path(peers.own().nodes, call.servers, peers)});
+  }
+  return all;
+}
+
 void EndpointConfig::notes(const Peers& peers, Notes notes) const {
+  if (calls.empty()) notes.unused({"async"}, "the endpoint has no calls");
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    const Notes own = notes.within(formatted("calls.{}", i), calls[i]);
+    calls[i].notes(own);
+    const bool has_parallel_neighbour =
+        (i > 0 && calls[i - 1].parallel) || (i + 1 < calls.size() && calls[i + 1].parallel);
+    if (calls[i].count == 1 && !has_parallel_neighbour)
+      own.unused({"parallel"}, "count is 1, and no neighbouring call is parallel too");
+  }
   if (!kinds.empty()) notes.unused({"service"}, "each of the kinds has its own service time");
   if (discipline != Discipline::priority)
     notes.unused({"priority_levels"}, "the discipline is not priority");

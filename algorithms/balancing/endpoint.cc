@@ -40,6 +40,8 @@ std::string balancing::EndpointConfig::problem() const {
   if (shared_resource && discipline == Discipline::processor_sharing) {
     return "shared_resource needs servers that work on one request each, not processor_sharing";
   }
+  if (!calls.empty() && !async && discipline == Discipline::processor_sharing)
+    return R"(calls need "async": true under processor_sharing, where no request has a worker)";
   return speed.is_zero() ? "speed must be more than 0, or no request is ever done" : "";
 }
 
@@ -80,7 +82,7 @@ Duration balancing::EndpointConfig::service_time_of(std::uint64_t work) const {
   return kinds.back().service.at(work);
 }
 
-Endpoint::Endpoint(Config config) : config_(std::move(config)) {
+Endpoint::Endpoint(Config config) : config_(std::move(config)), caller_(config_.calls) {
   const balancing::ReportOptions defaults;
   meter_ = {config_.reports ? config_.reports->window : defaults.window, config_.concurrency};
   is_load_metered_ = config_.reports.has_value();
@@ -117,7 +119,7 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   Job job;
   job.path = step.return_path();
   job.request = request.id;
-  job.priority = request.command.key % config_.priority_levels;
+  job.key = request.command.key;
   job.work = request.command.work;
   if (const auto left = request.command.time_left()) job.deadline = saturating_add(now_, *left);
   job.connection = step.connection();
@@ -127,12 +129,28 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   request.command.operation == Operation::read ? accept_probe(job, step) : accept_job(job, step);
 }
 
+void Endpoint::on_answer(NodeId from, const Answer& answer, Step<Endpoint>& step) {
+  now_ = step.monotonic();
+  caller_.on_answer(from, answer, step);
+  finish_calls(step);
+}
+
+void Endpoint::on_connection_error(const ConnectionError& error, Step<Endpoint>& step) {
+  now_ = step.monotonic();
+  caller_.on_connection_error(error, step);
+  finish_calls(step);
+}
+
 void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
   now_ = step.monotonic();
   if (timer == Timer::report) {
     for (const NodeId balancer : balancers_) report_to(balancer, step);
     step.set_timer(Timer::report, config_.reports->interval);
     return;
+  }
+  if (timer == Timer::call) {
+    caller_.on_timer(step);
+    return finish_calls(step);
   }
   if (timer == Timer::expire) return expire_queued_jobs(step);
   if (timer == Timer::idle) return step.close({static_cast<std::uint32_t>(step.timer_key())});
@@ -142,8 +160,25 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     Job job = running_tasks_.back().job;
     running_tasks_.pop_back();
     if (begin_next_stage(job)) continue;
-    finish_job(job, step);
+    if (config_.calls.empty() || job.is_probe || job.is_skipped) {
+      finish_job(job, !job.is_skipped, step);
+    } else {
+      calling_jobs_[caller_.begin(job.request, job.key, job.deadline, step)] = job;
+      if (!config_.async) continue;
+      meter_busy_servers();
+    }
     begin_next_job(step);
+  }
+  finish_calls(step);
+}
+
+// Answers the jobs whose calls have ended, and gives their servers to the next ones.
+void Endpoint::finish_calls(Step<Endpoint>& step) {
+  while (const auto result = caller_.take_result()) {
+    std::optional<Job> job = calling_jobs_.take(result->job);
+    if (!job) continue;  // It was cancelled.
+    finish_job(*job, result->succeeded, step);
+    if (!config_.async) begin_next_job(step);
   }
   set_done_timer(step);
   exit_if_drained(step);
@@ -241,7 +276,7 @@ void Endpoint::push_to_queue(const Job& job) {
       break;
     case Discipline::priority:
       ++jobs_ranked_;
-      ranked_heap_.push_back({job.priority, jobs_ranked_, job});
+      ranked_heap_.push_back({job.key % config_.priority_levels, jobs_ranked_, job});
       break;
   }
   std::push_heap(ranked_heap_.begin(), ranked_heap_.end());
@@ -311,8 +346,7 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
     std::sort(running_tasks_.begin(), running_tasks_.end());
     std::reverse(running_tasks_.begin(), running_tasks_.end());
     if (was_shared_resource) leave_shared_resource();
-    if (is_load_metered_)
-      meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
+    meter_busy_servers();
     begin_next_job(step);
     // If the timer was set for the cancelled job, it fires early and is set again.
     return set_done_timer(step);
@@ -322,6 +356,16 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   if (blocked != waiting_for_resource_.end()) {
     waiting_for_resource_.erase(blocked);
     begin_next_job(step);
+    return set_done_timer(step);
+  }
+  const auto calling =
+      std::ranges::find_if(calling_jobs_, [&](const auto& each) { return is_target(each.second); });
+  if (calling != calling_jobs_.end()) {
+    const std::uint32_t number = calling->first;
+    caller_.cancel(number);
+    calling_jobs_.take(number);
+    meter_busy_servers();
+    if (!config_.async) begin_next_job(step);
     return set_done_timer(step);
   }
   for (std::size_t i = 0; i < fifo_queue_.size(); ++i) {
@@ -357,9 +401,7 @@ void Endpoint::begin_task(const Job& job, Duration service) {
   task.sequence = tasks_begun_++;
   task.job = job;
   if (running_tasks_.size() > 1) std::push_heap(running_tasks_.begin(), running_tasks_.end());
-  if (is_load_metered_) {
-    meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
-  }
+  meter_busy_servers();
 }
 
 // Moves a job on after one of its stages has ended. Returns false after the last stage.
@@ -396,12 +438,15 @@ void Endpoint::leave_shared_resource() {
   enter_shared_resource(job);
 }
 
-void Endpoint::finish_job(Job& job, Step<Endpoint>& step) {
-  if (is_load_metered_) {
+void Endpoint::meter_busy_servers() {
+  if (is_load_metered_)
     meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
-  }
+}
+
+void Endpoint::finish_job(Job& job, bool succeeded, Step<Endpoint>& step) {
+  meter_busy_servers();
   if (job.is_probe) return answer_probe(job, step);
-  report_and_reply(job, !job.is_skipped && !is_hit_by_errors(job, step), step);
+  report_and_reply(job, succeeded && !is_hit_by_errors(job, step), step);
 }
 
 void Endpoint::report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step) {

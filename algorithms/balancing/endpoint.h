@@ -5,6 +5,8 @@
 // needs proportionally less time. Requests are therefore equally hard under every policy, and two
 // runs that differ only in the policy can be compared request by request.
 //
+// After its own work, a request may call other groups; see caller.h.
+//
 // Probes are answered at once, unless `queue_probes` is set. A crash silently loses the queue and
 // the work in progress.
 #pragma once
@@ -18,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "algorithms/balancing/caller.h"
 #include "algorithms/balancing/load_meter.h"
 #include "algorithms/balancing/messages.h"
 #include "algorithms/balancing/work_clock.h"
@@ -106,10 +109,17 @@ struct EndpointConfig : AlgorithmConfig {
   std::uint32_t priority_levels = 1;
   bool queue_probes = false;
   std::optional<Duration> keepalive_timeout;
+  std::vector<CallOptions> calls;
+  bool async = false;
 
   std::string problem() const override;
-  Traits traits() const override { return {.independent_nodes = true, .answers_http = true}; }
+  Traits traits() const override;
+  bool needs_peers() const override { return !calls.empty(); }
+  std::string connect(const Peers& peers) override;
+  std::vector<Callee> callees() const override;
+  std::vector<TimeoutOption> timeouts(const Peers& peers) const override;
   // Returns the highest throughput of the endpoint, in thousandths of a job per second.
+  // This leaves out the time for which workers wait for calls.
   std::uint64_t capacity() const override;
   // Returns the service time at speed 1 of a request with this Command::work.
   Duration service_time_of(std::uint64_t work) const;
@@ -134,6 +144,13 @@ struct EndpointConfig : AlgorithmConfig {
       field("discipline", &EndpointConfig::discipline,
             "The order of service: fifo, lifo, priority (see priority_levels), or "
             "processor_sharing, where all requests share the servers."),
+      field("calls", &EndpointConfig::calls,
+            "The calls to other groups that each request makes after its own service, in this "
+            "order. The request fails if one of them does.")
+          .group_wide(),
+      field("async", &EndpointConfig::async,
+            "Whether a request frees its worker while it waits for its calls, as in an event loop. "
+            "Otherwise it counts against concurrency meanwhile, as in a thread pool."),
       field("drain", &EndpointConfig::drain,
             "A period in which the endpoint asks for no new requests and finishes those it has."),
       field("reports", &EndpointConfig::reports,
@@ -167,7 +184,8 @@ struct EndpointConfig : AlgorithmConfig {
 //   report  A periodic load report is due.
 //   expire  The oldest queued request may have exceeded max_wait.
 //   idle    A connection, whose id is the timer's key, has reached keepalive_timeout.
-BALLAST_ENUM(EndpointTimer, done, report, expire, idle);
+//   call    An attempt of a call has timed out, or its backoff is over. The key names the call.
+BALLAST_ENUM(EndpointTimer, done, report, expire, idle, call);
 
 struct EndpointState {
   std::uint64_t waiting = 0;
@@ -185,7 +203,6 @@ class Endpoint : public Algorithm {
   using Config = balancing::EndpointConfig;
   using Message = balancing::Message;
   using Timer = balancing::EndpointTimer;
-  enum Unhandled { on_connection_error };
   using State = balancing::EndpointState;
 
   static constexpr std::string_view name = "endpoint";
@@ -204,10 +221,13 @@ class Endpoint : public Algorithm {
   void on_message(NodeId from, const Message& message, Step<Endpoint>& step);
   void on_timer(Timer timer, Step<Endpoint>& step);
   void on_request(const Request& request, Step<Endpoint>& step);
+  void on_answer(NodeId from, const Answer& answer, Step<Endpoint>& step);
+  void on_connection_error(const ConnectionError& error, Step<Endpoint>& step);
+  bool wants_connection_errors() const { return !config_.calls.empty(); }
   void on_stop(Step<Endpoint>& step);
   std::optional<Timer> on_degradation(const Degradation& degradation, Time now);
 
-  State state() const { return {waiting_count(), jobs_in_service()}; }
+  State state() const { return {waiting_count(), in_flight() - waiting_count()}; }
   static constexpr std::array metric_names = {queued_requests};
   std::vector<NodeMetric> metrics(std::span<const NodeId>) const {
     return {{queued_requests, waiting_count()}};
@@ -223,7 +243,7 @@ class Endpoint : public Algorithm {
     RequestId request;
     // The size of a request is a quantile of the service times, as a fraction of 2^64.
     std::uint64_t work = 0;
-    std::uint64_t priority = 0;
+    std::uint64_t key = 0;
     // These two are set only while the load is metered. The count includes this job.
     Time arrived;
     std::uint32_t in_flight_at_arrival = 0;
@@ -282,7 +302,9 @@ class Endpoint : public Algorithm {
   void enter_shared_resource(Job job);
   void leave_shared_resource();
   void expire_queued_jobs(Step<Endpoint>& step);
-  void finish_job(Job& job, Step<Endpoint>& step);
+  void finish_calls(Step<Endpoint>& step);
+  void meter_busy_servers();
+  void finish_job(Job& job, bool succeeded, Step<Endpoint>& step);
   void report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step);
   void reply(const Job& job, bool succeeded, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
@@ -294,10 +316,14 @@ class Endpoint : public Algorithm {
   std::size_t waiting_count() const {
     return fifo_queue_.size() + ranked_heap_.size() - cancelled_in_queue_;
   }
+  // Counts the jobs that hold a server.
   std::size_t jobs_in_service() const {
-    return running_tasks_.size() + waiting_for_resource_.size();
+    return running_tasks_.size() + waiting_for_resource_.size() +
+           (config_.async ? 0 : calling_jobs_.size());
   }
-  std::size_t in_flight() const { return waiting_count() + jobs_in_service(); }
+  std::size_t in_flight() const {
+    return waiting_count() + jobs_in_service() + (config_.async ? calling_jobs_.size() : 0);
+  }
   bool is_processor_sharing() const {
     return config_.discipline == balancing::Discipline::processor_sharing;
   }
@@ -314,6 +340,9 @@ class Endpoint : public Algorithm {
   // These jobs wait for the shared resource, and keep their servers meanwhile.
   std::vector<Job> waiting_for_resource_;
   std::uint32_t resource_holders_ = 0;
+  balancing::Caller caller_;
+  // These jobs wait for their calls. The key is the number from Caller::begin().
+  HashMap<std::uint32_t, Job> calling_jobs_;
   bool is_stopping_ = false;
   bool is_expire_timer_set_ = false;
   // This is Time::max() while the timer `done` is not set.

@@ -10,6 +10,10 @@
 
 namespace ballast::balancing {
 
+// Servers with stale hints about the leader can redirect a request in a cycle. A higher limit
+// follows longer chains of hints, but wastes more round trips on a cycle.
+inline constexpr std::uint32_t max_redirects = 4;
+
 // The attempts of one request so far.
 struct AttemptHistory {
   Time arrived_at;

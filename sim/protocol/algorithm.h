@@ -34,7 +34,7 @@
 //   ReportedState account() const             the state that its facts must add up to
 //   bool is_overloaded(uint64_t queued) const whether to refuse a new request, given that this many
 //                                             wait for the CPU already
-//   bool has_connect_timeout() const          whether it also hears that a peer is unreachable
+//   bool wants_connection_errors() const      whether its options need on_connection_error()
 //   bool remembers() const                    without a disk: whether it has recovered its state
 //   bool has_declared_failed(NodeId) const    makes it a failure detector (host/sidecar.h)
 //   uint64_t bytes_held() const               the rough size of a large state that no journal

@@ -140,6 +140,12 @@ struct KeyMap {
   std::string problem = {};           // why there is no map, if `servers` is empty
 };
 
+// A group that the own group calls in order to serve a request.
+struct Callee {
+  std::string_view group;
+  std::uint32_t max_calls = 1;  // A request makes at most this many calls, without retries.
+};
+
 // The mean CPU time that a node of a group needs.
 struct CpuCosts {
   Duration request;         // to receive, apply and answer one request
@@ -176,6 +182,11 @@ class AlgorithmConfig {
   // Looks up the other groups that the options name, and returns why they do not suit. Runs before
   // each run. If a group overrides this, random faults hit all groups and not only the first.
   virtual std::string connect(const Peers& peers);
+  // A Config that overrides connect() returns false if its present options name no other group.
+  virtual bool needs_peers() const { return true; }
+  // Returns the groups that a request depends on. Validation refuses cycles among them, and results
+  // show each as a tier. The names refer to these options, and variants must not change them.
+  virtual std::vector<Callee> callees() const { return {}; }
   // Names the options that have no effect, given the other options and groups. Follows connect().
   virtual void notes(const Peers& peers, Notes notes) const;
   // The timeouts that get a note if the scenario's round trips outlast them. By default this is

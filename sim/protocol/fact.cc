@@ -305,6 +305,24 @@ const RegisterFact<PolicySet> policy_set_fact({
     .in_stories = InStories::never,
 });
 
+const RegisterFact<Called> called_fact({
+    .summary = "The node has called a dependency in order to serve a request, possibly as a retry.",
+    .words =
+        [](const Called& f) {
+          return Sentence("sent {} to {}, for {}", f.request, f.server, f.parent);
+        },
+    .topics = [](const Called& f) { return Topics{f.request, f.parent}; },
+});
+
+const RegisterFact<AttemptEnded> attempt_ended_fact({
+    .summary = "An attempt to call a dependency has succeeded, failed or timed out.",
+    .words =
+        [](const AttemptEnded& f) {
+          return Sentence("saw an attempt of {} {}", f.request, f.succeeded ? "succeed" : "fail");
+        },
+    .topics = [](const AttemptEnded& f) { return Topics{f.request}; },
+});
+
 const RegisterFact<Routed> routed_fact({
     .summary = "The balancer has sent a request to an endpoint, possibly as a retry.",
     .code = 18,

@@ -257,6 +257,22 @@ struct Routed {
   BALLAST_DESCRIBE_AS("routed", Routed, ticket, request, endpoint, redirected);
 };
 
+// In order to serve `parent`, a node has sent an attempt of its own request to a dependency.
+struct Called {
+  RequestId request;
+  RequestId parent;
+  NodeId server;
+  std::uint32_t retry = 0;  // The first attempt has 0.
+  BALLAST_DESCRIBE_AS("called", Called, request, parent, server, retry);
+};
+
+// The node has stopped waiting for the latest attempt of that request.
+struct AttemptEnded {
+  RequestId request;
+  bool succeeded = false;
+  BALLAST_DESCRIBE_AS("attempt_ended", AttemptEnded, request, succeeded);
+};
+
 // How a balancer's request ended: completed by an endpoint, rejected because no endpoint would take
 // it, timed out without an answer, or lost because its endpoint was found to have crashed. A
 // forwarded request is left to its endpoint, and a cancelled one is no longer wanted by its caller.

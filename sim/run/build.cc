@@ -36,7 +36,7 @@ struct ConnectedGroup {
 std::vector<ConnectedGroup> connect_groups(const Scenario& scenario, const JobSource* jobs) {
   std::vector<ConnectedGroup> all;
   for (const NodeGroup& group : scenario.groups) {
-    Peers peers = group.algorithm->connects ? scenario.peers_of(group) : Peers{};
+    Peers peers = group.connects() ? scenario.peers_of(group) : Peers{};
     peers.jobs = jobs;
     if (scenario.workload) peers.key_names = scenario.workload->key_names.shared();
     std::any config = group.algorithm->connected(group.config, peers);
@@ -61,7 +61,8 @@ void add_servers(const Scenario& scenario, const JobSource* jobs, World& world) 
   std::vector<const AlgorithmConfig*> with_sidecars;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     const AlgorithmInfo& algorithm = *scenario.groups[g].algorithm;
-    if (algorithm.connects) with_sidecars.push_back(&algorithm.options(connected[g].config));
+    if (scenario.groups[g].connects())
+      with_sidecars.push_back(&algorithm.options(connected[g].config));
   }
   NodeId node;
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {

@@ -24,8 +24,7 @@ RequestClasses::RequestClasses(const Scenario& scenario)
                                                 *scenario.workload->retry_after)) {
   if (!scenario.workload) return;
   for (const NodeGroup& group : scenario.groups) {
-    if (sharding_algorithm_ != nullptr || !group.algorithm->connects ||
-        !scenario.gets_workload(group))
+    if (sharding_algorithm_ != nullptr || !group.connects() || !scenario.gets_workload(group))
       continue;
     sharding_options_ = group.algorithm->connected(group.config, scenario.peers_of(group));
     if (group.algorithm->options(sharding_options_).shard_of(0))

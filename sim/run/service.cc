@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/scenario/tiers.h"
+
 namespace ballast {
 
 Service::Service(const RunContext& run)
@@ -13,7 +15,7 @@ Service::Service(const RunContext& run)
   is_in_service_.back() = true;
   for (const NodeGroup& target : scenario.groups) {
     if (!scenario.workload || target.name != scenario.workload->target) continue;
-    for (const NodeGroup* group : scenario.reached_from(target))
+    for (const NodeGroup* group : tiers_from(scenario, target))
       is_in_service_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
   }
   gets_requests_ = is_in_service_;

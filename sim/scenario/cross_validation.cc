@@ -6,6 +6,7 @@
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/router_problems.h"
+#include "sim/scenario/tiers.h"
 #include "sim/scenario/workload_problems.h"
 
 namespace ballast {
@@ -21,6 +22,7 @@ class CrossValidator {
   bool check() {
     check_groups();
     check_members();
+    check_calls();
     check_options(
         [](AlgorithmConfig& config, const Peers& peers) { return config.validate(peers); });
     if (good_) {
@@ -129,6 +131,21 @@ class CrossValidator {
                   std::string(group.algorithm->name) +
                   "; only a balancer can have members of any algorithm");
       }
+    }
+  }
+
+  void check_calls() {
+    for (const NodeGroup& group : scenario_.groups) {
+      if (group.callees().empty()) continue;
+      const std::string calls = "the calls of nodes." + group.name;
+      if (calls_itself(scenario_, group))
+        wrong(ErrorCode::conflict, group.at,
+              calls + " lead back to it, so requests would go round in circles");
+      if (scenario_.dialect() != nullptr)
+        wrong(ErrorCode::conflict, group.at,
+              calls +
+                  " cannot be combined with real servers or Maelstrom nodes; use their models, "
+                  "such as a balancer with \"like\"");
     }
   }
 

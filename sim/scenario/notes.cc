@@ -32,10 +32,10 @@ bool asks_for(const Workload& workload, Operation operation) {
 
 // An algorithm that overrides connect() may also find its callers by their type.
 bool is_never_called(const Scenario& s, const NodeGroup& group, bool is_named) {
-  const bool only_serves = !group.algorithm->operations.empty() && !group.algorithm->connects &&
+  const bool only_serves = !group.algorithm->operations.empty() && !group.connects() &&
                            group.members == std::vector{group.name};
-  return s.workload && s.workload->target != group.name && (only_serves || group.forwards()) &&
-         !is_named;
+  return s.workload && s.workload->target != group.name &&
+         (only_serves || group.forwards() || !group.callees().empty()) && !is_named;
 }
 
 const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_named,

@@ -8,6 +8,7 @@
 #include "sim/base/mean.h"
 #include "sim/base/text.h"
 #include "sim/base/wide.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -78,6 +79,11 @@ std::string apply_load(Scenario& scenario) {
     return "workload.load cannot be combined with " + std::string(workload.jobs.name()) +
            ", where the capacity depends on the jobs" + instead;
   }
+  if (has_tiers(scenario)) {
+    return "workload.load cannot be combined with calls, where only `ballast curve` can tell the "
+           "capacity" +
+           instead;
+  }
   const Wide capacity = total_capacity(scenario);
   if (capacity == 0) {
     return "workload.load is a share of what endpoints can serve, and the scenario has none" +
@@ -134,7 +140,7 @@ struct OfferedLoad {
 };
 
 OfferedLoad offered_load(const Scenario& scenario) {
-  if (!scenario.workload) return {};
+  if (!scenario.workload || has_tiers(scenario)) return {};
   const Wide offered = offered_rate(*scenario.workload);
   return {offered, offered == 0 ? 0 : total_capacity(scenario)};
 }

@@ -408,6 +408,9 @@ struct NodeGroup {
     return algorithm->mutant == nullptr ? "" : algorithm->mutant(config);
   }
   bool forwards() const { return traits().forwarding != Forwarding::none; }
+  // Whether the group looks up other groups; see AlgorithmConfig::connect().
+  bool connects() const { return algorithm->connects && algorithm->options(config).needs_peers(); }
+  std::vector<Callee> callees() const { return algorithm->options(config).callees(); }
 };
 
 // The failure detector that every server runs beside its algorithm; see protocol/host/sidecar.h.

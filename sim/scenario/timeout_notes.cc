@@ -21,7 +21,7 @@ std::vector<NodeId> node_range(std::uint32_t first, std::uint32_t count) {
 
 // A group waits for its members. One that looks up other groups may wait for any server.
 std::vector<NodeId> awaited_servers(const NodeGroup& group, const Peers& peers) {
-  if (group.forwards() || !group.algorithm->connects) return peers.members();
+  if (group.forwards() || !group.connects()) return peers.members();
   std::vector<NodeId> all;
   for (const PeerGroup& each : peers.groups)
     all.insert(all.end(), each.nodes.begin(), each.nodes.end());

@@ -10,6 +10,7 @@
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/offered_load.h"
+#include "sim/scenario/tiers.h"
 #include "sim/trials/scenario_odds.h"
 
 namespace ballast {
@@ -36,7 +37,7 @@ void vary_options(Scenario& scenario, Stream& random) {
 // independent endpoints do not count.
 bool has_connected_groups(const Scenario& scenario) {
   return std::any_of(scenario.groups.begin(), scenario.groups.end(), [&](const NodeGroup& group) {
-    if (!group.forwards()) return group.algorithm->connects;
+    if (!group.forwards()) return group.connects();
     const std::vector<const NodeGroup*> servers = scenario.serving_groups(group);
     return std::any_of(servers.begin(), servers.end(),
                        [](const NodeGroup* each) { return !each->traits().independent_nodes; });
@@ -61,6 +62,7 @@ Duration max_tolerated_delay(const Scenario& scenario) {
       slowest = std::min(slowest, group.traits(variant.config).longest_round_trip / per_round_trip);
     }
   }
+  slowest = slowest / max_requests_per_request(scenario);
   return scenario.network.uses(Transport::tcp) ? slowest / DelayLimits::tcp_round_trips : slowest;
 }
 
@@ -71,7 +73,8 @@ void vary_cpu(Scenario& scenario, Stream& random) {
   }
   const Duration period =
       std::min(max_tolerated_delay(scenario),
-               scenario.workload ? mean_gap(*scenario.workload) : Duration::max());
+               scenario.workload ? mean_gap(*scenario.workload) / max_requests_per_request(scenario)
+                                 : Duration::max());
   const auto cost_limit_ns = static_cast<std::uint64_t>(period.ns) /
                              (CpuOdds::messages_per_server * scenario.server_count());
   if (cost_limit_ns < CpuOdds::min_cost_limit_ns) return;

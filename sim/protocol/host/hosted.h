@@ -84,7 +84,11 @@ class Hosted final : public Process {
     return std::nullopt;
   }
 
-  bool handles_connection_errors() const override { return HasOnConnectionError<P>; }
+  bool handles_connection_errors() const override {
+    if constexpr (requires { &P::wants_connection_errors; })
+      return node_->wants_connection_errors();
+    return HasOnConnectionError<P>;
+  }
   bool handles_write_errors() const override { return HasOnWriteError<P>; }
   void write_failed([[maybe_unused]] std::uint64_t records,
                     [[maybe_unused]] StepContext& context) override {

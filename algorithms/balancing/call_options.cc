@@ -1,0 +1,62 @@
+#include "algorithms/balancing/call_options.h"
+
+#include <algorithm>
+
+#include "sim/base/sentence.h"
+#include "sim/base/text.h"
+#include "sim/protocol/config.h"
+
+namespace ballast::balancing {
+namespace {
+
+// Whether the group, or one behind it, serves only the jobs of a model, such as prompts.
+bool needs_job_model(const PeerGroup& group, const Peers& peers) {
+  if (group.traits().forwarding == Forwarding::none) return !group.traits().job_model.empty();
+  return std::ranges::any_of(group.members, [&](const std::string& member) {
+    return member != group.name && needs_job_model(*peers.find(member), peers);
+  });
+}
+
+}  // namespace
+
+std::string CallOptions::connect(const Peers& peers) {
+  const PeerGroup* callee = peers.find(to);
+  if (callee == nullptr) {
+    std::vector<std::string> others;
+    for (const PeerGroup& each : peers.groups) {
+      if (&each != &peers.own()) others.push_back(in_quotes(each.name));
+    }
+    return formatted("to names {}, which is not a group of nodes{}", in_quotes(to),
+                     others.empty() ? "" : "; the scenario has " + first_few(others));
+  }
+  const bool sends_jobs =
+      operation ? operation == CallOperation::work : callee->serves(Operation::work);
+  sent_operation = sends_jobs                          ? Operation::work
+                   : operation == CallOperation::write ? Operation::write
+                                                       : Operation::read;
+  if (!callee->serves(sent_operation))
+    return formatted("to names {}, which does not serve the operation {}", in_quotes(to),
+                     name_of(sent_operation));
+  if (needs_job_model(*callee, peers))
+    return formatted("to names {}, which serves no plain jobs", in_quotes(to));
+  servers = callee->nodes;
+  follows_leader = !sends_jobs && callee->traits().forwarding == Forwarding::none;
+  return {};
+}
+
+void CallOptions::notes(const Notes& notes) const {
+  note_unused_retry_options(notes);
+  if (retries == 0) {
+    notes.unused({"retry_on", "retry_budget", "independent_attempts"}, "retries is 0");
+  } else if (sent_operation != Operation::work) {
+    notes.unused({"independent_attempts"}, "only a job has a service time");
+  }
+  if (sent_operation != Operation::work)
+    notes.unused({"propagate_deadline"}, "only an endpoint drops expired jobs");
+}
+
+Duration CallOptions::attempt_timeout() const {
+  return per_try_timeout > Duration{} ? std::min(per_try_timeout, timeout) : timeout;
+}
+
+}  // namespace ballast::balancing

@@ -1,0 +1,69 @@
+#include "sim/scenario/tiers.h"
+
+#include <algorithm>
+#include <map>
+
+namespace ballast {
+namespace {
+
+bool calls_group(const NodeGroup& caller, const NodeGroup& callee) {
+  return std::ranges::count(caller.callees(), callee.name, &Callee::group) > 0;
+}
+
+// `known` remembers each group's result, because many paths may lead to it.
+std::int64_t size_of_call_tree(const Scenario& scenario, const NodeGroup& asked,
+                               std::map<const NodeGroup*, std::int64_t>& known) {
+  constexpr std::int64_t max_size = 1'000'000;
+  std::int64_t& largest = known[&asked];
+  if (largest > 0) return largest;
+  for (const NodeGroup* server : scenario.serving_groups(asked)) {
+    std::int64_t size = 1;
+    for (const Callee& each : server->callees()) {
+      const NodeGroup& callee = *std::ranges::find(scenario.groups, each.group, &NodeGroup::name);
+      size = std::min(size + each.max_calls * size_of_call_tree(scenario, callee, known), max_size);
+    }
+    largest = std::max(largest, size);
+  }
+  return largest;
+}
+
+}  // namespace
+
+bool has_tiers(const Scenario& scenario) {
+  return std::ranges::any_of(scenario.groups,
+                             [](const NodeGroup& each) { return !each.callees().empty(); });
+}
+
+bool is_called(const Scenario& scenario, const NodeGroup& group) {
+  return std::ranges::any_of(scenario.groups,
+                             [&](const NodeGroup& each) { return calls_group(each, group); });
+}
+
+std::vector<const NodeGroup*> tiers_from(const Scenario& scenario, const NodeGroup& first) {
+  std::vector<const NodeGroup*> tiers = scenario.reached_from(first);
+  for (std::size_t i = 0; i < tiers.size(); ++i) {
+    for (const Callee& each : tiers[i]->callees()) {
+      const auto callee = std::ranges::find(scenario.groups, each.group, &NodeGroup::name);
+      if (callee == scenario.groups.end()) continue;
+      for (const NodeGroup* reached : scenario.reached_from(*callee)) {
+        if (std::ranges::count(tiers, reached) == 0) tiers.push_back(reached);
+      }
+    }
+  }
+  return tiers;
+}
+
+bool calls_itself(const Scenario& scenario, const NodeGroup& group) {
+  return std::ranges::any_of(scenario.groups, [&](const NodeGroup& callee) {
+    return calls_group(group, callee) &&
+           std::ranges::count(tiers_from(scenario, callee), &group) > 0;
+  });
+}
+
+std::int64_t max_requests_per_request(const Scenario& scenario) {
+  if (!scenario.workload || !has_tiers(scenario)) return 1;
+  std::map<const NodeGroup*, std::int64_t> known;
+  return size_of_call_tree(scenario, scenario.workload_target(), known);
+}
+
+}  // namespace ballast

@@ -1,0 +1,26 @@
+// The graph of the groups that a request passes: a balancer leads to its members, and a service to
+// the groups that it calls (AlgorithmConfig::callees()).
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+// Whether some group calls a dependency.
+bool has_tiers(const Scenario& scenario);
+// Whether some group calls this one directly.
+bool is_called(const Scenario& scenario, const NodeGroup& group);
+
+// Returns `first` and all groups that its requests lead to, nearest first. Ignores unknown names.
+std::vector<const NodeGroup*> tiers_from(const Scenario& scenario, const NodeGroup& first);
+// Whether the group's calls lead back to it.
+bool calls_itself(const Scenario& scenario, const NodeGroup& group);
+
+// Returns the most requests that one request of a client turns into, itself included, but without
+// retries and the hops through balancers. The result is capped at a million. REQUIRES no cycle.
+std::int64_t max_requests_per_request(const Scenario& scenario);
+
+}  // namespace ballast
