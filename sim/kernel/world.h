@@ -172,6 +172,7 @@ class World {
   const std::string& name(NodeId node) const { return machine(node).name; }
   const Process& process(NodeId node) const { return *machine(node).process; }
   // REQUIRES is_up(node).
+  const ProxyCalls& proxy_calls() const { return proxy_calls_; }
   std::vector<NodeMetric> metrics(NodeId node) const {
     return process(node).metrics(member_lists_[machine(node).member_list_index]);
   }

@@ -54,6 +54,7 @@ class Client final : public Process {
   void crash(std::uint64_t durable) override;
   void reseed(std::uint64_t seed) override;
   std::uint64_t journal_size() const override { return 0; }
+  bool awaits_answer(const RequestId& request) const override;
   bool awaits_value(const RequestId& request) const override;
   void set_load(const Load& load) override { load_faults_ = load; }
 

@@ -115,6 +115,14 @@ void Client::retry_within_budget(std::uint32_t session_index, StepContext& conte
   send_attempt(session_index, context);
 }
 
+bool Client::awaits_answer(const RequestId& request) const {
+  const std::uint32_t session_index = sessions_.index_of(request);
+  if (session_index >= sessions_.size()) return false;
+  const ClientSession& session = sessions_[session_index];
+  return session.awaits(request) && session.parts.needs_answer(static_cast<std::uint32_t>(
+                                        request.sequence - session.sequence));
+}
+
 bool Client::awaits_value(const RequestId& request) const {
   const std::uint32_t session_index = sessions_.index_of(request);
   if (session_index >= sessions_.size()) return false;

@@ -53,6 +53,8 @@ class Runner final : public RunExtension {
     std::erase_if(per_event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     // The metrics are taken now, before the liveness check heals faults and extends the run.
+    if (auto tiers = std::exchange(observer_.tier_meter(), {}))
+      outcome_.tiers = tiers->finish(world_);
     service_metrics_ = measure_service(context(), stopped_);
     if (!stopped_ && !duration_ends_early_ && scenario_.length() < scenario_.duration)
       stop_at_cutoff();

@@ -21,6 +21,7 @@
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/outage_report.h"
 #include "sim/run/stall.h"
+#include "sim/run/tier_report.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -50,6 +51,8 @@ class Recorder : public Observer {
   virtual void begin(const Scenario& /*scenario*/, const World& /*world*/) {}
   virtual void line(const HistoryLine& /*line*/) {}
   virtual void sample(const Sample& /*sample*/) {}
+  // Whether the run should measure RunOutcome::tiers, which takes time and memory for each request.
+  virtual bool wants_tiers() const { return false; }
 };
 
 // Says how much one check has judged in a run.
@@ -168,6 +171,8 @@ struct RunOutcome {
   // It is empty unless the run is recorded.
   std::vector<Note> findings;
 
+  // This is empty unless some group calls another, and the recorder wants it.
+  std::vector<TierReport> tiers;
   // This is set if the scenario asks for statistics.
   std::optional<StatisticsReport> statistics;
 

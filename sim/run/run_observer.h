@@ -17,6 +17,7 @@
 #include "sim/run/leader_feed.h"
 #include "sim/run/run.h"
 #include "sim/run/settled_slots.h"
+#include "sim/run/tier_meter.h"
 
 namespace ballast {
 
@@ -65,6 +66,8 @@ class RunObserver final : public Observer {
   // Copies the violations and the counts into the outcome.
   void report(RunOutcome& outcome) const;
 
+  // The runner drops this meter at the end of the duration.
+  std::optional<TierMeter>& tier_meter() { return tier_meter_; }
   Checks& checks() { return checks_; }
   Violations& violations() { return checks_.violations(); }
   ClientMetrics& metrics() { return metrics_; }
@@ -118,6 +121,7 @@ class RunObserver final : public Observer {
   void report_log_lines(RunOutcome& outcome) const;
 
   Recorder* recorder_;
+  std::optional<TierMeter> tier_meter_;
   bool has_random_faults_;
   FaultInjector& injector_;
   Checks checks_;

@@ -40,6 +40,7 @@ void Sampler::take() {
     sample.nodes_up += run_.world.is_up({node});
   }
   latencies.clear();
+  if (auto& tiers = run_.observer.tier_meter()) tiers->end_interval(run_.world);
   recorder_->sample(sample);
   last_totals_ = now;
   next_at_ = saturating_add(next_at_, interval_);

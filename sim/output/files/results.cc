@@ -15,6 +15,7 @@
 #include "sim/output/files/summary.h"
 #include "sim/output/files/version.h"
 #include "sim/output/record/series.h"
+#include "sim/output/tiers.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 
@@ -24,14 +25,15 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 28> known_files{
+constexpr std::array<std::string_view, 29> known_files{
     "compare.csv",   "curve.csv",   earlier_folder,  "elections.csv",
     "endpoints.csv", "failures",    "grid.csv",      "history.jsonl",
     "junit.xml",     "latency.csv", "manifest.json", "metrics.csv",
     "part.json",     "plots",       "program.log",   "queue.csv",
     "report.html",   "repro.json",  "runs.csv",      "scenario.resolved.json",
     "shrunk.html",   "shrunk.json", "shrunk.md",     "shrunk.repro.json",
-    "summary.json",  "summary.md",  "trace.jsonl",   "violation.md"};
+    "summary.json",  "summary.md",  "tiers.csv",     "trace.jsonl",
+    "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {ErrorCode::cannot_create, path + ": cannot create the results: " + std::string(why)};
@@ -420,6 +422,8 @@ void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
   };
   table("latency.csv", latency_columns, latency_rows(outcome.latencies, outcome.failures));
   table("elections.csv", histogram_columns, histogram_rows(outcome.failovers));
+  if (!outcome.tiers.empty())
+    directory.write(prefix + "tiers.csv", table_csv(tier_intervals(outcome.tiers)));
   if (!spread.heard_any()) return;
   directory.write(prefix + "endpoints.csv", spread.endpoints_csv(outcome.ended));
   directory.write(prefix + "queue.csv", spread.queue_csv(outcome.ended));

@@ -10,6 +10,7 @@
 #include "sim/output/files/version.h"
 #include "sim/output/result.h"
 #include "sim/output/text/names.h"
+#include "sim/output/tiers.h"
 #include "sim/run/metrics.h"
 #include "sim/run/partial_outages.h"
 #include "sim/scenario/programs.h"
@@ -228,6 +229,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.key("notes");
   write_json(w, outcome.notes);
   write_json(w.key("findings"), outcome.findings);
+  if (!outcome.tiers.empty()) w.key("tiers").raw(list_cell(tier_table(outcome.tiers).rows).json);
   w.key("recovery_ns");
   outcome.recovery_time ? w.value(outcome.recovery_time->ns) : w.null();
   w.key("leader_change");

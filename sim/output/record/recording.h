@@ -32,6 +32,7 @@ class Recording final : public Recorder {
     return trace_.wants() | EndpointLoad::wants() | packed_occurrences_ |
            mask_of(OccurrenceKind::logged);
   }
+  bool wants_tiers() const override { return true; }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
   // Unless the trace is full, a large state is written only at some steps.
@@ -83,6 +84,7 @@ class RecorderPair final : public Recorder {
   RecorderPair(Recording& first, Observer& second) : first_(first), second_(second) {}
 
   OccurrenceMask wants() const override { return first_.wants() | second_.wants(); }
+  bool wants_tiers() const override { return true; }
   bool wants_states() const override { return true; }
   void write_state(NodeId node, const Process& process, std::string& state) const override;
   void see(const Occurrence& seen, const World& world) override;

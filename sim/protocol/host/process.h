@@ -84,6 +84,8 @@ class Process {
     context.reply({requests[request.slot].id, {Outcome::overloaded, 0, {}}},
                   requests.path(request.slot), context.effects->ahead);
   }
+  // For a client: whether it still waits for the answer to this request of its own.
+  virtual bool awaits_answer(const RequestId&) const { return true; }
   // For a client: whether the answer to this request of its own carries a value.
   virtual bool awaits_value(const RequestId&) const { return false; }
   // The process's actual state, for comparison with its facts; nothing if it does not provide it.

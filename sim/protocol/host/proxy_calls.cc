@@ -50,6 +50,14 @@ void ProxyCalls::close(CallId call) {
   calls_.release(call.value - 1);
 }
 
+bool ProxyCalls::is_open(const RequestId& request, ReturnPath path, NodeId server,
+                         bool is_exact) const {
+  return by_request_.find(hash_of(request), [&](std::uint32_t slot) {
+    const Call& call = calls_[slot];
+    return call.request == request && call.path == path && (!is_exact || call.server == server);
+  }) != HashIndex::none;
+}
+
 void ProxyCalls::close_all(NodeId proxy) {
   for (std::uint32_t slot = 0; slot < by_request_.limit(); ++slot) {
     if (by_request_.contains(slot) && calls_[slot].path.proxy == proxy) close({slot + 1});

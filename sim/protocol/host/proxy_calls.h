@@ -28,6 +28,10 @@ class ProxyCalls {
   // `from` has passed the request on with Step::forward(), so `to` now owes the answer.
   void forward(const RequestId& request, NodeId from, NodeId to);
 
+  // Whether the proxy still waits for an answer with this ticket. Another node of the server's
+  // group may give it, unless `is_exact`.
+  bool is_open(const RequestId& request, ReturnPath path, NodeId server, bool is_exact) const;
+
   // False until the first call, so that other worlds pay for one test only.
   bool is_used() const { return !last_proxy_.empty(); }
 

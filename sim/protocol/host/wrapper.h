@@ -29,6 +29,9 @@ class ProcessWrapper : public Process {
   void refuse(PayloadRef request, StepContext& context) override {
     inner_->refuse(request, context);
   }
+  bool awaits_answer(const RequestId& request) const override {
+    return inner_->awaits_answer(request);
+  }
   bool awaits_value(const RequestId& request) const override {
     return inner_->awaits_value(request);
   }

@@ -10,6 +10,7 @@
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/results.h"
+#include "sim/output/tiers.h"
 #include "sim/replay/commands/commands.h"
 #include "sim/run/cause.h"
 #include "sim/scenario/programs.h"
@@ -79,6 +80,8 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
     result.title = scenario.name;
     result.method = formatted("{}, seed {}", arguments.text("FILE"), scenario.seed);
     result.details = run_details(scenario, recorded.outcome, scenario.asked_metrics);
+    if (!recorded.outcome.tiers.empty())
+      result.tables.push_back(tier_table(recorded.outcome.tiers));
   }
   const std::string consent = consent_arguments(arguments);
   result.next = {

@@ -1,0 +1,16 @@
+// The tables of a run whose services call each other. scenarios/guide/services.md defines them.
+#pragma once
+
+#include <vector>
+
+#include "sim/output/result.h"
+#include "sim/run/tier_report.h"
+
+namespace ballast {
+
+// Returns a row for each tier.
+ResultTable tier_table(const std::vector<TierReport>& tiers);
+// Returns a row for each tier and interval, for tiers.csv.
+ResultTable tier_intervals(const std::vector<TierReport>& tiers);
+
+}  // namespace ballast

@@ -1,0 +1,104 @@
+#include "sim/run/tier_meter.h"
+
+#include <algorithm>
+
+#include "sim/scenario/tiers.h"
+
+namespace ballast {
+namespace {
+
+std::uint64_t requests_queued_at(NodeId node, const World& world) {
+  if (!world.is_up(node)) return 0;
+  std::uint64_t queued = world.machine(node).cpu.waiting_requests();
+  for (const NodeMetric& metric : world.metrics(node)) {
+    if (metric.name == queued_requests) queued += metric.value;
+  }
+  return queued;
+}
+
+// Observers see an answer before its receiver handles it.
+bool is_awaited_success(const Occurrence& received, bool is_replicated, const World& world) {
+  const Answer& answer = world.pools().answers()[received.payload.slot];
+  if (answer.response.outcome != Outcome::ok) return false;
+  const ReturnPath path = world.pools().path_of(received.payload);
+  if (!path.proxy) return world.process(received.node).awaits_answer(answer.request);
+  return world.proxy_calls().is_open(answer.request, path, received.peer, !is_replicated);
+}
+
+}  // namespace
+
+TierMeter::TierMeter(const Scenario& scenario) {
+  const std::vector<Group> groups = scenario.node_groups();
+  for (const NodeGroup* group : tiers_from(scenario, scenario.workload_target())) {
+    Tier& tier = tiers_.emplace_back();
+    tier.report.group = group->name;
+    tier.report.answers = group->traits().forwarding != Forwarding::direct;
+    tier.nodes = groups[static_cast<std::size_t>(group - scenario.groups.data())].nodes;
+    tier.is_replicated = !group->traits().independent_nodes && !group->forwards();
+    for (const NodeId node : tier.nodes) tier_indices_[node] = tiers_.size() - 1;
+  }
+}
+
+TierMeter::Tier* TierMeter::tier_of(NodeId node) {
+  const std::size_t* index = tier_indices_.find(node);
+  return index == nullptr ? nullptr : &tiers_[*index];
+}
+
+void TierMeter::see(const Occurrence& seen, const World& world) {
+  if ((wants & mask_of(seen.what)) == 0) return;
+  if (seen.what == OccurrenceKind::crashed) {
+    std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
+    return;
+  }
+  Tier* own = tier_of(seen.node);
+  Tier* other = tier_of(seen.peer);
+  if (own == other) return;
+  const bool is_received = seen.what == OccurrenceKind::received;
+  if (seen.payload.type == Pools::answer_type) {
+    if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
+    if (is_received && other != nullptr)
+      other->present.good += is_awaited_success(seen, other->is_replicated, world);
+  } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
+    const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
+    const Request& request = requests[seen.payload.slot];
+    ++own->present.attempts;
+    own->seen_requests[request.id] = true;
+    if (own->report.answers)
+      unanswered_.emplace(std::pair(own->nodes.front(), request.id),
+                          Arrival{seen.node, requests.path(seen.payload.slot), seen.at});
+  }
+}
+
+// An answer belongs to the attempt at its node with its ticket. A store may answer from another
+// node, and a late answer may lack the ticket; the oldest of the closest matches counts then.
+void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World& world) {
+  const RequestId request = world.pools().answers()[seen.payload.slot].request;
+  const ReturnPath path = world.pools().path_of(seen.payload);
+  const auto [first, last] = unanswered_.equal_range({tier.nodes.front(), request});
+  if (first == last) return;
+  const auto match = std::ranges::max_element(first, last, {}, [&](const auto& each) {
+    return std::pair(each.second.path == path, each.second.node == seen.node);
+  });
+  tier.report.latencies.record(seen.at - match->second.at);
+  unanswered_.erase(match);
+}
+
+void TierMeter::end_interval(const World& world) {
+  for (Tier& tier : tiers_) {
+    tier.present.to = world.now();
+    for (const NodeId node : tier.nodes) tier.present.queued += requests_queued_at(node, world);
+    tier.report.intervals.push_back(std::exchange(tier.present, {world.now(), world.now()}));
+  }
+}
+
+std::vector<TierReport> TierMeter::finish(const World& world) {
+  if (world.now() > tiers_.front().present.from) end_interval(world);
+  std::vector<TierReport> reports;
+  for (Tier& tier : tiers_) {
+    tier.report.requests = tier.seen_requests.size();
+    reports.push_back(std::move(tier.report));
+  }
+  return reports;
+}
+
+}  // namespace ballast

@@ -1,0 +1,30 @@
+// What one tier of a service has done during the duration of a run; see tier_meter.h.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/base/time.h"
+#include "sim/measure/histogram.h"
+
+namespace ballast {
+
+struct TierInterval {
+  Time from;
+  Time to;
+  std::uint64_t attempts = 0;  // This many requests arrived from other groups, retries included.
+  std::uint64_t good = 0;      // This many successes reached a caller that still waited for them.
+  std::uint64_t queued = 0;    // This many requests waited at the tier's nodes at the time `to`.
+};
+
+struct TierReport {
+  std::string group;
+  bool answers = true;         // A balancer in the mode `direct` leaves the answers to its members.
+  std::uint64_t requests = 0;  // The attempts had this many different request ids.
+  // Holds the time from the arrival of each attempt to its answer, whether useful or not.
+  Histogram latencies;
+  std::vector<TierInterval> intervals;  // They cover the duration without gaps.
+};
+
+}  // namespace ballast
