@@ -20,7 +20,7 @@ KINDS = {
     "ccdf": tails.ccdf, "time": timeline.over_time, "inference": inference.over_time,
     "heat": grids.heat, "queue": tails.queue, "balance": tails.balance, "moves": timeline.moves,
     "elections": tails.elections, "messages": grids.messages, "spread": grids.spread,
-    "detection": detection.tradeoff, "outages": grids.outages,
+    "detection": detection.tradeoff, "outages": grids.outages, "tiers": timeline.tiers,
 }
 USUAL_COUNT = 2  # of pictures, if the user names no kind
 
@@ -30,7 +30,7 @@ def usual_kinds(results):
     if results.curve or results.varied:
         return ["curve" if results.curve else "compare"]
     if not results.is_sweep:
-        return ["inference", "moves", "time", "ccdf"]
+        return ["inference", "tiers", "moves", "time", "ccdf"]
     if len(results.series) == 1:
         return ["outages", "spread", "ccdf", "elections", "metrics"]
     return ["detection", "throughput", "metrics", "heat", "outages"]

@@ -105,6 +105,7 @@ class Series:
     queue: list = field(default_factory=list)      # (requests under way, share of time)
     endpoints: list = field(default_factory=list)  # how often each endpoint was chosen
     samples: list = field(default_factory=list)    # rows of metrics.csv
+    tiers: list = field(default_factory=list)      # rows of tiers.csv
     runs: list = field(default_factory=list)       # rows of runs.csv, one for each seed
     cell: dict = field(default_factory=dict)       # row of grid.csv: all seeds together
     faults: list = field(default_factory=list)
@@ -195,7 +196,7 @@ def read_json(path):
 def read_run(path):
     summary = read_json(os.path.join(path, "summary.json"))
     table = {name: rows_of(os.path.join(path, name + ".csv"))
-             for name in ("latency", "elections", "queue", "endpoints", "metrics")}
+             for name in ("latency", "elections", "queue", "endpoints", "metrics", "tiers")}
     total = sum(int(row["time_ns"]) for row in table["queue"])
     series = Series(
         label=f"{as_label(summary['scenario'])}, seed {summary['seed']}",
@@ -203,7 +204,7 @@ def read_run(path):
         sent=summary["messages"]["sent"], decisions=summary["nodes"]["decisions"],
         ok=summary["operations"]["ok"],
         queue=[(int(row["under_way"]), int(row["time_ns"]) / total) for row in table["queue"]],
-        endpoints=[int(row["routed"]) for row in table["endpoints"]],
+        endpoints=[int(row["routed"]) for row in table["endpoints"]], tiers=table["tiers"],
         samples=table["metrics"], faults=[f["fault"] for f in summary["faults"] if f["fired"]],
         failed=summary["operations"]["failed_share"], folder=path,
         unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))

@@ -66,6 +66,13 @@ def shade(axes, faults, end):
             last["at"] = begin
 
 
+def all_faults(series, end):
+    """Returns the faults of all runs, but those that they share only once."""
+    faults = {(seconds(f["at"]), kind_of(f), end_of(f, s.faults, end)): f
+              for s in series for f in s.faults}
+    return [faults[key] for key in sorted(faults)]
+
+
 def column(rows, name, scale=1.0):
     return [int(row[name]) * scale if row[name] else None for row in rows]
 
@@ -120,10 +127,7 @@ def overlaid(results, series, which):
     end = max(int(s.samples[-1]["to_ns"]) for s in series) / 1e9
     rate.set(ylabel="operations per second", ylim=(0, None))
     backlog.set(xlabel="simulated time in s", ylabel="open requests", xlim=(0, end), ylim=(0, None))
-    # The faults of all runs are shaded, and those that they share only once.
-    faults = {(seconds(f["at"]), kind_of(f), end_of(f, s.faults, end)): f
-              for s in series for f in s.faults}
-    shade(axes, [faults[key] for key in sorted(faults)], end)
+    shade(axes, all_faults(series, end), end)
     for ax in (latency, rate):
         ax.legend(loc="upper left", bbox_to_anchor=(1.0, 1.0))
     return fig
@@ -163,6 +167,36 @@ def over_time(results):
     shade((upper, lower), series[0].faults, end)
     for ax in (upper, lower):
         ax.legend(loc="center left", bbox_to_anchor=(1.0, 0.5))
+    return fig
+
+
+def tiers(results):
+    """Draws a row for each tier, with its load on the left and its queue on the right."""
+    series, which = chosen(results, lambda s: s.tiers)
+    if not series:
+        raise NoData("tiers: tiers.csv is missing; only single runs with calls write it")
+    names = list(dict.fromkeys(row["tier"] for each in series for row in each.tiers))
+    fig, axes = style.figure(len(names), 2, sharex=True, squeeze=False,
+                             figsize=(9.6, 1.4 + 1.8 * len(names)))
+    style.title(fig, "Load and queue of each tier" + which, results)
+    end = max(int(each.tiers[-1]["to_ns"]) for each in series) / 1e9
+    for name, (load, queue) in zip(names, axes):
+        for each, colour in zip(series, style.COLOURS):
+            rows = [row for row in each.tiers if row["tier"] == name]
+            answered = [row for row in rows if row["good"]]
+            load.plot(middles(rows), per_second(rows, "attempts"), "--", color=colour, linewidth=1)
+            load.plot(middles(answered), per_second(answered, "good"), color=colour)
+            queue.plot(column(rows, "to_ns", 1e-9), column(rows, "queued"), color=colour,
+                       label=textwrap.fill(each.label, 40) if len(series) > 1 else None)
+        load.set(ylabel=f"{name}\nrequests per second", ylim=(0, None), xlim=(0, end))
+        queue.set(ylabel="requests that wait", ylim=(0, max(queue.get_ylim()[1], 1)))
+    for label, line in (("offered, with retries", "--"), ("goodput", "-")):
+        axes[0][0].plot([], [], line, color="#555555", label=label)
+    for side in axes.T:
+        shade(side, all_faults(series, end), end)
+        side[-1].set_xlabel("simulated time in s")
+    for ax in axes[0][:len(series)]:
+        ax.legend(fontsize=7)
     return fig
 
 

@@ -35,7 +35,7 @@ CommandSpec plot_spec() {
       "  of a comparison  compare\n"
       "  of a sweep       metrics, throughput (over the load), against (any other number),\n"
       "                   heat (two axes), spread (over seeds), outages, detection\n"
-      "  of runs          time, queue, balance, moves, inference (with --trace facts)\n"
+      "  of runs          time, tiers, queue, balance, moves, inference (with --trace facts)\n"
       "  of either        cdf, ccdf, elections, messages",
       {{"RESULTS", "", "Folders of results, and kinds of pictures", Occurs::at_least_once},
        {"--out", "DIR", "Where the pictures go; default plots/ of the first result"},

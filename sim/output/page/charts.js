@@ -121,7 +121,21 @@ function loadStrip(run) {
   };
 }
 
+// Each tier has a chart of its load and, if requests have waited there, one of its queue.
+function tierStrips({ tierIntervals }) {
+  return [...new Set(tierIntervals.map((row) => row.tier))].flatMap((tier) => {
+    const metrics = tierIntervals.filter((row) => row.tier === tier);
+    const load = { offered: (row) => perSecond(row.attempts, row),
+      goodput: (row) => perSecond(row.good ?? NaN, row) };
+    return [{ name: `load of ${tier}`, format: (value) => `${rounded(value)}/s`, series: load },
+      { name: `queue of ${tier}`, format: (value) => `${rounded(value)}`,
+        series: { waiting: (row) => Number(row.queued) } },
+    ].map((chart) => chartStrip(chart, [{ metrics }], 50));
+  });
+}
+
 export const stripsOf = (runs, followed) => [
   ...CHARTS.map((chart) => chartStrip(chart, runs, followed.story ? 42 : 60)),
+  ...tierStrips(followed),
   followed.queues.length > 0 && loadStrip(followed),
 ].filter(Boolean);

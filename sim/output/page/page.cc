@@ -6,6 +6,7 @@
 #include "sim/base/escape.h"
 #include "sim/output/files/summary.h"
 #include "sim/output/text/json_text.h"
+#include "sim/output/tiers.h"
 #include "sim/run/cause.h"
 #include "sim/scenario/minimal.h"
 
@@ -122,6 +123,8 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   w.end_array().key("places").begin_array();
   for (const std::string& place : places) w.value(place);
   w.end_array().member("metrics", recording.metrics_csv());
+  if (!outcome.tiers.empty())
+    w.key("tiers").raw(list_cell(tier_intervals(outcome.tiers).rows).json);
   w.member("meant_to_fail", is_meant_to_fail(scenario));
   w.key("faults").begin_array();
   for (const FaultRecord& each : outcome.faults) {

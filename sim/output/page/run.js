@@ -51,6 +51,7 @@ export class Run {
     this.places = [""].concat(run.places);
     this.contents = run.trace;
     this.metrics = parseCsv(run.metrics);
+    this.tierIntervals = run.tiers ?? [];
     this.end = Number(run.summary.time);
     const trace = (this.trace = new Trace(run.trace, records));
     this.nodes = trace.nodes.slice(1);
