@@ -254,6 +254,18 @@ struct Report {
                                            {"reruns_until_ns", reruns->until - Time{}}});
   }
 
+  void add_tiers(Result& result) const {
+    if (telemetry.tiers.empty()) return;
+    std::vector<std::string> tiers;
+    for (const Place place : named()) {
+      const std::string tier = telemetry.tier_of(place);
+      if (!tier.empty() && std::ranges::count(tiers, tier) == 0) tiers.push_back(tier);
+    }
+    result.data.emplace_back("named_tiers", json_cell(to_json(tiers)));
+    if (!tiers.empty())
+      result.details.push_back({"tier", "the trouble began in " + visible(joined(tiers, " and "))});
+  }
+
   Result to_result() const {
     Result result{.headline = formatted("{}  {}", upper(verdict()), sentence()),
                   .data = {{"verdict", verdict()},
@@ -274,6 +286,7 @@ struct Report {
                                                        places_text(each.places, telemetry))});
     }
     for (const std::string& each : amplifiers()) result.details.push_back({"amplifier", each});
+    add_tiers(result);
     return result;
   }
 };

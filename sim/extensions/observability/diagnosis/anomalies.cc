@@ -158,7 +158,8 @@ class AnomalySearch {
 
   std::string peer_key(const Metric& metric) const {
     return std::to_string(static_cast<int>(metric.signal)) + " " +
-           telemetry_.programs[metric.node.value - 1];
+           telemetry_.programs[metric.node.value - 1] +
+           telemetry_.tier_of(telemetry_.place_of(metric.node));
   }
 
   void add_baseline_values(const Metric& metric, MetricBaseline& baseline) const {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/scenario/tiers.h"
+
 namespace ballast::diagnosis {
 namespace {
 
@@ -33,6 +35,9 @@ void SymptomCollector::begin(const Scenario& scenario, const World&) {
     for (std::size_t i = 0; i < group.nodes.size(); ++i)
       telemetry_.programs.emplace_back(group.algorithm);
   }
+  if (!has_tiers(scenario)) return;
+  for (const NodeGroup& group : scenario.groups)
+    telemetry_.tiers.insert(telemetry_.tiers.end(), group.count, group.name);
 }
 
 void SymptomCollector::see(const Occurrence& seen, const World& world) {
@@ -171,6 +176,9 @@ void Collector::sent(const Occurrence& seen) {
   while (messages_.size() < seen.message) messages_.push_back({});
   messages_.push_back({stamp(seen.node), interval_, seen.node, seen.peer});
   if (seen.payload.type != Pools::request_type) return;
+  const std::vector<std::string>& tiers = telemetry_.tiers;
+  if (std::max(seen.node, seen.peer).value <= tiers.size())
+    telemetry_.dependencies.emplace(tiers[seen.node.value - 1], tiers[seen.peer.value - 1]);
   const auto& pool = static_cast<const Pool<Request>&>(world_->pools()[seen.payload]);
   const RequestId id = pool[seen.payload.slot].id;
   LoggedRequest* request = logged(id);
@@ -205,6 +213,14 @@ void Collector::stated(const Occurrence& seen) {
     open_calls_[key_of(seen.node, routed->ticket.value)] = calls_.size() - 1;
     LoggedRequest* request = logged(routed->request);
     if (request != nullptr && !request->endpoint) request->endpoint = routed->endpoint;
+  } else if (const auto* called = seen.fact->get_if<Called>()) {
+    if (!called->server || called->server.value > telemetry_.servers) return;
+    hosts_[seen.node.value].has_called = true;
+    hosts_[seen.node.value].retries += called->retry > 0;
+    open_attempts_[called->request] = {seen.at, interval_, seen.node, called->server};
+  } else if (const auto* attempt = seen.fact->get_if<AttemptEnded>()) {
+    if (const auto open = open_attempts_.extract(attempt->request))
+      observe_call(open.mapped(), !attempt->succeeded);
   } else if (const auto* ended = seen.fact->get_if<Ended>()) {
     const bool has_outcome =
         ended->ending != Ending::forwarded && ended->ending != Ending::cancelled;
@@ -221,11 +237,13 @@ bool Collector::end_call(NodeId balancer, Ticket ticket, std::optional<bool> fai
   const auto open = open_calls_.extract(key_of(balancer, ticket.value));
   if (!open) return false;
   --hosts_[balancer.value].open_calls;
-  if (!failed) return true;
-  const Begun& call = calls_[open.mapped()];
-  observe(Signal::upstream_time, call.peer, {}, call.interval, (world_->now() - call.at).ns);
-  observe(Signal::upstream_errors, call.peer, {}, call.interval, *failed);
+  if (failed) observe_call(calls_[open.mapped()], *failed);
   return true;
+}
+
+void Collector::observe_call(const Begun& call, bool failed) {
+  observe(Signal::upstream_time, call.peer, {}, call.interval, (world_->now() - call.at).ns);
+  observe(Signal::upstream_errors, call.peer, {}, call.interval, failed);
 }
 
 // A resource that has never been used has no metric.
@@ -248,9 +266,9 @@ void Collector::scrape_resources(NodeId node, Duration interval) {
     observe(Signal::queue_time, node, {}, interval_,
             static_cast<std::int64_t>(std::min(wait, Wide{1} << 52)));
   }
-  if (!host.balances) return;
-  observe(Signal::open_calls, node, {}, interval_, host.open_calls);
-  observe(Signal::retries, node, {}, interval_, std::exchange(host.retries, 0));
+  if (host.balances) observe(Signal::open_calls, node, {}, interval_, host.open_calls);
+  if (host.balances || host.has_called)
+    observe(Signal::retries, node, {}, interval_, std::exchange(host.retries, 0));
 }
 
 void Collector::sample(const Sample& sample) {

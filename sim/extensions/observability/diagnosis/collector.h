@@ -64,6 +64,7 @@ class Collector final : public SymptomCollector {
     std::int64_t cores = 1;
     std::array<Duration, 3> busy;  // of CPU, NIC and disk, at the last scrape
     bool balances = false;
+    bool has_called = false;
     std::int64_t open_calls = 0;
     std::int64_t retries = 0;
   };
@@ -75,6 +76,7 @@ class Collector final : public SymptomCollector {
   void received(const Occurrence& seen);
   void stated(const Occurrence& seen);
   bool end_call(NodeId balancer, Ticket ticket, std::optional<bool> failed);
+  void observe_call(const Begun& call, bool failed);
   bool is_flushing(NodeId node) const;
   void settle_write();
   void end_write(NodeId node, Time at);
@@ -89,6 +91,7 @@ class Collector final : public SymptomCollector {
   std::vector<Begun> calls_;
   std::map<std::uint64_t, std::size_t> metrics_;
   std::map<std::uint64_t, std::size_t> open_calls_;  // by balancer and ticket
+  std::map<RequestId, Begun> open_attempts_;         // These are the calls of services.
 };
 
 }  // namespace ballast::diagnosis

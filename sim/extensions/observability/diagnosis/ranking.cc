@@ -34,9 +34,9 @@ std::string anomaly_text(const Anomaly& anomaly) {
     case Signal::flush_time:
       return "flushes took " + peak;
     case Signal::upstream_time:
-      return "a balancer's calls took " + peak;
+      return "calls to it took " + peak;
     case Signal::upstream_errors:
-      return of("call") + " of a balancer failed";
+      return of("call") + " to it failed";
     case Signal::transit_time:
       return "messages took " + peak;
     case Signal::lost:
@@ -104,6 +104,7 @@ class Blame {
       : telemetry_(telemetry), anomalies_(std::move(anomalies)) {
     for (Place place = 0; place <= telemetry.network(); ++place) suspects.push_back({place});
     discount_effects_of_surge();
+    discount_effects_of_dependencies();
     for (const Anomaly& each : anomalies_) {
       if (!each.metric->peer) blame_node(each);
     }
@@ -126,6 +127,33 @@ class Blame {
       const bool is_effect = signal != Signal::load && signal != Signal::down &&
                              signal != Signal::restarts && signal != Signal::clock_step;
       if (is_effect && each.first >= surge->first) each.weight /= 3;
+    }
+  }
+
+  // A tier that waits for a slow or failing dependency looks slow or failing itself. It keeps only
+  // the weight that its dependencies do not account for. A caller may notice the trouble one scrape
+  // earlier, because each call counts in the interval in which it began.
+  void discount_effects_of_dependencies() {
+    const auto concerns_calls = [](const Anomaly& each) {
+      const Signal signal = each.metric->signal;
+      return signal == Signal::upstream_time || signal == Signal::upstream_errors ||
+             signal == Signal::queue_time;
+    };
+    const auto tier_of = [&](const Anomaly& each) {
+      return telemetry_.tier_of(telemetry_.place_of(each.metric->node));
+    };
+    if (telemetry_.dependencies.empty()) return;
+    const std::vector<Anomaly> original = anomalies_;
+    for (Anomaly& effect : anomalies_) {
+      if (!concerns_calls(effect)) continue;
+      std::int64_t explained = 0;
+      for (const Anomaly& cause : original) {
+        if (concerns_calls(cause) && cause.first <= effect.first + 1 &&
+            tier_of(effect) != tier_of(cause) &&
+            telemetry_.dependencies.contains({tier_of(effect), tier_of(cause)}))
+          explained = std::max(explained, cause.weight);
+      }
+      effect.weight -= std::min(explained, effect.weight);
     }
   }
 

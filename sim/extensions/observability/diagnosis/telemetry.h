@@ -4,7 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/base/describe.h"
@@ -62,7 +64,11 @@ using Place = std::size_t;
 struct Telemetry {
   std::uint32_t servers = 0;
   std::vector<std::string> programs;  // the algorithm of each node; empty for a client
-  Duration interval;                  // between scrapes
+  // These two are empty unless services call each other. They hold the group of each server, and
+  // the pairs of a group and another that it was seen to send requests to, as in a service map.
+  std::vector<std::string> tiers;
+  std::set<std::pair<std::string, std::string>> dependencies;
+  Duration interval;  // between scrapes
   Time end;
   std::vector<Metric> metrics;
   std::vector<LoggedRequest> requests;  // in the order of their beginning
@@ -71,6 +77,8 @@ struct Telemetry {
   std::int64_t interval_of(Time at) const { return at.ns / interval.ns; }
   Time start_of(std::int64_t index) const { return Time{} + interval * index; }
   Place place_of(NodeId node) const { return node.value > servers ? servers : node.value - 1; }
+  // Returns the group of a server, if services call each other, and else an empty string.
+  std::string tier_of(Place place) const { return place < tiers.size() ? tiers[place] : ""; }
   Place clients() const { return servers; }
   Place network() const { return servers + 1; }
   std::string name(Place place) const {

@@ -193,6 +193,13 @@ void Tracer::stated(const Occurrence& seen) {
       handlers_[key(part, seen.node)] = root;
     }
     if (run_.steps[step].scope == none) run_.steps[step].scope = root;
+  } else if (const auto* called = seen.fact->get_if<Called>()) {
+    const std::size_t handler = find(handlers_, key(called->parent, seen.node));
+    if (handler != none) handlers_.try_emplace(key(called->request, seen.node), handler);
+  } else if (const auto* ended = seen.fact->get_if<AttemptEnded>()) {
+    // An answer has closed the span already, so this only ends an attempt that got none.
+    const std::size_t attempt = find(attempts_, key(ended->request, seen.node));
+    if (attempt != none) close(attempt, seen.at, "no answer");
   } else if (const auto* returned = seen.fact->get_if<Returned>()) {
     const std::size_t root = find(open_requests_, key(returned->request, seen.node));
     if (root == none) return;
