@@ -290,7 +290,7 @@ def test_a_server_that_ends_by_itself_was_not_killed():
 @pytest.mark.needs("programs")
 @pytest.mark.parametrize("status", [0, 1])
 def test_a_program_that_quits_at_a_stop_is_told_of_the_effect_exit(status):
-    pathlib.Path("node.py").write_text(PROGRAM.replace(
-        "    print(", f"    if json.loads(line)['event'] == 'stop': sys.exit({status})\n    print("))
+    quits = f"if json.loads(line)['event'] == 'stop': sys.exit({status})"
+    pathlib.Path("node.py").write_text(PROGRAM.replace("print(", f"{quits}\n    print("))
     run = Run({"s": {"program": f"{sys.executable} node.py"}}, stop(1), code=1, workload=None)
     assert bool(notes_in(run.summary, "quit_after_stop")) == (status == 0)
