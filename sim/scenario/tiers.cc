@@ -12,9 +12,9 @@ bool calls_group(const NodeGroup& caller, const NodeGroup& callee) {
 
 // `known` remembers each group's result, because many paths may lead to it.
 std::int64_t size_of_call_tree(const Scenario& scenario, const NodeGroup& asked,
-                               std::map<const NodeGroup*, std::int64_t>& known) {
+                               std::map<std::string_view, std::int64_t>& known) {
   constexpr std::int64_t max_size = 1'000'000;
-  std::int64_t& largest = known[&asked];
+  std::int64_t& largest = known[asked.name];
   if (largest > 0) return largest;
   for (const NodeGroup* server : scenario.serving_groups(asked)) {
     std::int64_t size = 1;
@@ -62,7 +62,7 @@ bool calls_itself(const Scenario& scenario, const NodeGroup& group) {
 
 std::int64_t max_requests_per_request(const Scenario& scenario) {
   if (!scenario.workload || !has_tiers(scenario)) return 1;
-  std::map<const NodeGroup*, std::int64_t> known;
+  std::map<std::string_view, std::int64_t> known;
   return size_of_call_tree(scenario, scenario.workload_target(), known);
 }
 
