@@ -164,9 +164,13 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   ++in_flight_;
   const bool is_direct = config_.mode == balancing::Mode::direct;
   step.observe(Admitted{ticket, request.id, is_direct ? Duration{} : config_.timeout});
+  if (config_.connections) {
+    pending.client_connection =
+        requests_by_client_[request.id.client]++ % config_.connections->per_client;
+  }
   const bool all_down = candidates_.empty();
   if (all_down) step.reach(Goal::nobody_up);
-  if (all_down || !passes_admission(step)) {
+  if ((all_down && !has_usable_connection(pending)) || !passes_admission(step)) {
     pending.is_rejected_on_arrival = true;
     end_request(pending, Ending::rejected, step);
   } else if (is_direct || !request.id.client) {
@@ -535,6 +539,9 @@ void Balancer::cancel_attempts(PendingRequest& pending, Ending ending, Step<Bala
   each_attempt(pending, [&](Attempt& attempt) {
     if (!attempt.is_outstanding()) return;
     const bool cancelled = superseded || ending == Ending::cancelled;
+    // A lost machine sends no reset, so only a timeout frees the clients that are connected to it.
+    if (config_.connections && ending == Ending::timed_out)
+      close_long_lived_connection_of(pending, attempt.endpoint, step);
     finish_attempt(attempt, cancelled ? AttemptEnd::cancelled : AttemptEnd::failed, step);
     if (sends_cancel)
       step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});

@@ -19,7 +19,8 @@
 // health.h has the rules of probes, and retries.h those of retries.
 // Endpoints that are down, draining, ejected or scaled down get no new requests, but may finish
 // those they have. The commands `disable` and `enable` of an operator or a controller drain an
-// endpoint and take it back, until the balancer restarts.
+// endpoint and take it back, until the balancer restarts. A long-lived connection is picked only
+// once, so its requests may still go to such an endpoint; see has_usable_connection().
 //
 // With the options of config.h, a request may have several attempts outstanding (hedging), or none
 // for a while (back-off, the queue).
@@ -342,6 +343,7 @@ class Balancer : public WithMutants<Balancer> {
   void stop_waiting(PendingRequest& pending);
   bool is_bound_to_endpoint(const PendingRequest& pending) const;
   void serve_queue(Step<Balancer>& step);
+  bool has_usable_connection(const PendingRequest& pending) const;
   bool use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step);
   void open_long_lived_connection(const PendingRequest& pending, std::uint32_t endpoint);
   void close_long_lived_connection_of(const PendingRequest& pending, std::uint32_t endpoint,
@@ -362,6 +364,8 @@ class Balancer : public WithMutants<Balancer> {
   void apply_health_changes(Step<Balancer>& step) {
     if (health_.take_changed_flag()) refresh_members(step);
   }
+  // Returns whether on_marked_down ends the requests and the connections of this endpoint.
+  bool must_end_sessions(std::uint32_t endpoint) const;
   // A lost attempt fails without an answer, because its endpoint was killed or marked down.
   void lose_attempts_of_all_requests(std::uint32_t killed_endpoint, Step<Balancer>& step);
   void lose_attempts_of(PendingRequest& pending, std::uint32_t killed_endpoint,

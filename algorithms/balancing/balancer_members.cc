@@ -113,12 +113,23 @@ void Balancer::poll_inference_servers(Step<Balancer>& step) {
   step.set_timer(Timer::poll, engine_poll_interval_);
 }
 
+// In panic mode an endpoint is up although it is marked down, and then keeps its sessions.
+bool Balancer::must_end_sessions(std::uint32_t endpoint) const {
+  return config_.on_marked_down == balancing::OnMarkedDown::end_requests &&
+         health_.is_down(endpoint) && !members_[endpoint].up;
+}
+
 // Ends the attempts at `killed_endpoint`, in a network without TCP. With no_endpoint, ends
 // those at all endpoints that are marked down, if on_marked_down asks for that.
 void Balancer::lose_attempts_of_all_requests(std::uint32_t killed_endpoint, Step<Balancer>& step) {
   if (killed_endpoint == no_endpoint &&
       config_.on_marked_down == balancing::OnMarkedDown::leave_requests)
     return;
+  // Idle connections close too, even if the endpoint is back before their next request.
+  for (auto at = long_lived_connections_.begin(); at != long_lived_connections_.end();) {
+    if (const auto each = at++; must_end_sessions(each->second.endpoint))
+      close_long_lived_connection(each, step);
+  }
   for (std::size_t i = 0; i < pending_.size(); ++i) {
     if (!pending_[i].ended) lose_attempts_of(pending_[i], killed_endpoint, {}, step);
   }
@@ -135,10 +146,9 @@ void Balancer::lose_attempts_of(PendingRequest& pending, std::uint32_t killed_en
   bool lost = false;
   each_attempt(pending, [&](Attempt& attempt) {
     Member& member = members_[attempt.endpoint];
-    const bool is_affected =
-        killed_endpoint == no_endpoint
-            ? health_.is_down(attempt.endpoint) && !member.up
-            : attempt.endpoint == killed_endpoint && attempt.connection == connection;
+    const bool is_affected = killed_endpoint == no_endpoint ? must_end_sessions(attempt.endpoint)
+                                                            : attempt.endpoint == killed_endpoint &&
+                                                                  attempt.connection == connection;
     if (!attempt.is_outstanding() || !is_affected) return;
     ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
     finish_attempt(attempt, AttemptEnd::failed, step);

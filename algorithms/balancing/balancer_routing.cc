@@ -287,18 +287,32 @@ void Balancer::forget_failed_connection(std::uint32_t endpoint, ConnectionId fai
 
 // --- Long-lived connections ----------------------------------------------------------------------
 
-// Sends a request over the client's next connection. Returns false if that has to be opened first.
-bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step) {
-  const NodeId client = pending.request.id.client;
-  if (pending.picks == 0) {
-    pending.client_connection = requests_by_client_[client]++ % config_.connections->per_client;
-  }
-  const auto found = long_lived_connections_.find({client, pending.client_connection});
+// Returns whether the request's connection is open and may stay open. HAProxy, nginx and Envoy look
+// at health only when they pick. So a connection stays at an endpoint that is marked down, ejected
+// or disabled, and at a backup that is no longer needed.
+bool Balancer::has_usable_connection(const PendingRequest& pending) const {
+  const auto found =
+      long_lived_connections_.find({pending.request.id.client, pending.client_connection});
   if (found == long_lived_connections_.end()) return false;
   const auto [endpoint, opened_at, id] = found->second;
   const std::optional<Duration>& max_age = config_.connections->max_age;
-  if (members_[endpoint].up && (!max_age || now_ - opened_at < *max_age)) {
-    send_without_pick(pending, endpoint, step);
+  if (max_age && now_ - opened_at >= *max_age) return false;
+  if (members_[endpoint].up) return true;
+  // A server that shuts down sends its clients away itself, as with the GOAWAY of HTTP/2.
+  const bool is_closed_by_server =
+      health_.is_draining(endpoint) || (autoscaler_ && !autoscaler_->is_running(endpoint, now_));
+  // A retry is the balancer's own decision, so it does take health into account.
+  const bool is_retry = pending.picks > 0;
+  return !is_closed_by_server && !is_retry && !must_end_sessions(endpoint);
+}
+
+// Sends a request over the client's next connection. Returns false if that has to be opened first.
+bool Balancer::use_long_lived_connection(PendingRequest& pending, Step<Balancer>& step) {
+  const auto found =
+      long_lived_connections_.find({pending.request.id.client, pending.client_connection});
+  if (found == long_lived_connections_.end()) return false;
+  if (has_usable_connection(pending)) {
+    send_without_pick(pending, found->second.endpoint, step);
     return true;
   }
   close_long_lived_connection(found, step);

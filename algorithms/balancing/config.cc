@@ -185,6 +185,8 @@ Traits BalancerConfig::traits() const {
   // A high threshold means panic even while most members are up.
   traits.ignores_health = probe_type == ProbeType::connect || probe_interval == Duration{} ||
                           Ratio{1, 2} < panic_threshold;
+  // Probes do not move a long-lived connection away from a dead member, unless they end it.
+  traits.ignores_health |= connections && on_marked_down == OnMarkedDown::leave_requests;
   // HAProxy and nginx have no timeout for a whole request, so `timeout` may be hours. Random faults
   // and the wait for progress scale with the inactivity timeout, so it needs a cap.
   if (retry_to != RetryTo::any && !autoscale) {

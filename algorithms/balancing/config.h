@@ -301,8 +301,8 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
           .under("Health checks")
           .at_least(1'000),
       field("on_marked_down", &BalancerConfig::on_marked_down,
-            "Whether the requests at an endpoint that has missed its probes go on, or fail at once "
-            "(HAProxy's shutdown-sessions).")
+            "Whether the requests and the long-lived connections at an endpoint that has missed "
+            "its probes go on, or end at once (HAProxy's shutdown-sessions).")
           .under("Health checks"),
       field("max_fails", &BalancerConfig::max_fails,
             "As in nginx: after this many failures an endpoint is skipped for fail_timeout, and "

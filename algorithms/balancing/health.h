@@ -33,6 +33,7 @@ class Health {
   void start(const std::vector<NodeId>& nodes, Step<Balancer>& step);
 
   bool is_down(std::size_t endpoint) const { return records_[endpoint].down; }
+  bool is_draining(std::size_t endpoint) const { return records_[endpoint].draining; }
   bool is_ejected(std::uint32_t endpoint) const { return outlier_ && outlier_->ejected(endpoint); }
   bool may_eject() const { return outlier_ && outlier_->may_eject(); }
   // Returns whether the endpoint is neither down, draining, skipped nor ejected.

@@ -165,6 +165,70 @@ TEST_CASE("an endpoint that is marked down keeps its requests, unless on_marked_
   }
 }
 
+Request command(Administration what, NodeId endpoint) {
+  return {{}, {Operation::administer, static_cast<std::uint64_t>(what), endpoint.value}};
+}
+
+// The client has an idle connection to n2, and one missed probe marks an endpoint down.
+struct ConnectedBench : BalancerBench {
+  explicit ConnectedBench(const std::string& more = "")
+      : BalancerBench(R"({"connections": {}, "probe_schedule": "after_each", "probe_failures": 1)" +
+                      more + "}") {
+    REQUIRE(ask_for(1).fact<Routed>().endpoint == n2);
+    done(n2, 1);
+  }
+  std::uint64_t probe() { return fire(BalancerTimer::check, 1).message<Probe>().round; }
+  void mark_down() {
+    receive(n2, balancing::ProbeFailed{probe()});
+    REQUIRE(!up(0));
+  }
+};
+
+TEST_CASE("a connection stays at an endpoint that is marked down, until a request times out") {
+  ConnectedBench balancer;
+  balancer.mark_down();
+  const auto step = balancer.ask_for(2);
+  CHECK(step.fact<Routed>().endpoint == n2);
+  CHECK(step.stated<StayedBound>() == 1);
+  balancer.alarm(BalancerTimer::timeout, 1_s);
+  CHECK(balancer.ask_for(3).fact<Routed>().endpoint != n2);
+}
+
+TEST_CASE("end_requests closes an idle connection at once") {
+  ConnectedBench balancer(R"(, "on_marked_down": "end_requests")");
+  balancer.mark_down();
+  CHECK(balancer.active(0) == 0);
+  CHECK(balancer.ask_for(2).fact<Routed>().endpoint != n2);
+}
+
+TEST_CASE("while all endpoints are disabled, only open connections are served") {
+  ConnectedBench balancer(R"(, "on_marked_down": "end_requests")");
+  for (const NodeId each : {n2, n3, n4}) balancer.ask(command(Administration::disable, each));
+  CHECK(balancer.ask_for(2).fact<Routed>().endpoint == n2);
+  CHECK(rejected(balancer.ask({{client.next(), 0, 1}, {Operation::work}})));
+}
+
+TEST_CASE("a connection stays at an ejected endpoint") {
+  ConnectedBench balancer(R"(, "outlier": {"consecutive": 1, "max_share": "100%"})");
+  balancer.ask_for(2);
+  balancer.failed(n2, 2);
+  REQUIRE(!balancer.up(0));
+  CHECK(balancer.ask_for(3).fact<Routed>().endpoint == n2);
+}
+
+TEST_CASE("a retry leaves a connection whose endpoint is down") {
+  ConnectedBench balancer(R"(, "retries": 1)");
+  balancer.mark_down();
+  balancer.ask_for(2);
+  CHECK(balancer.failed(n2, 2).fact<Routed>().endpoint != n2);
+}
+
+TEST_CASE("an endpoint that drains itself sends its connections away") {
+  ConnectedBench balancer;
+  balancer.receive(n2, balancing::Draining{balancer.probe()});
+  CHECK(balancer.ask_for(2).fact<Routed>().endpoint != n2);
+}
+
 TEST_CASE("options that do not fit the endpoints are known before anything runs") {
   ErrorTable table;
   const auto refuse = [&](const char* options, std::uint32_t endpoints) {

@@ -33,6 +33,19 @@ class Rules(simulator.Case):
             self.fails(self.imported(BACKEND.format(CHECK), fault), 7, 9.5)
             self.fails(self.imported(BACKEND.format(CHECK + "\noption httpchk"), fault), 0.5, 3)
 
+    def test_only_shutdown_sessions_moves_connections_away_from_a_failing_server(self):
+        text = BACKEND.replace("mode http", "mode tcp").format(f"option httpchk\n{CHECK} {{}}")
+        # A quarter of the clients fail for 20 of 70 s, or only until the third check.
+        for rule, least, most in ("", 5, 9.5), ("on-marked-down shutdown-sessions", 0.3, 2):
+            self.fails(self.imported(text.format(rule), "--fault error --fault-at 20s"),
+                       least, most)
+
+    def test_a_sweep_does_not_blame_connections_that_stay_at_a_dead_server(self):
+        scenario = self.imported(f"backend b\n option httpchk\n {CHECK}\n{SERVERS}")
+        scenario["workload"]["clients"] = 1
+        self.sweep(scenario, 20, (0, 2), duration="10s")
+        self.assertEqual(self.summary()["violated"], 0)
+
     def test_retries_outlast_a_restart_even_of_all_servers(self):
         scenario = self.imported(BACKEND.format(CHECK + " fall 1"), "--fault kill")
         scenario["faults"][0] |= {"for": "2.5s", "crash": {"nodes": "server", "refuse": True}}
