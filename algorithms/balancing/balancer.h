@@ -185,6 +185,8 @@ class Balancer : public WithMutants<Balancer> {
     bool up = false;
     // The option `disabled` or the command `disable` has taken the member out of service.
     bool disabled = false;
+    // This is the highest revision that a command for the member has named; see execute_command().
+    std::int64_t command_revision = 0;
     std::uint64_t weight = 1;
     // While the member is up, its load is in candidates_[candidate_index], where the policy reads
     // it. Otherwise `load_while_down` holds the load. load_of() returns the right one.

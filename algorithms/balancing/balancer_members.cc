@@ -290,13 +290,20 @@ bool Balancer::is_enabled_and_started(std::size_t i) const {
 
 // Returns whether the request was a command for this balancer, like HAProxy's "set server ... state
 // drain". Other commands go to a member.
+//
+// The network may reorder commands, and one controller may lag behind another. So a controller puts
+// the revision of its decision into Command::expected, and an older decision never undoes a newer
+// one. An operator's command has no revision, and always takes effect.
 bool Balancer::execute_command(const Request& request, Step<Balancer>& step) {
   const auto what = static_cast<Administration>(request.command.key);
   if (what != Administration::disable && what != Administration::enable) return false;
   const NodeId node{static_cast<std::uint32_t>(request.command.value)};
   if (find_member(node) == nullptr) return false;
-  const std::uint32_t i = index_of(node);
-  members_[i].disabled = what == Administration::disable;
+  Member& member = members_[index_of(node)];
+  const std::int64_t revision = request.command.expected;
+  if (revision == 0 || revision >= member.command_revision)
+    member.disabled = what == Administration::disable;
+  member.command_revision = std::max(member.command_revision, revision);
   refresh_members(step);
   step.reply(request.id, {}, step.return_path());
   finish_step(step);

@@ -65,6 +65,7 @@ void change_machine(Machine& machine, const Change& change, Revision revision) {
       break;
     case Action::mark_ready:
       machine.unknown_since = 0;
+      machine.last_return = revision;
       break;
     case Action::evict:
       machine.last_eviction = revision;

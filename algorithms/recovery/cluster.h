@@ -1,6 +1,7 @@
 // The desired and the observed state of a cluster, and the changes that lead from one to the other.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -102,12 +103,18 @@ struct Machine {
   Revision placed = 0;       // when it last came into service or went out; 0 if it never has
   Revision started = 0;      // when it last came into service, or obeyed a restart
   std::optional<Time> booted = {};
+  // The machine last became ready again at this revision. It is 0 if that has never happened.
+  Revision last_return = 0;
 
   bool unknown() const { return unknown_since != 0; }
   bool evicted() const { return unknown() && last_eviction > unknown_since; }
   bool is_available() const { return phase == Phase::serving && !unknown(); }
+  // Returns the last revision that may have changed is_available(), or 0 if there is none.
+  Revision availability_revision() const {
+    return std::max({phase_since, unknown_since, last_return});
+  }
   BALLAST_DESCRIBE(Machine, node, zone, unknown_since, last_eviction, phase, phase_since, placed,
-                   started, booted);
+                   started, booted, last_return);
 };
 
 struct Volume {

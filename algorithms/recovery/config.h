@@ -268,7 +268,7 @@ struct ControllerConfig : AlgorithmConfig {
       field("bug", &ControllerConfig::bug, "Runs a mutant with this bug."),
       field("balancer", &ControllerConfig::balancer,
             "A group of balancers whose members are the machines. The controller disables those "
-            "that are out of service or restart. Empty for none."),
+            "that are silent beyond the grace, are out of service, or restart. Empty for none."),
       field("max_unavailable", &ControllerConfig::max_unavailable,
             "The disruption budget: a rolling restart drains a machine only if no more than this "
             "many are then unavailable, for any reason.")

@@ -48,7 +48,7 @@ bool Controller::has_reached(Duration uptime) {
 }
 
 bool Controller::adopt(const Cluster& cluster) {
-  bool has_new_phase = false;
+  bool has_news = false;
   watches_.resize(cluster.machines.size());
   for (std::size_t i = 0; i < watches_.size(); ++i) {
     const Machine& machine = cluster.machines[i];
@@ -58,12 +58,13 @@ bool Controller::adopt(const Cluster& cluster) {
     if (suspended || machine.unknown_since != before.unknown_since)
       watches_[i].unknown_at = uptime_;
     if (machine.last_eviction != before.last_eviction) watches_[i].evicted_at = uptime_;
+    has_news |= !config_.balancer_nodes.empty() && machine.unknown() != before.unknown();
     if (machine.phase_since == before.phase_since) continue;
     watches_[i].phase_at = uptime_;
-    has_new_phase = true;
+    has_news = true;
   }
   view_ = cluster;
-  return has_new_phase;
+  return has_news;
 }
 
 void Controller::judge_leases(const std::vector<std::uint64_t>& renewals,

@@ -80,7 +80,7 @@ class Controller : public WithMutants<Controller> {
   void advance_uptime(Time now);
   // Returns whether the uptime has come. If not, the controller will look again by then.
   bool has_reached(Duration uptime);
-  // Returns whether the phase of a machine has changed.
+  // Returns whether there is news for the directory or the balancers.
   bool adopt(const Cluster& cluster);
   void judge_leases(const std::vector<std::uint64_t>& renewals, const Step<Controller>& step);
   void reconcile(Step<Controller>& step);

@@ -10,8 +10,11 @@ namespace ballast::recovery {
 // A call's number follows from the state, so a repetition is the same request in every incarnation.
 Request Controller::request_for(const Machine& machine, Purpose purpose, Administration what,
                                 NodeId self) {
-  return {{self, machine.node.value * purposes + purpose, machine.placed},
-          {Operation::administer, static_cast<std::uint64_t>(what), machine.node.value}};
+  const Revision revision = purpose == balancing ? machine.availability_revision() : machine.placed;
+  Command command{Operation::administer, static_cast<std::uint64_t>(what), machine.node.value};
+  // The revision lets a balancer ignore a command that a newer one has overtaken.
+  if (purpose == balancing) command.expected = static_cast<std::int64_t>(revision);
+  return {{self, machine.node.value * purposes + purpose, revision}, command};
 }
 
 // Takes a ready spare from the zone with the fewest machines in service.
@@ -75,19 +78,28 @@ void Controller::on_answer(NodeId, const Answer& answer, Step<Controller>& step)
   const auto purpose = static_cast<Purpose>(answer.request.session % purposes);
   const std::uint64_t call = answer.request.sequence;
   std::uint64_t& confirmed = watch(machine.node).confirmed[purpose];
+  if (purpose == balancing) {
+    if (call != machine.availability_revision() || !machine.is_available()) return;
+    // A machine is enabled after each return and each restart, but it was admitted only once.
+    const bool is_admission = std::exchange(confirmed, call) < machine.placed;
+    if (is_admission && config_.directory_nodes.empty())
+      step.observe(AdmissionConfirmed{machine.node});
+    return;
+  }
   if (std::exchange(confirmed, call) == call || call != machine.placed) return;
-  const Purpose decisive = config_.directory_nodes.empty() ? balancing : membership;
-  if (purpose == decisive && machine.phase != Phase::spare)
+  if (purpose == membership && machine.phase != Phase::spare)
     step.observe(AdmissionConfirmed{machine.node});
-  if (purpose != balancing) tell_directory(step);
+  tell_directory(step);
 }
 
+// Kubernetes takes the pods of an unknown node out of their services at once. Neither the
+// toleration nor the eviction budget delays that.
+//
 // A balancer forgets commands when it restarts, so they are repeated in each round.
 void Controller::tell_balancers(Step<Controller>& step) const {
   for (const Machine& machine : view_.machines) {
-    if (machine.phase_since == 0) continue;
-    const auto what =
-        machine.phase == Phase::serving ? Administration::enable : Administration::disable;
+    if (machine.availability_revision() == 0) continue;
+    const auto what = machine.is_available() ? Administration::enable : Administration::disable;
     for (const NodeId node : config_.balancer_nodes)
       step.call(node, request_for(machine, balancing, what, step.self()));
   }

@@ -201,6 +201,23 @@ class Controller(Case):
             {"at": "10s", "crash": 1, "for": "20s"}, {"at": "40s", "crash": 5, "for": "1s"}])
         self.assertEqual([self.routed(30, 40), self.routed(42.1, 60)], [{2, 3, 4}] * 2)
 
+    def test_a_silent_node_gets_no_requests_from_the_end_of_the_grace_until_it_returns(self):
+        silence = {"at": "10s", "crash": 1, "for": "15s"}
+        # A controller that starts after the disabling must know from the store what to undo.
+        for more in [], [{"at": "20s", "crash": "controller", "for": "8s"}]:
+            self.shipped("recovery/replace_endpoint", faults=[silence, *more], changes={
+                "balancer": {"probe_interval": "0s", "policy": "round_robin"},
+                "controller": {"toleration": "300s"}})
+            (gone,), (back,) = ([r["at"] for r in self.records("cluster_changed", action=action)]
+                                for action in ("mark_unknown", "mark_ready"))
+            delivery = 0.1  # The news passes from the store through the controller to the balancer.
+            self.assertEqual([self.routed(gone - 1, gone), self.routed(gone + delivery, back),
+                              self.routed(back, back + 1)], [{1, 2, 3}, {2, 3}, {1, 2, 3}])
+            commands = {(r["id"]["sequence"], r["command"]["key"])
+                        for r in self.records("Request", "sent")
+                        if r["on"] == "n7" and r["command"]["value"] == 1}
+            self.assertEqual((len(commands), len(dict(commands))), (2, 2))
+
     def test_a_replicated_group_outlives_two_of_its_three_members(self):
         for log in group("raft", 5, voters=3, max_batch=4), group("multi_paxos", 5):
             nodes = simulator.shipped("recovery/replace_replica")["nodes"] | {"log": log}

@@ -165,8 +165,19 @@ TEST_CASE("an endpoint that is marked down keeps its requests, unless on_marked_
   }
 }
 
-Request command(Administration what, NodeId endpoint) {
-  return {{}, {Operation::administer, static_cast<std::uint64_t>(what), endpoint.value}};
+Request command(Administration what, NodeId endpoint, std::int64_t revision = 0) {
+  return {{}, {Operation::administer, static_cast<std::uint64_t>(what), endpoint.value, revision}};
+}
+
+TEST_CASE("a late command does not undo a newer one, but the operator's always takes effect") {
+  BalancerBench balancer("{}");
+  balancer.ask(command(Administration::enable, n2, 8));
+  balancer.ask(command(Administration::disable, n2, 7));
+  CHECK(balancer.up(0));
+  balancer.ask(command(Administration::disable, n3, 7));
+  CHECK(!balancer.up(1));
+  balancer.ask(command(Administration::disable, n2));
+  CHECK(!balancer.up(0));
 }
 
 // The client has an idle connection to n2, and one missed probe marks an endpoint down.
