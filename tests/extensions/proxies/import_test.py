@@ -124,7 +124,7 @@ class Import(Case):
             "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80", "10.0.0.9:80"],
             "weights": [3, 1, 1, 1], "max_connections": [4, 0, 0, 0], "backups": 1,
             "disabled": [4]})
-        self.assertEqual(self.lines("ignored"), [2, 6])
+        self.assertEqual(self.lines("ignored"), [2, 6, 12, 21])
         self.assertEqual(self.lines("approximated"), [16, 18, 19])
         config = self.imported(HAPROXY, "--backend", "web shop", "--env", "PATIENCE",
                                PATIENCE="70000us")
@@ -149,7 +149,7 @@ class Import(Case):
             "max_fails": 3, "fail_timeout": "90s", "disabled": [3], "backups": 1,
             "addresses": ["10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"],
             "weights": [2, 1, 1], "max_connections": [0, 0, 7]})
-        self.assertEqual(self.lines("ignored"), [21])
+        self.assertEqual(self.lines("ignored"), [6, 14, 21, 21, 22])
         off = NGINX.replace("error http_503", "off")
         self.assertEqual(self.imported(off, "--backend", "app")["retries"], 0)
 
@@ -167,7 +167,7 @@ class Import(Case):
             "probe_interval": "1s", "probe_failures": 2,
             "outlier": {"rule": "within_share", "max_share": "50%"},
             "addresses": ["10.0.0.1:80", "10.0.0.2:80"], "weights": [1, 2]})
-        (line,) = self.lines("ignored")
+        (line,) = (each["line"] for each in self.answer["directives"] if each["matters"])
         self.assertIn("interval_jitter", ENVOY.split("\n")[line - 1])
 
     def test_a_needed_answer_is_asked_for(self):

@@ -7,6 +7,14 @@
 #include "sim/base/text.h"
 
 namespace ballast::importing {
+namespace {
+
+// A remark shares its line with a reason, so a long directive is cut short.
+std::string shortened(const std::string& text) {
+  return visible(utf8(text.size() > 60 ? text.substr(0, 57) + "..." : text));
+}
+
+}  // namespace
 
 std::string json_of(std::string_view text) {
   std::string json;
@@ -28,6 +36,14 @@ Words split(std::string_view text, std::string_view separators) {
 bool is_among(std::string_view word, std::string_view list) {
   return word.find(' ') == word.npos &&
          (" " + std::string(list) + " ").find(" " + std::string(word) + " ") != list.npos;
+}
+
+Matters matters_unless_among(std::string_view name, std::string_view harmless) {
+  for (const std::string& each : split(harmless, " ")) {
+    if (each.ends_with('*') ? name.starts_with(each.substr(0, each.size() - 1)) : name == each)
+      return Matters::never;
+  }
+  return Matters::always;
 }
 
 bool is_host_name(std::string_view address) {
@@ -54,17 +70,28 @@ std::optional<std::size_t> Draft::choose(const Words& names, Position file,
                    "choose with --backend one of: " + visible(utf8(joined(shown, ", ")))};
 }
 
-void Draft::note(const Directive& from, Fate fate, const std::string& reason, Matters matters) {
-  auto found = result.remarks.find(from.at);
-  if (found == result.remarks.end()) {
-    std::string text = joined(from.words, " ");
-    if (text.size() > 60) text = text.substr(0, 57) + "...";
-    found = result.remarks.emplace(from.at, Remark{visible(utf8(text)), fate}).first;
+bool Draft::can_change_answer(Matters matters) const {
+  return matters == Matters::always ||
+         (matters == Matters::under_faults && answers.fault != ServerFault::none);
+}
+
+void Draft::report_unread() {
+  for (const auto& [id, item] : inventory.listed) {
+    if (inventory.read.contains(id)) continue;
+    result.remarks.emplace(id.at, Remark{shortened(item.name),
+                                         Fate::ignored,
+                                         {"not modelled"},
+                                         can_change_answer(item.matters)});
   }
+}
+
+void Draft::note(const Directive& from, Fate fate, const std::string& reason, Matters matters) {
+  inventory.mark_read({from.at});
+  auto found = result.remarks.find(from.at);
+  if (found == result.remarks.end())
+    found = result.remarks.emplace(from.at, Remark{shortened(joined(from.words, " ")), fate});
   Remark& remark = found->second;
-  remark.is_warning |= fate != Fate::taken &&
-                       (matters == Matters::always ||
-                        (matters == Matters::under_faults && answers.fault != ServerFault::none));
+  remark.is_warning |= fate != Fate::taken && can_change_answer(matters);
   if (remark.fate != fate) remark.fate = Fate::approximated;
   if (std::ranges::count(remark.reasons, reason) == 0) remark.reasons.push_back(reason);
 }

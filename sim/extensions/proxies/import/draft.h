@@ -1,6 +1,8 @@
 // The scenario in the making, which the reader of each product fills in.
 #pragma once
 
+#include <set>
+
 #include "sim/extensions/proxies/import/import.h"
 
 namespace ballast::importing {
@@ -36,6 +38,32 @@ struct Setting {
   std::vector<Setting> parts = {};
 };
 
+// Identifies something that a file says: a whole directive, or one of its parameters or keys.
+struct ItemId {
+  Position at;
+  std::string part = {};
+  friend auto operator<=>(const ItemId&, const ItemId&) = default;
+};
+
+// Tracks what a file says and what has been read of it. Each product's reader lists the items that
+// it finds, whether it knows them or not. Draft::report_unread() reports those that no rule has
+// read, so a setting that the reader has never heard of cannot be dropped in silence.
+struct Inventory {
+  struct Item {
+    // The name has no arguments or values, because those may be passwords.
+    std::string name;
+    Matters matters = Matters::always;
+  };
+  std::map<ItemId, Item> listed;
+  std::set<ItemId> read;
+
+  // If an item is listed twice, the first listing holds.
+  void list(const ItemId& id, const std::string& name, Matters matters) {
+    listed.try_emplace(id, Item{name, matters});
+  }
+  void mark_read(const ItemId& id) { read.insert(id); }
+};
+
 struct Draft {
   const Answers& answers;
   Problems& problems;
@@ -44,11 +72,16 @@ struct Draft {
   std::vector<Server> servers = {};
   std::string logged_key = "none";  // the replay's option `key`
   bool is_patroni = false;          // the servers are a primary and its standbys
+  Inventory inventory = {};
 
   // Returns the index of the backend that the user means. `noun` is the product's word for one.
   std::optional<std::size_t> choose(const Words& names, Position file, const std::string& noun);
 
-  // A directive that gets different fates for its parts counts as approximated.
+  // Adds a remark for each item of the inventory that is unread. Call it after the last note().
+  void report_unread();
+  bool can_change_answer(Matters matters) const;
+  // Marks the directive as read. One that gets different fates for its parts counts as
+  // approximated.
   void note(const Directive& from, Fate fate, const std::string& reason,
             Matters matters = Matters::always);
   // The dots in `path` lead into objects.
@@ -85,6 +118,9 @@ constexpr char unescaped(char c) { return c == 't' ? '\t' : c; }
 Words split(std::string_view text, std::string_view separators);
 // `list` has words between blanks.
 bool is_among(std::string_view word, std::string_view list);
+// An unread item may change the answer, unless `harmless` has its name. A word of that list that
+// ends in * stands for every name that begins so.
+Matters matters_unless_among(std::string_view name, std::string_view harmless);
 // Whether "host:port" needs DNS.
 bool is_host_name(std::string_view address);
 

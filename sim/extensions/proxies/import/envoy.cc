@@ -48,6 +48,18 @@ constexpr std::array fields{
     Field{"retry_policy.retry_back_off.max_interval", "backoff.max", Type::time},
     Field{"retry_policy.host_selection_retry_max_attempts", "reselections", Type::number}};
 
+// These keys only label the object that has them, and set nothing.
+constexpr std::string_view label_keys =
+    "@type name cluster_name stat_prefix version_info last_updated";
+// These concern the process, logs, TLS, the content of messages, or the way to the cluster. They do
+// not decide which server gets a request, or when it fails.
+constexpr std::string_view harmless_keys =
+    "admin node stats_* access_log* tracing transport_socket tls_context secrets metadata locality "
+    "hostname dns_* dynamic_resources eds_config rds address domains match filter_chain_match "
+    "codec_type use_remote_address generate_request_id request_headers_to_* response_headers_to_* "
+    "prefix_rewrite regex_rewrite host_rewrite* auto_host_rewrite path host send runtime_key "
+    "listeners static_listeners dynamic_listeners clusters static_clusters dynamic_active_clusters";
+
 // Protobuf's JSON may spell lb_policy as lbPolicy, and may write null for an absent field. A
 // duration may be {seconds: 1, nanos: 500}.
 void normalise(Value& value) {
@@ -57,7 +69,8 @@ void normalise(Value& value) {
   value.key = key;
   std::erase_if(value.children, [](const Value& child) { return child.is(Value::Kind::null); });
   for (Value& child : value.children) normalise(child);
-  if (value.find("seconds") == nullptr && value.find("nanos") == nullptr) return;
+  const auto is_time = [](const Value& child) { return is_among(child.key, "seconds nanos"); };
+  if (value.children.empty() || !std::ranges::all_of(value.children, is_time)) return;
   std::string seconds = "0", nanos;
   for (const Value& part : std::exchange(value.children, {}))
     (part.key == "nanos" ? nanos : seconds) = part.text;
@@ -81,6 +94,35 @@ const Value& at(const Value& from, std::string_view path) {
 
 bool has(const Value& from, std::string_view path) { return !at(from, path).is(Value::Kind::null); }
 
+// The reader of YAML gives every scalar as text.
+bool is_true(const Value& value) { return value.truth || lower(value.text) == "true"; }
+
+// In YAML an element of a list begins where its first key does, so a position is not enough.
+ItemId id_of(const Value& value) {
+  return {value.key.empty() ? value.at : value.key_at, value.key};
+}
+
+// Works like at(), and marks the keys of the path as read. The keys below them stay unread.
+const Value& read_key(const Value& from, std::string_view path, Draft& draft) {
+  const Value* value = &from;
+  for (const std::string& key : split(path, ".")) {
+    value = &at(*value, key);
+    draft.inventory.mark_read(id_of(*value));
+  }
+  return *value;
+}
+
+// Lists a key that is known to have no effect, such as one that another overrides.
+void list_as_harmless(const Value& value, Draft& draft) {
+  if (!value.is(Value::Kind::null)) draft.inventory.list(id_of(value), value.key, Matters::never);
+}
+
+bool encloses(const Value& outer, const Value* inner) {
+  return &outer == inner || std::ranges::any_of(outer.children, [&](const Value& each) {
+    return encloses(each, inner);
+  });
+}
+
 Directive directive_of(const Value& value, const std::string& name) {
   const Position place = value.key.empty() ? value.at : value.key_at;
   return value.text.empty() ? Directive{place, {name}} : Directive{place, {name, value.text}};
@@ -94,10 +136,17 @@ struct Resources {
   std::map<std::string, const Value*> clusters;
   std::map<std::string, const Value*> assignments;
   std::multimap<std::string, Route> routes;
+  // A connection manager has the HTTP filters. It holds its route table, or names it for RDS.
+  std::vector<const Value*> managers;
+  std::vector<const Value*> tables;
+  // The scenario is made from these objects.
+  std::vector<const Value*> chosen;
   Words log_formats;
 
   void walk(const Value& value, const Value* host) {
     if (value.text.find("%START_TIME") != std::string::npos) log_formats.push_back(value.text);
+    if (has(value, "http_filters")) managers.push_back(&value);
+    if (has(value, "virtual_hosts")) tables.push_back(&value);
     if (has(value, "routes")) host = &value;
     const Route route{&value, host != nullptr ? host : &value};
     for (const char* key :
@@ -121,10 +170,15 @@ std::optional<Duration> time_of(const Directive& line, Draft& draft) {
   return {};
 }
 
-// Takes the fields of the table, and lists the others. Of a list only the first element counts.
+// Takes the fields of the table. Of a list only the first element counts.
 void read_fields(const Value& value, const std::string& path, Draft& draft) {
   const Directive line = directive_of(value, path);
-  if (const auto field = std::ranges::find(fields, path, &Field::path); field != fields.end()) {
+  const auto field = std::ranges::find(fields, path, &Field::path);
+  const bool is_check = is_among(value.key, "http_health_check grpc_health_check tcp_health_check");
+  const auto lies_below = [&](const Field& each) { return each.path.starts_with(path + "."); };
+  if (field == fields.end() && !is_check && std::ranges::none_of(fields, lies_below)) return;
+  draft.inventory.mark_read(id_of(value));
+  if (field != fields.end()) {
     if (field->type == Type::percent && !parse_ratio(value.text + "%").value)
       draft.reject(line, value.text, "a percentage");
     if (path.ends_with("max_requests") && value.text == "0")
@@ -135,27 +189,27 @@ void read_fields(const Value& value, const std::string& path, Draft& draft) {
                field->type == Type::time     ? json_of(time_of(line, draft).value_or(Duration{}))
                : field->type == Type::number ? std::to_string(draft.number(line, value.text, ~0U))
                                              : json_of(value.text + "%"));
-  } else if (is_among(value.key, "http_health_check grpc_health_check tcp_health_check")) {
+  } else if (is_check) {
     draft.take(line, "probe_type",
                json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
-  } else if (value.is(Value::Kind::array) && !value.children.empty()) {
+    list_as_harmless(at(value, "receive"), draft);
+  } else if (value.is(Value::Kind::array)) {
     for (const Value& each : value.children) {
       const bool is_high = at(each, "priority").text == "HIGH";
       if (&each == &value.children[0] && !is_high) read_fields(each, path, draft);
       if (&each != &value.children[0] || is_high)
         draft.note(directive_of(each, path), Fate::ignored, "only the first, usual one counts");
     }
-  } else if (std::ranges::any_of(fields, [&](auto f) { return f.path.starts_with(path + "."); })) {
-    if (!value.is(Value::Kind::object) && !value.is(Value::Kind::array))
-      draft.reject(line, value.text, "an object");
+  } else {
+    if (value.key.empty()) read_key(value, "priority", draft);
+    if (!value.is(Value::Kind::object)) draft.reject(line, value.text, "an object");
     for (const Value& child : value.children) read_fields(child, path + "." + child.key, draft);
-  } else if (!draft.result.remarks.contains(line.at) && value.key != "priority") {
-    draft.note(line, Fate::ignored, "not modelled");
   }
 }
 
 void read_route(const Resources::Route& route, Draft& draft) {
   const Value& action = *route.action;
+  read_key(action, "cluster", draft);
   if (action.key != "route") {
     draft.pin_connections();
     draft.set("timeout", "\"3600s\"");
@@ -163,49 +217,144 @@ void read_route(const Resources::Route& route, Draft& draft) {
                       "connections");
   }
   if (has(action, "timeout")) {
-    const Directive line = directive_of(at(action, "timeout"), "route.timeout");
+    const Directive line = directive_of(read_key(action, "timeout", draft), "route.timeout");
     const Duration time = time_of(line, draft).value_or(Duration{});
     draft.take(line, "timeout", time.ns > 0 ? json_of(time) : "\"3600s\"");
     if (time.ns == 0) draft.note(line, Fate::approximated, "an hour stands for no limit");
   }
-  for (const std::string key : {"hash_policy", "hedge_policy", "weighted_clusters"}) {
-    if (has(action, key)) read_fields(at(action, key), "route." + key, draft);
-  }
+  if (has(action, "retry_policy") && route.host != &action)
+    list_as_harmless(at(*route.host, "retry_policy"), draft);
   const Value& policy = at(has(action, "retry_policy") ? action : *route.host, "retry_policy");
   if (!has(policy, "retry_on")) return;
   Words conditions;
-  for (const std::string& word : split(at(policy, "retry_on").text, ", ")) {
+  const Value& retry_on = read_key(policy, "retry_on", draft);
+  for (const std::string& word : split(retry_on.text, ", ")) {
+    const std::size_t known = conditions.size();
     if (is_among(word, "5xx gateway-error reset")) conditions.push_back("reset");
     if (is_among(word, "5xx gateway-error reset")) conditions.push_back("timeout");
     if (is_among(word, "5xx gateway-error reset reset-before-request connect-failure"))
       conditions.push_back("connect");
     if (is_among(word, "5xx gateway-error retriable-status-codes unavailable"))
       conditions.push_back("status");
+    if (conditions.size() == known)
+      draft.inventory.list({retry_on.at, word}, "retry_on " + word, Matters::under_faults);
   }
-  draft.take_conditions(directive_of(at(policy, "retry_on"), "retry_policy.retry_on"), conditions);
+  draft.take_conditions(directive_of(retry_on, "retry_policy.retry_on"), conditions);
   draft.set("retries", "1");
   draft.set("retry_budget.share.min_concurrency", "3");  // the default of max_retries
   for (const Value& each : at(policy, "retry_host_predicate").children) {
     if (!at(each, "name").text.ends_with("previous_hosts")) continue;
-    const Value& list = at(policy, "retry_host_predicate");
+    const Value& list = read_key(policy, "retry_host_predicate", draft);
+    read_key(each, "typed_config", draft);
     draft.take(directive_of(each, "retry_policy." + list.key), "reselections", "1");
   }
   read_fields(policy, "retry_policy", draft);
 }
 
+// Returns the share of the requests that filter_enabled or filter_enforced selects. It is 0 if the
+// key is missing.
+Ratio read_fraction(const Value& limit, const std::string& key, Draft& draft) {
+  const Value& numerator = read_key(limit, key + ".default_value.numerator", draft);
+  const std::string& unit = read_key(limit, key + ".default_value.denominator", draft).text;
+  if (numerator.text.empty()) return {};
+  return {draft.number(directive_of(numerator, key), numerator.text),
+          is_among(unit, "MILLION 2")        ? 1'000'000U
+          : is_among(unit, "TEN_THOUSAND 1") ? 10'000U
+                                             : 100U};
+}
+
+// Reads a LocalRateLimit. The balancer has one bucket, which applies to all requests.
+void read_rate_limit(const Value& limit, Draft& draft) {
+  const Ratio enabled = read_fraction(limit, "filter_enabled", draft);
+  const Ratio enforced = read_fraction(limit, "filter_enforced", draft);
+  const Value& per_connection =
+      read_key(limit, "local_rate_limit_per_downstream_connection", draft);
+  const Value& bucket = read_key(limit, "token_bucket", draft);
+  if (bucket.is(Value::Kind::null)) return;
+  const Directive line = directive_of(bucket, "local_ratelimit.token_bucket");
+  const auto tokens = [&](const char* key, std::uint64_t otherwise) {
+    return has(bucket, key) ? draft.number(line, read_key(bucket, key, draft).text, ~0U)
+                            : otherwise;
+  };
+  const std::uint64_t burst = tokens("max_tokens", 0);
+  const std::uint64_t refill = tokens("tokens_per_fill", 1);
+  const Directive interval_line{line.at,
+                                {"fill_interval", read_key(bucket, "fill_interval", draft).text}};
+  const Duration interval = time_of(interval_line, draft).value_or(Duration{});
+
+  if (enabled.is_zero() || enforced.is_zero())
+    return draft.note(line, Fate::taken, "no limit without filter_enabled and filter_enforced");
+  if (std::min(enabled, enforced) < Ratio{1, 1} || is_true(per_connection) ||
+      draft.has("rate_limit"))
+    return draft.note(line, Fate::ignored, "only one bucket for all requests is modelled");
+  // The option rate_limit.burst accepts no higher value.
+  constexpr std::uint64_t max_burst = 1'000'000;
+  if (burst == 0 || burst > max_burst || refill == 0 || interval.ns == 0)
+    return draft.note(line, Fate::ignored, "a bucket needs a refill and 1 to 1,000,000 tokens");
+  draft.take(line, "rate_limit.rate", json_of(to_text(Rate{refill, interval})));
+  draft.take(line, "rate_limit.burst", std::to_string(burst));
+  if (refill > burst)
+    draft.note(line, Fate::approximated, "tokens arrive evenly, so no refill overflows the bucket");
+}
+
+// Any of `scopes` may replace the filter's configuration, and the last one wins. A filter other
+// than the router and the local rate limit stays unread.
+void read_http_filter(const Value& filter, const std::vector<const Value*>& scopes, Draft& draft) {
+  const std::string& name = at(filter, "name").text;
+  const std::string& type = at(filter, "typed_config.@type").text;
+  const bool is_limit = name.ends_with(".local_ratelimit") || type.ends_with(".LocalRateLimit");
+  if (!is_limit && !name.ends_with(".router") && !type.ends_with(".Router")) return;
+  read_key(filter, "name", draft);
+  const Value* config = &at(filter, "typed_config");
+  bool is_disabled = is_true(read_key(filter, "disabled", draft));
+  for (const Value* scope : scopes) {
+    if (const Value* own = read_key(*scope, "typed_per_filter_config", draft).find(name)) {
+      list_as_harmless(*std::exchange(config, own), draft);
+      is_disabled = false;
+    }
+  }
+  if (is_disabled) return list_as_harmless(*config, draft);
+  draft.inventory.mark_read(id_of(*config));
+  if (is_limit) read_rate_limit(*config, draft);
+}
+
+// Reads the filters of the connection managers whose requests take the route.
+void read_http_filters(const Resources::Route& route, Resources& resources, Draft& draft) {
+  std::vector<const Value*> scopes;
+  for (const Value* table : resources.tables) {
+    if (encloses(*table, route.action)) scopes.push_back(table);
+  }
+  const std::string table_name = scopes.empty() ? "" : at(*scopes[0], "name").text;
+  scopes.push_back(route.host);
+  for (const Value& entry : at(*route.host, "routes").children) {
+    if (encloses(entry, route.action)) scopes.push_back(&entry);
+  }
+  for (const Value* manager : resources.managers) {
+    const bool names_table =
+        !table_name.empty() && at(*manager, "rds.route_config_name").text == table_name;
+    if (!names_table && !encloses(*manager, route.action)) continue;
+    resources.chosen.push_back(manager);
+    for (const Value& filter : read_key(*manager, "http_filters", draft).children)
+      read_http_filter(filter, scopes, draft);
+  }
+}
+
 void add_server(const Value& host, const Value& place, bool is_backup, bool uses_dns,
                 Draft& draft) {
-  const Value& socket = at(place, "socket_address");
-  const std::string address =
-      has(place, "pipe") ? "unix:" + at(place, "pipe.path").text
-                         : at(socket, "address").text + ":" + at(socket, "port_value").text;
+  const Value& socket = read_key(place, "socket_address", draft);
+  const std::string address = has(place, "pipe")
+                                  ? "unix:" + read_key(place, "pipe.path", draft).text
+                                  : read_key(socket, "address", draft).text + ":" +
+                                        read_key(socket, "port_value", draft).text;
   Server server{{host.at, {"endpoint", address}}, address};
   if (address.starts_with(':') && !has(socket, "address"))
     draft.reject(server.directive, "", "a socket_address");
   if (has(host, "load_balancing_weight"))
-    server.weight =
-        draft.number(server.directive, at(host, "load_balancing_weight").text, 1'000'000);
+    server.weight = draft.number(server.directive,
+                                 read_key(host, "load_balancing_weight", draft).text, 1'000'000);
   if (is_among(at(host, "health_status").text, "UNHEALTHY DRAINING TIMEOUT")) server.weight = 0;
+  if (at(host, "health_status").text != "DEGRADED") read_key(host, "health_status", draft);
+  if (at(socket, "protocol").text == "TCP") read_key(socket, "protocol", draft);
   server.is_name = uses_dns && is_host_name(address);
   server.is_backup = is_backup;
   if (is_backup) draft.note(server.directive, Fate::approximated, "a lower priority is a backup");
@@ -213,20 +362,19 @@ void add_server(const Value& host, const Value& place, bool is_backup, bool uses
 }
 
 void read_servers(const Value& cluster, Resources& resources, Draft& draft) {
-  const bool uses_dns = lower(at(cluster, "type").text) == "strict_dns";
-  const Value& service = at(cluster, "eds_cluster_config.service_name");
+  const bool uses_dns = lower(read_key(cluster, "type", draft).text) == "strict_dns";
+  const Value& service = read_key(cluster, "eds_cluster_config.service_name", draft);
   const Value* assignment = cluster.find("load_assignment");
   if (assignment == nullptr)
     assignment = resources.assignments[service.text.empty() ? draft.result.backend : service.text];
-  for (const Value& host : at(cluster, "hosts").children)
+  if (assignment != nullptr) resources.chosen.push_back(assignment);
+  for (const Value& host : read_key(cluster, "hosts", draft).children)
     add_server(host, host, false, uses_dns, draft);
   for (const Value& group :
-       at(assignment != nullptr ? *assignment : cluster, "endpoints").children) {
-    const bool is_backup = has(group, "priority") && at(group, "priority").text != "0";
-    if (has(group, "load_balancing_weight"))
-      read_fields(at(group, "load_balancing_weight"), "endpoints.load_balancing_weight", draft);
-    for (const Value& host : at(group, "lb_endpoints").children)
-      add_server(host, at(host, "endpoint.address"), is_backup, uses_dns, draft);
+       read_key(assignment != nullptr ? *assignment : cluster, "endpoints", draft).children) {
+    const bool is_backup = has(group, "priority") && read_key(group, "priority", draft).text != "0";
+    for (const Value& host : read_key(group, "lb_endpoints", draft).children)
+      add_server(host, read_key(host, "endpoint.address", draft), is_backup, uses_dns, draft);
   }
   if (!draft.servers.empty() || !has(cluster, "eds_cluster_config")) return;
   draft.servers = {{directive_of(at(cluster, "eds_cluster_config"), "eds_cluster_config"),
@@ -259,6 +407,42 @@ void complete_limits(const Value& cluster, Draft& draft) {
     draft.set("max_in_flight", "0");  // it omits those that wait
 }
 
+// Lists what `parent` holds. The walk enters what has been read, and what leads to a chosen object.
+// Anything else is listed as a whole, so an unknown filter gets one remark and not one for each
+// key.
+void list_keys(const Value& parent, const std::string& parent_name, const Resources& resources,
+               Draft& draft) {
+  const auto leads_to_chosen = [&](const Value& value) {
+    return std::ranges::any_of(resources.chosen,
+                               [&](const Value* each) { return encloses(value, each); });
+  };
+  const auto is_read = [&](const Value& value) {
+    return draft.inventory.read.contains(id_of(value));
+  };
+  const bool is_list = parent.is(Value::Kind::array);
+  // A request passes all filters of a list, but only one of the listeners, routes or clusters.
+  const bool has_alternatives =
+      is_list && !parent.key.ends_with("filters") && leads_to_chosen(parent);
+  for (const Value& child : parent.children) {
+    if (is_among(child.key, label_keys) || is_comment_key(child.key)) continue;
+    const bool is_in_use = is_list
+                               ? !has_alternatives && std::ranges::any_of(child.children, is_read)
+                               : is_read(child);
+    if (is_in_use || leads_to_chosen(child)) {
+      list_keys(child, is_list ? parent_name : child.key, resources, draft);
+    } else if (is_list) {
+      draft.inventory.list(
+          id_of(child),
+          has(child, "name") ? parent_name + " " + at(child, "name").text : parent_name,
+          has_alternatives ? Matters::never : Matters::always);
+    } else {
+      draft.inventory.list(id_of(child),
+                           parent_name.empty() ? child.key : parent_name + "." + child.key,
+                           matters_unless_among(child.key, harmless_keys));
+    }
+  }
+}
+
 }  // namespace
 
 void read_envoy(Value root, Draft& draft) {
@@ -273,10 +457,11 @@ void read_envoy(Value root, Draft& draft) {
   for (const auto& cluster : resources.clusters) names.push_back(cluster.first);
   if (!draft.choose(names, {root.at.source}, "cluster of Envoy")) return;
   const Value& cluster = *resources.clusters[draft.result.backend];
+  resources.chosen.push_back(&cluster);
 
   std::string policy = "round_robin";
   if (has(cluster, "lb_policy")) {
-    const Directive line = directive_of(at(cluster, "lb_policy"), "lb_policy");
+    const Directive line = directive_of(read_key(cluster, "lb_policy", draft), "lb_policy");
     policy = lower(line.word(1));
     if (!is_among(policy, "round_robin least_request ring_hash maglev random"))
       draft.reject(line, line.word(1), "ROUND_ROBIN, LEAST_REQUEST, RING_HASH, MAGLEV or RANDOM");
@@ -286,10 +471,18 @@ void read_envoy(Value root, Draft& draft) {
       draft.note(line, Fate::approximated, "hashes the workload's key");
   }
   const auto [first, end] = resources.routes.equal_range(draft.result.backend);
-  if (first == end)
+  if (first == end) {
     draft.result.assumed.push_back(
         {"assumed_route_defaults", "the route has Envoy's defaults: none is given"});
-  if (first != end) read_route(first->second, draft);
+    // A route that RDS delivers later may lead to the cluster, so these filters may matter.
+    for (const Value* manager : resources.managers) {
+      if (has(*manager, "rds")) resources.chosen.push_back(manager);
+    }
+  } else {
+    resources.chosen.push_back(first->second.action);
+    read_route(first->second, draft);
+    read_http_filters(first->second, resources, draft);
+  }
   for (auto other = first; other != end; ++other) {
     if (other != first)
       draft.note({other->second.action->at, {"route"}}, Fate::ignored, "the first route holds");
@@ -305,14 +498,13 @@ void read_envoy(Value root, Draft& draft) {
     if (field.key == policy + "_lb_config" ||
         is_among(
             field.key,
-            "connect_timeout health_checks outlier_detection circuit_breakers common_lb_config "
-            "lb_subset_config load_balancing_policy max_requests_per_connection "
-            "close_connections_on_host_health_failure"))
+            "connect_timeout health_checks outlier_detection circuit_breakers common_lb_config"))
       read_fields(field, field.key, draft);
   }
   if (draft.has("retry_budget")) draft.set("retry_budget.share.percent", "\"0%\"");
   complete_limits(cluster, draft);
   read_servers(cluster, resources, draft);
+  list_keys(root, "", resources, draft);
 }
 
 }  // namespace ballast::importing

@@ -30,6 +30,24 @@ constexpr std::string_view check_options =
     "httpchk tcp-check mysql-check pgsql-check redis-check external-check ldap-check smtpchk "
     "ssl-hello-chk spop-check";
 
+// These concern the process, logs, TLS, the content of messages, or the way to the backend. They
+// do not decide which server gets a request, or when it fails.
+constexpr std::string_view harmless_keywords =
+    "daemon master-worker user group uid gid chroot pidfile nbthread cpu-map noreuseport node "
+    "description stats log log-* unique-id-* capture ssl-* tune.ssl.* ca-base crt-base "
+    "bind mode acl use_backend default_backend monitor-uri errorfile* errorloc* compression "
+    "option:httplog option:tcplog option:dontlog* option:log* option:forwardfor "
+    "timeout:client* timeout:http-request timeout:http-keep-alive "
+    "http-request:set-header http-request:add-header http-request:del-header "
+    "http-response:set-header http-response:add-header http-response:del-header "
+    "http-check:send http-check:expect http-check:connect tcp-check";
+// The same holds for these parameters of a server. Those of the second list have a value.
+constexpr std::string_view harmless_server_flags =
+    "ssl no-ssl check-ssl check-send-proxy send-proxy*";
+constexpr std::string_view harmless_server_settings =
+    "verify verifyhost ca-file crt sni check-sni ciphers ciphersuites ssl-min-ver ssl-max-ver "
+    "resolvers resolve-prefer init-addr";
+
 struct Section {
   Directive head;
   std::vector<Directive> lines = {};
@@ -95,6 +113,9 @@ void follow_condition(const Directive& line, std::vector<bool>& open, Draft& dra
       return draft.problems.add(ErrorCode::syntax, line.at, line.words[0] + " has no .if");
     open.back() = true;
     if (line.words[0] == ".endif") open.pop_back();
+  } else {
+    draft.inventory.list({line.at}, line.words[0],
+                         matters_unless_among(line.words[0], ".diag .notice .warning"));
   }
 }
 
@@ -213,6 +234,8 @@ class Backend {
     read_retries();
     if (const Directive* line = last_["check"]; line != nullptr && line->words[0] != "no")
       read_check(*line);
+    else if (line != nullptr)
+      draft_.note(*line, Fate::taken, "a check only connects");
     if (const Directive* line = last_["disable-l7-retry"]) {
       draft_.spare_posts();
       const bool is_post = line->word(2) == "if" && line->word(3) == "METH_POST";
@@ -420,12 +443,27 @@ class Backend {
                           "on-marked-up hash-key agent-check")) {
         draft_.note(line, Fate::ignored, "without " + word);
         if (word != "agent-check") ++i;
-      } else if (word.size() > 3) {
+      } else if (is_among(word, harmless_server_settings)) {
+        draft_.inventory.list({line.at, word}, line.words[0] + " " + word, Matters::never);
+        ++i;
+      } else {
+        list_unknown_parameter(line, word);
+      }
+    }
+  }
+
+  // The reader cannot know whether an unknown parameter has a value. But a word that does not look
+  // like a keyword, such as a number or a path, can only be one.
+  void list_unknown_parameter(const Directive& line, const std::string& word) {
+    if (word.empty() || word[0] < 'a' || word[0] > 'z' || word.find_first_of(" ./:=") != word.npos)
+      return;
+    const Matters matters = matters_unless_among(word, harmless_server_flags);
+    const bool is_typo =
+        matters != Matters::never && word.size() > 3 &&
         draft_.note_typo(line, word,
                          "check backup disabled weight maxconn inter fastinter downinter slowstart "
                          "on-marked-down");
-      }
-    }
+    if (!is_typo) draft_.inventory.list({line.at, word}, line.words[0] + " " + word, matters);
   }
 
   void add_server(const Directive& line) {
@@ -463,6 +501,38 @@ class Backend {
   Duration longest_interval_;  // 0 if no server is checked
 };
 
+void list_directive(const Directive& line, Draft& draft) {
+  const std::size_t first = line.words[0] == "no" ? 1 : 0;
+  Words keyword{line.word(first)};
+  if (is_among(keyword[0], "option timeout http-request http-response http-check tcp-request"))
+    keyword.push_back(line.word(first + 1));
+  draft.inventory.list({line.at}, (first == 1 ? "no " : "") + joined(keyword, " "),
+                       matters_unless_among(joined(keyword, ":"), harmless_keywords));
+}
+
+// Lists each line of the sections that the backend's requests pass, and of their defaults. Any
+// other section is listed as a whole.
+void list_sections(const std::vector<Section>& sections, const Section& backend, Draft& draft) {
+  // A name with % is computed for each request, so it may be that of the backend.
+  const auto leads_there = [&](const Directive& line) {
+    return is_among(line.words[0], "use_backend default_backend") &&
+           (line.word(1) == draft.result.backend || line.word(1).find('%') != std::string::npos);
+  };
+  // Defaults come before the sections that inherit from them, so the loop runs backwards.
+  std::vector<bool> is_inherited(sections.size());
+  for (std::size_t i = sections.size(); i-- > 0;) {
+    const Section& section = sections[i];
+    if (&section == &backend || is_inherited[i] || section.head.words[0] == "global" ||
+        std::ranges::any_of(section.lines, leads_there)) {
+      if (section.defaults && section.head.words[0] != "global")
+        is_inherited[*section.defaults] = true;
+      for (const Directive& line : section.lines) list_directive(line, draft);
+    } else {
+      draft.inventory.list({section.head.at}, joined(section.head.words, " "), Matters::never);
+    }
+  }
+}
+
 }  // namespace
 
 void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
@@ -491,6 +561,7 @@ void read_haproxy(std::string_view text, std::uint32_t source, Draft& draft) {
     for (const Directive& line : (*section)->lines) backend.add(line);
   }
   backend.finish();
+  list_sections(sections, *backends[*chosen], draft);
   for (const Section& section : sections) {
     if (!is_among(section.head.words[0], "global frontend")) continue;
     for (const Directive& line : section.lines) {

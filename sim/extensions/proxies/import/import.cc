@@ -301,6 +301,7 @@ std::optional<Imported> import_proxy(const std::string& file, std::string_view t
     problems.add(ErrorCode::no_data, {source},
                  in_quotes(draft.result.backend) + " has no server that gets requests");
   if (!problems.empty()) return {};
+  draft.report_unread();
   draft.result.scenario =
       scenario_text(file, answers.is_real ? real_proxy(text, draft) : modelled_proxy(draft), draft);
   return std::move(draft.result);

@@ -67,7 +67,8 @@ struct Imported {
   std::string product;
   std::string backend;
   std::size_t servers = 0;
-  std::map<Position, Remark> remarks;
+  // An unread parameter has a remark of its own, at the position of its directive.
+  std::multimap<Position, Remark> remarks;
   // Each code begins with "assumed_", which sets these apart among the notes of a scenario.
   std::vector<Note> assumed;
   LogOptions logged;

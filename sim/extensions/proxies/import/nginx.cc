@@ -11,6 +11,15 @@ constexpr Duration second{1'000'000'000};
 constexpr std::size_t max_depth = 40;
 constexpr std::size_t max_steps = 5'000'000;  // includes can multiply a small file
 
+// These concern the process, logs, TLS, the content of messages, or the way to the upstream. They
+// do not decide which server gets a request, or when it fails.
+constexpr std::string_view harmless_directives =
+    "user pid daemon master_process load_module worker_processes worker_cpu_affinity use "
+    "multi_accept error_log access_log log_* ssl_* proxy_ssl_* listen server_name* server_tokens "
+    "root index types* default_type charset sendfile tcp_nopush tcp_nodelay gzip* map set expires "
+    "add_header proxy_set_header proxy_hide_header proxy_redirect proxy_http_version fastcgi_param "
+    "uwsgi_param scgi_param keepalive* limit_req_zone limit_conn_zone";
+
 struct Block : Directive {
   std::vector<Block> inside = {};
 };
@@ -129,6 +138,14 @@ bool fits(std::string_view path, std::string_view pattern) {
 // The directives that hold in a block, by name.
 using Inherited = std::map<std::string, const Block*>;
 
+// A block that the survey has entered, with the lines of its includes.
+struct Scope {
+  const Block* block;
+  std::vector<const Block*> lines;
+  // Scopes are known by their index in Survey::scopes. The main file has 0, and is its own parent.
+  std::size_t parent = 0;
+};
+
 // A proxy_pass, or its like in another module.
 struct Pass {
   const Block* line;
@@ -136,12 +153,14 @@ struct Pass {
   Inherited settings;
   bool is_stream = false;
   bool is_root = false;  // in "location /"
+  std::size_t scope = 0;
 };
 
 struct Upstream {
   std::string name;
   std::vector<const Block*> lines;
   bool is_stream = false;
+  std::size_t scope = 0;
 };
 
 // Finds the upstreams and the passes, through all includes.
@@ -150,6 +169,7 @@ struct Survey {
   Draft& draft;
   std::vector<Upstream> upstreams = {};
   std::vector<Pass> passes = {};
+  std::vector<Scope> scopes = {};
   std::size_t steps = 0;
 
   void gather(const Block& block, std::size_t depth, std::vector<const Block*>& lines) {
@@ -172,33 +192,41 @@ struct Survey {
     }
   }
 
-  void walk(const Block& block, std::size_t depth, Inherited settings, bool is_stream) {
+  void walk(const Block& block, std::size_t depth, Inherited settings, bool is_stream,
+            std::size_t parent) {
     std::vector<const Block*> lines;
     gather(block, depth, lines);
-    if (block.words[0] == "upstream") return upstreams.push_back({block.word(1), lines, is_stream});
+    const std::size_t scope = scopes.size();
+    scopes.push_back({&block, lines, parent});
+    if (block.words[0] == "upstream")
+      return upstreams.push_back({block.word(1), lines, is_stream, scope});
     for (const Block* line : lines) {
       const std::string& name = line->words[0];
-      const std::size_t bar = name.find('_');
       if (is_among(name, "worker_processes limit_req limit_conn health_check proxy_http_version") ||
-          (is_module(name.substr(0, bar)) &&
-           is_among(name.substr(bar + 1),
-                    "connect_timeout read_timeout timeout next_upstream "
-                    "next_upstream_tries next_upstream_timeout")))
+          is_setting_of_pass(name))
         settings[name] = line;
       if (name == "proxy_set_header" && lower(line->word(1)) == "connection")
         settings["connection"] = line;
     }
     for (const Block* line : lines) {
       const std::string& name = line->words[0];
-      if (is_among(name, "http stream server location if upstream"))
-        walk(*line, depth + 1, settings, is_stream || name == "stream");
+      if (is_among(name, "events http stream server location if upstream"))
+        walk(*line, depth + 1, settings, is_stream || name == "stream", scope);
       if (!name.ends_with("_pass") || !is_module(name.substr(0, name.size() - 5))) continue;
       std::string target = line->word(1);
       if (const std::size_t at = target.find("://"); at != target.npos) target.erase(0, at + 3);
       if (!target.starts_with("unix:")) target = target.substr(0, target.find_first_of("/$", 1));
-      passes.push_back({line, target, settings, is_stream, block.word(1) == "/"});
+      passes.push_back({line, target, settings, is_stream, block.word(1) == "/", scope});
       steps += 50;  // a pass costs memory
     }
+  }
+
+  static bool is_setting_of_pass(const std::string& name) {
+    const std::size_t bar = name.find('_');
+    return is_module(name.substr(0, bar)) &&
+           is_among(name.substr(bar + 1),
+                    "connect_timeout read_timeout timeout next_upstream "
+                    "next_upstream_tries next_upstream_timeout");
   }
 
   static bool is_module(std::string_view name) {
@@ -299,9 +327,8 @@ void read_upstream_line(const Directive& line, bool reuses, Draft& draft) {
     draft.take(line, name, json_of(draft.duration(line, line.word(1), second)));
   } else if (name == "zone") {
     draft.note(line, Fate::taken, "the workers share their counts");
-  } else if (!draft.note_typo(line, name, "server least_conn random hash ip_hash")) {
-    draft.note(line, Fate::ignored, "not modelled",
-               name.starts_with("keepalive") ? Matters::never : Matters::always);
+  } else {
+    draft.note_typo(line, name, "server least_conn random hash ip_hash");
   }
 }
 
@@ -352,9 +379,37 @@ void read_pass(const Pass& pass, bool has_zone, Draft& draft) {
     } else if (name == "next_upstream_timeout") {
       const Duration time = draft.duration(*line, line->word(1), second);
       draft.take(*line, "retry_timeout", time.ns == 0 ? "null" : json_of(time));
-    } else if (is_among(name, "limit_req limit_conn health_check")) {
-      draft.note(*line, Fate::ignored, "not modelled");
     }
+  }
+}
+
+Matters matters_if_unread(const std::string& name) {
+  // Such a block does not lead to the upstream. Such a setting is overridden, or belongs to another
+  // pass, which has a remark of its own.
+  if (is_among(name, "http stream server location upstream") || Survey::is_setting_of_pass(name))
+    return Matters::never;
+  // Connections run out when requests pile up at a server that does not answer.
+  if (is_among(name, "worker_connections worker_rlimit_nofile")) return Matters::under_faults;
+  return matters_unless_among(name, harmless_directives);
+}
+
+// Lists the lines of the upstream, of the blocks that pass requests to it, and of all blocks around
+// those. Any other block is listed as a whole.
+void list_blocks(const Survey& survey, const Upstream* upstream, Draft& draft) {
+  std::vector<bool> applies(survey.scopes.size());
+  if (upstream != nullptr) applies[upstream->scope] = true;
+  for (const Pass& pass : survey.passes) {
+    applies[pass.scope] = true;
+    draft.inventory.mark_read({pass.line->at});
+  }
+  // A scope comes after its parent, so the loop runs backwards.
+  for (std::size_t i = applies.size(); i-- > 0;) {
+    const Scope& scope = survey.scopes[i];
+    if (!applies[i] && scope.block->words[0] != "events") continue;
+    applies[scope.parent] = true;
+    draft.inventory.mark_read({scope.block->at});
+    for (const Block* line : scope.lines)
+      draft.inventory.list({line->at}, line->words[0], matters_if_unread(line->words[0]));
   }
 }
 
@@ -374,7 +429,7 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
   const std::vector<Block> files = Parser(text, source, draft.problems).files();
   add_log_formats(files, draft.result.logged.formats);
   Survey survey{files, draft};
-  if (!files.empty()) survey.walk(files[0], 0, {}, false);
+  if (!files.empty()) survey.walk(files[0], 0, {}, false, 0);
   if (survey.steps > max_steps)
     return draft.problems.add(ErrorCode::too_large, {source},
                               "the includes go in a circle, or are too many");
@@ -405,6 +460,7 @@ void read_nginx(std::string_view text, std::uint32_t source, Draft& draft) {
     return pass.target != draft.result.backend ||
            (upstream != nullptr && pass.is_stream != upstream->is_stream);
   });
+  list_blocks(survey, upstream, draft);
   if (survey.passes.empty()) {
     upstream->is_stream ? draft.pin_connections() : draft.spare_posts();
     return draft.result.assumed.push_back(
