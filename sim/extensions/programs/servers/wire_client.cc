@@ -124,9 +124,13 @@ class WireClient final : public DivertedClient {
       const auto* over = fact.get_if<Returned>();
       if (over == nullptr) continue;
       close_if(context, [&](const Connection& each) {
+        const Request& last = each.end.header.request;
+        if (each.is_busy) return last.id == over->request;
+        // An HTTP client keeps a connection that has brought it a 503. Closing it would hide that a
+        // proxy pins the client to a failing server.
+        if (last.id == over->request && last.command.operation == Operation::work) return false;
         // After an error, the idle ones may be dead too, or lead to a former master.
-        return each.is_busy ? each.end.header.request.id == over->request
-                            : over->outcome != Completion::ok;
+        return over->outcome != Completion::ok;
       });
     }
     for (const Outgoing& each : std::exchange(context.effects->sends, {})) {
