@@ -5,7 +5,7 @@ configurations and faults of these seeds.
 """
 import pytest
 
-from cases import Case, poisson
+from cases import Case, one_by_one, poisson
 from comparison import needs_proxies, row, simulated_figures
 from differential import Chance, chosen_cases, for_each, misses
 
@@ -13,6 +13,7 @@ pytestmark = pytest.mark.long
 
 CHECK = "default-server check inter 1s"
 HTTP_CHECK = f"option httpchk GET /health; {CHECK}"
+SHUTDOWN = "on-marked-down shutdown-sessions"
 HASH = "balance hdr(key)"
 REUSE = 'keepalive 8; proxy_http_version 1.1; proxy_set_header Connection ""'
 
@@ -23,7 +24,27 @@ def case_of(name, directives, fault="", rate=20, service=0.05, **rest):
                                        "begins": 4.13, **rest})
 
 
+def tcp_case(name, directives, fault, **rest):
+    """Twelve clients keep their connections. The shares show where those end up.
+
+    The requests are short and evenly spaced, because a real client whose connection is busy opens
+    a second one, and the model's client does not.
+    """
+    return Case(f"haproxy: mode tcp, {name}", "haproxy", f"mode tcp; {directives}",
+                one_by_one(250, 0.083), ("failed", "slow", "shares"), fault=fault, clients=12,
+                **{"lasts": 8, "trials": 2, "step": 0.37, "begins": 4.13, **rest})
+
+
 RULES = [
+    *(tcp_case(f"{name}, {'with' if rule else 'without'} shutdown-sessions",
+               f"timeout server 10s; option redispatch; {HTTP_CHECK} {rule}", fault, **rest)
+      for rule in ("", SHUTDOWN)
+      for name, fault, rest in [
+          ("one server fails", "unavailable", {}),
+          ("all servers fail", "unavailable", {"victims": (1, 2, 3, 4)}),
+          ("a backup takes over", "unavailable",
+           {"weights": (1, 1), "victims": (1,), "backups": 1}),
+          ("one server is killed", "kill", {})]),
     case_of("haproxy: a plain check keeps a frozen server", f"{CHECK}; timeout server 1s",
             "freeze"),
     case_of("haproxy: a plain check keeps a 503", CHECK, "unavailable"),
@@ -106,8 +127,23 @@ def random_case(seed):
                    victims=one((1,), (1,), (2,), (1, 2)), posts=one(False, False, True))
 
 
+def random_tcp_case(seed):
+    chance = Chance(seed)
+    one, maybe = chance.one, chance.maybe
+    lines = [one("balance roundrobin", "balance leastconn", "balance static-rr"),
+             "option httpchk GET /health",
+             " ".join(["default-server check inter", one("500ms", "1s", "2s"), one("", SHUTDOWN),
+                       maybe("fall 1", "fall 2"), maybe("rise 1", "rise 3")]),
+             one("retries 0", "option redispatch"), maybe("option allbackups")]
+    weights = one((1, 1), (1, 1, 1), (1, 1, 1, 1), (3, 2, 1))
+    return tcp_case(f"seed {seed}", "; ".join(filter(None, lines)),
+                    one("unavailable", "unavailable", "503", "kill", "freeze", "lose"),
+                    weights=weights, lasts=one(3.2, 8.1), backups=one(0, 0, 1, len(weights) // 2),
+                    victims=one((1,), (1,), (2,), (1, 2)))
+
+
 @needs_proxies
-@for_each(chosen_cases(RULES, random_case))
+@for_each(chosen_cases(RULES, random_case) + chosen_cases([], random_tcp_case))
 def test_the_model_agrees_with_the_proxy(case):
     real, model = simulated_figures(case, inside=True), simulated_figures(case)
     assert not misses(case, real, model), (
