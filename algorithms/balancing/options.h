@@ -89,7 +89,7 @@ struct ConnectionOptions {
           .at_least(1),
       field("max_age", &ConnectionOptions::max_age,
             "After this time a connection is balanced anew, as with gRPC's MAX_CONNECTION_AGE; "
-            "null: only when its endpoint fails.")
+            "null: only when it breaks or is closed.")
           .at_least(1)};
 };
 
