@@ -56,13 +56,16 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   const bool is_received = seen.what == OccurrenceKind::received;
   if (seen.payload.type == Pools::answer_type) {
     if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
-    if (is_received && other != nullptr)
-      other->present.good += is_awaited_success(seen, other->is_replicated, world);
+    if (is_received && other != nullptr && is_awaited_success(seen, other->is_replicated, world)) {
+      bool* is_counted =
+          other->seen_requests.find(world.pools().answers()[seen.payload.slot].request);
+      if (is_counted != nullptr && !std::exchange(*is_counted, true)) ++other->present.good;
+    }
   } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
     const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
     const Request& request = requests[seen.payload.slot];
     ++own->present.attempts;
-    own->seen_requests[request.id] = true;
+    if (own->seen_requests.find(request.id) == nullptr) own->seen_requests[request.id] = false;
     if (own->report.answers)
       unanswered_.emplace(std::pair(own->nodes.front(), request.id),
                           Arrival{seen.node, requests.path(seen.payload.slot), seen.at});

@@ -38,6 +38,7 @@ class TierMeter {
     std::vector<NodeId> nodes;
     bool is_replicated = false;  // One node may answer a request that another has received.
     TierInterval present;
+    // Says for each request that has arrived whether it has counted as good.
     HashMap<RequestId, bool> seen_requests;
   };
   struct Arrival {
