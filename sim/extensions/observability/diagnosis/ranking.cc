@@ -267,7 +267,18 @@ std::vector<std::int64_t> involvement(const Telemetry& telemetry, const Objectiv
     }
   }
   for (std::int64_t& share : shares) share = bad == 0 ? 0 : share * full_weight / bad;
-  shares[telemetry.clients()] = shares[telemetry.network()] = full_weight / 2;
+  // The log of requests does not say which of the deeper tiers a request has reached. As for the
+  // clients and the network, the symptom then speaks neither for nor against them.
+  std::set<std::string> logged_tiers{""};
+  for (const LoggedRequest& request : telemetry.requests) {
+    for (const NodeId node : {request.server, request.endpoint}) {
+      if (node) logged_tiers.insert(telemetry.tier_of(telemetry.place_of(node)));
+    }
+  }
+  for (Place place = 0; place < shares.size(); ++place) {
+    if (place >= telemetry.clients() || !logged_tiers.contains(telemetry.tier_of(place)))
+      shares[place] = full_weight / 2;
+  }
   for (const Alert& alert : telemetry.alerts) {
     if (!alert.instance || alert.at < incident.from || alert.at > incident.until) continue;
     shares[telemetry.place_of(alert.instance)] = full_weight;
