@@ -70,12 +70,14 @@ const Value* value_at(const Value& root, const std::vector<std::string_view>& st
 }
 
 // Replaces the lists in a resolved scenario by those of the file, whose elements may differ in
-// number and in members. Faults correspond one to one, so they keep their defaults.
+// number and in members. Faults and calls correspond one to one, so they keep their defaults.
 void restore_lists(Value& resolved, const Value* file, bool is_root) {
   for (std::size_t i = 0; i < resolved.children.size(); ++i) {
     Value& child = resolved.children[i];
     const Value* written = child_at(file, step_to(resolved, i));
-    if (!child.is(Value::Kind::array) || (is_root && child.key == "faults")) {
+    const bool corresponds =
+        is_root ? child.key == "faults" : child.key == "calls" && written != nullptr;
+    if (!child.is(Value::Kind::array) || corresponds) {
       restore_lists(child, written, false);
     } else if (written != nullptr && written->is(Value::Kind::array)) {
       child.children = written->children;
