@@ -34,7 +34,10 @@ void ClientMetrics::record(const HistoryLine& line) {
     return occupancy_.enter(op.invoked);
   }
   tally.ok += op.succeeded();
-  if (!op.succeeded()) failing_clients_.insert(op.client);
+  if (!op.succeeded()) {
+    failing_clients_.insert(op.client);
+    last_failure_ = op.returned;
+  }
   last_return_ = op.returned;
   latest_request_.add(op.invoked, op.succeeded());
   if (is_write(op.operation)) latest_write_.add(op.invoked, op.succeeded());

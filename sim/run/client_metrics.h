@@ -46,6 +46,8 @@ class ClientMetrics {
   bool was_idle(Period period) const;
   // Returns the clients that have had at least one unsuccessful request.
   const std::set<NodeId>& failing_clients() const { return failing_clients_; }
+  // Returns when the latest unsuccessful request ended, or the time 0.
+  Time last_failure() const { return last_failure_; }
   // Null unless the scenario asks for statistics.
   SteadyState* steady_state() { return steady_state_ ? &*steady_state_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
@@ -73,6 +75,7 @@ class ClientMetrics {
   decltype(RunOutcome::operations) operations_{};
   Time first_invocation_ = Time::max();
   Time last_return_;
+  Time last_failure_;
   Occupancy occupancy_;
   std::optional<SteadyState> steady_state_;
   Histogram interval_latencies_;

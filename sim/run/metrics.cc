@@ -158,6 +158,7 @@ void measure_catch_ups(const RunContext& run, const Service& service, MetricValu
 bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
   const auto period = std::ranges::find(outcome.ongoing_periods, metric, &OngoingPeriod::metric);
   if (period != outcome.ongoing_periods.end()) return !period->has_ended;
+  if (metric == "last_failure") return outcome.open_failures > 0 || outcome.ends_in_outage;
   return metric == "failover_time" && outcome.ends_in_failover;
 }
 
@@ -182,6 +183,7 @@ Note missed_bound(const RunOutcome& outcome, const Requirement& required) {
     value = formatted("is at least {}, as the run ends {}", metric_words(metric.unit, *final_value),
                       metric.name == "failover_time"   ? "without a leader"
                       : metric.name == "catch_up_time" ? "with a replica behind"
+                      : metric.name == "last_failure"  ? "while requests fail"
                                                        : "in an outage");
   } else if (!final_value && metric.name == "failover_time" && outcome.has_serving_leader &&
              outcome.longest_outage) {
@@ -233,6 +235,11 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   outcome.failures = std::move(aftermath.failure_latencies);
   outcome.open_failures =
       outcome.failures.count() - run.observer.history().failure_latencies().count();
+  if (run.observer.history().invoked_count() > 0) {
+    const Time last =
+        outcome.open_failures > 0 ? run.world.now() : run.observer.metrics().last_failure();
+    values.set(service_metric("last_failure"), last - Time{});
+  }
   outcome.clients_of_open_failures = std::move(aftermath.clients_of_open_failures);
   outcome.are_open_failures_estimated = aftermath.is_estimated;
   outcome.ongoing_periods = std::move(aftermath.ongoing_periods);

@@ -37,6 +37,13 @@ inline constexpr MetricInfo service_metrics[] = {
      "count."},
     {"write_outage", MetricUnit::duration,
      "The same as longest_outage, for the operations that change data."},
+    {"last_failure",
+     MetricUnit::duration,
+     "The simulated time at which the last request failed, or 0 if none did. It is the end of the "
+     "run if a request that is open then fails later.",
+     {},
+     /*higher_is_better=*/false,
+     /*is_heavy_tailed=*/true},
     {"availability",
      MetricUnit::share,
      "The share of requests that succeeded, within workload.latency_limit if that is given. In a "
@@ -67,7 +74,8 @@ inline constexpr MetricInfo service_metrics[] = {
 
 // Whether tables show a metric only if the user names it, because other lines say what matters.
 constexpr bool is_shown_on_request(std::string_view metric) {
-  return metric == "write_outage" || metric == "elections" || metric == "catch_up_time";
+  return metric == "write_outage" || metric == "last_failure" || metric == "elections" ||
+         metric == "catch_up_time";
 }
 
 // A meter that uses the name of a metric above replaces that metric.

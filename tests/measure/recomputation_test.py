@@ -276,6 +276,8 @@ def test_each_metric_follows_from_the_result_files(number):
         "availability": pytest.approx(availability(requests, endings, workload), abs=1e-6),
         "longest_outage_ns": longest_outage(requests, end),
         "write_outage_ns": longest_outage(writes, end) if writes else None,
+        "last_failure_ns": max((min(each.end, end) for each in endings if each.outcome != "ok"),
+                               default=0),
         "failover_time_ns": longest_stretch(failovers),
         "catch_up_time_ns": catch_up_time(trace, end, leaders.members, scenario["nodes"]["db"]),
         "elections": leaders.elections,
