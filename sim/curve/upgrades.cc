@@ -6,6 +6,7 @@
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -103,7 +104,9 @@ std::vector<Upgrade> upgrades_of(const Scenario& scenario) {
   UpgradeList list(scenario);
   for (const NodeGroup& group : scenario.groups) {
     const std::vector<std::string>& all = alike[group.algorithm->name];
-    if (all.size() > 1 && all.size() <= max_single_groups) list.add_all({group.name}, group);
+    // Many groups of one algorithm are usually shards, which only help together. Tiers differ.
+    if (all.size() > 1 && (all.size() <= max_single_groups || has_tiers(scenario)))
+      list.add_all({group.name}, group);
     if (group.name == all.back()) list.add_all(all, group);
   }
   return std::move(list.upgrades);

@@ -2,6 +2,7 @@
 #include "sim/curve/compare.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include "sim/base/escape.h"
 #include "sim/command/interrupt.h"
@@ -124,6 +125,14 @@ std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
   return joined(sentences, " ");
 }
 
+// Returns the path of a value of --vary that begins another setting, as in "PATH=A", or else "".
+std::string own_path(const std::string& value) {
+  const auto end = std::ranges::find_if_not(value, [](unsigned char each) {
+    return std::isalnum(each) != 0 || each == '_' || each == '.' || each == '-';
+  });
+  return end != value.end() && *end == '=' ? std::string(value.begin(), end) : "";
+}
+
 // Loads the values of --vary, or the files. `axis` receives their names.
 std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
   const std::vector<std::string>& files = arguments.all("FILES");
@@ -149,10 +158,19 @@ std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
     throw UsageError{ErrorCode::wrong_value, "--vary: got one value; expected two or more"};
   const ScenarioOptions options = scenario_options(arguments, files.front());
   loader->load(options, nullptr);  // an error of the file is none of a value
-  std::vector<std::string> paths;
-  for (const std::string& value : axis.values)
-    variants.push_back(loader->load(with_varied(options, axis.path, value), &paths));
-  axis.path = paths.front();
+  const bool has_one_path = std::ranges::all_of(
+      axis.values, [](const std::string& each) { return own_path(each).empty(); });
+  std::vector<std::string> full_paths;
+  std::string path = axis.path;
+  for (std::string& value : axis.values) {
+    if (const std::string other = own_path(value); !other.empty()) {
+      path = other;
+      value.erase(0, other.size() + 1);
+    }
+    variants.push_back(loader->load(with_varied(options, path, value), &full_paths));
+    if (!has_one_path) value = formatted("{}={}", path, value);
+  }
+  axis.path = has_one_path ? full_paths.front() : "setting";
   return variants;
 }
 
@@ -227,11 +245,13 @@ CommandSpec compare_spec() {
       "policy=random,round_robin,least_loaded\n"
       "  ballast compare FILE --vary policy=random,least_loaded --metrics p99,throughput --plot\n"
       "  ballast compare FILE --vary nodes.endpoint.count=8:12:1 --seeds 1..50 --json\n"
+      "  ballast compare FILE --vary retries=2,0,queue_limit=20\n"
       "  ballast compare haproxy.cfg new.cfg --log access.log --fault kill\n\n"
       "Every value runs with every seed. A seed produces the same requests under each value\n"
       "(common random numbers), so differences are taken seed by seed. Values are written as for\n"
       "sweep --vary. The last part of a path is enough if it is unambiguous. The winner is\n"
       "significantly better than each other value, and does not fail significantly more.\n"
+      "The list may go on with another PATH=. Each value still changes only its own setting.\n"
       "The configuration of a proxy is read as by the command import.",
       {files_option,
        {"--vary", "PATH=A,B,C", "The setting to vary in a single file, and its values"},
