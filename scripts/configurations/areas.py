@@ -58,6 +58,16 @@ def balancing(plan):
     return workload(plan.add("balancer", (1, 1, 2, 3), pools), ["work"])
 
 
+def tiers(plan):
+    """Adds up to three tiers of services before a store or a pool of endpoints."""
+    callee = store(plan) if plan.maybe(0.4) else plan.add("endpoint", (1, 2, 3))
+    for _ in range(plan.dice.randint(1, 3)):
+        callee = plan.add("endpoint", (1, 2, 3), concurrency=8, calls=[{"to": callee}])
+        if plan.maybe(0.4):
+            callee = plan.add("balancer", (1, 2), [callee])
+    return workload(callee, ["work"])
+
+
 def inference(plan):
     plan.lasts(8)
     decode = {}
@@ -201,7 +211,7 @@ def monitoring(plan):
              route={"group_wait": "1s", "group_interval": "2s", "repeat_interval": "4s"}, **targets)
 
 
-AREAS = (log, log, log, one_value, examples, balancing, balancing, inference, detection,
+AREAS = (log, log, log, one_value, examples, balancing, balancing, tiers, inference, detection,
          replication, quorums, placement, locks, redlock, recovery, composition, composition)
 
 

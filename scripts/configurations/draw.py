@@ -230,6 +230,8 @@ BY_HAND = {
     "*cpu.per_byte": choice("1ns", "20ns"),
     "*cpu.receive *cpu.send *cpu.apply *cpu.request *cpu.refuse": choice("1us", "20us"),
     "*cpu.queue *.max_pending": choice(50, 1000),
+    "endpoint.calls": lambda d, option, given: [
+        d.fill(option.parts[0], call) for call in given or ()] or None,
     "faults": Draw.faults,
     "workload": Draw.workload,
     "workload.script": Draw.script,

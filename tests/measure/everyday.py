@@ -65,16 +65,35 @@ def draw_fault(chance, db):
     return action | chance.choice([{"for": "80ms"}, {"for": "1s"}, {"for": "2s"}, {}])
 
 
+def add_tiers_and_gray_failures(played, chance):
+    """Gives a group of endpoints a gray failure, and often a dependency."""
+    nodes = played["nodes"]
+    call = {"retries": chance.choice([0, 2]), "timeout": "1s", "per_try_timeout": "300ms",
+            "count": chance.choice([1, 2])}
+    tier = {"count": 2, "algorithm": "endpoint", "config": {"service": "5ms", "concurrency": 4}}
+    if chance.random() < 0.6:
+        nodes["db"]["config"]["calls"] = [{"to": "backend", **call}]
+        nodes["backend"] = tier
+    victim = chance.choice([1, "db", "backend" if "backend" in nodes else 2])
+    share = chance.choice([0.5, 1])
+    failure = chance.choice([{"slow_node": {"nodes": victim, "factor": 30}},
+                             {"fail_requests": {"nodes": victim, "share": share}}])
+    played["faults"].append({"at": "5s", "for": chance.choice(["1s", "2s"]), **failure})
+
+
 def scenario(number):
     chance = random.Random(number)
     nodes = draw_nodes(chance)
     times = sorted(chance.sample(range(2000, 5000, 100), chance.choice([0, 1, 1, 1, 2, 2, 3])))
     network = {"latency": {"uniform": chance.choice([["500us", "2ms"], ["5ms", "20ms"]])}}
-    return {"name": "everyday", "seed": number, "duration": "8s", "nodes": nodes,
-            "network": network | chance.choice([{}, {"transport": "tcp"}]),
-            "disk": {"flush": "1ms"},
-            "workload": draw_workload(chance, "lb" if "lb" in nodes else "db"),
-            "faults": [{"at": f"{at}ms", **draw_fault(chance, nodes["db"])} for at in times]}
+    played = {"name": "everyday", "seed": number, "duration": "8s", "nodes": nodes,
+              "network": network | chance.choice([{}, {"transport": "tcp"}]),
+              "disk": {"flush": "1ms"},
+              "workload": draw_workload(chance, "lb" if "lb" in nodes else "db"),
+              "faults": [{"at": f"{at}ms", **draw_fault(chance, nodes["db"])} for at in times]}
+    if nodes["db"]["algorithm"] == "endpoint":
+        add_tiers_and_gray_failures(played, chance)
+    return played
 
 
 def run(played, trace="none"):
