@@ -70,8 +70,8 @@ def waived(scenario, plain_run):
     # Without sessions, as in etcd, a retried write takes effect twice.
     if any(not config.get("deduplicate", not config.get("like")) for config in logs):
         yield "linearizable"
-    # Healing ends no drain of an endpoint. A service that fails without random
-    # faults, because it is overloaded or its timeouts are too short, fails after healing too.
+    # Healing ends no drain of an endpoint. A service that fails without random faults, because it
+    # is overloaded or its timeouts are too short, fails after healing too.
     if plain_run:
         periods = [config.get("drain", {"for": 0}) for config in configs(scenario, "endpoint")]
         done = plain_run["operations"]
