@@ -17,6 +17,16 @@ bool needs_job_model(const PeerGroup& group, const Peers& peers) {
   });
 }
 
+// A plain store may also hold the data of a lock service under low keys, which the calls must leave
+// alone. Where keys name locks or select shards, they must stay those of the workload.
+std::uint64_t key_offset_for(const PeerGroup& group, const Peers& peers) {
+  if (group.traits().splits_keys || group.serves(Operation::acquire)) return 0;
+  if (group.traits().forwarding == Forwarding::none) return std::uint64_t{1} << 40;
+  const auto member = std::ranges::find_if(
+      group.members, [&](const std::string& each) { return each != group.name; });
+  return member == group.members.end() ? 0 : key_offset_for(*peers.find(*member), peers);
+}
+
 }  // namespace
 
 std::string CallOptions::connect(const Peers& peers) {
@@ -40,7 +50,8 @@ std::string CallOptions::connect(const Peers& peers) {
   if (needs_job_model(*callee, peers))
     return formatted("to names {}, which serves no plain jobs", in_quotes(to));
   servers = callee->nodes;
-  follows_leader = !sends_jobs && callee->traits().forwarding == Forwarding::none;
+  key_offset = sends_jobs ? 0 : key_offset_for(*callee, peers);
+  calls_store = !sends_jobs && callee->traits().forwarding == Forwarding::none;
   return {};
 }
 
@@ -50,6 +61,11 @@ void CallOptions::notes(const Notes& notes) const {
     notes.unused({"retry_on", "retry_budget", "independent_attempts"}, "retries is 0");
   } else if (sent_operation != Operation::work) {
     notes.unused({"independent_attempts"}, "only a job has a service time");
+  }
+  if (retries > 0 && retries_on(RetryOn::timeout) && attempt_timeout() == timeout) {
+    notes.add("timeouts_not_retried", "retries",
+              "cannot follow a timeout, because the first attempt may use up the call's whole "
+              "timeout; set a shorter per_try_timeout");
   }
   if (sent_operation != Operation::work)
     notes.unused({"propagate_deadline"}, "only an endpoint drops expired jobs");

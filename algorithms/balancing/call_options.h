@@ -22,11 +22,11 @@ struct CallOptions : RetryOptions {
   bool parallel = false;
   std::optional<BreakerOptions> breaker;
 
-  // connect() derives the next three fields from the rest of the scenario.
+  // connect() derives the next four fields from the rest of the scenario.
   std::vector<NodeId> servers;
   Operation sent_operation = Operation::work;
-  // The callee is a store, of which perhaps only one node serves.
-  bool follows_leader = false;
+  bool calls_store = false;  // No proxy lies between the caller and the store.
+  std::uint64_t key_offset = 0;
 
   // Returns why the callee does not suit, as a sentence that begins with an option, or else "".
   std::string connect(const Peers& peers);
@@ -38,7 +38,8 @@ struct CallOptions : RetryOptions {
   static constexpr auto fields = Fields{
       field("to", &CallOptions::to,
             "The group to call: endpoints, a balancer or a store. A call goes to a random node, "
-            "without health checks, or to the store's leader. A retry goes to the next node.")
+            "without health checks, and a retry to the next one. Once a store has redirected a "
+            "call, calls follow its leader.")
           .needed(),
       field("operation", &CallOptions::operation,
             "What the call asks for; null for work, or for read if the callee is a store."),
@@ -46,7 +47,8 @@ struct CallOptions : RetryOptions {
             "The share of the requests that make this call, such as those that miss a cache.")
           .at_most(1),
       field("count", &CallOptions::count,
-            "How often such a request makes the call, each time at the next node.")
+            "How often such a request makes the call, each time with the next key and at the next "
+            "node.")
           .at_least(1)
           .at_most(10'000),
       field("parallel", &CallOptions::parallel,

@@ -8,13 +8,10 @@
 namespace ballast::balancing {
 namespace {
 
-// A store may also hold the data of a lock service, under low keys. The calls must leave it alone.
-constexpr std::uint64_t first_store_key = std::uint64_t{1} << 40;
-
 Command draw_command(Operation operation, std::uint64_t key, Step<Endpoint>& step) {
   if (operation == Operation::work)
     return {.operation = operation, .key = key, .work = step.choose(UINT64_MAX)};
-  Command command{.operation = operation, .key = first_store_key + key};
+  Command command{.operation = operation, .key = key};
   // The checks of stores tell writes apart by their values, and 0 means that there was none.
   if (operation == Operation::write)
     command.value = 1 + static_cast<std::int64_t>(step.choose(1ULL << 52));
@@ -95,7 +92,8 @@ void Caller::begin_call(std::uint32_t job_number, Step<Endpoint>& step) {
   Call& call = calls_[slot];
   call.slot = slot;
   call.request.id = {step.self(), *first_session_ + slot, call.request.id.sequence + 1};
-  call.request.command = draw_command(dependency.options->sent_operation, job.key, step);
+  const std::uint64_t key = dependency.options->key_offset + job.key + job.calls_begun;
+  call.request.command = draw_command(dependency.options->sent_operation, key, step);
   if (job.deadline != Time::max() && call.request.command.operation == Operation::work)
     call.request.command.limit_time(job.deadline - now);
   call.job = job_number;
@@ -127,7 +125,7 @@ void Caller::end_call(Call& call, bool succeeded, Step<Endpoint>& step) {
 void Caller::begin_attempt(Call& call, Step<Endpoint>& step) {
   const Dependency& dependency = dependencies_[call.dependency];
   const CallOptions& options = *dependency.options;
-  const NodeId server = options.follows_leader
+  const NodeId server = dependency.follows_leader
                             ? dependency.leader.node()
                             : options.servers[call.next_server++ % options.servers.size()];
   step.observe(Called{call.request.id, jobs_[call.job].request, server, call.history.retries});
@@ -190,6 +188,8 @@ void Caller::on_answer(NodeId from, const Answer& answer, Step<Endpoint>& step) 
   if (call == nullptr) return;
   Dependency& dependency = dependencies_[call->dependency];
   const Response& response = answer.response;
+  if (response.outcome == Outcome::redirect && dependency.options->calls_store)
+    dependency.follows_leader = true;
   if (response.outcome == Outcome::redirect && response.leader &&
       call->redirects++ < max_redirects) {
     hang_up(*call, /*keeps_connection=*/true, step);
@@ -197,7 +197,7 @@ void Caller::on_answer(NodeId from, const Answer& answer, Step<Endpoint>& step) 
     return send(*call, response.leader, step);
   }
   if (response.outcome != Outcome::ok) return fail_attempt(*call, RetryOn::status, step);
-  if (dependency.options->follows_leader) dependency.leader.prefer(from);
+  if (dependency.follows_leader) dependency.leader.prefer(from);
   hang_up(*call, /*keeps_connection=*/true, step);
   step.observe(AttemptEnded{call->request.id, /*succeeded=*/true});
   dependency.retries.budget().record_success();

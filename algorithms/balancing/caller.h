@@ -64,6 +64,8 @@ class Caller {
     std::shared_ptr<const CallOptions> options;
     Retries retries;
     std::optional<Breaker> breaker;
+    // Calls are spread over all nodes until a store's redirect shows that not every node serves.
+    bool follows_leader = false;
     Contact leader;
     std::uint64_t open_calls = 0;
   };

@@ -129,10 +129,11 @@ Core choose_core(const Scenario& scenario, const World& world, const std::vector
     const std::size_t min_core_size =
         gets_requests_even_if_broken(scenario, group) ? group.count : voters[g].fewest();
     if (startable.size() < min_core_size) {
-      core.why_no_quorum = Note("damaged_node_gets_requests",
-                                formatted("a node of {} has a damaged disk, and without a "
-                                          "failure_detector it still gets requests",
-                                          in_quotes(group.name)));
+      core.why_no_quorum =
+          Note("damaged_node_gets_requests",
+               formatted("a node of {} has a damaged disk, and still gets requests; only a "
+                         "balancer with a failure_detector would avoid it",
+                         in_quotes(group.name)));
       return core;
     }
     const std::size_t size = min_core_size + random.below(startable.size() - min_core_size + 1);

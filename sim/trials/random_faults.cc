@@ -230,7 +230,10 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.clients = scenario.client_count();
   context.inactivity_timeout = inactivity_timeout_of(scenario);
   context.duration = scenario.length();
-  context.is_diskless = first.algorithm->forgets;
+  context.is_diskless =
+      first.algorithm->forgets || std::ranges::any_of(scenario.groups, [&](const NodeGroup& each) {
+        return each.algorithm->forgets && is_called(scenario, each);
+      });
   context.targets_all_groups = has_connected_groups(scenario);
   NodeId node;
   for (const NodeGroup& group : scenario.groups) {

@@ -55,6 +55,8 @@ class CostMeter final : public Meter {
   void on(const Returned& returned, const StatedFact& heard) {
     if (returned.outcome != Completion::ok) return;
     const Open& open = open_[session_of(returned.request)];
+    if (open.call.operation == Operation::work)
+      return;  // A job goes to a service before the store.
     if (open.call.operation == Operation::read) {
       reads_.push_back(heard.at - open.at);
       stale_ += is_stale(returned.value, open);
