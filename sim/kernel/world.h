@@ -171,8 +171,8 @@ class World {
   const Machine& machine(NodeId node) const { return machines_[node.value - 1]; }
   const std::string& name(NodeId node) const { return machine(node).name; }
   const Process& process(NodeId node) const { return *machine(node).process; }
-  // REQUIRES is_up(node).
   const ProxyCalls& proxy_calls() const { return proxy_calls_; }
+  // REQUIRES is_up(node).
   std::vector<NodeMetric> metrics(NodeId node) const {
     return process(node).metrics(member_lists_[machine(node).member_list_index]);
   }

@@ -1,6 +1,7 @@
 #include "sim/run/tier_meter.h"
 
 #include <algorithm>
+#include <span>
 
 #include "sim/scenario/tiers.h"
 
@@ -53,6 +54,8 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   Tier* own = tier_of(seen.node);
   Tier* other = tier_of(seen.peer);
   if (own == other) return;
+  if (other != nullptr) track_transit(seen);
+  if (seen.what == OccurrenceKind::held_up || seen.what == OccurrenceKind::dropped) return;
   const bool is_received = seen.what == OccurrenceKind::received;
   if (seen.payload.type == Pools::answer_type) {
     if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
@@ -62,14 +65,32 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
       if (is_counted != nullptr && !std::exchange(*is_counted, true)) ++other->present.good;
     }
   } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
-    const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
-    const Request& request = requests[seen.payload.slot];
-    ++own->present.attempts;
-    if (own->seen_requests.find(request.id) == nullptr) own->seen_requests[request.id] = false;
-    if (own->report.answers)
-      unanswered_.emplace(std::pair(own->nodes.front(), request.id),
-                          Arrival{seen.node, requests.path(seen.payload.slot), seen.at});
+    see_request_received(*own, seen, world);
   }
+}
+
+void TierMeter::track_transit(const Occurrence& seen) {
+  if (seen.what == OccurrenceKind::sent && seen.payload.type == Pools::request_type) {
+    const Delivery& delivery = *seen.delivery;
+    if (delivery.arrivals > 0)
+      due_times_[seen.message] = std::ranges::min(std::span(delivery.at).first(delivery.arrivals));
+  } else if (seen.what == OccurrenceKind::held_up && due_times_.contains(seen.message)) {
+    due_times_[seen.message] = seen.at;
+  } else if (seen.what == OccurrenceKind::dropped) {
+    due_times_.erase(seen.message);
+  }
+}
+
+void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const World& world) {
+  const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
+  const Request& request = requests[seen.payload.slot];
+  ++tier.present.attempts;
+  if (tier.seen_requests.find(request.id) == nullptr) tier.seen_requests[request.id] = false;
+  const auto due = due_times_.extract(seen.message);
+  if (!tier.report.answers) return;
+  unanswered_.emplace(std::pair(tier.nodes.front(), request.id),
+                      Arrival{seen.node, requests.path(seen.payload.slot),
+                              due ? std::min(due.mapped(), seen.at) : seen.at});
 }
 
 // An answer belongs to the attempt at its node with its ticket. A store may answer from another

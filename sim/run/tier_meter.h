@@ -17,9 +17,10 @@ namespace ballast {
 
 class TierMeter {
  public:
-  static constexpr OccurrenceMask wants = mask_of(OccurrenceKind::sent) |
-                                          mask_of(OccurrenceKind::received) |
-                                          mask_of(OccurrenceKind::crashed);
+  static constexpr OccurrenceMask wants =
+      mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
+      mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::dropped) |
+      mask_of(OccurrenceKind::crashed);
 
   // REQUIRES a validated scenario with a workload.
   explicit TierMeter(const Scenario& scenario);
@@ -48,10 +49,15 @@ class TierMeter {
   };
 
   Tier* tier_of(NodeId node);
+  void track_transit(const Occurrence& seen);
+  void see_request_received(Tier& tier, const Occurrence& seen, const World& world);
   void see_answer_sent(Tier& tier, const Occurrence& seen, const World& world);
 
   std::vector<Tier> tiers_;
   HashMap<NodeId, std::size_t> tier_indices_;
+  // Says when each request reaches its machine, by the number of its message. A busy or frozen node
+  // receives it only later, and that wait is part of its latency.
+  std::map<std::uint64_t, Time> due_times_;
   // Holds the attempts without an answer, by the tier's first node and the request, oldest first.
   std::multimap<std::pair<NodeId, RequestId>, Arrival> unanswered_;
 };
