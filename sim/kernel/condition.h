@@ -1,6 +1,7 @@
 // Conditions: temporary degradations of a node. A condition holds from when it is imposed until it
 // is lifted. Any conditions can hold together, so faults can overlap freely. Where only one value
-// can apply (flush time, clock rate, request rate), the newest condition wins.
+// can apply (flush time, clock rate, request rate), the newest condition wins. Among slowdowns and
+// shares of errors the largest does, so that a mild fault does not cure a severe one.
 #pragma once
 
 #include <cstdint>

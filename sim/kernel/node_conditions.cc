@@ -40,9 +40,13 @@ Load NodeConditions::load() const {
 
 Degradation NodeConditions::degradation() const {
   Degradation degradation;
-  if (const std::optional<Ratio> factor = cost_factor()) degradation.slowdown = *factor;
-  if (const Imposed* failing = newest<condition::FailingRequests>())
-    degradation.errors = std::get<condition::FailingRequests>(failing->what);
+  for (const Imposed& each : imposed_) {
+    if (const auto* slow = std::get_if<condition::SlowSteps>(&each.what))
+      degradation.slowdown = std::max(degradation.slowdown, slow->factor);
+    const auto* failing = std::get_if<condition::FailingRequests>(&each.what);
+    if (failing != nullptr && degradation.errors.share < failing->share)
+      degradation.errors = *failing;
+  }
   return degradation;
 }
 
@@ -78,10 +82,15 @@ std::optional<condition::CrashOnWrite> NodeConditions::crash_at_write(const Proc
 
 Duration NodeConditions::draw_step_delay(bool cpu_has_costs, NodeFaultCounts& counts) {
   if (!holds<condition::SlowSteps>()) return {};
-  Imposed& slow = imposed_[newest_index<condition::SlowSteps>()];
-  const condition::SlowSteps& steps = std::get<condition::SlowSteps>(slow.what);
-  const Duration service = steps.service.at(slow.draws.next());
-  const bool costs_more = cpu_has_costs && steps.factor != Ratio{1, 1};
+  const auto slow = std::find_if(imposed_.rbegin(), imposed_.rend(), [](const Imposed& each) {
+    const auto* steps = std::get_if<condition::SlowSteps>(&each.what);
+    return steps != nullptr && steps->service.max() > Duration{};
+  });
+  const Duration service =
+      slow == imposed_.rend()
+          ? Duration{}
+          : std::get<condition::SlowSteps>(slow->what).service.at(slow->draws.next());
+  const bool costs_more = cpu_has_costs && cost_factor() != Ratio{1, 1};
   counts.steps_slowed += service > Duration{} || costs_more;
   return service;
 }

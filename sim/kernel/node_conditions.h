@@ -47,11 +47,10 @@ class NodeConditions {
   Load load() const;
   Degradation degradation() const;
   ThreadStall thread_stall() const;
-  // The factor by which SlowSteps raises the CPU's costs, if it holds.
+  // The factor by which SlowSteps raises the CPU's costs, if it holds. The largest one counts.
   std::optional<Ratio> cost_factor() const {
-    const Imposed* slow = newest<condition::SlowSteps>();
-    if (slow == nullptr) return std::nullopt;
-    return std::get<condition::SlowSteps>(slow->what).factor;
+    if (!holds<condition::SlowSteps>()) return std::nullopt;
+    return degradation().slowdown;
   }
 
   // --- These draw a number or count down, so call them once for each step, timer or write. ---
