@@ -410,7 +410,7 @@ std::string EndpointConfig::connect(const Peers& peers) {
 
 std::vector<Callee> EndpointConfig::callees() const {
   std::vector<Callee> all;
-  for (const CallOptions& call : calls) all.push_back({call.to, call.count});
+  for (const CallOptions& call : calls) all.push_back({call.to, call.count, call.probability});
   return all;
 }
 

@@ -144,6 +144,7 @@ struct KeyMap {
 struct Callee {
   std::string_view group;
   std::uint32_t max_calls = 1;  // A request makes at most this many calls, without retries.
+  Ratio probability{1, 1};      // This share of the requests makes them.
 };
 
 // The mean CPU time that a node of a group needs.

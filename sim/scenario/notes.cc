@@ -14,6 +14,7 @@
 #include "sim/scenario/resource_notes.h"
 #include "sim/scenario/router_problems.h"
 #include "sim/scenario/stores.h"
+#include "sim/scenario/tiers.h"
 #include "sim/scenario/timeout_notes.h"
 
 namespace ballast {
@@ -112,6 +113,21 @@ void note_weakened_promise(const Scenario& s, const NodeGroup& target, const Not
         "writes_may_repeat", "nodes." + store.repeater->name,
         "retries or hedges, and " + in_quotes(store.groups.front()->name) +
             " does not declare removes_duplicates: the check lets a write take effect twice");
+  }
+}
+
+// The history holds only the workload's requests.
+void note_called_stores(const Scenario& s, const Notes& notes) {
+  for (const NodeGroup& group : s.groups) {
+    const auto stores_data = [](const NodeGroup* each) {
+      return lists(each->algorithm->operations, Operation::write) &&
+             !each->traits().independent_nodes;
+    };
+    if (!is_called(s, group) || std::ranges::none_of(s.serving_groups(group), stores_data))
+      continue;
+    notes.add("calls_not_checked", "nodes." + group.name,
+              "gets calls, which no history records, so its stale reads and lost writes may go "
+              "unnoticed; to check those, make it the workload's target");
   }
 }
 
@@ -573,28 +589,35 @@ class IdleFault {
   Time begins_;  // at the earliest
 };
 
-// Roles select nodes of the first group, and a balancer has no leader and no log.
-bool selects_role_of_balancer(const Scenario& s, FaultAction action) {
+// Roles select nodes of the first group, and neither a balancer nor a service has a leader.
+bool selects_role_of_front_end(const Scenario& s, FaultAction action) {
   bool found = false;
   for_each_selector(action, [&](const Selector& selector) {
     for (const Selector::Part& part : selector.parts) {
       found = found || part.is(Role::leader) || part.is(Role::follower) || part.is(Role::candidate);
     }
   });
-  return found && s.groups.front().forwards();
+  return found && (s.groups.front().forwards() ||
+                   (has_tiers(s) && s.groups.front().traits().independent_nodes));
 }
 
 void note_faults(const Scenario& s, const Notes& notes) {
   IdleFault idle(s);
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
     const FaultAction& action = s.faults[i].action;
-    const std::string why =
-        selects_role_of_balancer(s, action)
-            ? "roles select nodes of the first group, and a balancer has no leader; list the store "
-              "first, and name the balancer in workload.target"
-            : idle.why(s.faults[i]);
-    if (!why.empty())
-      notes.no_effect("faults." + std::to_string(i) + "." + std::string(name_of(action)), why);
+    const std::string setting = formatted("faults.{}.{}", i, name_of(action));
+    if (!selects_role_of_front_end(s, action)) {
+      if (const std::string why = idle.why(s.faults[i]); !why.empty())
+        notes.no_effect(setting, why);
+    } else if (s.groups.front().forwards()) {
+      notes.no_effect(setting,
+                      "roles select nodes of the first group, and a balancer has no leader; list "
+                      "the store first, and name the balancer in workload.target");
+    } else {
+      notes.add("role_of_service", setting,
+                "selects a role in the first group, which is no store; list the store first, and "
+                "name the front end in workload.target");
+    }
     if (const auto* crash = action.get_if<Crash>(); crash != nullptr && crash->refuse) {
       const std::string path = formatted("faults.{}.crash", i);
       notes.within(path, *crash)
@@ -629,6 +652,7 @@ Scenario with_sample_faults(Scenario s, const Profile& profile) {
 void find_notes(Scenario& scenario) {
   const Notes notes(scenario.notes);
   note_groups(scenario, notes);
+  if (has_tiers(scenario)) note_called_stores(scenario, notes);
   note_short_timeouts(scenario, notes);
   note_limits_of_product_models(scenario, notes);
   note_network(scenario, notes.within("network", {}));

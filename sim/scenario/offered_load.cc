@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <any>
 #include <cstdint>
+#include <map>
 #include <variant>
 
 #include "sim/base/mean.h"
@@ -38,14 +39,16 @@ Wide offered_rate(const Workload& workload) {
          workload.fan_out;
 }
 
-Wide total_capacity(const Scenario& scenario) {
+// Adds up all groups, unless `only` lists some.
+Wide total_capacity(const Scenario& scenario, const std::vector<const NodeGroup*>& only = {}) {
   Wide all = 0;
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
     // Most nodes share their group's configuration, so reuse the last capacity.
     const std::any* known = nullptr;
     std::uint64_t capacity = 0;
-    for (std::uint32_t i = 0; i < group.count; ++i) {
+    const bool counts = only.empty() || std::ranges::count(only, &group) > 0;
+    for (std::uint32_t i = 0; counts && i < group.count; ++i) {
       const std::any& config = group.config_of(NodeId{first + i});
       if (&config != known) capacity = group.algorithm->options(config).capacity();
       known = &config;
@@ -136,11 +139,46 @@ namespace {
 struct OfferedLoad {
   Wide offered = 0;  // jobs, in thousandths per second
   Wide capacity = 0;
+  std::string_view tier = {};  // This is empty unless services call each other.
   bool known() const { return offered > 0 && capacity > 0; }
 };
 
+// Returns the jobs that are addressed to the group, in thousandths per second. That is a lower
+// bound: it leaves out the calls of groups that share a balancer, whose policy decides their
+// shares. `known` remembers each group's result, because many paths may lead to it.
+Wide rate_at(const NodeGroup& group, const Scenario& scenario,
+             std::map<std::string_view, Wide>& known) {
+  if (&group == &scenario.workload_target()) return offered_rate(*scenario.workload);
+  const auto [entry, is_new] = known.try_emplace(group.name);
+  Wide& rate = entry->second;
+  if (!is_new) return rate;
+  for (const NodeGroup& asked : scenario.groups) {
+    const std::vector<const NodeGroup*> servers = scenario.serving_groups(asked);
+    if (servers.size() != 1) continue;
+    for (const Callee& each : servers.front()->callees()) {
+      if (each.group != group.name) continue;
+      const auto requests =
+          static_cast<std::uint64_t>(std::min<Wide>(rate_at(asked, scenario, known), UINT64_MAX));
+      rate += Wide{each.probability.of(requests)} * each.max_calls;
+    }
+  }
+  return rate;
+}
+
+// A load below 1 would say little here, because workers that wait for calls lower the capacity.
+OfferedLoad first_overloaded_tier(const Scenario& scenario) {
+  std::map<std::string_view, Wide> known;
+  for (const NodeGroup* tier : tiers_from(scenario, scenario.workload_target())) {
+    const OfferedLoad load{rate_at(*tier, scenario, known),
+                           total_capacity(scenario, scenario.serving_groups(*tier)), tier->name};
+    if (load.known() && load.offered >= load.capacity) return load;
+  }
+  return {};
+}
+
 OfferedLoad offered_load(const Scenario& scenario) {
-  if (!scenario.workload || has_tiers(scenario)) return {};
+  if (!scenario.workload) return {};
+  if (has_tiers(scenario)) return first_overloaded_tier(scenario);
   const Wide offered = offered_rate(*scenario.workload);
   return {offered, offered == 0 ? 0 : total_capacity(scenario)};
 }
@@ -152,7 +190,8 @@ std::string load_of(const Scenario& scenario) {
   if (!jobs.known()) return {};
   const auto load = static_cast<std::int64_t>(
       std::min<Wide>((jobs.offered * 100 + jobs.capacity / 2) / jobs.capacity, 1'000'000'000));
-  return "the load is " + fixed_point(load, 2) + ": " + per_second(jobs.offered) +
+  const std::string place = jobs.tier.empty() ? "" : " of " + in_quotes(jobs.tier);
+  return "the load" + place + " is " + fixed_point(load, 2) + ": " + per_second(jobs.offered) +
          " jobs a second are asked for and " + per_second(jobs.capacity) + " can be done";
 }
 
