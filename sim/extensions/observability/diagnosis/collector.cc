@@ -164,6 +164,14 @@ void Collector::end_write(NodeId node, Time at) {
 void Collector::line(const HistoryLine& line) {
   SymptomCollector::line(line);
   load_ += line.invocation;
+  // Without a balancer, only the clients can tell how the first tier answers.
+  const ClientOperation& op = *line.operation;
+  if (telemetry_.tiers.empty() || line.invocation || line.is_abandoned || op.returned >= limit_)
+    return;
+  const NodeId server = telemetry_.requests.at(static_cast<std::size_t>(op.number)).server;
+  if (!server || hosts_[server.value].balances) return;
+  const std::int64_t interval = interval_ == 0 ? 0 : telemetry_.interval_of(op.invoked);
+  observe_call({op.invoked, interval, op.client, server}, !op.succeeded());
 }
 
 LoggedRequest* SymptomCollector::logged(const RequestId& request) {
@@ -217,6 +225,7 @@ void Collector::stated(const Occurrence& seen) {
     if (!called->server || called->server.value > telemetry_.servers) return;
     hosts_[seen.node.value].has_called = true;
     hosts_[seen.node.value].retries += called->retry > 0;
+    observe(Signal::new_calls, seen.node, {}, interval_, called->retry == 0);
     open_attempts_[called->request] = {seen.at, interval_, seen.node, called->server};
   } else if (const auto* attempt = seen.fact->get_if<AttemptEnded>()) {
     if (const auto open = open_attempts_.extract(attempt->request))

@@ -20,6 +20,7 @@ Overload find_overload(const Telemetry& telemetry, const Objective& objective,
   const std::int64_t last = telemetry.interval_of(incident.until);
   std::map<Signal, std::vector<Place>> saturated;
   std::map<Place, std::uint64_t> retries;
+  std::map<Place, std::uint64_t> new_calls;
   std::uint64_t requests = 0;
   for (const Metric& metric : telemetry.metrics) {
     std::int64_t scrapes = 0, at_limit = 0;
@@ -33,6 +34,7 @@ Overload find_overload(const Telemetry& telemetry, const Objective& objective,
     const Place place = telemetry.place_of(metric.node);
     if (at_limit >= 3 && 2 * at_limit >= scrapes) saturated[metric.signal].push_back(place);
     if (metric.signal == Signal::retries) retries[place] = sum;
+    if (metric.signal == Signal::new_calls) new_calls[place] = sum;
     if (metric.signal == Signal::load) requests = sum;
   }
   Overload overload;
@@ -41,8 +43,9 @@ Overload find_overload(const Telemetry& telemetry, const Objective& objective,
     overload.saturated.push_back({signal, places});
   }
   for (const auto& [place, count] : retries) {
-    if (!saturated.empty() && count > 0 && 2 * count >= requests)
-      overload.storms.push_back({place, count, requests});
+    const std::uint64_t begun = new_calls.contains(place) ? new_calls[place] : requests;
+    if (!saturated.empty() && count > 0 && 2 * count >= begun)
+      overload.storms.push_back({place, count, begun});
   }
   return overload;
 }

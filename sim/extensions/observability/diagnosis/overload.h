@@ -13,11 +13,11 @@ struct Saturation {
   std::vector<Place> places;
 };
 
-// The retries of the clients or of one balancer.
+// The retries of the clients, of one balancer, or of one node that calls its dependencies.
 struct RetryStorm {
   Place place = 0;
   std::uint64_t retries = 0;   // during the incident
-  std::uint64_t requests = 0;  // that the clients began in that time
+  std::uint64_t requests = 0;  // that the clients, or the calling node, began in that time
 };
 
 struct Overload {

@@ -51,7 +51,8 @@ std::string anomaly_text(const Anomaly& anomaly) {
     case Signal::queue_time:
       return "requests waited " + rounded({anomaly.sum / anomaly.count}) + " in its queue";
     case Signal::duplicated:
-    case Signal::open_calls:  // these two are no evidence
+    case Signal::open_calls:  // these three are no evidence
+    case Signal::new_calls:
     case Signal::retries:
       break;
   }
