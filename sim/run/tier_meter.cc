@@ -60,9 +60,8 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   if (seen.payload.type == Pools::answer_type) {
     if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
     if (is_received && other != nullptr && is_awaited_success(seen, other->is_replicated, world)) {
-      bool* is_counted =
-          other->seen_requests.find(world.pools().answers()[seen.payload.slot].request);
-      if (is_counted != nullptr && !std::exchange(*is_counted, true)) ++other->present.good;
+      const RequestId request = world.pools().answers()[seen.payload.slot].request;
+      other->present.good += !std::exchange(other->seen_requests[request], true);
     }
   } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
     see_request_received(*own, seen, world);
