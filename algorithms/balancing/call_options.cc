@@ -47,6 +47,10 @@ std::string CallOptions::connect(const Peers& peers) {
   if (!callee->serves(sent_operation))
     return formatted("to names {}, which does not serve the operation {}", in_quotes(to),
                      name_of(sent_operation));
+  // The log of a lock service has no room for the random values and sessions of calls.
+  if (sent_operation == Operation::write && callee->serves(Operation::acquire))
+    return formatted("to names the lock service {}, which takes no writes from calls",
+                     in_quotes(to));
   if (needs_job_model(*callee, peers))
     return formatted("to names {}, which serves no plain jobs", in_quotes(to));
   servers = callee->nodes;
