@@ -280,7 +280,8 @@ def test_the_real_etcd_hands_over_within_a_heartbeat(command):
 @pytest.mark.needs("programs")
 def test_a_server_that_ends_by_itself_was_not_killed():
     server = {"server": f"{sys.executable} -S main.py", "restart": "1s",
-              "files": {"main.py": ["import time", "time.sleep(3)"]}}
+              "files": {"main.py": ["import socket, time", "s = socket.create_server(('', 80))",
+                                    "time.sleep(3)"]}}
     run = Run({"s": server}, {"at": "5s", "crash": {"nodes": 1, "refuse": True}},
               code=2, workload=None)
     assert [("exited" in end, "killed" in end) for end in run.records("crashed")] == [
