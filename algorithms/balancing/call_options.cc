@@ -17,10 +17,13 @@ bool needs_job_model(const PeerGroup& group, const Peers& peers) {
   });
 }
 
-// A plain store may also hold the data of a lock service under low keys, which the calls must leave
-// alone. Where keys name locks or select shards, they must stay those of the workload.
+// A store may also hold the data of another service under low keys, which the calls must leave
+// alone. Keys that name locks stay those of the workload. So do those that select shards, unless a
+// lock service may live there.
 std::uint64_t key_offset_for(const PeerGroup& group, const Peers& peers) {
-  if (group.traits().splits_keys || group.serves(Operation::acquire)) return 0;
+  const auto has_locks = [](const PeerGroup& each) { return each.serves(Operation::acquire); };
+  if (has_locks(group)) return 0;
+  if (group.traits().splits_keys && std::ranges::none_of(peers.groups, has_locks)) return 0;
   if (group.traits().forwarding == Forwarding::none) return std::uint64_t{1} << 40;
   const auto member = std::ranges::find_if(
       group.members, [&](const std::string& each) { return each != group.name; });
