@@ -146,7 +146,9 @@ const NodeGroup& Scenario::workload_target() const {
 }
 
 bool Scenario::gets_workload(const NodeGroup& group) const {
-  return who_gets_workload(*this)[static_cast<std::size_t>(&group - groups.data())];
+  const auto found = std::ranges::find(groups, &group, [](const NodeGroup& each) { return &each; });
+  SIM_ASSERT(found != groups.end(), "the group is one of this scenario");
+  return who_gets_workload(*this)[static_cast<std::size_t>(found - groups.begin())];
 }
 
 std::vector<const NodeGroup*> Scenario::reached_from(const NodeGroup& asked) const {

@@ -227,8 +227,8 @@ Duration value_sending_time(const Scenario& scenario, const NodeGroup& group) {
 }
 
 Duration value_broadcast_time(const Scenario& scenario, const NodeGroup& group) {
+  if (!group.traits().replicates_log) return {};
   const Duration one = value_sending_time(scenario, group);
-  if (one == Duration{} || !group.traits().replicates_log) return {};
   return std::min(one, max_estimated_wait / group.count) * (group.count - 1);
 }
 

@@ -110,3 +110,11 @@ def test_the_note_and_the_symptom_begin_together(setting, milliseconds, symptom,
         return symptom(pathlib.Path("out/trace.jsonl").read_text().splitlines()[1:])
     # The phases of heartbeats are random, so a symptom may need several seeds.
     assert any(map(has_symptom, range(1, 16 if factor > 1 else 3))) == (factor > 1)
+
+
+def test_a_detector_sends_no_values():
+    pathlib.Path("s.json").write_text(json.dumps({
+        "duration": "1s", "nodes": {"a": group("endpoint", 3)}, "failure_detector": {"swim": {}},
+        "nic": {"bandwidth": "1MB/s"}, "workload": {"value_size": 1_000_000}}))
+    summary = json.loads(simulator.ballast("run", "s.json", "--json", code=(0, 2)).stdout)
+    assert not notes_in(summary, "short_timeout")
