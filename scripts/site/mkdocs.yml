@@ -17,7 +17,8 @@ nav:
   - README.md
   - Start: [install.md, 1-replay.md, 2-sweep-in-ci.md, 3-curves.md, servers.md,
       what-results-prove.md]
-  - Common questions: [lose-a-region.md, choose-a-policy.md, safe-retries.md, rolling-restart.md]
+  - Common questions: [lose-a-region.md, choose-a-policy.md, safe-retries.md, services.md,
+      rolling-restart.md]
   - Describe your system: [scenario-file.md, zones.md, faults.md, checks.md, consensus.md]
   - Find bugs: [sweeps.md, failures.md, page.md]
   - Test your own code: [other-languages.md, your-own-raft.md, cpp.md]
