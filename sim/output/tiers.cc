@@ -11,17 +11,15 @@ ResultCell quotient_cell(Wide dividend, std::uint64_t divisor) {
                      static_cast<std::uint64_t>(dividend * scale_of(MetricUnit::number) / divisor));
 }
 
-ResultRow tier_row(const TierReport& tier) {
+ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
   TierInterval whole;
   for (const TierInterval& each : tier.intervals) {
-    whole.to = each.to;
     whole.attempts += each.attempts;
     whole.good += each.good;
     whole.queued = std::max(whole.queued, each.queued);
   }
   const auto per_second = [&](std::uint64_t count) {
-    return quotient_cell(Wide{count} * static_cast<Wide>((1_s).ns),
-                         static_cast<std::uint64_t>(whole.to.ns));
+    return quotient_cell(Wide{count} * static_cast<Wide>((1_s).ns), period_ns);
   };
   const auto latency = [&](Ratio share) {
     return tier.latencies.count() == 0 ? ResultCell() : ResultCell(tier.latencies.quantile(share));
@@ -39,9 +37,9 @@ ResultRow tier_row(const TierReport& tier) {
 
 }  // namespace
 
-ResultTable tier_table(const std::vector<TierReport>& tiers) {
+ResultTable tier_table(const std::vector<TierReport>& tiers, const Throughput& throughput) {
   ResultTable table{"tiers"};
-  for (const TierReport& tier : tiers) table.rows.push_back(tier_row(tier));
+  for (const TierReport& tier : tiers) table.rows.push_back(tier_row(tier, throughput.ns));
   return table;
 }
 

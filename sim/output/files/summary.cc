@@ -229,7 +229,8 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.key("notes");
   write_json(w, outcome.notes);
   write_json(w.key("findings"), outcome.findings);
-  if (!outcome.tiers.empty()) w.key("tiers").raw(list_cell(tier_table(outcome.tiers).rows).json);
+  if (!outcome.tiers.empty())
+    w.key("tiers").raw(list_cell(tier_table(outcome.tiers, outcome.throughput).rows).json);
   w.key("recovery_ns");
   outcome.recovery_time ? w.value(outcome.recovery_time->ns) : w.null();
   w.key("leader_change");

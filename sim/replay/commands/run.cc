@@ -81,7 +81,7 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
     result.method = formatted("{}, seed {}", arguments.text("FILE"), scenario.seed);
     result.details = run_details(scenario, recorded.outcome, scenario.asked_metrics);
     if (!recorded.outcome.tiers.empty())
-      result.tables.push_back(tier_table(recorded.outcome.tiers));
+      result.tables.push_back(tier_table(recorded.outcome.tiers, recorded.outcome.throughput));
   }
   const std::string consent = consent_arguments(arguments);
   result.next = {
