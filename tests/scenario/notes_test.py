@@ -60,6 +60,7 @@ BALANCER = changed(cluster("balancer", 1, b={"algorithm": "endpoint", "count": 4
 INFERENCE = changed(cluster("inference_server", 1), {
     "workload.inference": {"answer": 10}, "workload.arrivals.poisson": "10/s", "faults": []})
 ROUTER = changed(BALANCER, {"nodes.b": {"algorithm": "inference_server", "count": 4},
+                            "faults": BALANCER["faults"][:1],
                             "workload.inference": {"answer": 10}, ".timeout": "1m"})
 DETECTOR = {"name": "x", "duration": "20s", "faults": [{"at": "3s", "crash": 1, "for": "9s"}]}
 HEARTBEAT = changed(DETECTOR, {"nodes.a": {"algorithm": "heartbeat", "count": 3}})
