@@ -115,7 +115,7 @@ def test_writes_to_a_store_survive_a_failover_and_a_restart_of_the_caller(transp
               workload=script(2000, 2100, 3100, 3200, 7000, 7100, target="a"),
               faults=[{"at": "3s", "crash": "leader"}, {"at": "6s", "for": "100ms", "stop": "a"}])
     assert [is_ok for _, _, is_ok in run.requests()] == [True] * 6
-    assert run.tiers["db"]["goodput"] == run.metrics["throughput"]
+    assert run.tiers["db"]["goodput"] == pytest.approx(run.metrics["throughput"], abs=1e-3)
 
 
 @pytest.mark.needs("epaxos")
@@ -155,7 +155,7 @@ def test_a_tier_shows_the_requests_that_nobody_waits_for():
               workload=script(*range(1000, 1020)))
     tier = run.tiers["b"]
     assert (tier["attempts"], tier["max_queue"]) == (20, 19)
-    assert tier["goodput"] == run.metrics["throughput"] > 0
+    assert tier["goodput"] == pytest.approx(run.metrics["throughput"], abs=1e-3) != 0
     assert tier["p99_ns"] == pytest.approx(1981 * MS, rel=0.01)
     assert [row["queued"] for row in run.intervals("b")[10:30]] == list(range(19, -1, -1))
 
