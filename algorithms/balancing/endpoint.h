@@ -228,9 +228,12 @@ class Endpoint : public Algorithm {
   std::optional<Timer> on_degradation(const Degradation& degradation, Time now);
 
   State state() const { return {waiting_count(), in_flight() - waiting_count()}; }
-  static constexpr std::array metric_names = {queued_requests};
+  static constexpr std::array metric_names = {queued_requests, busy_workers, blocked_workers};
   std::vector<NodeMetric> metrics(std::span<const NodeId>) const {
-    return {{queued_requests, waiting_count()}};
+    if (config_.calls.empty()) return {{queued_requests, waiting_count()}};
+    return {{queued_requests, waiting_count()},
+            {busy_workers, jobs_in_service()},
+            {blocked_workers, config_.async ? 0 : calling_jobs_.size()}};
   }
 
  private:

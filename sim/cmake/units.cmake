@@ -7,7 +7,8 @@ string(JOIN | ballast_cold_sources
   "^sim/(cli|command|curve|replay|scenario|sweep|trials)/"
   "^sim/output/(files/|story/|page/page[.]cc$|result[.]cc$)"
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
-  "/observability/.*/(anomalies|critical_path|formats|incident|overload|ranking|reruns)[.]cc$"
+  "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
+  "/observability/.*/(incident|overload|ranking|reruns)[.]cc$"
   "/extensions/programs/(groups|last_words|host/place|servers/(first_start|scenario|spec))[.]cc$"
   "^algorithms/.*/(config|mutants|notes|products|trace_files)[.]cc$"
   "^algorithms/monitoring/(parser|sources)[.]cc$")

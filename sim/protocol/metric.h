@@ -26,5 +26,9 @@ struct NodeMetric {
 
 // The gauge of the requests that wait in a node's own queue. `ballast diagnose` reads it too.
 inline constexpr std::string_view queued_requests = "queued_requests";
+// A server with dependencies has these two gauges as well: its workers that are busy, and those of
+// them that only wait for a call. They tell an exhausted thread pool from a slow server.
+inline constexpr std::string_view busy_workers = "busy_workers";
+inline constexpr std::string_view blocked_workers = "blocked_workers";
 
 }  // namespace ballast

@@ -186,7 +186,9 @@ class AnomalySearch {
   }
 
   bool is_unusual(Signal signal, const Point& point, const MetricBaseline& usual) const {
-    if (point.sum == 0 || signal == Signal::retries || signal == Signal::new_calls) return false;
+    if (point.sum == 0 || signal == Signal::retries || signal == Signal::new_calls ||
+        signal == Signal::blocked_share)
+      return false;
     if (signal == Signal::queue_time || std::ranges::count(busy_signals, signal) > 0)
       return is_saturated(signal, point, objective_);
     if (signal == Signal::open_calls) return point.sum > 2 * usual.at(75) + 2;
@@ -237,6 +239,7 @@ class AnomalySearch {
       case Signal::open_calls:
       case Signal::retries:
       case Signal::new_calls:
+      case Signal::blocked_share:
         break;
     }
     return full_weight / 5;

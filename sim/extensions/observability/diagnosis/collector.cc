@@ -268,7 +268,14 @@ void Collector::scrape_resources(NodeId node, Duration interval) {
     observe(busy_signals[i], node, {}, interval_,
             static_cast<std::int64_t>(WideSigned{used.ns} * 1000 / interval.ns));
   }
-  for (const NodeMetric& metric : world_->metrics(node)) {
+  const std::vector<NodeMetric> gauges = world_->metrics(node);
+  const auto working = std::ranges::find(gauges, busy_workers, &NodeMetric::name);
+  const auto blocked = std::ranges::find(gauges, blocked_workers, &NodeMetric::name);
+  if (working != gauges.end() && blocked != gauges.end() && working->value > 0) {
+    observe(Signal::blocked_share, node, {}, interval_,
+            static_cast<std::int64_t>(blocked->value * 1000 / working->value));
+  }
+  for (const NodeMetric& metric : gauges) {
     if (metric.name != queued_requests || usage.requests == 0) continue;
     // Little's law, with the node's mean rate of requests so far.
     const Wide wait = Wide{metric.value} * static_cast<Wide>(world_->now().ns) / usage.requests;

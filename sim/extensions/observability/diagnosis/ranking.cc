@@ -4,6 +4,7 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/extensions/observability/diagnosis/dependencies.h"
 #include "sim/extensions/observability/diagnosis/overload.h"
 
 namespace ballast::diagnosis {
@@ -51,7 +52,8 @@ std::string anomaly_text(const Anomaly& anomaly) {
     case Signal::queue_time:
       return "requests waited " + rounded({anomaly.sum / anomaly.count}) + " in its queue";
     case Signal::duplicated:
-    case Signal::open_calls:  // these three are no evidence
+    case Signal::open_calls:  // These four are no evidence.
+    case Signal::blocked_share:
     case Signal::new_calls:
     case Signal::retries:
       break;
@@ -105,7 +107,7 @@ class Blame {
       : telemetry_(telemetry), anomalies_(std::move(anomalies)) {
     for (Place place = 0; place <= telemetry.network(); ++place) suspects.push_back({place});
     discount_effects_of_surge();
-    discount_effects_of_dependencies();
+    follow_dependencies(telemetry, anomalies_);
     for (const Anomaly& each : anomalies_) {
       if (!each.metric->peer) blame_node(each);
     }
@@ -128,33 +130,6 @@ class Blame {
       const bool is_effect = signal != Signal::load && signal != Signal::down &&
                              signal != Signal::restarts && signal != Signal::clock_step;
       if (is_effect && each.first >= surge->first) each.weight /= 3;
-    }
-  }
-
-  // A tier that waits for a slow or failing dependency looks slow or failing itself. It keeps only
-  // the weight that its dependencies do not account for. A caller may notice the trouble one scrape
-  // earlier, because each call counts in the interval in which it began.
-  void discount_effects_of_dependencies() {
-    const auto concerns_calls = [](const Anomaly& each) {
-      const Signal signal = each.metric->signal;
-      return signal == Signal::upstream_time || signal == Signal::upstream_errors ||
-             signal == Signal::queue_time;
-    };
-    const auto tier_of = [&](const Anomaly& each) {
-      return telemetry_.tier_of(telemetry_.place_of(each.metric->node));
-    };
-    if (telemetry_.dependencies.empty()) return;
-    const std::vector<Anomaly> original = anomalies_;
-    for (Anomaly& effect : anomalies_) {
-      if (!concerns_calls(effect)) continue;
-      std::int64_t explained = 0;
-      for (const Anomaly& cause : original) {
-        if (concerns_calls(cause) && cause.first <= effect.first + 1 &&
-            tier_of(effect) != tier_of(cause) &&
-            telemetry_.dependencies.contains({tier_of(effect), tier_of(cause)}))
-          explained = std::max(explained, cause.weight);
-      }
-      effect.weight -= std::min(explained, effect.weight);
     }
   }
 

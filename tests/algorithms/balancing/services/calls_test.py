@@ -197,6 +197,39 @@ def test_a_diagnosis_names_the_tier_where_the_trouble_began(tier, kind, options,
     assert command("diagnose", *words)["named_tiers"] == [tier]
 
 
+def thread_pools(depth, has_balancer, database_workers=4, last_pool=16):
+    """Returns pools that call each other, and in the end "db", whose work takes 10 ms."""
+    names = ["web", "api"][:depth]
+    callees = [*names[1:], "lb" if has_balancer else "db"]
+    sizes = [32] * (depth - 1) + [last_pool]
+    return {**{name: endpoint("2ms", 2, size, calls=[{"to": callee, "timeout": "5s"}])
+               for name, callee, size in zip(names, callees, sizes)},
+            **({"lb": balancer("db")} if has_balancer else {}),
+            "db": endpoint({"exponential": "10ms"}, 1, database_workers)}
+
+
+@pytest.mark.needs("observability")
+@pytest.mark.parametrize("depth", [1, 2])
+@pytest.mark.parametrize("has_balancer", [False, True])
+@pytest.mark.parametrize("rate, workers, slowdown", [(300, 4, 2), (300, 1000, 15), (500, 4, None)])
+def test_an_exhausted_pool_is_blamed_on_its_dependency(depth, has_balancer, rate, workers,
+                                                       slowdown):
+    """The database is slow for a while, with a queue or without one, or overloaded all along."""
+    slow = {"at": "10s", "for": "5s", "slow_node": {"nodes": "db", "factor": slowdown}}
+    write(thread_pools(depth, has_balancer, workers), duration="20s", network={"latency": "100us"},
+          workload={"arrivals": {"poisson": f"{rate}/s"}}, faults=[slow] if slowdown else [])
+    assert command("diagnose", "--observed")["named_tiers"] == ["db"]
+
+
+@pytest.mark.needs("observability")
+@pytest.mark.parametrize("depth, tier", [(1, "web"), (2, "api")])
+def test_a_pool_that_is_too_small_keeps_the_blame(depth, tier):
+    """Four workers that each hold a request for 12 ms serve 330 a second."""
+    write(thread_pools(depth, False, 1000, last_pool=2), duration="20s",
+          network={"latency": "100us"}, workload={"arrivals": {"poisson": "400/s"}})
+    assert command("diagnose", "--observed")["named_tiers"] == [tier]
+
+
 @pytest.mark.needs("observability")
 @pytest.mark.parametrize("tier", "ac")
 def test_a_diagnosis_needs_no_balancer(tier):
