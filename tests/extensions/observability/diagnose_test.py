@@ -193,13 +193,14 @@ class States(Case):
 class Boundary(Case):
     def test_the_ranking_cannot_name_the_types_of_the_truth(self):
         units = [f"sim/extensions/observability/diagnosis/{name}"
-                 for name in ("incident", "anomalies", "ranking", "overload")]
+                 for name in ("incident", "anomalies", "ranking", "overload", "dependencies")]
         reached = [unit + ".cc" for unit in units]
         for path in reached:
             included = re.findall(r'#include "(.*)"', (ROOT / path).read_text())
             reached += set(included) - set(reached)
         self.assertEqual({path.split(".")[0] for path in reached if "sim/base/" not in path},
-                         {*units, "sim/extensions/observability/diagnosis/telemetry"})
+                         {*units, "sim/extensions/observability/diagnosis/telemetry",
+                          "sim/measure/histogram", "sim/measure/latency"})
 
     def test_faults_that_look_alike_to_nodes_give_the_same_output(self):
         def output(*faults):

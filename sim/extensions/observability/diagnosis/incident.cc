@@ -2,7 +2,21 @@
 
 #include <algorithm>
 
+#include "sim/measure/latency.h"
+
 namespace ballast::diagnosis {
+namespace {
+
+// Whether a backlog has grown until the end: it is still there, and each tenth in the second half
+// of the run was slower than all in the first. `slowest` is in the order of time.
+bool is_ramp(const std::vector<std::int64_t>& slowest, const std::vector<LoggedRequest>& requests) {
+  const auto middle = slowest.begin() + std::ssize(slowest) / 2;
+  const auto open = std::ranges::count(requests, Time::max(), &LoggedRequest::ended);
+  return slowest.size() > 1 && is_backlog(static_cast<Wide>(open), requests.size()) &&
+         *std::max_element(slowest.begin(), middle) < *std::min_element(middle, slowest.end());
+}
+
+}  // namespace
 
 Objective Objective::usual(const Telemetry& telemetry) {
   Objective objective;
@@ -17,9 +31,9 @@ Objective Objective::usual(const Telemetry& telemetry) {
   }
   if (first_success.ns < telemetry.end.ns / 5) objective.from = first_success;
   std::erase(slowest, 0);
+  const std::size_t calm = is_ramp(slowest, requests) ? 0 : slowest.size() / 4;
   std::stable_sort(slowest.begin(), slowest.end());
-  const std::int64_t exact =
-      slowest.empty() ? telemetry.interval.ns : 3 * slowest[slowest.size() / 4];
+  const std::int64_t exact = slowest.empty() ? telemetry.interval.ns : 3 * slowest[calm];
   std::int64_t unit = 1;  // two digits are enough
   while (exact / unit >= 100) unit *= 10;
   objective.latency = {(exact + unit - 1) / unit * unit};

@@ -16,7 +16,8 @@ struct Objective {
   bool is_for_streams = false;
 
   // Derives the latency from the run. Each tenth of the requests has a slowest success, and the
-  // latency is three times the lower quartile of those.
+  // latency is three times the lower quartile of those. A backlog that grows all the time leaves no
+  // calm quarter, so the calmest tenth counts then.
   static Objective usual(const Telemetry& telemetry);
   bool is_missed(const LoggedRequest& request, Time end) const;
   // Whether the requests of the whole run, taken together, miss the share.

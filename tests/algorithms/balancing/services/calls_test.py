@@ -231,6 +231,14 @@ def test_a_pool_that_is_too_small_keeps_the_blame(depth, tier):
 
 
 @pytest.mark.needs("observability")
+@pytest.mark.parametrize("rate", [110, 125, 140])
+def test_a_backlog_that_grows_from_the_start_is_an_incident(rate):
+    write({"a": endpoint({"exponential": "10ms"}, concurrency=1)}, duration="100s",
+          workload={"arrivals": {"poisson": f"{rate}/s"}, "timeout": "100s"})
+    assert command("diagnose", "--observed")["named"] == ["n1"]
+
+
+@pytest.mark.needs("observability")
 @pytest.mark.parametrize("tier", "ac")
 def test_a_diagnosis_needs_no_balancer(tier):
     nodes = chain()
