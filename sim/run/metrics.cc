@@ -162,6 +162,26 @@ bool is_unfinished(const RunOutcome& outcome, std::string_view metric) {
   return metric == "failover_time" && outcome.ends_in_failover;
 }
 
+// Whether requests still fail at the end of the run, while a limit on last_failure lies after it.
+// They may or may not stop failing in time.
+bool ends_before_limit_on_failures(const RunOutcome& outcome, const Requirement& required) {
+  return required.limits("last_failure") && is_unfinished(outcome, "last_failure") &&
+         required.is_met_by(static_cast<std::uint64_t>(outcome.measured_until.ns));
+}
+
+void give_up_on_last_failure(const RunContext& run) {
+  if (!run.scenario.expect || run.scenario.has_random_faults) return;
+  for (const Requirement& each : run.scenario.expect->bounds) {
+    if (!ends_before_limit_on_failures(run.outcome, each)) continue;
+    run.outcome.reasons.push_back(
+        Note("failures_outlast_run",
+             formatted("last_failure cannot be judged: requests still fail when the run ends at "
+                       "{}, before the bound {}; let it run for longer",
+                       run.world.now() - Time{}, bound_text(each)))
+            .with("metric", each.metric.name));
+  }
+}
+
 // Whether a run without a failover meets a limit on failover_time. A leader that hangs and is never
 // replaced has no failover either. So the limit is missed if requests failed until the end, or for
 // longer than the limit after the first success.
@@ -243,6 +263,7 @@ MetricValues measure_service(const RunContext& run, bool was_stopped) {
   outcome.clients_of_open_failures = std::move(aftermath.clients_of_open_failures);
   outcome.are_open_failures_estimated = aftermath.is_estimated;
   outcome.ongoing_periods = std::move(aftermath.ongoing_periods);
+  give_up_on_last_failure(run);
   measure_leaders(run, service, values);
   measure_catch_ups(run, service, values);
   std::uint64_t messages = 0;
@@ -344,6 +365,7 @@ void judge_bounds(const Scenario& scenario, RunOutcome& outcome) {
       std::ranges::count(outcome.reasons, "catch_up_unknown", &Note::code) > 0;
   for (const Requirement& required : scenario.expect->bounds) {
     if (is_catch_up_unknown && required.metric.name == "catch_up_time") continue;
+    if (ends_before_limit_on_failures(outcome, required)) continue;
     if (!meets(outcome, required)) outcome.missed.push_back(missed_bound(outcome, required));
   }
 }

@@ -283,8 +283,10 @@ def test_the_short_name_of_a_calls_option_is_not_taken_for_the_workloads():
     command("run", "--set", "calls.0.backoff={}")
 
 
-@pytest.mark.parametrize("lasts, code", [("1s", 0), ("1h", 3)])
-def test_failures_that_go_on_meet_no_bound_on_the_last_one(lasts, code):
-    write(pair(), workload={"arrivals": {"periodic": "50/s"}}, expect={"last_failure": "<20s"},
+@pytest.mark.parametrize("lasts, bound, words, code", [
+    ("1s", "<20s", [], 0), ("1h", "<8s", [], 3), ("1h", "<20s", [], 2),
+    ("3s", "<8s", [], 0), ("3s", "<8s", ["--until", "6s"], 2), ("3s", "<5s", ["--until", "6s"], 3)])
+def test_failures_that_go_on_miss_only_a_bound_that_has_passed(lasts, bound, words, code):
+    write(pair(), workload={"arrivals": {"periodic": "50/s"}}, expect={"last_failure": bound},
           faults=[{"at": "4s", "for": lasts, "fail_requests": "b"}])
-    command("run", code=code)
+    command("run", *words, code=code)
