@@ -18,7 +18,7 @@ defaults base
 defaults quick from base
   timeout connect 1s
 frontend www
-  bind :80
+  bind :80 ssl crt secret alpn h2
   stats auth admin:secret
   default_backend app
 backend app
@@ -101,6 +101,12 @@ def with_unknown_key(value):
                 yield whole
 
 
+def with_cluster(**settings):
+    configuration = envoy(limit())
+    configuration["static_resources"]["clusters"][0] |= settings
+    return configuration
+
+
 def inserted(text, after, words):
     return [text[:match.end()] + words + text[match.end():] for match in re.finditer(after, text)]
 
@@ -121,11 +127,14 @@ def imported(text):
 CHANGED_FILES = {
     "haproxy keyword": inserted(HAPROXY, "\n", f"{UNKNOWN} secret\n"),
     "haproxy option": inserted(HAPROXY, "\n", f"option {UNKNOWN}\n"),
-    "haproxy parameter": inserted(HAPROXY, r"default-server|\.\d:80|ssl|none", f" {UNKNOWN} 5"),
+    "haproxy parameter": inserted(HAPROXY, r"default-server|:80|ssl|none|h2", f" {UNKNOWN} 5"),
     "nginx directive": inserted(NGINX, "[;{}]", f" {UNKNOWN} secret;"),
     "nginx block": inserted(NGINX, "[;{}]", f" {UNKNOWN} {{ a secret; }}"),
     "envoy json": [json.dumps(each, indent=1) for each in with_unknown_key(envoy(limit()))],
     "envoy yaml": [as_yaml(each) for each in with_unknown_key(envoy(None, of_route=limit()))],
+    "envoy only key": [write(with_cluster(**setting)) for write in (as_yaml, json.dumps)
+                       for setting in ({"health_checks": [{UNKNOWN: 1}]},
+                                       {"circuit_breakers": {"thresholds": [{UNKNOWN: 1}]}})],
     "envoy filter": [as_yaml(envoy(limit(), rds=rds, more_filters=[{"name": UNKNOWN}]))
                      for rds in (False, True)],
 }

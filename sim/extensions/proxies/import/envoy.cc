@@ -425,9 +425,8 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
       is_list && !parent.key.ends_with("filters") && leads_to_chosen(parent);
   for (const Value& child : parent.children) {
     if (is_among(child.key, label_keys) || is_comment_key(child.key)) continue;
-    const bool is_in_use = is_list
-                               ? !has_alternatives && std::ranges::any_of(child.children, is_read)
-                               : is_read(child);
+    const bool is_in_use = is_read(child) || (is_list && !has_alternatives &&
+                                              std::ranges::any_of(child.children, is_read));
     if (is_in_use || leads_to_chosen(child)) {
       list_keys(child, is_list ? parent_name : child.key, resources, draft);
     } else if (is_list) {

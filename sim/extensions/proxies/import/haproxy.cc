@@ -47,6 +47,19 @@ constexpr std::string_view harmless_server_flags =
 constexpr std::string_view harmless_server_settings =
     "verify verifyhost ca-file crt sni check-sni ciphers ciphersuites ssl-min-ver ssl-max-ver "
     "resolvers resolve-prefer init-addr";
+// The same holds for these parameters of `bind`, beside those of a server.
+constexpr std::string_view harmless_bind_flags =
+    "accept-proxy v4v6 v6only transparent defer-accept tfo strict-sni no-sslv3 no-tls* force-tls* "
+    "prefer-client-ciphers allow-0rtt";
+constexpr std::string_view harmless_bind_settings =
+    "alpn npn proto crt-list crl-file curves ecdhe name id interface mode user group uid gid";
+
+// The reader cannot know whether an unknown parameter has a value. But a word that does not look
+// like a keyword, such as a number or a path, can only be one.
+bool looks_like_keyword(const std::string& word) {
+  return !word.empty() && word[0] >= 'a' && word[0] <= 'z' &&
+         word.find_first_of(" ./:=") == word.npos;
+}
 
 struct Section {
   Directive head;
@@ -452,11 +465,8 @@ class Backend {
     }
   }
 
-  // The reader cannot know whether an unknown parameter has a value. But a word that does not look
-  // like a keyword, such as a number or a path, can only be one.
   void list_unknown_parameter(const Directive& line, const std::string& word) {
-    if (word.empty() || word[0] < 'a' || word[0] > 'z' || word.find_first_of(" ./:=") != word.npos)
-      return;
+    if (!looks_like_keyword(word)) return;
     const Matters matters = matters_unless_among(word, harmless_server_flags);
     const bool is_typo =
         matters != Matters::never && word.size() > 3 &&
@@ -501,7 +511,21 @@ class Backend {
   Duration longest_interval_;  // 0 if no server is checked
 };
 
+// The address of a listener is harmless, but a parameter such as maxconn is not.
+void list_bind_parameters(const Directive& line, Draft& draft) {
+  for (std::size_t i = 2; i < line.words.size(); ++i) {
+    const std::string& word = line.words[i];
+    if (is_among(word, harmless_server_settings) || is_among(word, harmless_bind_settings)) {
+      ++i;
+    } else if (looks_like_keyword(word) && word != "ssl" &&
+               matters_unless_among(word, harmless_bind_flags) != Matters::never) {
+      draft.inventory.list({line.at, word}, "bind " + word, Matters::always);
+    }
+  }
+}
+
 void list_directive(const Directive& line, Draft& draft) {
+  if (line.words[0] == "bind") list_bind_parameters(line, draft);
   const std::size_t first = line.words[0] == "no" ? 1 : 0;
   Words keyword{line.word(first)};
   if (is_among(keyword[0], "option timeout http-request http-response http-check tcp-request"))
