@@ -186,7 +186,7 @@ def tiers(results):
             answered = [row for row in rows if row["good"]]
             load.plot(middles(rows), per_second(rows, "attempts"), "--", color=colour, linewidth=1)
             load.plot(middles(answered), per_second(answered, "good"), color=colour)
-            queue.plot(column(rows, "to_ns", 1e-9), column(rows, "queued"), color=colour,
+            queue.plot(column(rows, "to_ns", 1e-9), column(rows, "max_queued"), color=colour,
                        label=textwrap.fill(each.label, 40) if len(series) > 1 else None)
         load.set(ylabel=f"{name}\nrequests per second", ylim=(0, None), xlim=(0, end))
         queue.set(ylabel="requests that wait", ylim=(0, max(queue.get_ylim()[1], 1)))

@@ -16,7 +16,7 @@ ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
   for (const TierInterval& each : tier.intervals) {
     whole.attempts += each.attempts;
     whole.good += each.good;
-    whole.queued = std::max(whole.queued, each.queued);
+    whole.max_queued = std::max(whole.max_queued, each.max_queued);
   }
   const auto per_second = [&](std::uint64_t count) {
     return quotient_cell(Wide{count} * static_cast<Wide>((1_s).ns), period_ns);
@@ -30,7 +30,7 @@ ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
           {"offered_load", "offered/s", per_second(whole.attempts)},
           {"goodput", "goodput/s", tier.answers ? per_second(whole.good) : ResultCell()},
           {"retry_amplification", "amplification", quotient_cell(whole.attempts, tier.requests)},
-          {"max_queue", "max queue", whole.queued},
+          {"max_queue", "max queue", whole.max_queued},
           {"p50_ns", "p50", latency({1, 2})},
           {"p99_ns", "p99", latency({99, 100})}};
 }
@@ -52,7 +52,8 @@ ResultTable tier_intervals(const std::vector<TierReport>& tiers) {
                             {"to_ns", each.to - Time{}},
                             {"attempts", each.attempts},
                             {"good", tier.answers ? ResultCell(each.good) : ResultCell()},
-                            {"queued", each.queued}});
+                            {"queued", each.queued},
+                            {"max_queued", each.max_queued}});
     }
   }
   return table;

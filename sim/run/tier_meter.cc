@@ -47,6 +47,10 @@ TierMeter::Tier* TierMeter::tier_of(NodeId node) {
 
 void TierMeter::see(const Occurrence& seen, const World& world) {
   if ((wants & mask_of(seen.what)) == 0) return;
+  // A message or a timer is seen before its handler runs, so the queue is read one occurrence
+  // later.
+  read_queue(std::exchange(last_active_node_, seen.node), world);
+  if (seen.what == OccurrenceKind::fired) return;
   if (seen.what == OccurrenceKind::crashed) {
     std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
     return;
@@ -66,6 +70,15 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
     see_request_received(*own, seen, world);
   }
+}
+
+void TierMeter::read_queue(NodeId node, const World& world) {
+  Tier* tier = node ? tier_of(node) : nullptr;
+  if (tier == nullptr) return;
+  const std::uint64_t queued = requests_queued_at(node, world);
+  TierInterval& present = tier->present;
+  present.queued = present.queued - std::exchange(queue_lengths_[node], queued) + queued;
+  present.max_queued = std::max(present.max_queued, present.queued);
 }
 
 void TierMeter::track_transit(const Occurrence& seen) {
@@ -109,8 +122,11 @@ void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World&
 void TierMeter::end_interval(const World& world) {
   for (Tier& tier : tiers_) {
     tier.present.to = world.now();
-    for (const NodeId node : tier.nodes) tier.present.queued += requests_queued_at(node, world);
-    tier.report.intervals.push_back(std::exchange(tier.present, {world.now(), world.now()}));
+    for (const NodeId node : tier.nodes) read_queue(node, world);
+    const std::uint64_t queued = tier.present.queued;
+    tier.report.intervals.push_back(std::exchange(
+        tier.present,
+        {.from = world.now(), .to = world.now(), .queued = queued, .max_queued = queued}));
   }
 }
 

@@ -20,7 +20,7 @@ class TierMeter {
   static constexpr OccurrenceMask wants =
       mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
       mask_of(OccurrenceKind::held_up) | mask_of(OccurrenceKind::dropped) |
-      mask_of(OccurrenceKind::crashed);
+      mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::fired);
 
   // REQUIRES a validated scenario with a workload.
   explicit TierMeter(const Scenario& scenario);
@@ -49,12 +49,15 @@ class TierMeter {
   };
 
   Tier* tier_of(NodeId node);
+  void read_queue(NodeId node, const World& world);
   void track_transit(const Occurrence& seen);
   void see_request_received(Tier& tier, const Occurrence& seen, const World& world);
   void see_answer_sent(Tier& tier, const Occurrence& seen, const World& world);
 
   std::vector<Tier> tiers_;
   HashMap<NodeId, std::size_t> tier_indices_;
+  HashMap<NodeId, std::uint64_t> queue_lengths_;  // TierInterval::queued is their sum for a tier.
+  NodeId last_active_node_;
   // Says when each request reaches its machine, by the number of its message. A busy or frozen node
   // receives it only later, and that wait is part of its latency.
   std::map<std::uint64_t, Time> due_times_;

@@ -13,9 +13,10 @@ namespace ballast {
 struct TierInterval {
   Time from;
   Time to;
-  std::uint64_t attempts = 0;  // This many requests arrived from other groups, retries included.
-  std::uint64_t good = 0;      // This many successes reached a caller that still waited for them.
-  std::uint64_t queued = 0;    // This many requests waited at the tier's nodes at the time `to`.
+  std::uint64_t attempts = 0;    // This many requests arrived from other groups, retries included.
+  std::uint64_t good = 0;        // This many successes reached a caller that still waited for them.
+  std::uint64_t queued = 0;      // This many requests waited at the tier's nodes at the time `to`.
+  std::uint64_t max_queued = 0;  // At most this many waited at any time of the interval.
 };
 
 struct TierReport {

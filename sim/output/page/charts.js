@@ -129,7 +129,7 @@ function tierStrips({ tierIntervals }) {
       goodput: (row) => perSecond(row.good ?? NaN, row) };
     return [{ name: `load of ${tier}`, format: (value) => `${rounded(value)}/s`, series: load },
       { name: `queue of ${tier}`, format: (value) => `${rounded(value)}`,
-        series: { waiting: (row) => Number(row.queued) } },
+        series: { waiting: (row) => Number(row.max_queued) } },
     ].map((chart) => chartStrip(chart, [{ metrics }], 50));
   });
 }

@@ -160,6 +160,13 @@ def test_a_tier_shows_the_requests_that_nobody_waits_for():
     assert [row["queued"] for row in run.intervals("b")[10:30]] == list(range(19, -1, -1))
 
 
+def test_a_queue_between_two_samples_is_seen():
+    run = Run(pair(endpoint("1ms", concurrency=1)), workload=script(*[1010] * 20))
+    assert run.tiers["b"]["max_queue"] == 19
+    assert [(row["queued"], row["max_queued"]) for row in run.intervals("b")[9:12]] == [
+        (0, 0), (0, 19), (0, 0)]
+
+
 @pytest.mark.parametrize("nodes, code", [
     (pair(to="a"), "conflict"),
     (pair(endpoint(calls=[{"to": "a"}])), "conflict"),
