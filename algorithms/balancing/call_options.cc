@@ -74,6 +74,11 @@ void CallOptions::notes(const Notes& notes) const {
               "cannot follow a timeout, because the first attempt may use up the call's whole "
               "timeout; set a shorter per_try_timeout");
   }
+  if (retries > 0 && retries_on(RetryOn::connect_timeout) && !retries_on(RetryOn::timeout)) {
+    notes.add("lost_machine_not_retried", "retry_on",
+              "lacks timeout, so an attempt at a lost machine is not retried; a call has no "
+              "connect timeout of its own");
+  }
   if (sent_operation != Operation::work)
     notes.unused({"propagate_deadline"}, "only an endpoint drops expired jobs");
 }

@@ -64,6 +64,19 @@ void note_outlier(const OutlierOptions& outlier, const Notes& notes) {
     notes.unused({"min_endpoints"}, "deviations and failure_share are 0");
 }
 
+// Returns the mean service time of the fastest chosen group of endpoints, if that is known.
+template <class IsChosen>
+std::optional<Duration> fastest_service(const Peers& peers, IsChosen is_chosen) {
+  std::optional<Duration> fastest;
+  for (const PeerGroup& group : peers.groups) {
+    const auto* endpoint = group.options<EndpointConfig>();
+    if (endpoint == nullptr || !is_chosen(group)) continue;
+    if (!endpoint->kinds.empty()) return std::nullopt;
+    fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
+  }
+  return fastest;
+}
+
 // A timeout below the service time fails most requests, and nothing else in the output would
 // name the cause.
 void note_short_timeout(const BalancerConfig& config, const Peers& peers, const Notes& notes) {
@@ -73,16 +86,20 @@ void note_short_timeout(const BalancerConfig& config, const Peers& peers, const 
     return notes.add("short_timeout", "timeout",
                      timeout_is + " for a whole answer; a language model often needs longer");
   }
-  std::optional<Duration> fastest;
-  for (const PeerGroup& group : peers.groups) {
-    const auto* endpoint = group.options<EndpointConfig>();
-    if (endpoint == nullptr || !group.is_member) continue;
-    if (!endpoint->kinds.empty()) return;
-    fastest = std::min(fastest.value_or(Duration::max()), mean_of(endpoint->service));
-  }
-  if (fastest > config.timeout)
+  if (fastest_service(peers, [](const PeerGroup& each) { return each.is_member; }) > config.timeout)
     notes.add("short_timeout", "timeout",
               timeout_is + ", less than the mean service time of every endpoint");
+}
+
+void note_short_timeout(const CallOptions& call, const Peers& peers, const Notes& notes) {
+  const std::span<const std::string> behind = peers.find(call.to)->members;
+  const auto serves_call = [&](const PeerGroup& each) {
+    return std::ranges::count(behind, each.name) > 0;
+  };
+  if (fastest_service(peers, serves_call) <= call.attempt_timeout()) return;
+  notes.add("short_timeout", call.attempt_timeout() == call.timeout ? "timeout" : "per_try_timeout",
+            formatted("is {}, less than the mean service time of {}", call.attempt_timeout(),
+                      in_quotes(call.to)));
 }
 
 // Returns the first option in use that depends on the outcome of requests, or an empty string.
@@ -429,6 +446,7 @@ void EndpointConfig::notes(const Peers& peers, Notes notes) const {
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const Notes own = notes.within(formatted("calls.{}", i), calls[i]);
     calls[i].notes(own);
+    note_short_timeout(calls[i], peers, own);
     const bool has_parallel_neighbour =
         (i > 0 && calls[i - 1].parallel) || (i + 1 < calls.size() && calls[i + 1].parallel);
     if (calls[i].count == 1 && !has_parallel_neighbour)

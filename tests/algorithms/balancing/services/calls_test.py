@@ -134,6 +134,15 @@ def test_notes_name_the_traps_of_a_called_store():
         assert notes_in(run.summary, code)
 
 
+@pytest.mark.parametrize("nodes, code", [
+    (pair(endpoint("2s")), "short_timeout"),
+    ({**pair(to="lb", per_try_timeout="50ms"), "lb": balancer("b")}, "short_timeout"),
+    (pair(retries=1, retry_on=["connect"]), "lost_machine_not_retried")])
+def test_notes_name_calls_that_cannot_do_what_they_seem_to(nodes, code):
+    assert notes_in(Run(nodes).summary, code)
+    assert not notes_in(Run(pair()).summary, code)
+
+
 @pytest.mark.parametrize("count, is_overloaded", [(3, False), (5, True)])
 def test_a_note_names_an_overloaded_tier(count, is_overloaded):
     """The last tier serves 100 requests a second, and gets 25 for each of `count`."""
