@@ -339,6 +339,7 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   };
   for (std::size_t i = 0; i < running_tasks_.size(); ++i) {
     if (!is_target(running_tasks_[i].job)) continue;
+    release_connection(running_tasks_[i].job, step);
     advance_service_clock();
     // Restore the heap by sorting it. The order is total, so the result is deterministic.
     const bool was_shared_resource = running_tasks_[i].job.stage == Stage::shared_resource;
@@ -354,13 +355,16 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
   const auto blocked =
       std::find_if(waiting_for_resource_.begin(), waiting_for_resource_.end(), is_target);
   if (blocked != waiting_for_resource_.end()) {
+    release_connection(*blocked, step);
     waiting_for_resource_.erase(blocked);
+    meter_busy_servers();
     begin_next_job(step);
     return set_done_timer(step);
   }
   const auto calling =
       std::ranges::find_if(calling_jobs_, [&](const auto& each) { return is_target(each.second); });
   if (calling != calling_jobs_.end()) {
+    release_connection(calling->second, step);
     const std::uint32_t number = calling->first;
     caller_.cancel(number);
     calling_jobs_.take(number);
@@ -372,13 +376,13 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
     if (!is_target(fifo_queue_[i])) continue;
     fifo_queue_[i].cancelled = true;
     ++cancelled_in_queue_;
-    return;
+    return release_connection(fifo_queue_[i], step);
   }
   for (RankedJob& waiting : ranked_heap_) {
     if (!is_target(waiting.job)) continue;
     waiting.job.cancelled = true;
     ++cancelled_in_queue_;
-    return;
+    return release_connection(waiting.job, step);
   }
 }
 
@@ -464,6 +468,11 @@ void Endpoint::report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& 
 
 void Endpoint::reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
   step.reply(job.request, {succeeded ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
+  release_connection(job, step);
+}
+
+// A connection is idle once its last job has been answered or cancelled.
+void Endpoint::release_connection(const Job& job, Step<Endpoint>& step) {
   if (!config_.keepalive_timeout || !job.connection ||
       --open_requests_by_connection_[job.connection] > 0)
     return;

@@ -310,6 +310,7 @@ class Endpoint : public Algorithm {
   void finish_job(Job& job, bool succeeded, Step<Endpoint>& step);
   void report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step);
   void reply(const Job& job, bool succeeded, Step<Endpoint>& step);
+  void release_connection(const Job& job, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
   void set_done_timer(Step<Endpoint>& step);
   Time advance_service_clock();

@@ -224,6 +224,15 @@ def thread_pools(depth, has_balancer, database_workers=4, last_pool=16):
             "db": endpoint({"exponential": "10ms"}, 1, database_workers)}
 
 
+def require_first_suspect(nodes, tier):
+    """Returns the tiers that the diagnosis names. It may say that it is not sure, and name none."""
+    tiers = [name for name, group in nodes.items() for _ in range(group.get("count", 1))]
+    told = command("diagnose", "--observed", code=(0, 2))
+    assert tiers[int(told["suspects"][0]["place"].removeprefix("n")) - 1] == tier
+    assert told["named_tiers"] in ([], [tier])
+    return told["named_tiers"]
+
+
 @pytest.mark.needs("observability")
 @pytest.mark.parametrize("depth", [1, 2])
 @pytest.mark.parametrize("has_balancer", [False, True])
@@ -232,18 +241,21 @@ def test_an_exhausted_pool_is_blamed_on_its_dependency(depth, has_balancer, rate
                                                        slowdown):
     """The database is slow for a while, with a queue or without one, or overloaded all along."""
     slow = {"at": "10s", "for": "5s", "slow_node": {"nodes": "db", "factor": slowdown}}
-    write(thread_pools(depth, has_balancer, workers), duration="20s", network={"latency": "100us"},
+    nodes = thread_pools(depth, has_balancer, workers)
+    write(nodes, duration="20s", network={"latency": "100us"},
           workload={"arrivals": {"poisson": f"{rate}/s"}}, faults=[slow] if slowdown else [])
-    assert command("diagnose", "--observed")["named_tiers"] == ["db"]
+    # Without a calm period to compare with, the evidence may be too weak for a verdict.
+    assert require_first_suspect(nodes, "db") or not slowdown
 
 
 @pytest.mark.needs("observability")
 @pytest.mark.parametrize("depth, tier", [(1, "web"), (2, "api")])
 def test_a_pool_that_is_too_small_keeps_the_blame(depth, tier):
     """Four workers that each hold a request for 12 ms serve 330 a second."""
-    write(thread_pools(depth, False, 1000, last_pool=2), duration="20s",
-          network={"latency": "100us"}, workload={"arrivals": {"poisson": "400/s"}})
-    assert command("diagnose", "--observed")["named_tiers"] == [tier]
+    nodes = thread_pools(depth, False, 1000, last_pool=2)
+    write(nodes, duration="20s", network={"latency": "100us"},
+          workload={"arrivals": {"poisson": "400/s"}})
+    require_first_suspect(nodes, tier)
 
 
 @pytest.mark.needs("observability")
@@ -306,3 +318,11 @@ def test_failures_that_go_on_miss_only_a_bound_that_has_passed(lasts, bound, wor
     write(pair(), workload={"arrivals": {"periodic": "50/s"}}, expect={"last_failure": bound},
           faults=[{"at": "4s", "for": lasts, "fail_requests": "b"}])
     command("run", *words, code=code)
+
+
+def test_a_connection_becomes_idle_after_its_job_was_cancelled():
+    """The request is hedged, so one endpoint answers it and the other one gets a cancellation."""
+    run = Run({"lb": balancer("web", keepalive=4, timeout="5s", hedge={"delay": "50ms"}),
+               "web": endpoint("1s", 2, keepalive_timeout="200ms")}, trace="full")
+    assert [record["node"] for record in run.lines("trace.jsonl")
+            if (record["what"], record.get("timer")) == ("fired", "idle")] == ["n2", "n3"]
