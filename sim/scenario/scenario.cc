@@ -145,6 +145,15 @@ const NodeGroup& Scenario::workload_target() const {
   return *std::ranges::find(groups, workload->target, &NodeGroup::name);
 }
 
+bool Scenario::is_pinned(std::string_view path) const {
+  const auto contains = [](std::string_view outer, std::string_view inner) {
+    return inner.starts_with(outer) && (inner.size() == outer.size() || inner[outer.size()] == '.');
+  };
+  return std::ranges::any_of(pinned_paths, [&](const std::string& pinned) {
+    return contains(path, pinned) || contains(pinned, path);
+  });
+}
+
 bool Scenario::gets_workload(const NodeGroup& group) const {
   const auto found = std::ranges::find(groups, &group, [](const NodeGroup& each) { return &each; });
   SIM_ASSERT(found != groups.end(), "the group is one of this scenario");

@@ -433,6 +433,9 @@ struct Scenario {
   std::vector<NodeGroup> groups;
   // The metrics of --metrics and of `expect`. They are not part of the file.
   std::vector<Metric> asked_metrics;
+  // These are the full paths of the values that --set and --vary have given. A profile of random
+  // faults leaves them as they are, so that the label of a run is true.
+  std::vector<std::string> pinned_paths;
   DetectorSpec detector;
   std::string hardware;  // the name of the preset, if any; resolved_json() writes only its costs
   NetworkSpec network;
@@ -470,6 +473,8 @@ struct Scenario {
   const DiskSpec& disk_of(const NodeGroup& group) const { return group.disk ? *group.disk : disk; }
   // The options that the group has if it sets none. REQUIRES an algorithm.
   std::any default_config(const NodeGroup& group) const;
+  // Whether replacing the setting at this full path would change a value of `pinned_paths`.
+  bool is_pinned(std::string_view path) const;
   // The duration, or `until` if that comes first.
   Duration length() const { return until && *until < duration ? *until : duration; }
   // Shortens the run to `end`, and drops the faults and scripted operations that begin later.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/text.h"
 #include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -97,6 +98,15 @@ void list_paths(const Value& value, const std::string& prefix, std::vector<std::
   }
 }
 
+// Appends the paths of the values that an assignment has given. An object leaves its other members
+// open, so only those that it has count.
+void list_given_values(const Value& value, const std::string& path,
+                       std::vector<std::string>& paths) {
+  if (!value.is(Value::Kind::object) || value.children.empty()) return paths.push_back(path);
+  for (const Value& member : value.children)
+    list_given_values(member, path + "." + member.key, paths);
+}
+
 std::string_view likely_meant(std::string_view name, const std::vector<std::string>& paths) {
   std::vector<std::string_view> names(top_level_keys.begin(), top_level_keys.end());
   for (const std::string_view path : paths) {
@@ -135,6 +145,12 @@ std::optional<Scenario> ScenarioEditor::read_tree(Value tree, Problems& problems
   programs().locate(tree, file_, problems);
   std::optional<Scenario> scenario = read_scenario(tree, problems, file_);
   if (scenario) scenario->notes.insert(scenario->notes.end(), notes.begin(), notes.end());
+  return scenario;
+}
+
+std::optional<Scenario> ScenarioEditor::scenario(Problems& problems) const {
+  std::optional<Scenario> scenario = read_tree(tree_, problems);
+  if (scenario) scenario->pinned_paths = assigned_paths_;
   return scenario;
 }
 
@@ -229,6 +245,10 @@ std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std:
   }
   lengthen_bodies(*path);
   if (!set_value(tree_, *path + std::string(rest), problems, option)) return std::nullopt;
+  const Value* assigned = &tree_;
+  for (std::string_view steps = *path; !steps.empty();)
+    assigned = child_at(assigned, take_until(steps, '.'));
+  if (assigned != nullptr) list_given_values(*assigned, *path, assigned_paths_);
   return path;
 }
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/base/problems.h"
 #include "sim/base/value.h"
@@ -26,8 +27,9 @@ class ScenarioEditor {
   std::optional<std::string> set(std::string_view assignment, std::string_view option,
                                  Problems& problems);
 
-  // Reads the scenario with all assignments so far. The caller must check `problems`.
-  std::optional<Scenario> scenario(Problems& problems) const { return read_tree(tree_, problems); }
+  // Reads the scenario with all assignments so far, and pins their values. The caller must check
+  // `problems`.
+  std::optional<Scenario> scenario(Problems& problems) const;
 
  private:
   std::optional<Scenario> read_tree(Value tree, Problems& problems) const;
@@ -40,6 +42,7 @@ class ScenarioEditor {
   Value tree_;
   std::string file_;
   std::string recordings_;
+  std::vector<std::string> assigned_paths_;
 };
 
 }  // namespace ballast

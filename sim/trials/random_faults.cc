@@ -6,6 +6,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/mean.h"
+#include "sim/base/sentence.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
@@ -20,16 +21,54 @@ Stream swarm_stream(std::uint64_t seed, SwarmStream stream) {
   return Stream(seed, Purpose::swarm, static_cast<std::uint64_t>(stream));
 }
 
+// Returns the first of the paths that the command line has pinned, or an empty string.
+std::string_view first_pinned(const Scenario& scenario,
+                              std::initializer_list<std::string_view> paths) {
+  for (const std::string_view path : paths) {
+    if (scenario.is_pinned(path)) return path;
+  }
+  return {};
+}
+
+// Replaces a setting by a drawn value, unless the command line has pinned it.
+template <class T, class Drawn>
+void set_unless_pinned(const Scenario& scenario, std::string_view path, T& setting, Drawn drawn) {
+  if (!scenario.is_pinned(path)) setting = std::move(drawn);
+}
+
+// Whether `drawn` differs from `given` in an option that the command line has pinned.
+bool changes_pinned_option(const Scenario& scenario, const NodeGroup& given,
+                           const NodeGroup& drawn) {
+  const std::string path = "nodes." + given.name;
+  if (scenario.is_pinned(path + ".variants")) return true;
+  const auto changes = [&](const std::any& before, const std::any& after) {
+    return std::ranges::any_of(
+        given.algorithm->config.changed(before, after), [&](const FieldSpec* option) {
+          return scenario.is_pinned(formatted("{}.config.{}", path, option->name));
+        });
+  };
+  for (std::size_t i = 0; i < given.variants.size(); ++i) {
+    if (changes(given.variants[i].config, drawn.variants[i].config)) return true;
+  }
+  return changes(given.config, drawn.config);
+}
+
 // Variants get the same draws as their group, because its nodes may have to agree on an option,
 // such as the length of a lease.
+//
+// The drawn options depend on each other: an election timeout fits the heartbeat that was drawn
+// with it. So a draw that would change a pinned option is dropped as a whole.
 void vary_options(Scenario& scenario, Stream& random) {
   const Duration slow_round_trip = round_trip(scenario);
   for (NodeGroup& group : scenario.groups) {
+    std::optional<NodeGroup> given;
+    if (!scenario.pinned_paths.empty()) given = group;
     for (NodeVariant& variant : group.variants) {
       Stream same_draws = random;
       group.algorithm->options(variant.config).vary(same_draws, slow_round_trip);
     }
     group.algorithm->options(group.config).vary(random, slow_round_trip);
+    if (given && changes_pinned_option(scenario, *given, group)) group = std::move(*given);
   }
 }
 
@@ -68,6 +107,7 @@ Duration max_tolerated_delay(const Scenario& scenario) {
 
 // Gives messages small CPU costs, unless the scenario has costs of its own.
 void vary_cpu(Scenario& scenario, Stream& random) {
+  if (scenario.is_pinned("cpu")) return;
   for (const NodeGroup& group : scenario.groups) {
     if (group.cpu || scenario.cpu.has_costs()) return;
   }
@@ -99,10 +139,11 @@ void vary_network(Scenario& scenario, Stream& random) {
                                       : NetworkOdds::duplicates_per_mille.draw(random);
   const bool fifo = NetworkOdds::fifo.happens(random.next());
   if (scenario.network.latency == defaults.latency) {
-    scenario.network.latency = Distribution::uniform(lower_limit, upper_limit);
+    set_unless_pinned(scenario, "network.latency", scenario.network.latency,
+                      Distribution::uniform(lower_limit, upper_limit));
   }
   // Loss is added as a fault, so that healing removes it.
-  if (scenario.network.loss.is_zero() && loss > 0) {
+  if (scenario.network.loss.is_zero() && loss > 0 && !scenario.is_pinned("network.loss")) {
     Fault fault;
     LinkLoss lossy;
     const std::uint64_t divisor =
@@ -112,9 +153,11 @@ void vary_network(Scenario& scenario, Stream& random) {
     scenario.faults.push_back(std::move(fault));
   }
   if (!scenario.network.uses(Transport::datagram)) return;
-  if (scenario.network.duplicate.is_zero())
-    scenario.network.duplicate = Ratio{duplicate, 1000}.reduced();
-  if (!scenario.network.fifo) scenario.network.fifo = fifo;
+  if (scenario.network.duplicate.is_zero()) {
+    set_unless_pinned(scenario, "network.duplicate", scenario.network.duplicate,
+                      Ratio{duplicate, 1000}.reduced());
+  }
+  if (fifo) set_unless_pinned(scenario, "network.fifo", scenario.network.fifo, true);
 }
 
 // TCP absorbs duplicates and reordering, so such a fault resets a connection on its links instead.
@@ -152,7 +195,7 @@ bool destroys_quorum(const Fault& fault, const Scenario& scenario, bool has_oper
 void disable_client_timeout(Scenario& scenario) {
   if (!scenario.workload || !asks_until_answered(*scenario.workload)) return;
   if (scenario.workload->timeout == Workload{}.timeout)
-    scenario.workload->timeout = max_estimated_wait;
+    set_unless_pinned(scenario, "workload.timeout", scenario.workload->timeout, max_estimated_wait);
 }
 
 // Returns false, and changes nothing, if the clients do not retry or would time out before they
@@ -163,7 +206,8 @@ bool vary_retries(Scenario& scenario, Stream& random) {
   if (workload.timeout / (ClientOdds::attempts_per_server * scenario.server_count()) <
       *workload.retry_after)
     return false;
-  if (ClientOdds::sticky.happens(random.next())) workload.sticky = true;
+  if (ClientOdds::sticky.happens(random.next()))
+    set_unless_pinned(scenario, "workload.sticky", workload.sticky, true);
   // Impatient clients find a new leader while the old one still serves. If they never gave up,
   // their retries would make up most of a run.
   const Duration min_retry_delay =
@@ -172,7 +216,8 @@ bool vary_retries(Scenario& scenario, Stream& random) {
   if (ClientOdds::impatient.happens(random.next()) &&
       workload.retry_after == Workload{}.retry_after && min_retry_delay < *workload.retry_after &&
       workload.timeout < max_estimated_wait) {
-    workload.retry_after = log_uniform_time(random, min_retry_delay, *workload.retry_after);
+    set_unless_pinned(scenario, "workload.retry_after", workload.retry_after,
+ log_uniform_time(random, min_retry_delay, *workload.retry_after));
   }
   return true;
 }
@@ -183,8 +228,10 @@ void vary_clients(Scenario& scenario, Stream& random) {
   Workload& workload = *scenario.workload;
   if (scenario.all_have(Ability::client_retries) && !vary_retries(scenario, random)) return;
   if (workload.operations.read == 0) return;
-  if (ClientOdds::spread_reads.happens(random.next())) workload.spread_reads = true;
-  if (!ClientOdds::skips_read_back.happens(random.next())) workload.read_back = true;
+  if (ClientOdds::spread_reads.happens(random.next()))
+    set_unless_pinned(scenario, "workload.spread_reads", workload.spread_reads, true);
+  if (!ClientOdds::skips_read_back.happens(random.next()))
+    set_unless_pinned(scenario, "workload.read_back", workload.read_back, true);
 }
 
 // Most bugs appear within an election or two, so short runs find them with fewer events. The run
@@ -198,13 +245,14 @@ void shorten_run(Scenario& scenario, Stream& random) {
     earliest_end = std::max(earliest_end, saturating_add(ends, margin));
   }
   const Duration shortest = earliest_end - Time{};
-  if (shortest < scenario.duration)
+  if (shortest < scenario.duration && !scenario.is_pinned("duration"))
     scenario.end_at(log_uniform_time(random, shortest, scenario.duration));
 }
 
 // Approximates an asynchronous scheduler with heavy-tailed delays on all links. The delays are a
-// fault, so shrinking can remove them.
+// fault, so shrinking can remove them. They last all the time, and so would hide a pinned latency.
 void add_heavy_tailed_delays(Scenario& scenario) {
+  if (scenario.is_pinned("network.latency")) return;
   const Duration longest = std::max(inactivity_timeout_of(scenario), DelayLimits::min_upper_bound);
   LinkDelay delay;
   delay.add =
@@ -216,11 +264,21 @@ void add_heavy_tailed_delays(Scenario& scenario) {
   scenario.faults.push_back(std::move(fault));
 }
 
-// The liveness check needs clients. An algorithm that serves none gets time to converge instead.
+// The liveness check needs clients. An algorithm that serves none gets time to converge instead. If
+// the duration is pinned, that time is a part of it, but leaves at least half to the faults.
 void add_quiet_period(Scenario& scenario, std::size_t first_random_fault) {
+  Duration quiet_period = std::min(inactivity_timeout_of(scenario), max_estimated_wait) *
+                          RunLengthLimits::quiet_period_in_timeouts;
+  if (scenario.is_pinned("duration")) {
+    quiet_period = std::min(quiet_period, scenario.duration / 2);
+    scenario.duration -= quiet_period;
+    const auto is_late = [&](const Fault& fault) { return fault.at > Time{} + scenario.duration; };
+    const auto drawn = scenario.faults.begin() + static_cast<std::ptrdiff_t>(first_random_fault);
+    scenario.faults.erase(std::remove_if(drawn, scenario.faults.end(), is_late),
+                          scenario.faults.end());
+  }
   end_faults(scenario, first_random_fault);
-  scenario.duration += std::min(inactivity_timeout_of(scenario), max_estimated_wait) *
-                       RunLengthLimits::quiet_period_in_timeouts;
+  scenario.duration += quiet_period;
 }
 
 NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& first) {
@@ -282,6 +340,14 @@ void add_faults_for_final_reads(Scenario& scenario, const Profile& profile, std:
   for (std::size_t i = 0;
        i < nodes.size() && nodes.size() > 1 && scenario.all_have(Ability::named_timers); ++i)
     add(Family::leadership, reads.turn(i), FireTimer{Selector::of({nodes[i]})});
+}
+
+// Whether write_keys_once() would leave the pinned values as they are, and in effect.
+bool pins_allow_fresh_keys(const Scenario& scenario) {
+  return first_pinned(scenario, {"duration", "workload.operations", "workload.write_once",
+                                 "workload.keys", "workload.popularity", "workload.read_back",
+                                 "workload.final_reads", "check.linearizable"})
+      .empty();
 }
 
 // An overwrite hides the loss of an earlier write. So these clients write each key once, or append
@@ -350,7 +416,8 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
                     Stream& random) {
   NodeGroup& store = scenario.groups[*baseline.store_group];
   if (!DenseRunOdds::keeps_node_count.happens(random.next()))
-    store.count = baseline.min_store_nodes;
+    set_unless_pinned(scenario, "nodes." + store.name + ".count", store.count,
+ baseline.min_store_nodes);
   if (!profile.vary_options.is_zero()) vary_options(scenario, random);
   DenseRunParams params{
       scenario.node_groups()[*baseline.store_group].nodes, Time{} + scenario.workload->start, {}};
@@ -371,7 +438,7 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
   add_faults(scenario, std::move(drawn.faults), random);
   end_faults(scenario, 0);
   scenario.duration += params.trip_time * DenseRunOdds::trips_after_last_election;
-  if (baseline.supports_fresh_keys && profile.write_once_share.happens(random.next())) {
+  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) && profile.write_once_share.happens(random.next())) {
     const Duration read_time_per_server =
         scale_time(scenario.duration, DenseRunOdds::turn_share_of_run) / scenario.client_count() +
         params.trip_time * DenseRunOdds::extra_trips_per_turn;
@@ -432,11 +499,11 @@ void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& b
   // The family `combined` hunts stale reads, which need keys that are read all the time.
   const bool is_combined =
       std::ranges::count(enabled_families(profile, seed), Family::combined) > 0;
-  if (baseline.supports_fresh_keys && !is_combined &&
+  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) && !is_combined &&
       kept_share.of(baseline.requests) <= WriteOnceOdds::max_requests &&
       profile.write_once_share.happens(run_kind_random.next())) {
     write_keys_once(scenario, profile, baseline, inactivity_timeout_of(scenario), run_kind_random);
-  } else if (baseline.events > 0 && profile.event_cap_share.happens(run_kind_random.next())) {
+  } else if (baseline.events > 0 && first_pinned(scenario, {"duration", "budget.duration_events"}).empty() && profile.event_cap_share.happens(run_kind_random.next())) {
     const std::uint64_t cap =
         RunLengthLimits::event_cap_factor * baseline.events + RunLengthLimits::event_cap_allowance;
     scenario.budget.duration_events = scenario.budget.duration_events.value_or(cap);
@@ -475,9 +542,19 @@ void end_faults(Scenario& scenario, std::size_t first) {
 }
 
 bool adds_liveness(const Profile& profile, const Scenario& scenario) {
+  // A pinned list of checks does not count, because all of its checks still run.
+  const bool pins_liveness =
+      std::ranges::any_of(scenario.pinned_paths, [](const std::string& path) {
+        return path.starts_with("check.liveness");
+      });
   return scenario.workload && profile.liveness > 0 &&
          (!scenario.check.liveness || scenario.check.heals(Heal::scheduled)) &&
-         !scenario.check.excepts(Liveness::name);
+         !scenario.check.excepts(Liveness::name) && !pins_liveness;
+}
+
+std::string_view pinned_against_dense_runs(const Scenario& scenario) {
+  return first_pinned(scenario, {"duration", "workload.start", "workload.arrivals", "workload.load",
+                                 "workload.retry_after"});
 }
 
 Scenario with_random_faults(const Scenario& original, const Profile& profile, std::uint64_t seed,
@@ -489,7 +566,7 @@ Scenario with_random_faults(const Scenario& original, const Profile& profile, st
   Stream run_kind_random = swarm_stream(seed, SwarmStream::run_kind);
   const bool is_dense = profile.dense_share.happens(run_kind_random.next()) &&
                         baseline.store_group && !scenario.check.liveness &&
-                        scenario.all_have(Ability::instant_start);
+                        scenario.all_have(Ability::instant_start) && pinned_against_dense_runs(scenario).empty();
   is_dense ? draw_dense_run(scenario, profile, baseline, run_kind_random)
            : draw_wide_run(scenario, profile, baseline, run_kind_random);
   if (!scenario.workload && profile.liveness > 0 &&

@@ -19,7 +19,8 @@ std::optional<Profile> read_profile(const Value& value, Problems& problems);
 std::optional<Profile> find_profile(std::string_view name);
 
 // Returns the scenario with this seed and the faults that the nemesis draws from it. Some seeds
-// also vary the network, the clients, the duration and the algorithms' options.
+// also vary the network, the clients, the duration and the algorithms' options, but never a value
+// of Scenario::pinned_paths.
 //
 // Random faults need not end. So a scenario with clients gets a liveness check that first heals a
 // quorum (the core), in place of one that waits for the scheduled ends. Dense runs get no liveness
@@ -35,5 +36,8 @@ void end_faults(Scenario& scenario, std::size_t first);
 
 // Whether with_random_faults() adds its liveness check to the runs that are not dense.
 bool adds_liveness(const Profile& profile, const Scenario& scenario);
+
+// Returns a pinned setting that every dense run would change, or an empty string.
+std::string_view pinned_against_dense_runs(const Scenario& scenario);
 
 }  // namespace ballast
