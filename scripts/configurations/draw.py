@@ -13,7 +13,7 @@ ROLES = ("leader", "follower", "any", "all", "minority", "majority", "random", "
          "shortest_log", "last_booted", "unflushed", "balancer", "lock_holder")
 # The members of a fault that are not its action.
 TRIGGERS = ("at", "every", "when", "after")
-MODIFIERS = ("delay", "id", "for", "until", "optional", "after_event")
+MODIFIERS = ("delay", "id", "for", "until", "optional", "after_event", "per_node")
 
 
 class Draw:
@@ -22,7 +22,8 @@ class Draw:
     def __init__(self, options, dice, focus):
         self.options, self.dice, self.focus = options, dice, focus
         self.density = dice.choice((0.05, 0.15, 0.3))
-        self.plan = areas.plan_with(dice, {focus.partition(".")[0]} & options.algorithms.keys())
+        algorithm = focus.removeprefix("nodes.algorithm=").partition(".")[0]
+        self.plan = areas.plan_with(dice, {algorithm} & options.algorithms.keys())
         self.load = self.plan.load
         self.seconds = self.plan.seconds * dice.uniform(0.7, 1.5)
         self.servers = sum(group["count"] for group in self.plan.groups.values())
@@ -137,8 +138,12 @@ class Draw:
         actions = [name for name in fault.fields if name not in TRIGGERS + MODIFIERS]
         for number in range(self.dice.randint(1, 3)):
             trigger = self.one_of(fault, TRIGGERS if number else TRIGGERS[:-1])
+            if self.focus == "faults.per_node":
+                trigger = "every"
             chosen = (trigger, self.one_of(fault, actions))
             others = [name for name in (*TRIGGERS, *actions) if name not in chosen]
+            if trigger != "every":
+                others.append("per_node")
             is_instant = chosen[1] in self.options.instant_faults
             if is_instant:
                 others.append("until")

@@ -10,7 +10,7 @@ namespace {
 using Kind = TypeInfo::Kind;
 using Definitions = std::map<std::string, const TypeInfo*>;
 
-constexpr std::string_view duration_pattern = "[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h)";
+constexpr std::string_view duration_pattern = "[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h|d)";
 
 void collect(const TypeInfo& info, Definitions& definitions) {
   if (!info.definition.empty() && !definitions.emplace(info.definition, &info).second) return;
@@ -75,7 +75,7 @@ class SchemaWriter {
         pattern("^[0-9]+(\\.[0-9]+)?[kMG]?(bit|B)/s$");
         return;
       case Kind::rate:
-        pattern("^[0-9]+(\\.[0-9]+)?/(ns|us|ms|s|m|h|" + std::string(duration_pattern) + ")$");
+        pattern("^[0-9]+(\\.[0-9]+)?/(ns|us|ms|s|m|h|d|" + std::string(duration_pattern) + ")$");
         return;
       case Kind::word:
         w_.key("enum").begin_array();

@@ -23,12 +23,13 @@ struct Unit {
   std::string_view name;
   std::uint64_t ns;
 };
-constexpr std::array<Unit, 6> units{{{"s", 1'000'000'000},
+constexpr std::array<Unit, 7> units{{{"s", 1'000'000'000},
                                      {"ms", 1'000'000},
                                      {"us", 1'000},
                                      {"ns", 1},
                                      {"m", 60'000'000'000},
-                                     {"h", 3'600'000'000'000}}};
+                                     {"h", 3'600'000'000'000},
+                                     {"d", 86'400'000'000'000}}};
 
 std::uint64_t unit_ns(std::string_view name) {
   for (const Unit& unit : units) {

@@ -19,7 +19,7 @@ struct Parsed {
   std::string_view limit = {};
 };
 
-// A decimal with a unit of ns, us, ms, s, m or h: "150ms", "1.5s", "-20us". It must be a whole
+// A decimal with a unit of ns, us, ms, s, m, h or d: "150ms", "1.5s", "-20us". It must be a whole
 // number of nanoseconds and lie within 292 years.
 Parsed<Duration> parse_duration(std::string_view text);
 

@@ -5,20 +5,26 @@
 
 namespace ballast {
 
+DurationUnit readable_unit(Duration length) {
+  constexpr Duration hour = 3600_s;
+  constexpr Duration day = hour * 24;
+  if (length >= day * 2) return {day.ns, " d"};
+  if (length >= hour * 2) return {hour.ns, " h"};
+  if (length >= 1_s) return {(1_s).ns, " s"};
+  if (length >= 1_ms) return {(1_ms).ns, " ms"};
+  if (length >= 1_us) return {(1_us).ns, " us"};
+  return {1, " ns"};
+}
+
 std::string rounded(Duration d) {
-  struct Unit {
-    std::int64_t ns;
-    std::string_view name;
-  };
-  for (const Unit unit : {Unit{1'000'000'000, " s"}, Unit{1'000'000, " ms"}, Unit{1'000, " us"}}) {
-    if (d.ns < unit.ns) continue;
-    // Three digits: as many decimals as the whole part leaves room for.
-    const int decimals = d.ns >= 100 * unit.ns ? 0 : d.ns >= 10 * unit.ns ? 1 : 2;
-    std::int64_t scale = unit.ns;
-    for (int i = 0; i < decimals; ++i) scale /= 10;
-    return fixed_point((d.ns + scale / 2) / scale, decimals) + std::string(unit.name);
-  }
-  return std::to_string(d.ns) + " ns";
+  const DurationUnit unit = readable_unit(d);
+  if (unit.ns == 1) return std::to_string(d.ns) + std::string(unit.suffix);
+  // Three digits: as many decimals as the whole part leaves room for.
+  const int decimals = d.ns >= 100 * unit.ns ? 0 : d.ns >= 10 * unit.ns ? 1 : 2;
+  std::int64_t scale = unit.ns;
+  for (int i = 0; i < decimals; ++i) scale /= 10;
+  const std::int64_t digits = d.ns / scale + (d.ns % scale >= (scale + 1) / 2 ? 1 : 0);
+  return fixed_point(digits, decimals) + std::string(unit.suffix);
 }
 
 std::string share_text(std::uint64_t part, std::uint64_t whole) {

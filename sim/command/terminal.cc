@@ -158,7 +158,7 @@ std::size_t stdout_width() { return width_of(STDOUT_FILENO); }
 // A unit stays on the line of its number.
 static bool begins_with_unit(std::string_view text) {
   const std::string_view word = text.substr(0, text.find_first_of(" .,;:)"));
-  return word == "%" || word == "s" || word == "ms" || word == "us";
+  return word == "%" || word == "s" || word == "ms" || word == "us" || word == "h" || word == "d";
 }
 
 std::string wrap(std::string_view first, std::string_view quoted, std::size_t indent,

@@ -42,6 +42,15 @@ std::vector<FaultOption> options_of(FaultAction& action) {
   return options;
 }
 
+Selector* nodes_option(FaultAction& action) {
+  return action.visit([](auto& concrete) -> Selector* {
+    if constexpr (requires { concrete.nodes.parts; }) return &concrete.nodes;
+    if constexpr (requires { concrete.nodes->parts; })
+      return concrete.nodes ? &*concrete.nodes : nullptr;
+    return nullptr;
+  });
+}
+
 bool is_outside_fault_model(const FaultAction& action) {
   return action.visit([](const auto& concrete) {
     if constexpr (requires { concrete.is_outside_fault_model(); })

@@ -136,10 +136,15 @@ struct Fault {
   Time at;
   // The time between two firings. A shorter draw than `min_firing_gap` is raised to it.
   std::optional<Distribution> every;
+  // With this, `every` runs for each of the action's nodes on its own, and a firing hits only that
+  // node. So the rate of failures grows with the number of nodes, as that of real machines does.
+  bool per_node = false;
+  std::optional<Distribution> random_duration;  // This is a `for` that is no constant.
   std::optional<When> when;
   std::optional<After> after;
   Duration delay;  // The fault fires this long after its trigger.
-  // The scenario's `for`. Without it, own_duration() applies, or else the rest of the run.
+  // The scenario's `for`. Without it, each firing draws from `random_duration`. Without that too,
+  // own_duration() applies, or else the rest of the run.
   std::optional<Duration> lasts;
   std::optional<Until> until;  // The earlier of `until` and `lasts` ends the fault.
   // The fault waits until this many events have been executed. Recorded schedules set this, because
@@ -190,6 +195,8 @@ struct FaultOption {
   Duration* duration = nullptr;
 };
 std::vector<FaultOption> options_of(FaultAction& action);
+// Returns the option `nodes` of an action, or null if it has none or leaves it out.
+Selector* nodes_option(FaultAction& action);
 
 // Calls visit(selector) for each selector of an action; the call may change the selector.
 template <class Visit>

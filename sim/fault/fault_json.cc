@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "sim/base/sentence.h"
 #include "sim/fault/fault.h"
 
 namespace ballast {
@@ -46,6 +47,44 @@ void read_until(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
           R"(a fault's "until" is an event, such as {"what": "stated", "of": "elected"}; )"
           R"("for" gives a duration)");
   object.fail();
+}
+
+// Reads `for`, which is a duration or a distribution of durations.
+void read_duration(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
+  const Value* given = v.find("for");
+  if (given == nullptr || !given->is(Value::Kind::object)) {
+    object.may_have("for", out.lasts, {1, Limits{}.max});
+    return;
+  }
+  const Reader::Level level = r.enter("for");
+  if (!read(*object.take("for"), out.random_duration.emplace(), r)) {
+    object.fail();
+  } else if (out.random_duration->max() == Duration{}) {
+    r.error(ErrorCode::wrong_value, given->at,
+            std::string(r.path()) + " is always 0s; a fault must last for some time");
+    object.fail();
+  }
+}
+
+// A fault can repeat for each node only if its nodes are known before the run.
+bool validate_per_node(const Value& v, Fault& fault, Reader& r) {
+  if (!fault.per_node) return true;
+  const auto refuse = [&](std::string_view needs) {
+    r.error(ErrorCode::conflict, v.find("per_node")->key_at,
+            formatted(R"({}: "per_node" needs {}, as in )"
+                      R"({"every": {"exponential": "5s"}, "per_node": true, "crash": "server"})",
+                      r.path(), needs));
+    return false;
+  };
+  if (!fault.every) return refuse(R"("every")");
+  if (fault.every->min() == fault.every->max())
+    return refuse("random gaps, or else all nodes fail at the same times");
+  const Selector* nodes = nodes_option(fault.action);
+  if (nodes == nullptr) return refuse(R"(a fault that has "nodes")");
+  const auto is_known = [](const Selector::Part& part) {
+    return part.node || !part.group.empty() || part.role == Role::all;
+  };
+  return std::ranges::all_of(nodes->parts, is_known) || refuse("nodes or groups, and no role");
 }
 
 // The role "trigger" is valid only in a fault that has `when` or `after`.
@@ -106,6 +145,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     }
     out.every = gaps;
   }
+  object.may_have("per_node", out.per_node);
   read_trigger(object, out.when, r);
   read_trigger(object, out.after, r);
   object.may_have("delay", out.delay);
@@ -121,7 +161,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
                 "thing");
     object.fail();
   }
-  object.may_have("for", out.lasts, {1, Limits{}.max});
+  read_duration(v, object, out, r);
   read_until(v, object, out, r);
   object.may_have("after_event", out.after_event);
   object.may_have("optional", out.optional);
@@ -140,6 +180,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
   if (named.body != nullptr) {
     const bool is_valid = read_action(named, out.action, r);
     if (!is_valid || !validate_trigger_role(out, r)) object.fail();
+    if (is_valid && !validate_per_node(v, out, r)) object.fail();
     for (const std::string_view key : {"for", "until"}) {
       if (!is_valid || v.find(key) == nullptr || has_duration(out.action)) continue;
       r.error(ErrorCode::unknown_key, v.find(key)->key_at,
@@ -167,6 +208,7 @@ void write_json(JsonWriter& w, const Fault& fault) {
   };
   write("at", fault.at);
   if (fault.every) write("every", *fault.every);
+  if (fault.per_node) w.member("per_node", true);
   if (fault.when) write("when", *fault.when);
   if (fault.after) write("after", *fault.after);
   if (fault.delay != Duration{}) write("delay", fault.delay);
@@ -174,6 +216,8 @@ void write_json(JsonWriter& w, const Fault& fault) {
   if (fault.lasts) {
     w.key("for");
     w.value(to_text(*fault.lasts));
+  } else if (fault.random_duration) {
+    write("for", *fault.random_duration);
   }
   if (fault.until) write("until", *fault.until);
   if (fault.after_event) w.member("after_event", *fault.after_event);
@@ -189,14 +233,19 @@ TypeInfo make_type_info(Type<Fault>, const Limits&) {
       FieldInfo::optional("every", type_info<Distribution>(),
                           "Repeats the fault, with gaps from this distribution: \"5s\", or "
                           "{\"exponential\": \"5s\"} for a Poisson process."),
+      FieldInfo::optional("per_node", TypeInfo::of(TypeInfo::Kind::boolean),
+                          "Whether each of the fault's nodes fails independently. The mean of "
+                          "\"every\" is then the MTBF of one node.",
+                          "false"),
       named_member(type_info<When>()),
       named_member(type_info<After>()),
       FieldInfo::optional("delay", type_info<Duration>(),
                           "The time from the trigger to the fault."),
       FieldInfo::optional("id", TypeInfo::of(TypeInfo::Kind::text),
                           "A name for use in the \"after\" of other faults."),
-      FieldInfo::optional("for", type_info<Duration>({1, Limits{}.max}),
-                          "The duration; by default the rest of the run."),
+      FieldInfo::optional("for", type_info<Distribution>(),
+                          "The duration, or a distribution from which each firing draws one, such "
+                          "as a repair time (MTTR); by default the rest of the run."),
       named_member(type_info<Until>()),
       FieldInfo::optional("optional", TypeInfo::of(TypeInfo::Kind::boolean),
                           "Whether the run stays conclusive if the fault finds no target.",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -10,8 +11,20 @@
 namespace ballast {
 namespace {
 
-// Replaces the role "trigger" by the node.
-void bind_trigger_role(Fault& fault, NodeId node) {
+// Identifies a node by its group and its place there, which the sizes of other groups do not
+// change.
+std::uint64_t stable_key_of(NodeId node, const std::vector<Group>& groups) {
+  for (std::size_t g = 0; g < groups.size(); ++g) {
+    const auto& nodes = groups[g].nodes;
+    if (const auto place = std::ranges::find(nodes, node); place != nodes.end())
+      return mix(g) + static_cast<std::uint64_t>(place - nodes.begin());
+  }
+  return node.value;
+}
+
+// Replaces the role "trigger" by the node. With `per_node`, the node becomes the only target.
+void bind_trigger_node(Fault& fault, NodeId node) {
+  if (std::exchange(fault.per_node, false)) *nodes_option(fault.action) = Selector::of({node});
   const auto bind = [&](Selector& selector) {
     for (Selector::Part& part : selector.parts) {
       if (part.is(Role::trigger)) part.node = node;
@@ -39,7 +52,7 @@ FaultInjector::FaultInjector(std::vector<Fault> schedule, std::vector<Group> gro
       armed_triggers_.push_back({i, Trigger(*fault.when, fault.at)});
       listen_for(armed_triggers_.back().trigger);
     } else if (fault.every) {
-      schedule_step(saturating_add(fault.at, draw_repeat_gap(i)), Step::begin, i);
+      for (const NodeId node : repeating_nodes(i)) schedule_repetition({i, node}, fault.at);
     } else if (!fault.after) {
       schedule_step(fault.at, Step::begin, i);
     }
@@ -90,10 +103,32 @@ void FaultInjector::reseed(std::uint64_t seed) {
   ++stream_version_;
   streams_.clear();
   std::map<Time, std::uint64_t> ranks;
-  for (const Fault& fault : schedule_) {
-    streams_.emplace_back(seed, Purpose::fault,
-                          mix(static_cast<std::uint64_t>(fault.at.ns)) + ranks[fault.at]++);
+  for (std::size_t i = 0; i < schedule_.size(); ++i) {
+    const Time at = schedule_[i].at;
+    const std::uint64_t key = mix(static_cast<std::uint64_t>(at.ns)) + ranks[at]++;
+    streams_.emplace_back(seed, Purpose::fault, key);
+    if (!schedule_[i].per_node) continue;
+    for (const NodeId node : repeating_nodes(i)) {
+      node_streams_.insert_or_assign(
+          {i, node}, Stream(seed, Purpose::fault, draw(key, stable_key_of(node, groups_))));
+    }
   }
+}
+
+// Returns the nodes for which a fault with `every` repeats. Without `per_node`, it has a single
+// series of firings, for which the empty id stands.
+std::vector<NodeId> FaultInjector::repeating_nodes(std::size_t index) {
+  Fault& fault = schedule_[index];
+  if (!fault.per_node) return {NodeId{}};
+  std::set<NodeId> nodes;
+  for (const Selector::Part& part : nodes_option(fault.action)->parts) {
+    if (part.node) nodes.insert(part.node);
+    const std::string& name = part.is(Role::all) ? groups_.front().name : part.group;
+    for (const Group& group : groups_) {
+      if (!part.node && group.name == name) nodes.insert(group.nodes.begin(), group.nodes.end());
+    }
+  }
+  return {nodes.begin(), nodes.end()};
 }
 
 void FaultInjector::see(const Occurrence& seen, const World& world) {
@@ -254,7 +289,7 @@ void FaultInjector::freeze() {
 void FaultInjector::record_unfired(const WaitingFiring& waiting) {
   const std::size_t index = waiting.firing.schedule_index;
   Fault fault = schedule_[index];
-  bind_trigger_role(fault, waiting.firing.trigger_node);
+  bind_trigger_node(fault, waiting.firing.trigger_node);
   replace_trigger_by_time(fault, waiting.since, index);
   history_.push_back({.fault = std::move(fault), .fired = false});
   count_firing(index);
@@ -296,16 +331,22 @@ void FaultInjector::retire_ended_faults(Time now) {
   active_or_future_count_ = unended;
 }
 
-Duration FaultInjector::draw_repeat_gap(std::size_t index) {
-  return std::max(schedule_[index].every->at(streams_[index].next()), Fault::min_firing_gap);
+// Returns the stream from which a firing draws its duration and the gap to the next one.
+Stream& FaultInjector::timing_stream(const Firing& firing) {
+  const std::size_t index = firing.schedule_index;
+  return schedule_[index].per_node ? node_streams_.at({index, firing.trigger_node})
+                                   : streams_[index];
+}
+
+void FaultInjector::schedule_repetition(const Firing& firing, Time from) {
+  const Duration gap = schedule_[firing.schedule_index].every->at(timing_stream(firing).next());
+  schedule_step(saturating_add(from, std::max(gap, Fault::min_firing_gap)), Step::begin,
+                firing.schedule_index, firing.trigger_node);
 }
 
 void FaultInjector::begin(const Firing& firing, World& world) {
   const Fault& fault = schedule_[firing.schedule_index];
-  if (fault.every) {
-    schedule_step(saturating_add(world.now(), draw_repeat_gap(firing.schedule_index)), Step::begin,
-                  firing.schedule_index);
-  }
+  if (fault.every) schedule_repetition(firing, world.now());
   WaitingFiring waiting{firing, world.now()};
   if (try_begin(waiting, world)) return;
   // A repeated trigger will fire again; any other fault waits for a target.
@@ -329,7 +370,7 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
     return false;
   if (world.last_event().value < schedule_[index].after_event.value_or(0)) return false;
   Fault fault = schedule_[index];
-  bind_trigger_role(fault, firing.trigger_node);
+  bind_trigger_node(fault, firing.trigger_node);
   if (!resolve(fault.action, {world, groups_, roles_}, streams_[index],
                waiting.nodes_without_timer)) {
     return false;
@@ -337,6 +378,9 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   ++stream_version_;
   replace_trigger_by_time(fault, world.now(), index);
   fault.after_event = world.last_event().value;
+  if (!fault.lasts && fault.random_duration)
+    fault.lasts = std::max(fault.random_duration->at(timing_stream(firing).next()), 1_ns);
+  fault.random_duration.reset();
   if (!fault.lasts) fault.lasts = own_duration(fault.action);
   if (!damage_limit_.restrict_to_minority(fault.action, groups_)) {
     history_.push_back(

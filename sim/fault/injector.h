@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/fault/act.h"
@@ -121,7 +123,8 @@ class FaultInjector {
     std::size_t index = 0;  // Points into schedule_ for Step::begin, and otherwise into applied_.
     NodeId trigger_node;    // Only Step::begin uses this; see Firing.
   };
-  // A fault that is about to fire, and the node of the event that triggered it, if any.
+  // A fault that is about to fire, and the node of the event that triggered it, if any. With
+  // `per_node`, it is the node whose turn has come.
   struct Firing {
     std::size_t schedule_index = 0;
     NodeId trigger_node;
@@ -166,7 +169,9 @@ class FaultInjector {
   void end_after_event(const ArmedUntil& armed_until, Time event);
   void record_unfired(const WaitingFiring& waiting);
   void replace_trigger_by_time(Fault& fault, Time at, std::size_t index) const;
-  Duration draw_repeat_gap(std::size_t index);
+  std::vector<NodeId> repeating_nodes(std::size_t index);
+  Stream& timing_stream(const Firing& firing);
+  void schedule_repetition(const Firing& firing, Time from);
   void begin(const Firing& firing, World& world);
   // Returns a number that grows whenever a waiting fault may have gained a target.
   std::uint64_t target_version(const World& world) const;
@@ -194,6 +199,9 @@ class FaultInjector {
   DiskDamageLimit damage_limit_;
   std::vector<Stream> streams_;     // Each entry of schedule_ has its own stream.
   std::vector<DueStep> due_steps_;  // This is a heap with the earliest step at the front.
+  // With `per_node`, each node draws its times from a stream of its own. So it fails at the same
+  // times in a group of three as in one of five. The key begins with the index in schedule_.
+  std::map<std::pair<std::size_t, NodeId>, Stream> node_streams_;
   std::uint64_t next_tie_breaker_ = 0;
   std::uint64_t stream_version_ = 0;  // Counts the calls that may have drawn from streams_.
   std::vector<WaitingFiring> waiting_firings_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/parse.h"
+#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
 
@@ -151,7 +152,7 @@ std::string metric_decimal(MetricUnit unit, WideSigned total, std::uint64_t divi
 }
 
 std::string metric_words(MetricUnit unit, WideSigned total, std::uint64_t divisor) {
-  WideSigned one = WideSigned{divisor} * scale_of(unit);
+  const WideSigned one = WideSigned{divisor} * scale_of(unit);
   if (unit == MetricUnit::share) {
     // Rounding up to 100 % would hide the few that are missing.
     const bool almost_all = total < one && total * 10'000 >= one * 9'995;
@@ -160,11 +161,9 @@ std::string metric_words(MetricUnit unit, WideSigned total, std::uint64_t diviso
   }
   if (unit != MetricUnit::duration) return quotient_text(total, one, 100);
   if (total == 0) return "0 s";
-  for (const char* name : {" ns", " us", " ms"}) {
-    if (std::max(total, -total) < one * 1000) return quotient_text(total, one, 100) + name;
-    one *= 1000;
-  }
-  return quotient_text(total, one, 100) + " s";
+  const WideSigned length = std::min<WideSigned>(std::max(total, -total) / one, MetricValue::most);
+  const DurationUnit shown = readable_unit({static_cast<std::int64_t>(length)});
+  return quotient_text(total, one * shown.ns, 100) + std::string(shown.suffix);
 }
 
 }  // namespace ballast

@@ -59,6 +59,7 @@ class OutageProbe final : public Recorder {
 void disarm(Fault& fault) {
   fault.when.reset();
   fault.every.reset();
+  fault.per_node = false;
   fault.after = After{};
 }
 

@@ -310,20 +310,30 @@ void report_failing_clients(const RunContext& run) {
 }
 
 // The note would be noise for a script, which places its few requests around the faults on purpose,
-// and for random faults, of which some often miss the requests.
+// and for random faults, of which some often miss the requests. A fault that repeats has
+// tested something if any of its firings has met a request.
 void note_idle_faults(const RunContext& run) {
   if (run.observer.history().invoked_count() == 0 || run.scenario.workload->script ||
       run.scenario.has_random_faults || !run.observer.violations().empty())
     return;
-  std::vector<std::string> idle;
+  std::vector<const FaultRecord*> idle_firings;
+  std::set<std::size_t> effective;  // These are indexes into the schedule.
   for (const FaultRecord& each : run.injector.history()) {
     const Fault& fault = each.fault;
     const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
     const FaultProperties kind = properties_of(fault.action);
-    if (!each.fired || kind.instant || kind.needs == FaultNeeds::clients ||
-        !run.observer.metrics().was_idle({fault.at, end}))
-      continue;
-    idle.push_back(formatted("{} at {}", name_of(fault.action), to_brief_text(fault.at)));
+    if (!each.fired || kind.instant || kind.needs == FaultNeeds::clients) continue;
+    if (run.observer.metrics().was_idle({fault.at, end})) {
+      idle_firings.push_back(&each);
+    } else {
+      effective.insert(each.schedule_index);
+    }
+  }
+  std::vector<std::string> idle;
+  for (const FaultRecord* each : idle_firings) {
+    if (effective.contains(each->schedule_index)) continue;
+    idle.push_back(
+        formatted("{} at {}", name_of(each->fault.action), to_brief_text(each->fault.at)));
   }
   run.outcome.idle_faults = idle.size();
   if (idle.empty()) return;

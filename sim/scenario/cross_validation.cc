@@ -526,6 +526,10 @@ class CrossValidator {
                       const Selector& nodes) {
     if (size == 0) return;
     const std::string what = std::string(name_of(fault.action)) + ": " + in_quotes(list);
+    if (fault.per_node) {
+      return wrong(ErrorCode::conflict, fault.where,
+                   what + " has one entry per node, so it cannot be combined with \"per_node\"");
+    }
     for (const Selector::Part& part : nodes.parts) {
       if (part.node) continue;
       wrong(ErrorCode::wrong_value, part.at,

@@ -36,29 +36,32 @@ void set_unless_pinned(const Scenario& scenario, std::string_view path, T& setti
   if (!scenario.is_pinned(path)) setting = std::move(drawn);
 }
 
-// Whether `drawn` differs from `given` in an option that the command line has pinned.
-bool changes_pinned_option(const Scenario& scenario, const NodeGroup& given,
-                           const NodeGroup& drawn) {
+// Returns the path of a pinned option in which `drawn` differs from `given`, or an empty string.
+std::string changed_pinned_option(const Scenario& scenario, const NodeGroup& given,
+                                  const NodeGroup& drawn) {
   const std::string path = "nodes." + given.name;
-  if (scenario.is_pinned(path + ".variants")) return true;
-  const auto changes = [&](const std::any& before, const std::any& after) {
-    return std::ranges::any_of(
-        given.algorithm->config.changed(before, after), [&](const FieldSpec* option) {
-          return scenario.is_pinned(formatted("{}.config.{}", path, option->name));
-        });
-  };
+  if (scenario.is_pinned(path + ".variants")) return path + ".variants";
+  const auto& config = given.algorithm->config;
+  std::vector<const FieldSpec*> changed = config.changed(given.config, drawn.config);
   for (std::size_t i = 0; i < given.variants.size(); ++i) {
-    if (changes(given.variants[i].config, drawn.variants[i].config)) return true;
+    std::ranges::copy(config.changed(given.variants[i].config, drawn.variants[i].config),
+                      std::back_inserter(changed));
   }
-  return changes(given.config, drawn.config);
+  for (const FieldSpec* option : changed) {
+    std::string full_path = formatted("{}.config.{}", path, option->name);
+    if (scenario.is_pinned(full_path)) return full_path;
+  }
+  return {};
 }
 
 // Variants get the same draws as their group, because its nodes may have to agree on an option,
 // such as the length of a lease.
 //
 // The drawn options depend on each other: an election timeout fits the heartbeat that was drawn
-// with it. So a draw that would change a pinned option is dropped as a whole.
-void vary_options(Scenario& scenario, Stream& random) {
+// with it. So a draw that would change a pinned option is dropped as a whole; a mixture could
+// be unsafe. Returns the path of such an option, or an empty string if every draw was kept.
+std::string vary_options(Scenario& scenario, Stream& random) {
+  std::string obstacle;
   const Duration slow_round_trip = round_trip(scenario);
   for (NodeGroup& group : scenario.groups) {
     std::optional<NodeGroup> given;
@@ -68,8 +71,12 @@ void vary_options(Scenario& scenario, Stream& random) {
       group.algorithm->options(variant.config).vary(same_draws, slow_round_trip);
     }
     group.algorithm->options(group.config).vary(random, slow_round_trip);
-    if (given && changes_pinned_option(scenario, *given, group)) group = std::move(*given);
+    const std::string pinned = given ? changed_pinned_option(scenario, *given, group) : "";
+    if (pinned.empty()) continue;
+    group = std::move(*given);
+    obstacle = pinned;
   }
+  return obstacle;
 }
 
 // Whether some group calls another, so that all groups form one system. A balancer and its
@@ -217,7 +224,7 @@ bool vary_retries(Scenario& scenario, Stream& random) {
       workload.retry_after == Workload{}.retry_after && min_retry_delay < *workload.retry_after &&
       workload.timeout < max_estimated_wait) {
     set_unless_pinned(scenario, "workload.retry_after", workload.retry_after,
- log_uniform_time(random, min_retry_delay, *workload.retry_after));
+                      log_uniform_time(random, min_retry_delay, *workload.retry_after));
   }
   return true;
 }
@@ -241,7 +248,8 @@ void shorten_run(Scenario& scenario, Stream& random) {
   Time earliest_end = Time{} + scenario.workload->start + margin;
   for (const Fault& fault : scenario.faults) {
     const Time begins = saturating_add(fault.at, fault.delay);
-    const Time ends = saturating_add(begins, fault.lasts.value_or(Duration{}));
+    const Duration longest_draw = fault.random_duration ? fault.random_duration->max() : Duration{};
+    const Time ends = saturating_add(begins, fault.lasts.value_or(longest_draw));
     earliest_end = std::max(earliest_end, saturating_add(ends, margin));
   }
   const Duration shortest = earliest_end - Time{};
@@ -417,7 +425,7 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
   NodeGroup& store = scenario.groups[*baseline.store_group];
   if (!DenseRunOdds::keeps_node_count.happens(random.next()))
     set_unless_pinned(scenario, "nodes." + store.name + ".count", store.count,
- baseline.min_store_nodes);
+                      baseline.min_store_nodes);
   if (!profile.vary_options.is_zero()) vary_options(scenario, random);
   DenseRunParams params{
       scenario.node_groups()[*baseline.store_group].nodes, Time{} + scenario.workload->start, {}};
@@ -438,7 +446,8 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
   add_faults(scenario, std::move(drawn.faults), random);
   end_faults(scenario, 0);
   scenario.duration += params.trip_time * DenseRunOdds::trips_after_last_election;
-  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) && profile.write_once_share.happens(random.next())) {
+  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) &&
+      profile.write_once_share.happens(random.next())) {
     const Duration read_time_per_server =
         scale_time(scenario.duration, DenseRunOdds::turn_share_of_run) / scenario.client_count() +
         params.trip_time * DenseRunOdds::extra_trips_per_turn;
@@ -503,7 +512,9 @@ void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& b
       kept_share.of(baseline.requests) <= WriteOnceOdds::max_requests &&
       profile.write_once_share.happens(run_kind_random.next())) {
     write_keys_once(scenario, profile, baseline, inactivity_timeout_of(scenario), run_kind_random);
-  } else if (baseline.events > 0 && first_pinned(scenario, {"duration", "budget.duration_events"}).empty() && profile.event_cap_share.happens(run_kind_random.next())) {
+  } else if (baseline.events > 0 &&
+             first_pinned(scenario, {"duration", "budget.duration_events"}).empty() &&
+             profile.event_cap_share.happens(run_kind_random.next())) {
     const std::uint64_t cap =
         RunLengthLimits::event_cap_factor * baseline.events + RunLengthLimits::event_cap_allowance;
     scenario.budget.duration_events = scenario.budget.duration_events.value_or(cap);
@@ -543,10 +554,9 @@ void end_faults(Scenario& scenario, std::size_t first) {
 
 bool adds_liveness(const Profile& profile, const Scenario& scenario) {
   // A pinned list of checks does not count, because all of its checks still run.
-  const bool pins_liveness =
-      std::ranges::any_of(scenario.pinned_paths, [](const std::string& path) {
-        return path.starts_with("check.liveness");
-      });
+  const bool pins_liveness = std::ranges::any_of(
+      scenario.pinned_paths,
+      [](const std::string& path) { return path.starts_with("check.liveness"); });
   return scenario.workload && profile.liveness > 0 &&
          (!scenario.check.liveness || scenario.check.heals(Heal::scheduled)) &&
          !scenario.check.excepts(Liveness::name) && !pins_liveness;
@@ -566,7 +576,8 @@ Scenario with_random_faults(const Scenario& original, const Profile& profile, st
   Stream run_kind_random = swarm_stream(seed, SwarmStream::run_kind);
   const bool is_dense = profile.dense_share.happens(run_kind_random.next()) &&
                         baseline.store_group && !scenario.check.liveness &&
-                        scenario.all_have(Ability::instant_start) && pinned_against_dense_runs(scenario).empty();
+                        scenario.all_have(Ability::instant_start) &&
+                        pinned_against_dense_runs(scenario).empty();
   is_dense ? draw_dense_run(scenario, profile, baseline, run_kind_random)
            : draw_wide_run(scenario, profile, baseline, run_kind_random);
   if (!scenario.workload && profile.liveness > 0 &&
@@ -580,6 +591,18 @@ Scenario with_random_faults(const Scenario& original, const Profile& profile, st
     scenario.check.liveness->optional = scenario.until || scenario.workload->is_finite();
   }
   return scenario;
+}
+
+std::string pinned_against_varied_options(const Scenario& scenario) {
+  // An option that one draw in four changes shows in so many draws, but for a chance of 1 in
+  // 10,000.
+  constexpr std::uint64_t draws = 32;
+  for (std::uint64_t seed = 0; seed < draws && !scenario.pinned_paths.empty(); ++seed) {
+    Scenario varied = scenario;
+    Stream random(seed, Purpose::fault, 0);
+    if (std::string pinned = vary_options(varied, random); !pinned.empty()) return pinned;
+  }
+  return {};
 }
 
 }  // namespace ballast

@@ -39,5 +39,8 @@ bool adds_liveness(const Profile& profile, const Scenario& scenario);
 
 // Returns a pinned setting that every dense run would change, or an empty string.
 std::string_view pinned_against_dense_runs(const Scenario& scenario);
+// Returns a pinned option that keeps runs from drawing the other options of its group, or an empty
+// string.
+std::string pinned_against_varied_options(const Scenario& scenario);
 
 }  // namespace ballast

@@ -44,6 +44,7 @@ TEST_CASE("a duration is a decimal with a unit, exactly") {
   CHECK(ns("1.0000000000000000000000000000000000000000000000000000ms") == 1'000'000);
   CHECK(ns("000000000000000000000000000000000000000000000000000001ms") == 1'000'000);
   CHECK(ns("0.0000000000025h") == 9);
+  CHECK(ns("1.5d") == ns("36h"));
   // The largest: 2^63 - 1 ns.
   CHECK(ns("9223372036854775807ns") == Duration::max().ns);
   CHECK(ns("9223372036.854775807s") == Duration::max().ns);
@@ -52,7 +53,7 @@ TEST_CASE("a duration is a decimal with a unit, exactly") {
 TEST_CASE("a malformed duration is rejected") {
   for (const std::string_view text :
        {"",      "150",  "ms",    "1 ms", " 1ms",      "1ms ",      "1.ms", ".5s",
-        "1e3ms", "+1ms", "--1ms", "1,5s", "1MS",       "1msec",     "1d",   "0x1s",
+        "1e3ms", "+1ms", "--1ms", "1,5s", "1MS",       "1msec",     "1w",   "0x1s",
         "1m30s", "1s\n", "infs",  "nans", "\xC2\xB5s", "1\xC2\xB5s"}) {
     CAPTURE(text);
     const Parsed<Duration> parsed = parse_duration(text);

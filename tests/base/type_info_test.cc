@@ -106,17 +106,17 @@ TEST_CASE("the schema of a type allows what its reader reads") {
         R"({"type":"array","items":{"type":"array","items":{"type":"boolean"}}})");
   CHECK(schema_of(type_info<Duration>()) ==
         R"({"allOf":[{"$ref":"#/definitions/duration"}]},)"
-        R"({"duration":{"type":"string","pattern":"^[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h)$"}})");
+        R"({"duration":{"type":"string","pattern":"^[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h|d)$"}})");
   CHECK(schema_of(type_info<Duration>({-5, 5})) ==
         R"({"allOf":[{"$ref":"#/definitions/signed_duration"}]},)"
         R"({"signed_duration":{"type":"string",)"
-        R"("pattern":"^-?[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h)$"}})");
+        R"("pattern":"^-?[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h|d)$"}})");
   CHECK(schema_of(type_info<Poisson>()) ==
         R"({"type":"object","properties":{"rate":{"description":"Requests per time.",)"
         R"("allOf":[{"$ref":"#/definitions/rate"}]}},"required":["rate"],)"
         R"("patternProperties":{"^(//|\\$comment)$":{}},"additionalProperties":false},)"
         R"({"rate":{"type":"string","pattern":"^[0-9]+(\\.[0-9]+)?/)"
-        R"((ns|us|ms|s|m|h|[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h))$"}})");
+        R"((ns|us|ms|s|m|h|d|[0-9]+(\\.[0-9]+)?(ns|us|ms|s|m|h|d))$"}})");
 }
 
 TEST_CASE("a schema contains a definition once, however often it is used") {

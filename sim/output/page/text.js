@@ -27,8 +27,10 @@ export function seconds(ns, digits = 6) {
 }
 
 export function duration(ns) {
-  const units = [[1e9, "s"], [1e6, "ms"], [1e3, "µs"]];
-  const [size, unit] = units.find(([least]) => ns >= least) ?? [1, "ns"];
+  // A row has the size of a unit, its name, and how many of it a duration must have.
+  const units = [[86400e9, "d", 2], [3600e9, "h", 2],
+    [1e9, "s", 1], [1e6, "ms", 1], [1e3, "µs", 1]];
+  const [size, unit] = units.find(([each, , least]) => ns >= each * least) ?? [1, "ns"];
   return `${Number((ns / size).toPrecision(3))} ${unit}`;
 }
 
