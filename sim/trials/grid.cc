@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <span>
 
 #include "sim/base/assert.h"
 #include "sim/base/errors.h"
@@ -184,6 +185,46 @@ GridAxis parse_grid(std::string_view text, std::string_view option) {
     axis.values.emplace_back(value);
   }
   return axis;
+}
+
+std::vector<std::string> short_names(const std::vector<std::string>& paths) {
+  std::vector<std::string> names;
+  for (const std::string& path : paths) {
+    std::size_t dot = path.rfind('.');
+    const auto ends_alike = [&](const std::string& other) {
+      return ("." + other).ends_with(std::string_view(path).substr(dot));
+    };
+    // The index of a list says nothing without the name of the list.
+    const auto is_index = [&] {
+      return path.find_first_not_of("0123456789", dot + 1) == path.npos;
+    };
+    while (dot != path.npos && (is_index() || std::ranges::count_if(paths, ends_alike) > 1))
+      dot = dot == 0 ? path.npos : path.rfind('.', dot - 1);
+    names.push_back(dot == path.npos ? path : path.substr(dot + 1));
+  }
+  return names;
+}
+
+std::vector<std::string> axis_names(const std::vector<GridAxis>& typed,
+                                    const std::vector<std::string>& full_paths) {
+  std::vector<std::string> names = short_names(full_paths);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (typed[i].path != full_paths[i]) names[i] = typed[i].path;
+  }
+  return names;
+}
+
+void require_independent_axes(const std::vector<std::string>& full_paths) {
+  for (std::size_t later = 0; later < full_paths.size(); ++later) {
+    const std::string& path = full_paths[later];
+    for (const std::string& earlier : std::span(full_paths).first(later)) {
+      if (earlier == path)
+        throw UsageError{ErrorCode::duplicate, "--vary names " + path + " twice"};
+      if (!earlier.starts_with(path + ".")) continue;
+      throw UsageError{ErrorCode::duplicate, "--vary " + path + " overwrites " + earlier +
+                                                 "; give the two in the other order"};
+    }
+  }
 }
 
 std::vector<std::vector<std::string>> grid_points(const std::vector<GridAxis>& axes) {

@@ -25,6 +25,18 @@ struct GridAxis {
 // quotes are not separators. Throws a UsageError that names the option.
 GridAxis parse_grid(std::string_view text, std::string_view option = "--vary");
 
+// Returns the shortest end of each path that tells it from the others: "loss" for "network.loss",
+// but "web.count" for "nodes.web.count" beside "nodes.db.count".
+std::vector<std::string> short_names(const std::vector<std::string>& paths);
+// Returns the names of the axes for people. If the user has abbreviated a path, that is its name.
+// Otherwise it is the short name of the full path.
+std::vector<std::string> axis_names(const std::vector<GridAxis>& typed,
+                                    const std::vector<std::string>& full_paths);
+
+// Throws a UsageError if an axis would overwrite an earlier one, whose values would then label runs
+// that did not use them.
+void require_independent_axes(const std::vector<std::string>& full_paths);
+
 // Returns every combination of values, with the last axis varying fastest. A grid without axes has
 // one empty point.
 std::vector<std::vector<std::string>> grid_points(const std::vector<GridAxis>& axes);

@@ -11,6 +11,8 @@ namespace ballast {
 struct Interval {
   double low = 0;
   double high = 1;
+
+  bool lies_above(const Interval& other) const { return low > other.high; }
 };
 // Returns the interval from 0 to 1 if there are no runs.
 Interval failure_probability(std::uint64_t failures, std::uint64_t runs);

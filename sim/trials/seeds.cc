@@ -1,5 +1,6 @@
 #include "sim/trials/seeds.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "sim/base/errors.h"
@@ -74,6 +75,19 @@ SeedList SeedList::parse(std::string_view text) {
   }
   return seeds;
 }
+
+SeedList SeedList::fresh(std::uint64_t count) const {
+  std::uint64_t first = std::ranges::max(ranges_, {}, &Range::last).last + 1;
+  if (first > UINT64_MAX - count) first = 0;
+  const auto overlaps = [&](const Range& range) {
+    return first <= range.last && range.first < first + count;
+  };
+  while (std::ranges::any_of(ranges_, overlaps))
+    first = std::ranges::find_if(ranges_, overlaps)->last + 1;
+  return parse(std::to_string(first) + ".." + std::to_string(first + count - 1));
+}
+
+SeedList SeedList::fresh_for_bounds() const { return fresh(std::min(3 * size(), max_size)); }
 
 std::string SeedList::single_seed_hint() const {
   if (size_ != 1 || text_.find("..") != text_.npos || (*this)[0] < 2) return {};

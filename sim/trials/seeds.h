@@ -26,6 +26,13 @@ class SeedList {
   // Counts from 0 in the order of the text. Returns 0 for an index beyond the end.
   std::uint64_t operator[](std::uint64_t index) const;
   const std::string& text() const { return text_; }
+  // Returns `count` consecutive seeds that this list lacks: those after its highest one, if there
+  // is room. A choice that these seeds have made can be confirmed there without bias. REQUIRES a
+  // count from 1 to max_size.
+  SeedList fresh(std::uint64_t count) const;
+  // Returns three fresh seeds for each of this list, to confirm that a bound holds in every run.
+  // The usual 20 seeds then give 60, which bound the probability of a miss below 5 %.
+  SeedList fresh_for_bounds() const;
   // For a single seed N, returns a hint on how to ask for N seeds; else an empty string.
   std::string single_seed_hint() const;
 

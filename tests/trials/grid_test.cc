@@ -84,3 +84,9 @@ TEST_CASE("an invalid grid is refused with the reason") {
   }
   check_golden("trials/grid_errors", table.text());
 }
+
+TEST_CASE("a short name is the shortest end of a path that no other path has") {
+  CHECK(short_names({"network.loss", "nodes.web.count", "nodes.db.count", "duration"}) ==
+        List{"loss", "web.count", "db.count", "duration"});
+  CHECK(short_names({"nodes.lb.config.weights.0"}) == List{"weights.0"});
+}

@@ -51,3 +51,14 @@ TEST_CASE("an invalid list of seeds is refused") {
     CHECK_THROWS_AS(SeedList::parse(wrong), UsageError);
   }
 }
+
+TEST_CASE("fresh seeds are none of the list, also at the end of their range") {
+  for (const char* text : {"1..20", "7,3", "0..5,18446744073709551614"}) {
+    CAPTURE(text);
+    const SeedList seeds = SeedList::parse(text);
+    const SeedList fresh = seeds.fresh_for_bounds();
+    CHECK(fresh.size() == 3 * seeds.size());
+    for (std::uint64_t i = 0; i < seeds.size(); ++i)
+      CHECK((seeds[i] < fresh[0] || seeds[i] > fresh[fresh.size() - 1]));
+  }
+}
