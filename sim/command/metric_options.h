@@ -9,6 +9,10 @@ namespace ballast {
 
 inline constexpr OptionSpec metrics_option{"--metrics", "A,B,C",
                                            "Show these metrics, as in p95,longest_outage"};
+inline constexpr OptionSpec require_option{
+    "--require", "BOUND",
+    "A bound for every run, as in 'p99<=200ms' or 'throughput>=40'; may be repeated",
+    Occurs::any_number};
 
 // Parses the value of --metrics, which may be empty.
 std::vector<Metric> parse_metrics(const std::string& list, std::span<const Metric> known);

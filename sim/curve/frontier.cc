@@ -1,9 +1,11 @@
 #include "sim/curve/frontier.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "sim/run/metrics.h"
 #include "sim/run/run.h"
+#include "sim/trials/interval.h"
 
 namespace ballast {
 namespace {
@@ -56,6 +58,152 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
   return probe;
 }
 
+// Returns the nearest multiple of `unit` from `value` on, upwards for a direction of 1 and
+// downwards for -1.
+std::int64_t round_towards(std::int64_t direction, std::int64_t value, std::int64_t unit) {
+  const std::int64_t below = value - (value % unit + unit) % unit;
+  return direction < 0 || below == value ? below : saturating_add(Time{below}, {unit}).ns;
+}
+
+class FrontierSearch {
+ public:
+  FrontierSearch(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
+                 const std::vector<Requirement>& required, const SeedList& seeds, Trials& trials)
+      : axis_(axis),
+        lowest_(lowest),
+        highest_(highest),
+        required_(required),
+        seeds_(seeds),
+        trials_(trials) {
+    while (step_ * 10 <= (highest - lowest) / lattice) step_ *= 10;
+    frontier_.fresh_seeds = seeds.fresh_for_bounds();
+  }
+
+  Frontier search() {
+    const bool lowest_breaks = breaks_at(lowest_);
+    if (breaks_at(highest_) == lowest_breaks) return frontier_;
+    towards_safety_ = lowest_breaks ? 1 : -1;
+    const auto [last_to_hold, first_to_break] = bisect();
+    probe_beyond(first_to_break);
+    const std::optional<std::int64_t> clear = nearest_clear_break(first_to_break);
+    settle(last_to_hold, clear.value_or(first_to_break));
+    for (const auto& [value, probe] : frontier_.probes) {
+      if (clear && is_safer(*clear, value) && probe.violated == 0)
+        frontier_.holds_again.push_back(value);
+    }
+    return frontier_;
+  }
+
+ private:
+  bool is_safer(std::int64_t a, std::int64_t b) const {
+    return towards_safety_ > 0 ? a > b : a < b;
+  }
+  std::int64_t safe_end() const { return towards_safety_ > 0 ? highest_ : lowest_; }
+  std::int64_t breaking_end() const { return towards_safety_ > 0 ? lowest_ : highest_; }
+  // Moves by a signed distance, but stays within the range.
+  std::int64_t moved(std::int64_t value, std::int64_t by) const {
+    return value + std::clamp(by, lowest_ - value, highest_ - value);
+  }
+
+  bool breaks_at(std::int64_t value) {
+    if (!frontier_.probes.contains(value))
+      frontier_.probes[value] = probe_seeds(axis_.scenario_at(value), required_, seeds_, trials_);
+    return frontier_.probes[value].violated > 0;
+  }
+
+  bool is_confirmed(std::int64_t value) {
+    if (breaks_at(value)) return false;
+    FrontierProbe& probe = frontier_.probes[value];
+    probe = probe_seeds(axis_.scenario_at(value), required_, frontier_.fresh_seeds, trials_);
+    probe.has_fresh_seeds = true;
+    return probe.violated == 0;
+  }
+
+  // Returns neighbouring values, of which the first holds and the second breaks.
+  std::pair<std::int64_t, std::int64_t> bisect() {
+    const bool lowest_breaks = towards_safety_ > 0;
+    std::int64_t low = lowest_;
+    std::int64_t high = highest_;
+    while (high - low > step_ && !trials_.out_of_time()) {
+      std::int64_t middle = low + (high - low) / 2;
+      middle = std::clamp((middle - lowest_) / step_ * step_ + lowest_, low + step_, high - 1);
+      (breaks_at(middle) == lowest_breaks ? low : high) = middle;
+    }
+    return lowest_breaks ? std::pair{high, low} : std::pair{low, high};
+  }
+
+  // Bisection assumes that all values beyond the frontier break. A few probes test that.
+  void probe_beyond(std::int64_t breaking) {
+    const std::int64_t gap = (breaking_end() - breaking) / (samples_beyond + 1);
+    for (std::int64_t i = 1; i <= samples_beyond && !trials_.out_of_time(); ++i)
+      breaks_at(breaking + gap * i);
+  }
+
+  // A value breaks clearly if all its runs do, or if its failure probability is significantly
+  // higher than that of a confirmed value can be.
+  std::optional<std::int64_t> nearest_clear_break(std::int64_t from) const {
+    const Interval confirmed = failure_probability(0, frontier_.fresh_seeds.size());
+    std::optional<std::int64_t> nearest;
+    for (const auto& [value, probe] : frontier_.probes) {
+      if (probe.violated == 0 || is_safer(value, from)) continue;
+      const bool is_clear = probe.violated == probe.runs ||
+                            failure_probability(probe.violated, probe.runs).lies_above(confirmed);
+      if (is_clear && (!nearest || is_safer(value, *nearest))) nearest = value;
+    }
+    return nearest;
+  }
+
+  // Returns the largest of 1, 10, 20, 50, 100, 200 and so on steps that fits into the distance.
+  // It skips 2 and 5, because a count of servers should not be rounded to an even number.
+  std::int64_t resolution_for(std::int64_t distance) const {
+    std::int64_t decade = step_;
+    while (decade <= distance / 10) decade *= 10;
+    if (decade == step_) return step_;
+    return decade * (distance / decade >= 5 ? 5 : distance / decade >= 2 ? 2 : 1);
+  }
+
+  // Retreats from `holding` over ever rounder values until one is confirmed. There is no bracket if
+  // even the safe end of the range breaks with a fresh seed.
+  void settle(std::int64_t holding, std::int64_t breaking) {
+    std::int64_t resolution = resolution_for(std::abs(holding - breaking));
+    while (!trials_.out_of_time()) {
+      if (resolution > step_)
+        holding =
+            std::clamp(round_towards(towards_safety_, holding, resolution), lowest_, highest_);
+      if (is_confirmed(holding)) break;
+      if (holding == safe_end()) return;
+      resolution = resolution_for(std::abs(holding - breaking));
+      holding = moved(holding, towards_safety_ * step_);
+    }
+    frontier_.bracket = {holding, first_break_after(holding, resolution)};
+  }
+
+  // Returns the nearest value of the same roundness that breaks, unless a nearer one with one more
+  // digit is already known to break.
+  std::int64_t first_break_after(std::int64_t holding, std::int64_t resolution) {
+    std::int64_t next = holding;
+    do {
+      next = moved(next, -towards_safety_ * resolution);
+    } while (!breaks_at(next) && !trials_.out_of_time());
+    const std::int64_t finer = std::max(resolution / 10, step_);
+    for (const auto& [value, probe] : frontier_.probes) {
+      const bool is_between = is_safer(holding, value) && is_safer(value, next);
+      if (is_between && probe.violated > 0 && value % finer == 0) next = value;
+    }
+    return next;
+  }
+
+  const FrontierAxis& axis_;
+  std::int64_t lowest_;
+  std::int64_t highest_;
+  const std::vector<Requirement>& required_;
+  const SeedList& seeds_;
+  Trials& trials_;
+  std::int64_t step_ = 1;
+  std::int64_t towards_safety_ = 1;  // This is 1 if higher values hold, and -1 if lower ones do.
+  Frontier frontier_;
+};
+
 }  // namespace
 
 std::vector<Metric> required_metrics(const std::vector<Requirement>& required) {
@@ -67,32 +215,7 @@ std::vector<Metric> required_metrics(const std::vector<Requirement>& required) {
 Frontier find_frontier(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
                        const std::vector<Requirement>& required, const SeedList& seeds,
                        Trials& trials) {
-  Frontier frontier;
-  const auto breaks_at = [&](std::int64_t value) {
-    if (!frontier.probes.contains(value)) {
-      frontier.probes[value] = probe_seeds(axis.scenario_at(value), required, seeds, trials);
-    }
-    return frontier.probes[value].violated > 0;
-  };
-  const bool lowest_breaks = breaks_at(lowest);
-  if (breaks_at(highest) == lowest_breaks) return frontier;
-  std::int64_t step = 1;
-  while (step * 10 <= (highest - lowest) / lattice) step *= 10;
-  std::int64_t low = lowest;
-  std::int64_t high = highest;
-  while (high - low > step && !trials.out_of_time()) {
-    std::int64_t middle = low + (high - low) / 2;
-    middle = std::clamp((middle - lowest) / step * step + lowest, low + step, high - 1);
-    (breaks_at(middle) == lowest_breaks ? low : high) = middle;
-  }
-  frontier.bracket = lowest_breaks ? std::pair{high, low} : std::pair{low, high};
-  // Bisection assumes that all values beyond the frontier break. A few probes test that.
-  const std::int64_t breaking = frontier.bracket->second;
-  const std::int64_t gap = ((lowest_breaks ? lowest : highest) - breaking) / (samples_beyond + 1);
-  for (std::int64_t i = 1; i <= samples_beyond && !trials.out_of_time(); ++i) {
-    breaks_at(breaking + gap * i);
-  }
-  return frontier;
+  return FrontierSearch(axis, lowest, highest, required, seeds, trials).search();
 }
 
 }  // namespace ballast

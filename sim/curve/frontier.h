@@ -1,4 +1,9 @@
 // Bisects one value of a scenario to find where a property or a requirement begins to break.
+//
+// If runs break only now and then, bisection still ends at two neighbouring values, but chance has
+// picked them: the last value that held is the one whose seeds were lucky. So the value that holds
+// must also hold with fresh seeds. And both values are rounded to the distance over which the runs
+// can tell a difference, which is that to the nearest value that clearly breaks.
 #pragma once
 
 #include <cstdint>
@@ -32,13 +37,17 @@ struct FrontierProbe {
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;        // at the end of the runs
   std::uint64_t first_seed = 0;  // the first seed with a violation
+  bool has_fresh_seeds = false;  // The value held with the given seeds, and these are further ones.
 };
 
 struct Frontier {
   std::map<std::int64_t, FrontierProbe> probes;  // by value
-  // Neighbouring values: the first holds and the second breaks. Either may be the larger. Absent if
-  // both ends of the range hold, or both break.
+  // The first value holds and the second breaks. Either may be the larger. Absent if both ends of
+  // the range hold, or both break.
   std::optional<std::pair<std::int64_t, std::int64_t>> bracket;
+  // These values hold although they lie beyond one that clearly breaks.
+  std::vector<std::int64_t> holds_again;
+  SeedList fresh_seeds;
 };
 
 std::vector<Metric> required_metrics(const std::vector<Requirement>& required);

@@ -81,8 +81,7 @@ class Diff(Case):
 class Frontier(Case):
     def test_the_smallest_intensity_that_breaks_is_bracketed(self):
         file = str(BUGS / "raft_no_up_to_date_check.json")
-        shown = self.ballast("frontier", file, "--vary", "faults.1.for=1ms:1s", "--seeds", "1..5",
-                             "--json").stdout
+        shown = self.ballast("frontier", file, "--vary", "faults.1.for=1ms:1s", "--json").stdout
         found = json.loads(shown)
         low, high = (float(found[key].removesuffix("ms")) for key in ("holds_at", "breaks_at"))
         self.assertLessEqual(high - low, 1.0)

@@ -1,6 +1,8 @@
 // `ballast frontier`: reads the range to search and prints the probes.
 #include "sim/curve/frontier.h"
 
+#include <algorithm>
+
 #include "sim/base/parse.h"
 #include "sim/base/rounded.h"
 #include "sim/command/interrupt.h"
@@ -123,6 +125,7 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     ResultRow row{
         {"value", "value", range.text(value)},
         {"runs", "runs", each.runs},
+        {"fresh_seeds", each.has_fresh_seeds},
         {"violated", "broken", each.violated},
         {"inconclusive", each.inconclusive},
         {"properties", object_cell(properties)},
@@ -141,6 +144,12 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     }
     row.push_back({"", "what broke", joined(broken)});
     table.rows.push_back(std::move(row));
+  }
+  if (std::ranges::any_of(frontier.probes,
+                          [](const auto& each) { return each.second.has_fresh_seeds; })) {
+    table.footnotes.push_back(
+        formatted("a value with {} runs held with the first seeds, and shows the fresh seeds {}",
+                  with_commas(frontier.fresh_seeds.size()), frontier.fresh_seeds.text()));
   }
   table.add_caveats_of_cells();
   const auto is_required = [&](const char* name) {
@@ -166,13 +175,14 @@ Result frontier_result(const Frontier& frontier, const Range& range, const Scena
     return result;
   }
   const auto& [holds, breaks] = *frontier.bracket;
+  const FrontierProbe& broken = frontier.probes.at(breaks);
   result.headline =
-      formatted("frontier: holds at {} (failure probability {}), breaks at {}", range.text(holds),
-                probability_text(frontier.probes.at(holds)), range.text(breaks));
+      formatted("frontier: holds at {} (failure probability {}), breaks at {} ({} of {})",
+                range.text(holds), probability_text(frontier.probes.at(holds)), range.text(breaks),
+                with_commas(broken.violated), counted(broken.runs, "run"));
   result.data.push_back({"holds_at", range.text(holds)});
   result.data.push_back({"breaks_at", range.text(breaks)});
-  for (const auto& [value, each] : frontier.probes) {
-    if ((value < breaks) == (holds < breaks) || each.violated > 0) continue;
+  for (const std::int64_t value : frontier.holds_again) {
     result.warnings.push_back(
         {"not_monotone", formatted("not monotone: holds again at {}, so {} values may break it too",
                                    range.text(value), holds < breaks ? "smaller" : "larger")});
@@ -180,7 +190,7 @@ Result frontier_result(const Frontier& frontier, const Range& range, const Scena
   const ScenarioOptions options = with_varied(base, range.path, range.text(breaks));
   result.next = {
       {"replay", formatted("{}{} --seed {}{}{}", own_command("run"), shell_quoted(options.file),
-                           frontier.probes.at(breaks).first_seed, scenario_arguments(options),
+                           broken.first_seed, scenario_arguments(options),
                            options.allow_programs ? " --allow-programs" : "")}};
   return result;
 }
@@ -228,12 +238,11 @@ CommandSpec frontier_spec() {
       "  ballast frontier scenario.json --vary nodes.endpoint.count=4:32 --require 'p99<=200ms'\n\n"
       "PATH is written as for --set. LOW and HIGH are durations, percentages, rates such as\n"
       "40/s, or whole numbers. Either end may be the one that breaks. A value holds if every\n"
-      "seed does. `ballast describe metrics` lists the metrics.",
+      "seed does, and then three times as many fresh seeds. The answer is as precise as the runs\n"
+      "allow. `ballast describe metrics` lists the metrics.",
       {file_option,
        {"--vary", "PATH=LOW:HIGH", "The setting to vary, and its range", Occurs::once},
-       {"--require", "BOUND",
-        "A bound for every run, as in 'p99<=200ms' or 'throughput>=40'; may be repeated",
-        Occurs::any_number},
+       require_option,
        {"--seeds", "A..B", "Seeds to run at each value; default 1..20"},
        set_option,
        until_option,
