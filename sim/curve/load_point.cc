@@ -7,21 +7,23 @@
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
+#include "sim/measure/steady_state.h"
 #include "sim/run/metrics.h"
 #include "sim/run/run.h"
 
 namespace ballast {
 namespace {
 
-// The warm-up and the window last at least this many times the latency of the first answer.
-constexpr std::int64_t warmup_latencies = 5;
+// The window lasts at least this many times the latency of the first answer.
 constexpr std::int64_t window_latencies = 15;
+// A window is at most this many times as long as asked for; see enough_requests().
+constexpr std::uint64_t max_window_factor = 3;
 
 // Finds the window of a run, measures it, and then stops the run.
 class LoadWindow final : public Recorder, public RunProgress {
  public:
   LoadWindow(std::uint64_t requests, const volatile int* interrupted)
-      : requests_(requests), interrupted_(interrupted) {}
+      : requests_(requests), interrupted_(interrupted), next_warmup_test_(requests / 2) {}
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence&, const World&) override {}
@@ -38,7 +40,6 @@ class LoadWindow final : public Recorder, public RunProgress {
     if (workload.jobs) earliest_ = saturating_add(start_, workload.jobs->warmup_time());
     if (scenario.faults.empty()) return;
     latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
-    earliest_ = std::max(earliest_, start_ + (*latest_ - start_) / 5);
   }
 
   void line(const HistoryLine& line) override {
@@ -50,8 +51,10 @@ class LoadWindow final : public Recorder, public RunProgress {
     const Duration waited = op.returned - op.invoked;
     const bool is_ok = op.outcome == Completion::ok;
     if (!first_latency_) first_latency_ = is_ok ? waited : Duration{};
-    if (!from) return;
-    is_ok ? answered.record(waited) : failed.record(std::max(waited, timeout_));
+    const Duration latency = is_ok ? waited : std::max(waited, timeout_);
+    if (!from) return warmup_.ended(op.number, is_ok, latency);
+    // With faults, an earlier request may have waited for the first election.
+    if (!latest_ || op.invoked >= *from) (is_ok ? answered : failed).record(latency);
   }
 
   // With faults the window ends with the run, whose last sample comes just before.
@@ -75,26 +78,38 @@ class LoadWindow final : public Recorder, public RunProgress {
   std::vector<Usage> usage;  // by server
 
  private:
-  // Whether a phase that began at `since` has had its requests, and has lasted long enough.
-  bool is_over(Time since, Time now, std::uint64_t requests, std::int64_t latencies) const {
-    return invoked >= requests && first_latency_ && (now - since) / latencies >= *first_latency_;
+  // Whether a window that began at `since` has had its requests, and has lasted long enough.
+  bool is_over(Time since, Time now, std::uint64_t requests) const {
+    return invoked >= requests && first_latency_ &&
+           (now - since) / window_latencies >= *first_latency_;
   }
 
-  // A long queue settles slowly. The limit ends a run whose backlog grows for ever.
+  // A long queue changes slowly. The limit ends a run whose backlog grows for ever.
   std::uint64_t enough_requests() const {
-    return std::clamp(static_cast<std::uint64_t>(open_) * 10, requests_, 3 * requests_);
+    return std::clamp(static_cast<std::uint64_t>(open_) * 10, requests_,
+                      max_window_factor * requests_);
+  }
+
+  // The test needs a sample, so it is first made after half as many requests as the window has, and
+  // then whenever a quarter more have begun. An overloaded system never warms up. Its window begins
+  // after half of the longest window, and shows that its backlog grows.
+  bool may_begin_window(Time now) {
+    if (now < earliest_) return false;
+    if (latest_) return first_latency_.has_value();
+    if (invoked < next_warmup_test_) return false;
+    next_warmup_test_ = invoked + invoked / 4;
+    return warmup_.has_warmed_up() || is_over(start_, now, max_window_factor * requests_ / 2);
   }
 
   void invoke(Time now) {
-    if (!from) {
-      if (now >= earliest_ &&
-          (latest_ || is_over(start_, now, enough_requests() / 2, warmup_latencies))) {
-        from = now;
-        requests_ = enough_requests();
-        invoked = 0;
-        add_usage(-1);
-      }
-    } else if (!latest_ && is_over(*from, now, requests_, window_latencies)) {
+    if (!from && may_begin_window(now)) {
+      from = now;
+      requests_ = enough_requests();
+      invoked = 0;
+      add_usage(-1);
+    } else if (!from) {
+      warmup_.began(now, static_cast<std::uint64_t>(open_));
+    } else if (!latest_ && is_over(*from, now, requests_)) {
       return close(now);
     }
     ++invoked;
@@ -115,6 +130,8 @@ class LoadWindow final : public Recorder, public RunProgress {
 
   std::uint64_t requests_;
   const volatile int* interrupted_;
+  SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
+  std::uint64_t next_warmup_test_;
   const World* world_ = nullptr;
   Duration timeout_;
   Time start_;
@@ -144,6 +161,8 @@ std::string to_text(OfferedLoad load) {
   if (load.clients > 0)
     return with_commas(load.clients) + (load.clients == 1 ? " client" : " clients");
   if (load.milli >= 100'000) return with_commas((load.milli + 500) / 1000) + "/s";
+  if (load.milli >= 1'000 && load.milli < 10'000 && load.milli % 100 != 0)
+    return fixed_point(static_cast<std::int64_t>(load.milli + 5) / 10, 2) + "/s";
   if (load.milli >= 1'000)
     return fixed_point(static_cast<std::int64_t>(load.milli + 50) / 100, 1) + "/s";
   return fixed_point(static_cast<std::int64_t>(load.milli), 3) + "/s";

@@ -1,8 +1,11 @@
 // Measures a scenario under one load, in its steady state.
 //
-// The clients start when the servers have had time to elect a leader. A warm-up follows, and then a
-// window. Both last for a number of requests, so every load is measured equally well. A scenario
-// with faults keeps its own start and duration instead, and the first fifth is the warm-up.
+// The clients start when the servers have had time to elect a leader. A warm-up follows, whose end
+// SteadyState detects, and then a window. The window lasts for a number of requests, so every load
+// is measured equally well.
+//
+// A scenario with faults has no steady state. It keeps its own start and duration, and its window
+// begins when the first request has ended, so that all loads meet the same faults.
 #pragma once
 
 #include <array>

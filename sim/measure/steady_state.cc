@@ -12,6 +12,8 @@ constexpr std::size_t least_batches = 20;
 constexpr std::size_t max_batches = 30;
 constexpr std::int64_t max_lag_1_milli = 200;
 constexpr unsigned checks_in_a_row = 3;
+// An influence that decays exponentially has fallen below 1 % after five of its time constants.
+constexpr std::uint64_t warmup_correlation_times = 5;
 
 // The run length, in correlation times, that a reliable interval needs. When waiting is rare, a few
 // long queues dominate the mean. A run that has seen too few of them underestimates both the mean
@@ -132,6 +134,24 @@ std::size_t SteadyState::cut_by_scenario(std::size_t full) const {
   return cut;
 }
 
+SteadyState::FoundWarmup SteadyState::find_warmup(std::size_t full) const {
+  const std::size_t by_mser = warmup_cells(cell_means(full));
+  const std::uint64_t least =
+      warmup_correlation_times *
+      std::max(correlation_time(batches_of(by_mser, full)), mean_in_flight(full));
+  const std::uint64_t least_cells = (least + cell_size() - 1) / cell_size();
+  const bool has_ended = by_mser < full / 2 && least_cells <= full / 2;
+  if (least_cells <= by_mser) return {by_mser, /*is_from_mser=*/true, has_ended};
+  return {static_cast<std::size_t>(std::min<std::uint64_t>(least_cells, full / 2)),
+          /*is_from_mser=*/false, has_ended};
+}
+
+std::uint64_t SteadyState::mean_in_flight(std::size_t full) const {
+  Wide found = 0;
+  for (std::size_t i = 0; i < full; ++i) found += cells_[i].found;
+  return full == 0 ? 0 : static_cast<std::uint64_t>(found / (full * cell_size()));
+}
+
 // The correlation time, in operations, of the number in flight: the variance of its batch means
 // divided by the variance that independent samples would give.
 std::uint64_t SteadyState::correlation_time(const Batches& batches) const {
@@ -206,15 +226,10 @@ StatisticsReport SteadyState::report() const {
   if (!spec_.warmup.found()) {
     cut = cut_by_scenario(full);
   } else {
-    cut = warmup_cells(cell_means(full));
-    report.cut_by_mser = true;
-    const std::uint64_t least = 5 * correlation_time(batches_of(cut, full));
-    const std::uint64_t least_cells = (least + cell_size() - 1) / cell_size();
-    settled = cut < full / 2 && least_cells <= full / 2;
-    if (least_cells > cut) {
-      cut = static_cast<std::size_t>(std::min<std::uint64_t>(least_cells, full / 2));
-      report.cut_by_mser = false;
-    }
+    const FoundWarmup found = find_warmup(full);
+    cut = found.cells;
+    report.cut_by_mser = found.is_from_mser;
+    settled = found.has_ended;
   }
   const Batches batches = batches_of(cut, full);
   report.cut = batches.first * cell_size();

@@ -7,7 +7,8 @@
 //   warm-up    the cells that MSER-5 discards, if they differ significantly from the rest, but at
 //              least five correlation times of the number of operations in flight. That time is
 //              measured; for an M/M/1 queue at load rho the result is about 20 / (1 - rho)^2
-//              service times.
+//              service times. It is no shorter than an operation's stay, which by Little's law
+//              lasts for as many arrivals as there are operations in flight.
 //   batches    20 to 30 of equal size, as short as they can be while successive means are nearly
 //              uncorrelated (lag 1 below 0.2), and Student's interval around their mean, widened
 //              for their skewness.
@@ -75,6 +76,8 @@ class SteadyState {
   // runs only after a fifth more operations have ended, so calls are cheap.
   bool enough();
   StatisticsReport report() const;
+  // Whether the warm-up has ended within the first half of the operations so far.
+  bool has_warmed_up() const { return find_warmup(full_cells()).has_ended; }
 
  private:
   static constexpr std::size_t max_cells = 1024;
@@ -95,6 +98,12 @@ class SteadyState {
     std::vector<std::int64_t> means;
   };
 
+  struct FoundWarmup {
+    std::size_t cells = 0;
+    bool is_from_mser = true;  // Otherwise the correlation time has made it longer.
+    bool has_ended = false;
+  };
+
   std::uint64_t cell_size() const { return std::uint64_t{5} << doublings_; }
   std::size_t cell_of(std::uint64_t number) const {
     return static_cast<std::size_t>(number / 5 >> doublings_);
@@ -103,6 +112,8 @@ class SteadyState {
   std::size_t full_cells() const;
   std::vector<std::int64_t> cell_means(std::size_t count) const;
   std::size_t cut_by_scenario(std::size_t full) const;
+  FoundWarmup find_warmup(std::size_t full) const;
+  std::uint64_t mean_in_flight(std::size_t full) const;
   std::uint64_t correlation_time(const Batches& batches) const;
   Batches batches_of(std::size_t first, std::size_t full) const;
   Batches batches_of_size(std::size_t first, std::size_t full, std::size_t cells) const;

@@ -202,7 +202,8 @@ TEST_CASE("a closed loop keeps Little's law, and each resource the utilisation l
   const double alone = value_of(measure_load(raft, {.clients = 1}, 1, 500, nullptr), "mean");
   for (const std::uint32_t clients : {10u, 50u, 300u}) {
     CAPTURE(clients);
-    const LoadRun run = measure_load(raft, {.clients = clients}, 1, 5'000, nullptr);
+    // The answers come in waves, so the edges of a short window would show in its throughput.
+    const LoadRun run = measure_load(raft, {.clients = clients}, 1, 20'000, nullptr);
     const double throughput = value_of(run, "throughput");
     CHECK(throughput * value_of(run, "mean") == within(1, clients));
     CHECK(throughput <= 1.01 * std::min(clients / alone, 1 / (6 * cost_c)));
