@@ -15,10 +15,24 @@ constexpr int objective_bisections = 4;
 // A resource counts as full from here on, in millionths.
 constexpr std::uint64_t full_share = 900'000;
 
-// Rounds to three digits, so that people can type the load again.
-std::uint64_t three_digits(std::uint64_t milli) {
+// Ten runs fill the groups from which an interval is taken; see over_runs.h. The interval of a
+// capacity uses no more seeds than that, because the resolution of its search then dominates it.
+constexpr std::uint64_t seeds_for_interval = 10;
+// A confirmation measures this many times the requests of a point, which narrows its interval.
+constexpr std::uint64_t confirming_window_factor = 2;
+// The search for a confirmed load ends once it is this close to a load that was not, in percent.
+constexpr std::uint64_t confirming_precision = 5;
+
+// Returns the value of the last of three digits.
+std::uint64_t third_digit_of(std::uint64_t milli) {
   std::uint64_t unit = 1;
   while (milli / unit >= 1000) unit *= 10;
+  return unit;
+}
+
+// Rounds to three digits, so that people can type the load again.
+std::uint64_t three_digits(std::uint64_t milli) {
+  const std::uint64_t unit = third_digit_of(milli);
   return std::clamp((milli + unit / 2) / unit * unit, least_milli, OfferedLoad::max_milli);
 }
 
@@ -56,6 +70,11 @@ class CurveMeasurer {
       add_points(next_to_objective());
     }
     for (CurveLine& line : lines_) settle_capacity(line);
+    if (seeds_.size() > 1) find_capacity_intervals();
+    for (std::size_t line = 0; options_.objective && line < lines_.size(); ++line) {
+      if (lines_[line].within(options_) == nullptr) continue;
+      finds_loads ? confirm_found_load(line) : confirm_given_load(line);
+    }
     if (options_.finds_bottleneck) find_gains();
     return std::move(lines_);
   }
@@ -93,11 +112,12 @@ class CurveMeasurer {
   // With an `upgraded` scenario, the line stays as it is, and `known` is where the search starts.
   Bracket search(std::size_t line, std::uint64_t load, std::uint64_t factor,
                  std::uint64_t precision, std::uint64_t requests,
-                 const Scenario* upgraded = nullptr, Bracket known = {0, 0, 0}) {
+                 const Scenario* upgraded = nullptr, Bracket known = {0, 0, 0},
+                 std::uint64_t seed_index = 0) {
     const std::uint64_t lowest = std::max(load / 16, least_milli);
     while (!trials_.out_of_time()) {
       const LoadRun run =
-          run_once(upgraded ? *upgraded : variants_[line], {load}, seeds_[0], requests);
+          run_once(upgraded ? *upgraded : variants_[line], {load}, seeds_[seed_index], requests);
       if (!upgraded) note_trouble(line, {load}, seeds_[0], run);
       if (run.keep_up(lines_[line].cost_of_faults)) {
         known = {load, Ratio{run.invoked - run.unserved(), run.invoked}.of(load), known.high};
@@ -216,27 +236,98 @@ class CurveMeasurer {
     });
     for (std::size_t i = 0; i < wanted.size(); ++i) {
       const auto& [line, load] = wanted[i];
-      CurvePoint point;
-      point.load = load;
-      std::uint64_t complete = 0;
-      for (std::size_t s = 0; s < seeds; ++s) {
-        note_trouble(line, load, seeds_[s], runs[i * seeds + s]);
-        add_run(point, runs[i * seeds + s], s);
-        complete += runs[i * seeds + s].trouble.empty();
-      }
-      if (complete == 0) continue;
-      point.is_overloaded = !point.keep_up(lines_[line].cost_of_faults);
-      for (BusiestNode& most : point.busiest) most.share /= complete;
+      std::optional<CurvePoint> point =
+          point_of(line, load, seeds_, std::span(runs).subspan(i * seeds, seeds));
+      if (!point) continue;
       std::vector<CurvePoint>& points = lines_[line].points;
-      const auto is_later = [&](const CurvePoint& other) { return point.load < other.load; };
-      points.insert(std::find_if(points.begin(), points.end(), is_later), std::move(point));
+      const auto is_later = [&](const CurvePoint& other) { return point->load < other.load; };
+      points.insert(std::find_if(points.begin(), points.end(), is_later), std::move(*point));
+    }
+  }
+
+  // Sums up a run for each of the seeds. Returns nothing if none of them has completed its window.
+  std::optional<CurvePoint> point_of(std::size_t line, OfferedLoad load, const SeedList& seeds,
+                                     std::span<const LoadRun> runs) {
+    CurvePoint point;
+    point.load = load;
+    std::uint64_t complete = 0;
+    for (std::size_t s = 0; s < runs.size(); ++s) {
+      note_trouble(line, load, seeds[s], runs[s]);
+      add_run(point, runs[s], s);
+      complete += runs[s].trouble.empty();
+    }
+    if (complete == 0) return std::nullopt;
+    point.is_overloaded = !point.keep_up(lines_[line].cost_of_faults);
+    for (BusiestNode& most : point.busiest) most.share /= complete;
+    return point;
+  }
+
+  // The whole 95 % interval must meet the objective. If the runs give no whole interval, as for
+  // the maximum, a rare percentile or a metric that does not vary, each of them must.
+  bool clearly_meets_objective(const CurvePoint& point) const {
+    const Requirement& objective = *options_.objective;
+    if (point.is_overloaded || point.is_unfinished) return false;
+    const MetricEstimate estimate =
+        point.totals.estimate(options_.metrics, index_of(options_.metrics, objective.metric.name));
+    if (!estimate.low || !estimate.high) return !point.has_run_beyond_objective;
+    const auto meets_objective = [&](WideSigned fine) {
+      return objective.is_met_by(static_cast<std::uint64_t>(fine >> fine_bits));
+    };
+    return meets_objective(*estimate.low) && meets_objective(*estimate.high);
+  }
+
+  // Runs the load with fresh seeds, and keeps the result if it clearly meets the objective.
+  bool confirm(std::size_t line, OfferedLoad load) {
+    const SeedList seeds = confirming_seeds(seeds_);
+    // Some metrics, such as lost_writes, come from the checks.
+    const bool checked = !options_.objective->metric.is_pooled;
+    std::vector<LoadRun> runs(seeds.size());
+    trials_.run_all(runs.size(), [&](std::size_t i) {
+      runs[i] =
+          run_once(variants_[line], load, seeds[i], confirming_window_factor * requests_, checked);
+    });
+    std::optional<CurvePoint> point = point_of(line, load, seeds, runs);
+    if (!point || !clearly_meets_objective(*point)) return false;
+    lines_[line].confirmed = std::move(point);
+    return true;
+  }
+
+  // Tries the user's loads, from the last one that met the objective downwards.
+  void confirm_given_load(std::size_t line) {
+    const std::vector<CurvePoint>& points = lines_[line].points;
+    auto count = static_cast<std::size_t>(lines_[line].within(options_) - points.data()) + 1;
+    while (count > 0 && !trials_.out_of_time() && !confirm(line, points[count - 1].load)) --count;
+  }
+
+  // Lowers the load in doubling steps until it is confirmed, and then bisects the last step.
+  void confirm_found_load(std::size_t line) {
+    const std::uint64_t lightest = round_rate_down(lines_[line].points.front().load.milli);
+    std::uint64_t low = lines_[line].within(options_)->load.milli;
+    // Without failures, a short run may keep up with a little more than the capacity.
+    if (lines_[line].is_saturated && lines_[line].cost_of_faults == 0)
+      low = std::min(low, lines_[line].capacity);
+    low = round_rate_down(low);
+    std::uint64_t high = low;
+    for (std::uint64_t percent = 2; !confirm(line, {low}); percent *= 2) {
+      if (low <= lightest || trials_.out_of_time()) return;
+      high = low;
+      low = std::max(round_rate_down(low * (100 - std::min<std::uint64_t>(percent, 50)) / 100),
+                     lightest);
+    }
+    while ((high - low) * 100 > low * confirming_precision && !trials_.out_of_time()) {
+      const std::uint64_t middle = round_rate_down((low + high) / 2);
+      if (middle <= low) break;
+      (confirm(line, {middle}) ? low : high) = middle;
     }
   }
 
   void add_run(CurvePoint& point, const LoadRun& run, std::uint64_t place) const {
     point.add(run);
-    point.is_unfinished |= options_.objective &&
-                           std::ranges::count(run.unfinished, options_.objective->metric.name) > 0;
+    if (const std::optional<Requirement>& objective = options_.objective) {
+      point.is_unfinished |= std::ranges::count(run.unfinished, objective->metric.name) > 0;
+      const std::optional<std::uint64_t> value = run.metrics.value(objective->metric);
+      point.has_run_beyond_objective |= !value || !objective->is_met_by(*value);
+    }
     point.totals.add(options_.metrics, run.metrics, place);
     for (std::size_t r = 0; r < resource_count; ++r) {
       const std::uint64_t sum = point.busiest[r].share + run.busiest[r].share;
@@ -256,17 +347,60 @@ class CurveMeasurer {
         std::ranges::max(most->busiest, {}, &BusiestNode::share).share >= full_share;
   }
 
-  // The capacity of a line, or of one of its upgrades, with the first seed. An upgrade starts just
-  // above the line's `own` capacity, so one run shows that it adds nothing. A closed loop keeps its
+  // The capacity of a line, or of one of its upgrades, with one seed. An upgrade starts just above
+  // the line's `own` capacity, so one run shows that it adds nothing. A closed loop keeps its
   // clients.
-  Bracket capacity_of(std::size_t line, const Scenario& scenario, const Bracket* own) {
+  Bracket capacity_of(std::size_t line, const Scenario& scenario, const Bracket* own,
+                      std::uint64_t seed_index = 0) {
     const OfferedLoad load = lines_[line].heaviest()->load;
-    if (load.clients > 0) return {0, goodput_of(run_once(scenario, load, seeds_[0], requests_)), 0};
+    if (load.clients > 0)
+      return {0, goodput_of(run_once(scenario, load, seeds_[seed_index], requests_)), 0};
     if (own == nullptr)
-      return search(line, load.milli, options_.loads.empty() ? 104 : 200, 2, requests_, &scenario);
+      return search(line, load.milli, options_.loads.empty() ? 104 : 200, 2, requests_, &scenario,
+                    {0, 0, 0}, seed_index);
     constexpr std::uint64_t step = CapacityGain::least_percent;
     const std::uint64_t first = std::min(own->low * (100 + step) / 100 + 1, OfferedLoad::max_milli);
     return search(line, first, 200, step, requests_, &scenario, {own->low, own->goodput, 0});
+  }
+
+  // The search of each seed ends with a goodput that it has sustained, and a load that it has not.
+  // The interval reaches from below the mean of the former to above the mean of the latter, so it
+  // covers both the variation between seeds and the resolution of the search.
+  void set_capacity_interval(CurveLine& line, std::span<const Bracket> by_seed) const {
+    const bool is_closed = line.heaviest()->load.clients > 0;
+    std::vector<std::int64_t> sustained, too_much;
+    for (const Bracket& each : by_seed) {
+      if (!is_closed && each.high == 0) return;
+      const std::uint64_t served = each.high - each.high * line.cost_of_faults / 1'000'000;
+      sustained.push_back(static_cast<std::int64_t>(each.goodput));
+      too_much.push_back(static_cast<std::int64_t>(is_closed ? each.goodput : served));
+    }
+    const Estimate below = estimate(sustained, {95, 100});
+    const Estimate above = estimate(too_much, {95, 100});
+    const auto lowest = static_cast<std::uint64_t>(below.mean);
+    const std::uint64_t low = std::min(lowest - std::min(lowest, below.half_width), line.capacity);
+    const std::uint64_t high =
+        std::max(static_cast<std::uint64_t>(above.mean) + above.half_width, line.capacity);
+    const std::uint64_t low_unit = third_digit_of(low), high_unit = third_digit_of(high);
+    line.capacity_interval = {low / low_unit * low_unit,
+                              (high + high_unit - 1) / high_unit * high_unit};
+  }
+
+  void find_capacity_intervals() {
+    const std::size_t seeds = std::min(seeds_.size(), seeds_for_interval);
+    const auto has_capacity = [](const CurveLine& line) {
+      return line.is_saturated && line.heaviest() != nullptr;
+    };
+    std::vector<Bracket> found(lines_.size() * seeds);
+    trials_.run_all(found.size(), [&](std::size_t i) {
+      const std::size_t line = i / seeds;
+      if (has_capacity(lines_[line]))
+        found[i] = capacity_of(line, variants_[line], nullptr, i % seeds);
+    });
+    for (std::size_t line = 0; line < lines_.size(); ++line) {
+      if (has_capacity(lines_[line]))
+        set_capacity_interval(lines_[line], std::span(found).subspan(line * seeds, seeds));
+    }
   }
 
   void find_gains() {
@@ -364,6 +498,17 @@ const CapacityGain* CurveLine::bottleneck() const {
   return &*std::ranges::min_element(gains, {}, [&](const CapacityGain& gain) {
     return std::pair(gain.percent * 10 < gains.front().percent * 8, gain.groups.size());
   });
+}
+
+SeedList confirming_seeds(const SeedList& seeds) {
+  return seeds.fresh(std::max(seeds.size(), seeds_for_interval));
+}
+
+std::uint64_t round_rate_down(std::uint64_t milli) {
+  std::uint64_t unit = 1;
+  while (milli / unit >= 100) unit *= 10;
+  if (milli / unit < 30 && unit > 1) unit /= 2;
+  return milli / unit * unit;
 }
 
 std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,

@@ -27,6 +27,8 @@ struct CurvePoint : RequestCounts {
   bool is_overloaded = false;
   // A run has ended during the outage or the failover that the objective bounds.
   bool is_unfinished = false;
+  // Some run misses the objective by its own value, or has none.
+  bool has_run_beyond_objective = false;
 
   // Over all seeds, on the scale of MetricValue::value; nothing if no run has the metric.
   std::optional<std::uint64_t> value(std::span<const Metric> metrics, std::string_view name) const;
@@ -53,6 +55,12 @@ struct CapacityGain {
   std::uint64_t percent = 0;
 };
 
+// A 95 % interval of the capacity, in thousandths per second.
+struct CapacityInterval {
+  std::uint64_t low = 0;
+  std::uint64_t high = 0;
+};
+
 struct CurveOptions;
 
 struct CurveLine {
@@ -61,6 +69,11 @@ struct CurveLine {
   // up with no load. It is a lower bound unless `is_saturated`.
   std::uint64_t capacity = 0;
   bool is_saturated = false;
+  // This is known if the line is saturated, and there are several seeds.
+  std::optional<CapacityInterval> capacity_interval;
+  // These are the runs at the highest load that fresh seeds have confirmed to meet the objective.
+  // The points alone would promise too much, because the last one that meets it is often lucky.
+  std::optional<CurvePoint> confirmed;
   // The share of the requests that the faults cost at a light load, in millionths. These failures
   // are no sign of overload.
   std::uint64_t cost_of_faults = 0;
@@ -92,6 +105,11 @@ struct CurveOptions {
   // Hears of each finished run, on its thread.
   std::function<void()> progress = [] {};
 };
+
+// Returns the seeds with which a curve confirms the load within its objective.
+SeedList confirming_seeds(const SeedList& seeds);
+// Rounds a rate down to two digits. Below 30 the step is a half, so that at most 5 % are lost.
+std::uint64_t round_rate_down(std::uint64_t milli);
 
 // Returns a line for each variant. REQUIRES that why_load_is_fixed() is empty for all. The result
 // is meaningless if `trials` runs out of time.

@@ -46,11 +46,11 @@ std::vector<OfferedLoad> given_loads(const Arguments& arguments) {
   return loads;
 }
 
-// The last step of the path, unless another axis ends alike.
-std::string axis_name(const GridAxis& axis, const std::vector<GridAxis>& axes) {
-  const auto last = [](const GridAxis& each) { return each.path.substr(each.path.rfind('.') + 1); };
-  const auto is_alike = [&](const GridAxis& other) { return last(other) == last(axis); };
-  return std::count_if(axes.begin(), axes.end(), is_alike) > 1 ? axis.path : last(axis);
+// Returns the short name of each axis.
+std::vector<std::string> names_of_axes(const std::vector<GridAxis>& axes) {
+  std::vector<std::string> paths;
+  for (const GridAxis& axis : axes) paths.push_back(axis.path);
+  return short_names(paths);
 }
 
 void require_curve(const Scenario& scenario, const std::string& file, bool finds_loads) {
@@ -87,13 +87,13 @@ Scenario load_variant(const Arguments& arguments, ScenarioLoader& loader, const 
                       const std::vector<GridAxis>& axes, const std::vector<std::string>& values,
                       std::string& label) {
   ScenarioOptions options = scenario_options(arguments, file);
+  const std::vector<std::string> names = names_of_axes(axes);
   for (std::size_t i = 0; i < axes.size(); ++i) {
     options.varied.push_back(axes[i].path + "=" + values[i]);
     // A bare number says nothing without its name.
     const bool is_word = values[i].find_first_of("0123456789") > 0 && values[i] != "true" &&
                          values[i] != "false" && values[i] != "null";
-    label +=
-        (label.empty() ? "" : ", ") + (is_word ? "" : axis_name(axes[i], axes) + " ") + values[i];
+    label += (label.empty() ? "" : ", ") + (is_word ? "" : names[i] + " ") + values[i];
   }
   std::vector<std::string> paths;
   Scenario scenario = loader.load(options, &paths);
@@ -115,14 +115,16 @@ void load_variants(const Arguments& arguments, Curves& curves) {
   const std::vector<GridAxis> axes = axes_of(arguments, files.size());
   const std::unique_ptr<ScenarioLoader> loader = loader_for(arguments, files);
   if (files.size() > 1) curves.varied = "file";
-  for (const GridAxis& axis : axes)
-    curves.varied += (curves.varied.empty() ? "" : ", ") + axis_name(axis, axes);
+  curves.varied = joined({curves.varied, joined(names_of_axes(axes))});
   for (const std::string& file : files) {
     for (const std::vector<std::string>& values : grid_points(axes)) {
       std::string label = files.size() > 1 ? utf8(file) : "";
       const Scenario& variant =
           curves.variants.emplace_back(load_variant(arguments, *loader, file, axes, values, label));
       require_curve(variant, file, curves.options.loads.empty());
+      ResultRow& settings = curves.settings.emplace_back();
+      if (files.size() > 1) settings.push_back({"file", file});
+      for (std::size_t i = 0; i < axes.size(); ++i) settings.push_back({axes[i].path, values[i]});
       curves.labels.push_back(
           visible(label.empty() ? variant.groups.front().algorithm->name : label));
     }
@@ -236,6 +238,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   const SeedList seeds = seeds_of(arguments, "1..3");
   if (seeds.size() > max_curve_seeds) reject_value("--seeds", seeds.text(), "at most 1,000 seeds");
   Curves curves;
+  curves.seeds = seeds;
   CurveOptions& plan = curves.options;
   const std::vector<Scenario>& variants = curves.variants;
   plan.loads = given_loads(arguments);
@@ -294,6 +297,8 @@ CommandSpec curve_spec() {
       "The command finds the capacity of each line: the highest throughput at which at most 1 %\n"
       "of the requests fail and no backlog grows. It measures eight loads up to there and two\n"
       "beyond, in the steady state, with the same seeds for each line. It adds no faults.\n"
+      "With several seeds, a capacity has a 95 % interval. The load within --objective is one at\n"
+      "which ten fresh seeds meet the bound with their whole 95 % interval.\n"
       "To find the bottleneck, it doubles each resource and each limit, and measures again.",
       {files_option,
        {"--vary", "PATH=A,B,C", "Draw a line for each value; may be repeated", Occurs::any_number},

@@ -4,6 +4,7 @@
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/command/arguments.h"
 #include "sim/curve/upgrades.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/metric.h"
@@ -34,6 +35,14 @@ std::string capacity_text(const CurveLine& line) {
   const CurvePoint& limit = *line.at_limit();
   if (!limit.is_overloaded || limit.load.clients > 0) return ">= " + rate_text(line.capacity);
   return rate_text(line.capacity) + " to " + to_text(limit.load);
+}
+
+// "654/s [630, 690]"
+std::string capacity_with_interval(const CurveLine& line) {
+  if (!line.capacity_interval) return capacity_text(line);
+  const auto number = [](std::uint64_t milli) { return replaced(rate_text(milli), "/s", ""); };
+  return formatted("{} [{}, {}]", capacity_text(line), number(line.capacity_interval->low),
+                   number(line.capacity_interval->high));
 }
 
 std::string why_not_sustained(const CurveLine& line) {
@@ -165,31 +174,53 @@ std::string about_rate(std::uint64_t milli) {
   return rate_text((milli + milli / 200) / unit * unit);
 }
 
-// The throughput up to which a line meets the objective; 0 if it never does.
-std::uint64_t load_within(const Curves& curves, const CurveLine& line) {
-  const CurvePoint* last = curves.options.objective ? line.within(curves.options) : nullptr;
-  return last == nullptr ? 0 : last->throughput();
+// The highest load that was confirmed to meet the objective; 0 if there is none.
+std::uint64_t load_within(const CurveLine& line) {
+  if (!line.confirmed) return 0;
+  const OfferedLoad load = line.confirmed->load;
+  return load.clients > 0 ? round_rate_down(line.confirmed->throughput()) : load.milli;
+}
+
+std::string within_text(const Curves& curves, const CurveLine& line) {
+  if (line.confirmed) return rate_text(load_within(line));
+  return curves.options.objective && line.within(curves.options) ? "not confirmed" : "never";
+}
+
+// Holds the figures of the runs that have confirmed the load.
+ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
+  if (!line.confirmed) return {};
+  const std::vector<Metric>& metrics = curves.options.metrics;
+  const Metric& metric = curves.options.objective->metric;
+  const MetricEstimate value =
+      line.confirmed->totals.estimate(metrics, index_of(metrics, metric.name));
+  return object_cell({{"seeds", confirming_seeds(curves.seeds).text()},
+                      {metric.key(), estimate_cell(metric.unit, value)}});
 }
 
 std::string objective_headline(const Curves& curves) {
   const std::string objective = objective_text(*curves.options.objective);
   std::vector<std::uint64_t> loads;
-  for (const CurveLine& line : curves.lines) loads.push_back(load_within(curves, line));
+  for (const CurveLine& line : curves.lines) loads.push_back(load_within(line));
   const auto best = static_cast<std::size_t>(std::ranges::max_element(loads) - loads.begin());
   const std::string& metric = curves.options.objective->metric.name;
+  const auto has_met = [&](const CurveLine& line) { return line.within(curves.options); };
+  if (loads[best] == 0 && std::ranges::any_of(curves.lines, has_met)) {
+    return formatted(
+        "Some loads met {}, but fresh seeds confirmed none of them; longer runs may tell.",
+        objective);
+  }
   if (loads[best] == 0 && curves.lines[best].capacity > 0 && !value_at(curves, best, metric, 0))
     return formatted("{} has no value in these runs, so the objective cannot be judged.", metric);
   if (loads[best] == 0) return formatted("No measured load meets {}.", objective);
   std::vector<std::string> level;
   for (const std::size_t line : highest_of(loads, level_percent)) {
     if (line != best)
-      level.push_back(formatted("{} ({})", curves.labels[line], about_rate(loads[line])));
+      level.push_back(formatted("{} ({})", curves.labels[line], rate_text(loads[line])));
   }
-  const bool is_last =
-      curves.lines[best].within(curves.options) == &curves.lines[best].points.back();
-  return formatted("{} carries {}{} {} within {}{}.", curves.labels[best],
-                   loads.size() > 1 ? "the most load, " : "", is_last ? "at least" : "about",
-                   about_rate(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
+  const bool is_last = curves.lines[best].confirmed->load == curves.lines[best].points.back().load;
+  return formatted("{} carries {}{}{} within {}{}.", curves.labels[best],
+                   loads.size() > 1 ? "the most load, " : "", is_last ? "at least " : "",
+                   rate_text(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
                    level.empty() ? "" : formatted(", tied with {}", enumerated(level)));
 }
 
@@ -205,7 +236,7 @@ std::string curve_headline(const Curves& curves) {
   if (curves.options.objective) return objective_headline(curves);
   if (lines.size() == 1) {
     const CapacityGain* limit = lines[0].bottleneck();
-    return formatted("The capacity is {}{}.", capacity_text(lines[0]),
+    return formatted("The capacity is {}{}.", capacity_with_interval(lines[0]),
                      limit == nullptr ? "" : ", and the bottleneck is the " + upgrade_text(*limit));
   }
   std::vector<std::uint64_t> capacities;
@@ -278,39 +309,39 @@ ResultTable line_table(const Curves& curves) {
     for (const Metric& metric : curves.shown)
       row.push_back(
           {"", metric.name, metric_cell(metric.unit, value_at(curves, i, metric.name, load))});
-    const std::uint64_t within = load_within(curves, line);
+    const CapacityInterval interval = line.capacity_interval.value_or(CapacityInterval{});
     std::vector<ResultRow> gains;
     for (const CapacityGain& gain : line.gains)
       gains.push_back({{"doubled", gain.what},
                        {"groups", json_cell(to_json(gain.groups))},
                        {"percent", gain.percent}});
-    row.insert(row.end(), {{"capacity", "capacity", rate_cell(line.capacity, capacity_text(line))},
-                           {"saturated", line.is_saturated},
-                           {"within_objective", objective ? objective_text(*objective) : "",
-                            rate_cell(within, within == 0 ? "never" : about_rate(within))},
-                           {"bottleneck", "bottleneck", bottleneck_text(line)},
-                           {"gains", list_cell(gains)},
-                           {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)},
-                           {"points", list_cell(point_rows(curves, i))}});
+    row.insert(
+        row.end(),
+        {{"settings", object_cell(curves.settings[i])},
+         {"capacity", "capacity", rate_cell(line.capacity, capacity_with_interval(line))},
+         {"capacity_low", line.capacity_interval
+                              ? number_cell(fixed_point(static_cast<std::int64_t>(interval.low), 3))
+                              : ResultCell()},
+         {"capacity_high", rate_cell(interval.high, "")},
+         {"saturated", line.is_saturated},
+         {"within_objective", objective ? objective_text(*objective) : "",
+          rate_cell(load_within(line), within_text(curves, line))},
+         {"confirmation", confirmation_cell(curves, line)},
+         {"bottleneck", "bottleneck", bottleneck_text(line)},
+         {"gains", list_cell(gains)},
+         {"cost_of_faults", metric_cell(MetricUnit::share, line.cost_of_faults)},
+         {"points", list_cell(point_rows(curves, i))}});
     table.rows.push_back(std::move(row));
   }
   if (load > 0)
     table.footnotes.push_back(formatted(
         "the metrics are those at about {}{}", about_rate(load),
         lightest_common_load(curves) > load * 5 / 4 ? ", or at a line's lightest load" : ""));
+  if (std::ranges::any_of(curves.lines, load_within))
+    table.footnotes.push_back(formatted("the fresh seeds {} have confirmed each load within {}",
+                                        confirming_seeds(curves.seeds).text(),
+                                        objective_text(*objective)));
   return table;
-}
-
-// Whether the goodput at the heaviest load differs between the seeds by over a seventh. This only
-// decides on a note. It stands in for an interval, for which a curve usually has too few seeds.
-bool seeds_disagree(const CurveLine& line, std::span<const Metric> metrics) {
-  if (!line.is_saturated || line.points.empty()) return false;
-  const CurvePoint& heaviest = line.points.back();
-  const std::vector<Quotient> goodputs =
-      heaviest.totals.runs.parts(index_of(metrics, "throughput"));
-  if (goodputs.size() <= 2 || heaviest.throughput() < line.capacity) return false;
-  const auto [least, greatest] = std::ranges::minmax(linearised(goodputs));
-  return greatest - least > greatest / 7;
 }
 
 }  // namespace
@@ -337,12 +368,6 @@ Result curve_result(const Curves& curves) {
     if (line.gain_in_order > 0) {
       const std::string gain = formatted("the capacity is {} % higher", line.gain_in_order);
       result.notes.push_back(reordering_note(gain).labelled(label));
-    }
-    if (seeds_disagree(line, curves.options.metrics)) {
-      const Note note("capacity_depends_on_seed",
-                      "the capacity depends much on the seed, for example on where "
-                      "the leader is; the table has that of the worse seeds");
-      result.notes.push_back(note.labelled(label));
     }
     if (line.cost_of_faults == 0) continue;
     const Note note("faults_cost_requests",

@@ -9,9 +9,11 @@ namespace ballast {
 struct Curves {
   std::string varied;  // the short names of the settings; empty for a single line
   CurveOptions options;
+  SeedList seeds;
   std::vector<Metric> shown;  // in the table and the picture
   // By line:
   std::vector<std::string> labels;
+  std::vector<ResultRow> settings;  // These hold the value of each varied path.
   std::vector<Scenario> variants;
   std::vector<CurveLine> lines;
 };
