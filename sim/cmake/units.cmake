@@ -5,7 +5,7 @@
 # All other code is hot, and gets -O2.
 string(JOIN | ballast_cold_sources
   "^sim/(cli|command|curve|replay|scenario|sweep|trials)/"
-  "^sim/output/(files/|story/|page/page[.]cc$|result[.]cc$)"
+  "^sim/output/(files/|story/|page/page[.]cc$|grid_table[.]cc$|result[.]cc$)"
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
   "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
   "/observability/.*/(incident|overload|ranking|reruns)[.]cc$"

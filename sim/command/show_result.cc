@@ -93,13 +93,15 @@ std::string result_text(const Result& result, const Painter& paint) {
                      paint(Color::dim, visible(result.method)));
   text += details_text(result.details);
   for (const ResultTable& table : result.tables) text += table_text(table, paint);
+  const std::string remarks = remarks_text("  note: ", messages_of(result.notes), 4) +
+                              remarks_text("WARNING  ", messages_of(result.warnings), 9);
+  if (result.ends_with_answer) text += remarks;
   text += headline_text(result, paint) + result.listing;
   for (const ResultLine& line : result.explanation) {
     if (!line.text.empty())
       text += line.is_verbatim ? formatted("    {}\n", line.text) : wrapped(line.text);
   }
-  text += remarks_text("  note: ", messages_of(result.notes), 4) +
-          remarks_text("WARNING  ", messages_of(result.warnings), 9);
+  if (!result.ends_with_answer) text += remarks;
   for (const ResultLine& line : result.next) {
     if (!line.text.empty()) text += labelled(line.label, line.text);
   }

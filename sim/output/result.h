@@ -98,6 +98,8 @@ struct Result {
   // The answer to the user's question. If there is a verdict, it begins with that, in capitals.
   std::string headline = {};
   bool is_headline_verbatim = false;  // It is never wrapped, because scripts read it as one line.
+  // The terminal shows the notes and warnings above the headline, so that the answer comes last.
+  bool ends_with_answer = false;
   std::optional<Verdict> verdict = {};
   // These whole lines have a layout of their own, such as the operations of a counterexample.
   std::string listing = {};
