@@ -52,6 +52,8 @@ std::optional<SweepPart> read_part(const std::string& text, const std::string& n
   if (part.plan.cells.empty() || part.totals.cells.size() != part.plan.cells.size()) {
     return refuse("its cells and its sums do not match");
   }
+  if (part.plan.axis_names.size() != part.plan.axis_paths.size())
+    return refuse("an axis has no name");
   for (const SweepCell& cell : part.plan.cells) {
     if (cell.values.size() != part.plan.axis_paths.size()) return refuse("a cell misses values");
     if (!only_changes_scenario(cell.arguments)) return refuse("a cell has unknown arguments");

@@ -1,10 +1,12 @@
 #include "sim/sweep/plan.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/files/invocation.h"
+#include "sim/output/grid_table.h"
 #include "sim/run/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
@@ -27,7 +29,33 @@ std::string decided_line_of(const Scenario& scenario) {
   return {};
 }
 
+// Dense runs find bugs that others miss, so the user must know if a pinned value rules them out.
+std::optional<Note> no_dense_runs(const Scenario& scenario, const Profile& profile) {
+  const std::string pinned(pinned_against_dense_runs(scenario));
+  if (pinned.empty() || profile.dense_share.is_zero() || !scenario.faults.empty() ||
+      stores_of(scenario).size() != 1 || !scenario.all_have(Ability::instant_start))
+    return std::nullopt;
+  return setting_note("no_dense_runs", pinned,
+                      "comes from the command line, so the sweep has no dense runs, which would "
+                      "change it; for a deeper search, put the value into the file");
+}
+
+// The same holds for drawn options, without which a short run may never take a snapshot.
+std::optional<Note> options_not_varied(const Scenario& scenario, const Profile& profile) {
+  const std::string pinned =
+      profile.vary_options.is_zero() ? "" : pinned_against_varied_options(scenario);
+  if (pinned.empty()) return std::nullopt;
+  return setting_note("options_not_varied", pinned,
+                      "comes from the command line, so runs that would change it vary no option of "
+                      "its group, and may miss bugs; for a deeper search, put the value into the "
+                      "file");
+}
+
 }  // namespace
+
+bool SweepPlan::has_random_faults() const {
+  return std::ranges::any_of(cells, [](const SweepCell& cell) { return !cell.profile.empty(); });
+}
 
 void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profile> profile) {
   // The seed in the file must not affect the digest: a sweep uses its own seeds.
@@ -42,6 +70,12 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   }
   if (profile && scenario.expect && !scenario.expect->bounds.empty())
     cell.notes.push_back(bounds_need_own_faults());
+  if (const std::optional<Note> note = profile ? no_dense_runs(scenario, *profile) : std::nullopt)
+    cell.notes.push_back(*note);
+  if (const std::optional<Note> note =
+          profile ? options_not_varied(scenario, *profile) : std::nullopt)
+    cell.notes.push_back(*note);
+  cell.has_own_faults = !scenario.faults.empty();
   if (profile) cell.decided_line = decided_line_of(scenario);
   if (profile) cell.profile = to_json(*profile);
   cell.digest = to_hex(digest(identity_of(scenario) + cell.profile));
@@ -67,13 +101,8 @@ Scenario LoadedPlan::scenario(std::uint64_t cell, std::uint64_t seed) const {
 }
 
 std::string cell_label(const SweepPlan& plan, const SweepCell& cell) {
-  bool names_file = plan.axis_paths.empty();
-  for (const SweepCell& each : plan.cells) names_file = names_file || each.file != cell.file;
-  std::string text = names_file ? cell.file : "";
-  for (std::size_t i = 0; i < plan.axis_paths.size(); ++i) {
-    text += (text.empty() ? "" : " ") + plan.axis_paths[i] + "=" + cell.values[i];
-  }
-  return text;
+  return joined(
+      {plan.labels_name_files() ? cell.file : "", grid_label(plan.axis_names, cell.values)}, " ");
 }
 
 std::string replay_arguments(const SweepCell& cell) {

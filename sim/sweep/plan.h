@@ -37,6 +37,7 @@ struct SweepCell {
   // A user's replicated store could state its decisions with this line of code. The summary
   // suggests the line if no run has stated any. It is empty if the advice does not apply.
   std::string decided_line = {};
+  bool has_own_faults = false;
 
   static constexpr auto fields = Fields{field("file", &SweepCell::file).needed(),
                                         field("values", &SweepCell::values).needed(),
@@ -46,7 +47,8 @@ struct SweepCell {
                                         field("expect", &SweepCell::expect).needed(),
                                         field("profile", &SweepCell::profile).needed(),
                                         field("notes", &SweepCell::notes),
-                                        field("decided_line", &SweepCell::decided_line)};
+                                        field("decided_line", &SweepCell::decided_line),
+                                        field("has_own_faults", &SweepCell::has_own_faults)};
   friend bool operator==(const SweepCell&, const SweepCell&) = default;
 };
 
@@ -60,6 +62,7 @@ struct SweepPlan {
   std::string seeds;
   // Each axis of the grid varies one setting, such as "network.loss".
   std::vector<std::string> axis_paths;
+  std::vector<std::string> axis_names;  // People read these in place of the paths.
   std::vector<SweepCell> cells;
   std::vector<Metric> metrics;
   // The user has named these metrics in --metrics or in `expect`, so tables always show them.
@@ -81,6 +84,7 @@ struct SweepPlan {
              field("build", &SweepPlan::build).needed(),
              field("seeds", &SweepPlan::seeds).needed(),
              field("paths", &SweepPlan::axis_paths).needed(),
+             field("names", &SweepPlan::axis_names).needed(),
              field("cells", &SweepPlan::cells).needed(),
              field("metrics", &SweepPlan::metrics).needed(),
              field("asked_metrics", &SweepPlan::asked_metrics).needed(),
@@ -95,6 +99,16 @@ struct SweepPlan {
 
   // Whether the sweep has one file and no grid.
   bool is_single_scenario() const { return cells.size() == 1 && axis_paths.empty(); }
+  // Whether a profile adds faults to some cell.
+  bool has_random_faults() const;
+  // Whether a label must name the file, because there are several or there is no grid.
+  bool labels_name_files() const {
+    return axis_paths.empty() || cells.front().file != cells.back().file;
+  }
+  // A grid that asks for metrics is a measurement, and not a search for bugs.
+  bool reports_coverage() const {
+    return until_covered || axis_paths.empty() || asked_metrics.empty();
+  }
 };
 
 // A shard is the share of a sweep that one process runs. The runs are dealt to the shards in turn,
@@ -174,8 +188,7 @@ struct LoadedPlan {
   Scenario scenario(std::uint64_t cell, std::uint64_t seed) const;
 };
 
-// Names a cell: "network.loss=5% nodes.server.count=3". The file comes first if there are several
-// files or no grid.
+// Names a cell: "loss=5% count=3". The file comes first if SweepPlan::labels_name_files().
 std::string cell_label(const SweepPlan& plan, const SweepCell& cell);
 
 // Quotes the cell's arguments for a shell, each with a leading space. The value of --program is

@@ -29,6 +29,12 @@ std::string fired_fault_kinds(const RunOutcome& outcome, bool random_faults) {
   return fault_kinds.empty() ? "no fault" : fault_kinds;
 }
 
+void add_faults(std::vector<FaultCount>& sum, const FaultCount& more) {
+  auto place = std::ranges::lower_bound(sum, more.kind, {}, &FaultCount::kind);
+  if (place == sum.end() || place->kind != more.kind) place = sum.insert(place, {more.kind, 0});
+  place->count += more.count;
+}
+
 ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutcome& outcome) {
   ResultRow all;
   const auto add = [&](std::string key, ResultCell cell) {
@@ -114,7 +120,11 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.decisions = outcome.decisions;
   row.crashes = outcome.counters.crashes;
   row.dropped_messages = outcome.counters.all_dropped();
-  for (const FaultRecord& fault : outcome.faults) row.fired_fault_count += fault.fired;
+  for (const FaultRecord& each : outcome.faults) {
+    if (!each.fired) continue;
+    ++row.fired_fault_count;
+    add_faults(row.fired_faults, {std::string(name_of(each.fault.action)), 1});
+  }
   row.as_expected = outcome.as_expected;
   if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front().message;
   row.has_idle_faults = outcome.idle_faults > 0;
@@ -189,6 +199,7 @@ void CellTotals::add(const SweepRow& row) {
   crashes += row.crashes;
   dropped_messages += row.dropped_messages;
   fired_fault_count += row.fired_fault_count;
+  for (const FaultCount& each : row.fired_faults) add_faults(fired_faults, each);
   runs_with_idle_faults += row.has_idle_faults;
   metrics.add(row.metrics);
   failovers.add(row.failovers);
@@ -258,6 +269,7 @@ void CellTotals::add(const CellTotals& other) {
   crashes += other.crashes;
   dropped_messages += other.dropped_messages;
   fired_fault_count += other.fired_fault_count;
+  for (const FaultCount& each : other.fired_faults) add_faults(fired_faults, each);
   keep_earliest(first_violated, other.first_violated);
   keep_earliest(first_inconclusive, other.first_inconclusive);
   keep_earliest(first_starved, other.first_starved);

@@ -15,6 +15,14 @@
 
 namespace ballast {
 
+// How many faults of one kind, such as "crash", have fired.
+struct FaultCount {
+  std::string kind;
+  std::uint64_t count = 0;
+  static constexpr auto fields = Fields{field("kind", &FaultCount::kind).needed(),
+                                        field("count", &FaultCount::count).needed()};
+};
+
 // The summary of one run.
 struct SweepRow {
   std::uint64_t run = 0;  // See RunNumbering.
@@ -50,8 +58,9 @@ struct SweepRow {
   std::uint64_t crashes = 0;
   std::uint64_t dropped_messages = 0;
   std::uint64_t fired_fault_count = 0;
-  bool has_idle_faults = false;  // Some fault met no request.
-  MetricTotals metrics;          // The order is that of SweepPlan::metrics.
+  std::vector<FaultCount> fired_faults;  // They are sorted by the name of the kind.
+  bool has_idle_faults = false;          // Some fault met no request.
+  MetricTotals metrics;                  // The order is that of SweepPlan::metrics.
   Histogram failovers;
   bool ends_in_failover = false;
   bool ends_in_outage = false;
@@ -136,6 +145,7 @@ struct CellTotals {
   std::uint64_t crashes = 0;
   std::uint64_t dropped_messages = 0;
   std::uint64_t fired_fault_count = 0;
+  std::vector<FaultCount> fired_faults;  // They are sorted by the name of the kind.
   std::optional<ExampleRun> first_violated;
   std::optional<ExampleRun> first_missed_bound;
   std::optional<ExampleRun> first_inconclusive;  // It is never a starved run.
@@ -192,6 +202,7 @@ struct CellTotals {
              field("crashes", &CellTotals::crashes).needed(),
              field("dropped", &CellTotals::dropped_messages).needed(),
              field("faults", &CellTotals::fired_fault_count).needed(),
+             field("faults_by_kind", &CellTotals::fired_faults),
              field("first_violated", &CellTotals::first_violated).needed(),
              field("first_inconclusive", &CellTotals::first_inconclusive).needed(),
              field("first_starved", &CellTotals::first_starved).needed(),

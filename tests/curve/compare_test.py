@@ -137,7 +137,7 @@ class Failures(Case):
             self.assertEqual(int(cell["p99_ns"]), value["p99_ns"]["value"])
         self.assertEqual(int(cells[0]["p99_ns"]), 2_000_000_000)
         self.assertIn("| 2 s |", markdown)
-        self.assertRegex(shown, r"round_robin.* 16\.\d %.* 2 s")
+        self.assertRegex(shown, r"round_robin.* 2 s .* 16\.\d %")
 
 
 class NothingToCompare(Case):

@@ -18,6 +18,7 @@ SweepPart empty_part() {
   part.plan.seeds = "1..40";
   part.plan.result_folder = "a/sweep-1..40";
   part.plan.axis_paths = {"network.loss"};
+  part.plan.axis_names = {"loss"};
   for (const char* loss : {"0", "1%", "2%"}) {
     part.plan.cells.push_back({"a.json", {loss}, "a", {}, "", Verdict::held, ""});
   }

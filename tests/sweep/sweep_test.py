@@ -124,7 +124,7 @@ class Grid(SweepCase):
             self.assertLessEqual(min(values), int(cell["p99_ns"]))
             self.assertEqual(max(int(row["max_ns"]) for row in asked), int(cell["max_ns"]))
             self.assertEqual(bool(cell["p99_low_ns"]), len(values) >= 6)
-            self.assertIn(f"network.loss={cell['network.loss']}", shown)
+            self.assertIn(f"loss={cell['network.loss']}", shown)
         self.assertGreater(int(cells[2]["dropped"]), int(cells[1]["dropped"]))
 
     def test_a_cell_is_the_run_that_its_arguments_say(self):
@@ -198,9 +198,10 @@ class Verdicts(SweepCase):
         subprocess.run(f"cd {story.parent} && {command}", shell=True, cwd=self.folder, check=True,
                        capture_output=True)
 
-    def test_a_sweep_that_holds_states_its_bound(self):
-        shown = self.sweep(self.small, "--seeds", "1..100")
-        self.assertRegex(shown, r"HELD .*\b0 .*100 .*< 3 %")
+    def test_a_sweep_that_holds_states_a_bound_only_under_random_faults(self):
+        shown = self.sweep(self.small, "--profile", "default", "--seeds", "1..100", "--out", "out")
+        self.assertRegex(shown, r"HELD .*\b0 .*< 3(\.\d)? %")
+        self.assertRegex(self.sweep(self.small, "--seeds", "1..100"), r"HELD .*\b0 .*100 [^%]*?\n")
         self.assertFalse((self.folder / "results/small/sweep-1..100/failures").exists())
 
     def test_inconclusive_runs_make_the_sweep_inconclusive(self):
@@ -316,7 +317,7 @@ class ShortNames(SweepCase):
     def test_an_axis_that_another_setting_overrides_is_refused(self):
         for first, second, code, axis in [
                 ("loss=1%", "network.loss=2%,3%", "duplicate", "network.loss"),
-                ("rate=5/s,9/s", "poisson=2/s,3/s", "no_effect", "--vary rate"),
+                ("rate=5/s,9/s", "poisson=2/s,3/s", "duplicate", "poisson.rate"),
                 ("poisson=2/s,3/s", "rate=5/s,9/s", "no_effect", "--vary poisson")]:
             error = refusal("sweep", self.small, "--seeds", "1", "--vary", first, "--vary", second)
             self.assertEqual(error["code"], code)

@@ -3,6 +3,7 @@ import { badge, bar, command, element, table } from "./dom.js";
 import { commas, counted, duration, parseCsv } from "./text.js";
 
 const percent = (share) => `${Number((100 * share).toPrecision(2))} %`;
+const fourDigits = (number) => Number(Number(number).toPrecision(4));
 
 function failureList({ failures, runs }) {
   const link = (directory) => Object.assign(element("a", "Open its page"),
@@ -29,21 +30,33 @@ function barChart(classes, title, rows) {
   return element(`figure.${classes}`, element("figcaption", title), rows.map(line));
 }
 
+// Returns a column for each metric that the user has named, in the form of those in gridPanel().
+function askedColumns({ asked_metrics, cells }) {
+  const formats = { duration, share: percent };
+  return asked_metrics.flatMap((name) => {
+    const key = [name, `${name}_ns`].find((each) => each in cells[0].metrics);
+    return key ? [[key, name, formats[cells[0].metrics[key].unit] ?? fourDigits, ""]] : [];
+  });
+}
+
 // The charts show the first measures in which the cells differ.
-function gridPanel(cells) {
+function gridPanel(cells, sweep) {
   const columns = Object.keys(cells[0]);
   const varied = columns.slice(columns.indexOf("file") + 1, columns.indexOf("runs"));
   if (varied.length === 0 || cells.some(({ file }) => file !== cells[0].file)) {
     varied.unshift("file");
   }
   const metrics = [["runs", "runs", commas], ["violated", "violated", commas, "bad"],
-    ["inconclusive", "inconclusive", commas], ["failed_share", "requests failed", percent, "bad"],
+    ["inconclusive", "inconclusive", commas],
+    ...sweep.missed > 0 ? [["missed", "missed a bound", commas, "bad"]] : [],
+    ...askedColumns(sweep), ["failed_share", "requests failed", percent, "bad"],
     ["open_share", "open at the end", percent, "bad"],
     ["p99_ns", "p99", duration, ""], ["p50_ns", "p50", duration, ""],
-    ["ok_per_second", "ok/s", (rate) => Number(Number(rate).toPrecision(4)), ""],
+    ["ok_per_second", "ok/s", fourDigits, ""],
     ["recovery_p50_ns", "recovery p50", duration, ""],
     ["recovery_p99_ns", "recovery p99", duration, ""],
-  ].filter(([key]) => cells.some((cell) => cell[key]));
+  ].filter(([key], i, all) => cells.some((cell) => cell[key]) &&
+    all.findIndex(([other]) => other === key) === i);
   const charts = metrics.filter(([key, , , colour]) => colour !== undefined &&
     key !== "open_share" && cells.some((cell) => cell[key] !== cells[0][key])).slice(0, 3);
   return [element("h2", cells.length > 1 ? `By ${varied.join(" and ")}` : "All runs"),
@@ -100,9 +113,11 @@ export function sweepPanel({ sweep, grid, recoveries }) {
       element("b", names.length > 1 ? counted(names.length, "scenario") : names),
       element("span.muted", ` · seeds ${sweep.seeds} · ${counted(sweep.events, "event")} · ` +
         counted(sweep.faults, "fault"))),
-    element("h1", sweep.claim), notes.map((note) => note && element("p.note", note)),
-    failureList(sweep), cells.length > 1 && gridPanel(cells), outageChart(sweep),
-    recoveryChart(sweep.recovery_ns, parseCsv(recoveries)), cells.length === 1 && gridPanel(cells),
+    element("h1", sweep.claim), element("p.muted", `Faults: ${sweep.faults_text}.`),
+    notes.map((note) => note && element("p.note", note)),
+    failureList(sweep), cells.length > 1 && gridPanel(cells, sweep), outageChart(sweep),
+    recoveryChart(sweep.recovery_ns, parseCsv(recoveries)),
+    cells.length === 1 && gridPanel(cells, sweep),
     sweep.corpus.length > 0 && [element("h2", "Earlier failures, repeated"),
       table("rows", [], sweep.corpus.map((each) => [each.file, each.property, each.result]))],
     coveragePanel(sweep.coverage)];

@@ -10,7 +10,6 @@
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
-#include "sim/scenario/json.h"
 #include "sim/sweep/commands/github.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/phrases.h"
@@ -60,6 +59,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   const CellTotals& sum = result.sum();
   const SweepTotals& totals = result.totals();
   std::vector<ResultLine> lines;
+  lines.push_back({"faults", visible(faults_text(result))});
   add_corpus(result.part(), consent_flags, lines);
   lines.push_back({"runs", formatted("{}: {} held, {} violated, {} inconclusive",
                                      with_commas(sum.runs()), with_commas(sum.held),
@@ -67,7 +67,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"runs", SeedList::parse(result.plan().seeds).single_seed_hint()});
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
-  add_coverage(sum, lines);
+  if (result.plan().reports_coverage()) add_coverage(sum, lines);
   if (const Histogram& recoveries = sum.recoveries; recoveries.count() > 0) {
     lines.push_back(
         {"recovery",
@@ -143,18 +143,6 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
   return lines;
 }
 
-// Names the profile whose faults the sweep has added, because the user may not have asked for one.
-std::string random_faults_text(const SweepPlan& plan) {
-  for (const SweepCell& cell : plan.cells) {
-    Problems ignored;
-    const std::optional<Value> profile = parse_json(cell.profile, "", ignored);
-    if (const Value* name = profile ? profile->find("name") : nullptr) {
-      return formatted("random faults of the profile {} (off: --profile none)", name->text);
-    }
-  }
-  return {};
-}
-
 Result sweep_result(const SweepResult& sweep, const std::string& result_path, bool quiet,
                     const std::string& consent_flags) {
   const SweepPlan& plan = sweep.plan();
@@ -164,16 +152,20 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
       .explanation = failure_lines(sweep, result_path, consent_flags),
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
   // Random faults are there to find bugs, and their outages say little about the system.
-  const std::string profile = random_faults_text(plan);
-  const bool reports_outages = profile.empty() && sweep.sum().had_faults_or_failures();
-  if (reports_outages) result.explanation.push_back({"", outage_sentence(sweep)});
+  const bool reports_outages = !plan.has_random_faults() && sweep.sum().had_faults_or_failures();
+  if (const std::string extremes = extremes_sentence(sweep); !extremes.empty()) {
+    result.explanation.push_back({"", extremes});
+    result.ends_with_answer = true;
+  } else if (reports_outages) {
+    result.explanation.push_back({"", outage_sentence(sweep)});
+  }
   if (quiet) return result;
   result.title = plan.is_single_scenario() ? plan.cells[0].name
                                            : counted(plan.cells.size(), "cell") + " of a grid";
   result.method =
-      joined({plan.is_single_scenario() ? plan.cells[0].file : "", "seeds " + plan.seeds, profile});
+      joined({plan.is_single_scenario() ? plan.cells[0].file : "", "seeds " + plan.seeds});
   result.details = sweep_details(sweep, consent_flags);
-  if (!plan.is_single_scenario()) result.tables.push_back(cell_table(sweep, max_cells_shown));
+  if (!plan.is_single_scenario()) result.tables.push_back(cell_table(sweep));
   result.tables.push_back(metric_table(sweep, max_cells_shown));
   if (!plan.is_single_scenario()) {
     for (const std::string& footnote : result.tables.front().footnotes)

@@ -25,7 +25,9 @@ class Planner {
     error_.append(problems_.to_error());
     if (!error_.reports.empty()) throw error_;
     SweepPlan& plan = loaded_.plan;
+    require_independent_axes(plan.axis_paths);
     for (std::size_t axis = 0; axis < plan.axis_paths.size(); ++axis) check_axis(axis);
+    plan.axis_names = axis_names(command_.grid, plan.axis_paths);
     plan.tool = tool_version();
     plan.build = build_digest();
     plan.seeds = command_.seeds.text();
@@ -75,10 +77,6 @@ class Planner {
 
   // Refuses an axis whose values would label runs that did not use them.
   void check_axis(std::size_t axis) const {
-    const std::vector<std::string>& paths = loaded_.plan.axis_paths;
-    if (std::count(paths.begin(), paths.end(), paths[axis]) > 1) {
-      throw UsageError{ErrorCode::duplicate, "--vary names " + paths[axis] + " twice"};
-    }
     if (command_.grid[axis].values.size() < 2) return;
     // The axis has an effect if two cells that differ only along it have different digests. The key
     // holds the values of the other axes, and the file in place of this axis.

@@ -45,6 +45,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
 }
 
 std::string goals_md(const SweepResult& result) {
+  if (!result.plan().reports_coverage()) return {};
   ResultTable table;
   for (const GoalTotal& goal : result.sum().goals) {
     if (goal.count == 0 && !goal.is_missed()) continue;
@@ -126,23 +127,25 @@ std::string sweep_json(const SweepResult& result) {
                    {"crashes", sum.crashes},
                    {"dropped", sum.dropped_messages},
                    {"faults", sum.fired_fault_count},
+                   {"faults_by_kind", json_cell(to_json(sum.fired_faults))},
+                   {"faults_text", faults_text(result)},
                    {"outage", outage_sentence(result)},
                    {"outages", list_cell(outage_table(sum).rows)},
                    {"asked_metrics", json_cell(to_json(plan.asked_metrics))},
+                   {"axis_names", json_cell(to_json(plan.axis_names))},
                    {"cells", list_cell(cells)},
-                   {"coverage", json_cell(to_json(sum.goals))},
+                   {"coverage", json_cell(plan.reports_coverage() ? to_json(sum.goals) : "[]")},
                    {"recovery_ns", object_cell(recovery)},
                    {"failures", list_cell(failure_rows(result))},
                    {"corpus", json_cell(to_json(result.part().corpus))}});
 }
 
-std::string grid_csv(const SweepResult& result) {
-  return table_csv(cell_table(result, result.plan().cells.size()));
-}
+std::string grid_csv(const SweepResult& result) { return table_csv(cell_data(result)); }
 
 std::string sweep_md(const SweepResult& result) {
   std::string text =
       formatted("## {}: {}\n\n", verdict_word(result), markdown(headline_claim(result)));
+  text += formatted("Faults: {}.\n\n", markdown(faults_text(result)));
   const std::string early_stop = early_stop_text(result.part());
   if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);
   if (result.has_too_few_runs())

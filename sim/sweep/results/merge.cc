@@ -124,6 +124,7 @@ class PartCollector {
     rest.build = expected.build;
     rest.seeds = expected.seeds;
     rest.axis_paths = expected.axis_paths;
+    rest.axis_names = expected.axis_names;
     rest.cells = expected.cells;
     if (plan_json(rest) != plan_json(expected))
       differs("different_options", "was made with other options");

@@ -1,12 +1,15 @@
 #include "sim/sweep/results/phrases.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/output/grid_table.h"
 #include "sim/run/program_notes.h"
+#include "sim/scenario/json.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/interval.h"
 
@@ -18,12 +21,28 @@ namespace {
 // not worth printing.
 constexpr std::uint64_t min_runs_for_upper_bound = 4;
 
+// Returns the name of the profile whose faults the sweep has added, or "" if it has added none.
+std::string profile_name(const SweepPlan& plan) {
+  for (const SweepCell& cell : plan.cells) {
+    Problems ignored;
+    const std::optional<Value> profile = parse_json(cell.profile, "", ignored);
+    if (const Value* name = profile ? profile->find("name") : nullptr) return name->text;
+  }
+  return {};
+}
+
 std::string failure_probability_claim(const SweepResult& result) {
   const CellTotals& totals = result.sum();
   if (totals.conclusive_runs() == 0) return "no run came to a verdict";
   const Interval interval = failure_probability(totals.violated, totals.conclusive_runs());
   const std::string bound = percent(interval.high, Bound::upper) + " per run, at 95 % confidence";
   const std::string runs = counted(totals.conclusive_runs(), "run");
+  // Such runs differ only in their timing, so they say nothing about other faults.
+  if (totals.violated == 0 && !result.plan().has_random_faults()) {
+    return formatted(
+        "0 violations in {} {}", runs,
+        totals.fired_fault_count == 0 ? "without faults" : "with only the scenario's own faults");
+  }
   if (totals.violated == 0 && totals.conclusive_runs() < min_runs_for_upper_bound)
     return formatted("0 violations in {}, too few to estimate a failure probability", runs);
   if (totals.violated == 0)
@@ -111,6 +130,65 @@ void mention_inconclusive_runs(const SweepResult& result, std::vector<Note>& not
   }
 }
 
+void mention_cells_missing_bound(const SweepResult& result, std::vector<Note>& notes) {
+  const SweepPlan& plan = result.plan();
+  if (plan.is_single_scenario() || result.sum().runs_missing_bound == 0) return;
+  std::vector<std::string> labels;
+  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
+    if (result.totals().cells[i].runs_missing_bound > 0)
+      labels.push_back(cell_label(plan, plan.cells[i]));
+  }
+  notes.push_back(Note("cells_missed_bound",
+                       formatted("{} of {} missed a bound: {}", with_commas(labels.size()),
+                                 counted(plan.cells.size(), "cell"), first_few(labels)))
+                      .with("cells", labels));
+}
+
+// Returns "count=3, seed 7", or only the seed if the sweep has one scenario.
+std::string place_of(const ExampleRun& run, const SweepPlan& plan) {
+  const SweepCell& cell = plan.cells[run.run % plan.cells.size()];
+  return joined({plan.is_single_scenario() ? "" : visible(cell_label(plan, cell)),
+                 formatted("seed {}", run.seed)});
+}
+
+// Counts the runs that did not simply hold, and tells of a backlog.
+std::string remark_on(const CellTotals& cell) {
+  const auto count = [](std::uint64_t runs, std::string_view what) {
+    return runs == 0 ? "" : formatted("{} {}", with_commas(runs), what);
+  };
+  return joined({count(cell.violated, "violated"), count(cell.runs_missing_bound, "missed"),
+                 count(cell.inconclusive, "inconclusive"),
+                 is_backlog(cell.open_operations, cell.invoked_operations)
+                     ? share_text(cell.open_operations, cell.invoked_operations) + " open"
+                     : ""});
+}
+
+GridTable grid_of(const SweepResult& result) {
+  const SweepPlan& plan = result.plan();
+  const Requests& requests = result.sum().metrics.requests;
+  std::vector<std::string> names = plan.asked_metrics;
+  if (names.empty() && requests.count() > 0) names = {"throughput", "p50", "p99"};
+  GridTable grid{plan.axis_names, {}};
+  for (const std::string& name : names) {
+    if (const std::size_t index = index_of(plan.metrics, name); index < plan.metrics.size())
+      add_metrics(grid.metrics, {&plan.metrics[index], 1});
+  }
+  // Failed requests distort a latency, so they must stand beside it.
+  if (requests.failed.count() > 0 && std::ranges::any_of(grid.metrics, &Metric::is_latency))
+    add_metrics(grid.metrics, {&plan.metrics[index_of(plan.metrics, "failed")], 1});
+  if (plan.labels_name_files()) grid.axes.insert(grid.axes.begin(), "file");
+  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
+    const CellTotals& totals = result.totals().cells[i];
+    GridTable::Cell cell{plan.cells[i].values, {}, remark_on(totals)};
+    if (plan.labels_name_files()) cell.settings.insert(cell.settings.begin(), plan.cells[i].file);
+    for (const Metric& metric : grid.metrics)
+      cell.values.push_back(
+          totals.metrics.estimate(plan.metrics, index_of(plan.metrics, metric.name)));
+    grid.cells.push_back(std::move(cell));
+  }
+  return grid;
+}
+
 // Returns the upper bound of the bucket with this index, which begins at `low`. The bounds follow
 // the series 1, 2, 5, 10, 20, 50 ns, and so on.
 Duration outage_bucket_end(std::uint64_t bucket, Duration low) {
@@ -147,9 +225,9 @@ std::string verdict_word(const SweepResult& result) {
 std::string headline_claim(const SweepResult& result) {
   if (leads_with_missed_bound(result)) {
     const CellTotals& sum = result.sum();
-    return formatted("{} (seed {}); {} of {} missed a bound", sum.first_missed_bound->sentence,
-                     sum.first_missed_bound->seed, with_commas(sum.runs_missing_bound),
-                     counted(sum.runs(), "run"));
+    return formatted("{} ({}); {} of {} missed a bound", sum.first_missed_bound->sentence,
+                     place_of(*sum.first_missed_bound, result.plan()),
+                     with_commas(sum.runs_missing_bound), counted(sum.runs(), "run"));
   }
   std::string corpus_failures;
   for (const CorpusCase& each : result.part().corpus) {
@@ -200,7 +278,43 @@ std::vector<Note> reservations(const SweepResult& result) {
          "missed a bound: " + count_with_example(sum.runs_missing_bound, *sum.first_missed_bound)});
   }
   mention_inconclusive_runs(result, notes);
+  mention_cells_missing_bound(result, notes);
   return notes;
+}
+
+std::string faults_text(const SweepResult& result) {
+  std::vector<FaultCount> kinds = result.sum().fired_faults;
+  std::ranges::stable_sort(kinds, std::greater{}, &FaultCount::count);
+  std::vector<std::string> counts;
+  for (const FaultCount& each : kinds)
+    counts.push_back(formatted("{} {}", each.kind, with_commas(each.count)));
+  if (result.plan().has_random_faults()) {
+    const bool has_own = std::ranges::any_of(result.plan().cells, &SweepCell::has_own_faults);
+    return formatted("{}drawn from the profile {} (off: --profile none): {}",
+                     has_own ? "the scenario's own, and others " : "", profile_name(result.plan()),
+                     counts.empty() ? "none" : first_few(counts));
+  }
+  return formatted("{}; --profile default adds random ones",
+                   counts.empty() ? "none" : "only the scenario's own: " + first_few(counts));
+}
+
+std::string extremes_sentence(const SweepResult& result) {
+  if (result.plan().cells.size() < 2 || result.plan().asked_metrics.empty()) return {};
+  GridTable grid = grid_of(result);
+  if (grid.metrics.empty()) return {};
+  std::erase_if(grid.cells, [](const GridTable::Cell& cell) { return cell.values[0].runs == 0; });
+  const Metric& metric = grid.metrics[0];
+  if (grid.cells.empty()) return formatted("No run has a value for {}.", metric.name);
+  const auto [lowest, highest] = std::ranges::minmax_element(
+      grid.cells, {}, [](const GridTable::Cell& cell) { return cell.values[0].value; });
+  const auto value = [&](const GridTable::Cell& cell) {
+    return metric_words(metric.unit, cell.values[0].value, 1 << fine_bits);
+  };
+  if (lowest->values[0].value == highest->values[0].value)
+    return formatted("{} is {} in every cell that has a value.", metric.name, value(*lowest));
+  return formatted("{} ranges from {} ({}) to {} ({}).", metric.name, value(*lowest),
+                   visible(grid_label(grid.axes, lowest->settings)), value(*highest),
+                   visible(grid_label(grid.axes, highest->settings)));
 }
 
 std::string exercised_text(const CellTotals& totals) {
@@ -226,15 +340,10 @@ std::string outage_sentence(const SweepResult& result) {
           : formatted("{} ended without a leader, so failover_time is only a lower bound.",
                       counted(sum.runs_ending_in_failover, "run"));
   if (!sum.worst_outage) return leaderless;
-  const SweepPlan& plan = result.plan();
-  const std::string cell =
-      plan.is_single_scenario()
-          ? ""
-          : visible(cell_label(plan, plan.cells[sum.worst_outage->run % plan.cells.size()]));
   const std::string outages = formatted(
       "The longest outage of a run had a median of {} and a maximum of {} ({}).{}",
       rounded(sum.outages.quantile({1, 2})), rounded(sum.outages.max()),
-      joined({cell, formatted("seed {}", sum.worst_outage->seed)}),
+      place_of(*sum.worst_outage, result.plan()),
       sum.runs_ending_in_outage == 0
           ? ""
           : formatted(" {} ended in an outage.", counted(sum.runs_ending_in_outage, "run")));
@@ -262,18 +371,16 @@ ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell) {
   ResultRow row;
   for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
     const Metric& metric = plan.metrics[i];
-    const bool is_for_people = metric.name == "p50" || metric.name == "p99";
-    row.push_back({metric.key(), is_for_people ? metric.name : "",
-                   estimate_cell(metric.unit, cell.metrics.estimate(plan.metrics, i))});
+    row.push_back(
+        {metric.key(), estimate_cell(metric.unit, cell.metrics.estimate(plan.metrics, i))});
   }
   return row;
 }
 
-ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
+ResultTable cell_data(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   ResultTable table;
-  bool has_backlog = false;
-  for (std::size_t i = 0; i < std::min(plan.cells.size(), max_cells); ++i) {
+  for (std::size_t i = 0; i < plan.cells.size(); ++i) {
     const SweepCell& cell = plan.cells[i];
     const CellTotals& sum = result.totals().cells[i];
     const Requests& requests = sum.metrics.requests;
@@ -281,41 +388,44 @@ ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
     const auto recovery = [&](Ratio share) {
       return sum.recoveries.count() == 0 ? ResultCell() : sum.recoveries.quantile(share);
     };
-    has_backlog |= is_backlog(sum.open_operations, sum.invoked_operations);
-    // A column is {key, heading, value}. Files have those with a key, and people see those with a
-    // heading. The short form {key, value} is for files only.
     ResultRow row{{"cell", std::uint64_t{i + 1}}, {"file", cell.file}};
     for (std::size_t k = 0; k < plan.axis_paths.size(); ++k)
-      row.push_back({plan.axis_paths[k], "", cell.values[k]});
-    row.insert(row.end(),
-               {{"", "cell", plan.is_single_scenario() ? cell.name : cell_label(plan, cell)},
-                {"runs", "runs", sum.runs()},
-                {"held", "held", sum.held},
-                {"violated", "violated", sum.violated},
-                {"inconclusive", "inconclusive", sum.inconclusive},
-                {"failure_at_least", number_cell(decimal(rate.low, Bound::lower))},
-                {"failure_at_most", number_cell(decimal(rate.high, Bound::upper))},
-                {"events", sum.events},
-                {"sim_ns", sum.sim_ns},
-                {"ok", sum.ok_operations},
-                {"failed_share", "failed", share_cell(requests.failed.count(), requests.count())},
-                {"open_share", "open", share_cell(sum.open_operations, sum.invoked_operations)},
-                {"ok_per_second", "ok/s", throughput_cell(requests)},
-                {"crashes", sum.crashes},
-                {"dropped", sum.dropped_messages},
-                {"faults", sum.fired_fault_count},
-                {"recovered", sum.recoveries.count()},
-                {"recovery_p50_ns", recovery({1, 2})},
-                {"recovery_p99_ns", recovery({99, 100})},
-                {"digest", cell.digest}});
+      row.push_back({plan.axis_paths[k], cell.values[k]});
+    row.insert(row.end(), {{"runs", sum.runs()},
+                           {"held", sum.held},
+                           {"violated", sum.violated},
+                           {"inconclusive", sum.inconclusive},
+                           {"missed", sum.runs_missing_bound},
+                           {"failure_at_least", number_cell(decimal(rate.low, Bound::lower))},
+                           {"failure_at_most", number_cell(decimal(rate.high, Bound::upper))},
+                           {"events", sum.events},
+                           {"sim_ns", sum.sim_ns},
+                           {"ok", sum.ok_operations},
+                           {"failed_share", share_cell(requests.failed.count(), requests.count())},
+                           {"open_share", share_cell(sum.open_operations, sum.invoked_operations)},
+                           {"ok_per_second", throughput_cell(requests)},
+                           {"crashes", sum.crashes},
+                           {"dropped", sum.dropped_messages},
+                           {"faults", sum.fired_fault_count},
+                           {"recovered", sum.recoveries.count()},
+                           {"recovery_p50_ns", recovery({1, 2})},
+                           {"recovery_p99_ns", recovery({99, 100})},
+                           {"digest", cell.digest}});
     std::ranges::move(metric_columns(plan, sum), std::back_inserter(row));
     table.rows.push_back(std::move(row));
   }
-  table.add_caveats_of_cells();
-  if (max_cells < plan.cells.size())
-    table.footnotes.push_back(
-        formatted("and {} more in grid.csv", with_commas(plan.cells.size() - max_cells)));
-  if (result.sum().metrics.requests.failed.count() > 0)
+  return table;
+}
+
+ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> full_rows) {
+  const GridTable grid = grid_of(result);
+  ResultTable table =
+      full_rows ? grid.in_full(*full_rows, "grid.csv") : grid.for_terminal("grid.csv");
+  const bool has_backlog = std::ranges::any_of(result.totals().cells, [](const CellTotals& cell) {
+    return is_backlog(cell.open_operations, cell.invoked_operations);
+  });
+  if (result.sum().metrics.requests.failed.count() > 0 &&
+      std::ranges::any_of(grid.metrics, &Metric::is_latency))
     table.footnotes.emplace_back(failures_count);
   if (has_backlog)
     table.footnotes.emplace_back(
@@ -326,6 +436,7 @@ ResultTable cell_table(const SweepResult& result, std::size_t max_cells) {
 ResultTable metric_table(const SweepResult& result, std::size_t max_cells) {
   const SweepPlan& plan = result.plan();
   ResultTable table;
+  if (!plan.is_single_scenario() && !plan.asked_metrics.empty()) return table;
   for (std::size_t k = 0; k < plan.metrics.size(); ++k) {
     const Metric& metric = plan.metrics[k];
     if (!is_worth_showing(result, k)) continue;

@@ -1,6 +1,7 @@
 // Phrases and tables about a sweep that the terminal, summary.md and junit.xml share.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@ std::string verdict_word(const SweepResult& result);
 
 // Returns the rest of the headline, such as "0 violations in 1,000 runs: failure probability < 0.3
 // % per run, at 95 % confidence". If a missed bound or a corpus entry has failed the sweep, the
-// claim reports that instead of a probability.
+// claim reports that instead of a probability. Runs that held without random faults give none.
 std::string headline_claim(const SweepResult& result);
 // Says how many of the held or violated runs have this failure: "12 of 10,000 runs (95 % interval
 // 0.06 % to 0.21 %)".
@@ -25,6 +26,11 @@ std::vector<Note> notes_of_cells(const SweepPlan& plan);
 // Returns the caveats to the claim, such as checks that no run decided, faults that met no request,
 // and inconclusive runs.
 std::vector<Note> reservations(const SweepResult& result);
+// Says where the faults came from, and how many of each kind have fired.
+std::string faults_text(const SweepResult& result);
+// Names the cells with the lowest and the highest value of the first metric that the user has asked
+// for. Returns an empty string if there is no such metric, or only one cell.
+std::string extremes_sentence(const SweepResult& result);
 // Lists the numbers of events, operations, elections and faults, as evidence of the work done.
 std::string exercised_text(const CellTotals& totals);
 // Gives the median and the maximum of the runs' longest outages, and counts the runs that ended in
@@ -33,14 +39,16 @@ std::string outage_sentence(const SweepResult& result);
 // Returns a histogram of the longest outage of each run, without its empty buckets.
 ResultTable outage_table(const CellTotals& totals);
 
-// Returns a row for each of the first `max_cells` cells. grid.csv has all data of these rows; the
-// terminal and summary.md show a few columns.
-ResultTable cell_table(const SweepResult& result, std::size_t max_cells);
+// Returns the rows of grid.csv.
+ResultTable cell_data(const SweepResult& result);
+// Returns the cells for people, with the metrics that were asked for or else the usual ones. The
+// table fits a terminal, or with `full_rows` has a row for each of so many cells.
+ResultTable cell_table(const SweepResult& result, std::optional<std::size_t> full_rows = {});
 // Returns a row for each metric and each of the first `max_cells` cells. Unless the user has asked
-// for them, it omits pooled metrics and uneventful values, such as zero lost writes.
+// for them, it omits pooled metrics and uneventful values, such as zero lost writes. A grid
+// that asks for metrics gets no rows, because cell_table() has them.
 ResultTable metric_table(const SweepResult& result, std::size_t max_cells);
-// Returns a column for each metric of the plan. Data files get all of them, while the terminal and
-// summary.md show only p50 and p99.
+// Returns a column for each metric of the plan.
 ResultRow metric_columns(const SweepPlan& plan, const CellTotals& cell);
 // Describes the outcome of a corpus entry.
 std::string to_text(const CorpusCase& each);
