@@ -1,6 +1,7 @@
 #include "sim/curve/compare.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include "sim/base/fingerprint.h"
 #include "sim/measure/latency.h"
@@ -8,6 +9,20 @@
 #include "sim/trials/interval.h"
 
 namespace ballast {
+
+struct ComparedRun {
+  RunVerdict end;
+  RunMetrics metrics;
+  std::optional<StatisticsReport> statistics;
+  std::uint64_t invoked = 0;
+  std::uint64_t open = 0;
+  std::uint64_t abandoned = 0;
+  bool has_failover = false;
+  bool has_idle_faults = false;
+  bool has_incomplete_final_reads = false;
+  std::vector<std::uint64_t> jobs;
+};
+
 namespace {
 
 // Fingerprints the clients' requests and their times. Runs may differ in length, so a fingerprint
@@ -39,25 +54,16 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
   return both == 0 || a[both - 1] == b[both - 1];
 }
 
-struct ComparedRun {
-  RunVerdict end;
-  RunMetrics metrics;
-  std::optional<StatisticsReport> statistics;
-  std::uint64_t invoked = 0;
-  std::uint64_t open = 0;
-  std::uint64_t abandoned = 0;
-  bool has_failover = false;
-  bool has_idle_faults = false;
-  bool has_incomplete_final_reads = false;
-  std::vector<std::uint64_t> jobs;
-};
-
 ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupted) {
   JobDigests jobs;
   const RunOutcome outcome = run(scenario, {&jobs, true, interrupted});
   RunVerdict end{outcome.verdict, outcome.as_expected, ""};
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
   if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;
+  const std::optional<ExpectSpec>& expect = scenario.expect;
+  end.misses_bound = !outcome.missed.empty();
+  end.proves_nothing = outcome.verdict == Verdict::inconclusive &&
+                       !(expect && outcome.as_expected && expect->bounds.empty());
   if (!outcome.violations.empty())
     end.why = outcome.violations.front().sentence.text(scenario.server_count());
   return {end,
@@ -118,7 +124,8 @@ void use_pooled_difference(WideSigned pooled, Difference& pair) {
 
 // `runs` holds all variants for the first seed, then all for the second, and so on.
 MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t index,
-                                const std::vector<ComparedRun>& runs, const PairedComparison& all) {
+                                const std::vector<const ComparedRun*>& runs,
+                                const PairedComparison& all) {
   const Metric& metric = metrics[index];
   MetricComparison result{metric, {}, 0, {}};
   std::vector<std::size_t> valued;  // the variants that have a value
@@ -128,16 +135,16 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
   }
   if (valued.empty()) return result;
   const bool is_steady =
-      all.without_warmup && std::ranges::all_of(runs, [&](const ComparedRun& run) {
-        return steady_value(run, metric).has_value();
+      all.without_warmup && std::ranges::all_of(runs, [&](const ComparedRun* run) {
+        return steady_value(*run, metric).has_value();
       });
   std::vector<std::vector<const ComparedRun*>> common(valued.size());
   for (std::size_t first = 0; first < runs.size(); first += all.variants.size()) {
     const auto has_value = [&](std::size_t v) {
-      return runs[first + v].metrics.part(metric).has_value();
+      return runs[first + v]->metrics.part(metric).has_value();
     };
     if (!std::ranges::all_of(valued, has_value)) continue;
-    for (std::size_t i = 0; i < valued.size(); ++i) common[i].push_back(&runs[first + valued[i]]);
+    for (std::size_t i = 0; i < valued.size(); ++i) common[i].push_back(runs[first + valued[i]]);
   }
   const bool is_pooled_order = metric.is_order_statistic() && !is_steady;
   std::vector<std::vector<WideSigned>> paired;
@@ -166,8 +173,17 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
 
 }  // namespace
 
-bool VariantTotals::is_violated() const {
-  return std::ranges::count(verdicts, Verdict::violated, &RunVerdict::verdict) > 0;
+std::uint64_t VariantTotals::count(Verdict verdict) const {
+  return static_cast<std::uint64_t>(std::ranges::count(verdicts, verdict, &RunVerdict::verdict));
+}
+
+std::uint64_t VariantTotals::runs_missing_bound() const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(verdicts, &RunVerdict::misses_bound));
+}
+
+std::uint64_t VariantTotals::misses() const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(
+      verdicts, [](const RunVerdict& run) { return run.misses_bound || run.proves_nothing; }));
 }
 
 Difference MetricComparison::between(std::size_t a, std::size_t b) const {
@@ -209,21 +225,35 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
                                                          of_b.failed.count(), of_b.count()));
 }
 
-PairedComparison compare_variants(const std::vector<Scenario>& variants,
-                                  std::span<const Metric> metrics, const SeedList& seeds,
-                                  Ratio confidence, Trials& trials) {
-  const std::size_t count = variants.size();
-  std::vector<ComparedRun> runs(seeds.size() * count);
-  trials.run_all(runs.size(), [&](std::size_t i) {
-    Scenario scenario = variants[i % count];
-    scenario.seed = seeds[i / count];
-    runs[i] = compared_run(scenario, trials.interrupted());
+VariantRuns::VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds,
+                         Trials& trials)
+    : variant_count_(variants.size()), runs_(seeds.size() * variants.size()) {
+  trials.run_all(runs_.size(), [&](std::size_t i) {
+    Scenario scenario = variants[i % variant_count_];
+    scenario.seed = seeds[i / variant_count_];
+    runs_[i] = compared_run(scenario, trials.interrupted());
   });
+  // The steady state is detected from answered requests only.
+  without_warmup_ = std::ranges::all_of(runs_, [](const ComparedRun& run) {
+    return run.statistics && run.metrics.requests.failed.count() == 0;
+  });
+}
+
+VariantRuns::~VariantRuns() = default;
+
+PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
+                                      std::span<const Metric> metrics, Ratio confidence) const {
+  const std::size_t count = variants.size();
+  std::vector<const ComparedRun*> runs;
+  for (std::size_t first = 0; first < runs_.size(); first += variant_count_) {
+    for (const std::size_t variant : variants) runs.push_back(&runs_[first + variant]);
+  }
   PairedComparison result;
   result.confidence = result.test_confidence = confidence;
+  result.without_warmup = without_warmup_;
   result.variants.resize(count);
   for (std::size_t i = 0; i < runs.size(); ++i) {
-    const ComparedRun& each = runs[i];
+    const ComparedRun& each = *runs[i];
     VariantTotals& totals = result.variants[i % count];
     totals.add(metrics, each.metrics, i / count);
     totals.invoked += each.invoked;
@@ -235,13 +265,19 @@ PairedComparison compare_variants(const std::vector<Scenario>& variants,
     totals.verdicts.push_back(each.end);
     const std::uint64_t failed = each.metrics.requests.value("failed").value_or(0);
     if (failed > 0) result.test_confidence = for_all(confidence, 2);
-    if (!same_jobs(each.jobs, runs[i - i % count].jobs)) result.same_jobs = false;
-    // The steady state is detected from answered requests only.
-    if (!each.statistics || failed > 0) result.without_warmup = false;
+    if (!same_jobs(each.jobs, runs[i - i % count]->jobs)) result.same_jobs = false;
   }
   for (std::size_t k = 0; k < metrics.size(); ++k)
     result.metrics.push_back(compare_metric(metrics, k, runs, result));
   return result;
+}
+
+PairedComparison compare_variants(const std::vector<Scenario>& variants,
+                                  std::span<const Metric> metrics, const SeedList& seeds,
+                                  Ratio confidence, Trials& trials) {
+  std::vector<std::size_t> all(variants.size());
+  std::iota(all.begin(), all.end(), std::size_t{0});
+  return VariantRuns(variants, seeds, trials).compare(all, metrics, confidence);
 }
 
 }  // namespace ballast

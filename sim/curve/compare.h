@@ -20,6 +20,10 @@ struct RunVerdict {
   bool as_expected = true;
   std::string why;               // This names the violation, or says why the run is inconclusive.
   std::string reason_code = {};  // This is empty unless the run is inconclusive.
+  bool misses_bound = false;     // The run has missed a bound of `expect`.
+  // The run is inconclusive, and so has not shown what the scenario expects. Its figures may also
+  // be too good, for example because a fault never fired.
+  bool proves_nothing = false;
 };
 
 struct VariantTotals : MetricTotals {
@@ -31,7 +35,11 @@ struct VariantTotals : MetricTotals {
   bool has_incomplete_final_reads = false;  // This is true if any run has.
   std::vector<RunVerdict> verdicts;         // There is one for each seed.
 
-  bool is_violated() const;
+  std::uint64_t count(Verdict verdict) const;
+  bool is_violated() const { return count(Verdict::violated) > 0; }
+  std::uint64_t runs_missing_bound() const;
+  // Counts the runs that miss a bound or prove nothing.
+  std::uint64_t misses() const;
 };
 
 // All values are in 1024ths of MetricValue::value.
@@ -67,6 +75,27 @@ struct PairedComparison {
   bool fails_more(std::size_t a, std::size_t b) const;
 };
 
+struct ComparedRun;
+
+// The runs of every variant with every seed.
+class VariantRuns {
+ public:
+  VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds, Trials& trials);
+  ~VariantRuns();
+
+  // Compares the variants with these indexes. The result numbers them in the given order. A single
+  // index gives the values of that variant, without any test.
+  PairedComparison compare(const std::vector<std::size_t>& variants,
+                           std::span<const Metric> metrics, Ratio confidence) const;
+
+ private:
+  std::size_t variant_count_;
+  // Holds all variants for the first seed, then all for the second, and so on.
+  std::vector<ComparedRun> runs_;
+  bool without_warmup_ = true;
+};
+
+// Runs the variants, and compares all of them.
 PairedComparison compare_variants(const std::vector<Scenario>& variants,
                                   std::span<const Metric> metrics, const SeedList& seeds,
                                   Ratio confidence, Trials& trials);

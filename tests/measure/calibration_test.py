@@ -76,3 +76,38 @@ def test_equal_systems_seldom_get_a_winner_and_intervals_cover(name):
     assert not exceeds(winners, TRIALS, 0.05)
     assert all(len(covered[key]) > TRIALS / 2 for key in ("mean_ns", "p99_ns", "longest_outage_ns"))
     assert not [key for key, hits in covered.items() if exceeds(hits.count(False), len(hits), 0.1)]
+
+
+# None of these settings makes a difference to the clients, but each gives other runs.
+EQUAL_CELLS = ("--vary", "faults.0.crash=2,3,4,5", "--vary", "faults.0.at=4s,4001ms,4002ms")
+
+
+@pytest.mark.parametrize("name, metric", [("rare failover", "longest_outage"), ("pool", "mean")])
+def test_a_grid_of_equal_cells_seldom_has_a_winner_and_its_choice_is_not_flattered(name, metric):
+    pathlib.Path("s.json").write_text(
+        json.dumps(SYSTEMS[name] | {"duration": "8s", "faults": [{"at": "4s", "crash": 2}]}))
+    seeds_of_trial = 4 * SEEDS  # The choice takes three fresh seeds for each of the first ones.
+    trials = TRIALS // 2
+    starts = range(everyday.FIRST, everyday.FIRST + trials * seeds_of_trial, seeds_of_trial)
+    other_seeds = f"{starts.stop}..{starts.stop + 2 * TRIALS * SEEDS}"
+    key = metric + "_ns"
+    truth = ask("sweep", "s.json", "--seeds", other_seeds)["cells"][0]["metrics"][key]["value"]
+    winners, covered, first_values, fresh_values = 0, [], [], []
+    for start in starts:
+        told = ask("compare", "s.json", *EQUAL_CELLS, "--metrics", metric,
+                   "--seeds", f"{start}..{start + SEEDS - 1}")
+        winners += told["winner"] is not None
+        fresh = told["confirmation"][key]
+        if fresh["low"] is not None:
+            covered.append(covers(fresh, truth))
+        fresh_values.append(fresh["value"])
+        first_values += [row[key]["value"] for row in told["values"] if row["of"] == told["choice"]]
+
+    first_bias = sum(first_values) / trials / truth - 1
+    fresh_bias = sum(fresh_values) / trials / truth - 1
+    print(f"\n{name}: a winner in {winners} of {trials} grids; {sum(covered)} of {len(covered)} "
+          f"intervals cover; bias {first_bias:+.1%} with the first seeds, {fresh_bias:+.1%} with "
+          "fresh ones")
+    assert not exceeds(winners, trials, 0.05)
+    assert len(covered) > trials / 2 and not exceeds(covered.count(False), len(covered), 0.1)
+    assert first_bias < fresh_bias

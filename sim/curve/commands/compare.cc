@@ -1,16 +1,18 @@
-// `ballast compare`: prints which value of a setting is better, and by how much.
+// `ballast compare`: prints which value of a setting is better and by how much, or which cell of a
+// grid to choose.
 #include "sim/curve/compare.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "sim/base/escape.h"
+#include "sim/base/parse.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
 #include "sim/command/metric_options.h"
 #include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/curve/commands/commands.h"
+#include "sim/curve/commands/variants.h"
 #include "sim/curve/results/compare.h"
 #include "sim/curve/upgrades.h"
 #include "sim/output/files/invocation.h"
@@ -37,17 +39,18 @@ bool ends_in_warmup(const Scenario& scenario) {
          scenario.length() - scenario.workload->start <= scenario.workload->jobs->warmup_time();
 }
 
-// Warns, among other things, of the first run of each variant that did not end as expected.
-ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axis,
-                      const SeedList& seeds, const PairedComparison& compared, Result& result) {
+// Warns of what casts doubt on the figures. `totals` has an element for each scenario.
+void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantTotals*>& totals,
+                       Result& result) {
+  const std::vector<Scenario>& variants = grid.scenarios;
+  const std::vector<std::string> labels = grid.labels();
   std::vector<LabelledNotes> notes;
   for (std::size_t v = 0; v < variants.size(); ++v) {
     std::vector<Note> own = notes_of(variants[v]);
-    if (compared.variants[v].with_idle_faults > 0)
+    if (totals[v]->with_idle_faults > 0)
       own.push_back(
           {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
-    if (compared.variants[v].has_incomplete_final_reads)
-      own.push_back(incomplete_final_reads_note());
+    if (totals[v]->has_incomplete_final_reads) own.push_back(incomplete_final_reads_note());
     if (ends_in_warmup(variants[v])) {
       const ChosenJobModel& jobs = variants[v].workload->jobs;
       own.push_back(
@@ -57,28 +60,31 @@ ExitCode warn_of_runs(const std::vector<Scenario>& variants, const GridAxis& axi
                jobs.path(), jobs.name()),
            "duration"});
     }
-    notes.push_back({axis.values[v], own});
+    notes.push_back({labels[v], own});
   }
   result.warnings = distinct_notes(notes);
-  if (const auto mixed = transport_warning(variants, axis.values, axis.path))
+  std::vector<std::string> paths;
+  for (const GridAxis& axis : grid.axes) paths.push_back(axis.path);
+  if (const auto mixed = transport_warning(variants, labels, joined(paths)))
     result.warnings.push_back(*mixed);
-  if (axis.path == "file" && !have_same_faults(variants))
+  if (paths.front() == "file" && !have_same_faults(variants))
     result.warnings.push_back(
         {"files_differ", "the files differ in their faults or their duration"});
+}
+
+// Warns of the first run that did not end as expected, and returns the worst exit code of the runs.
+ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const SeedList& seeds,
+                      const VariantTotals& runs, Result& result) {
   ExitCode code = ExitCode::held;
-  for (std::size_t v = 0; v < variants.size(); ++v) {
-    bool warned = false;
-    for (std::size_t s = 0; s < seeds.size(); ++s) {
-      const RunVerdict& end = compared.variants[v].verdicts[s];
-      const ExitCode of_run = exit_code(variants[v].expect, end.verdict, end.as_expected);
-      code = worse(code, of_run);
-      if (of_run == ExitCode::held || std::exchange(warned, true)) continue;
-      Note warning("unexpected_verdict",
-                   formatted("{}, seed {}: {}", axis.values[v], seeds[s], end.why));
-      warning.with("variant", axis.values[v]).with("seed", seeds[s]).with("verdict", end.verdict);
-      if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
-      result.warnings.push_back(std::move(warning));
-    }
+  for (std::size_t s = 0; s < seeds.size(); ++s) {
+    const RunVerdict& end = runs.verdicts[s];
+    const ExitCode of_run = exit_code(scenario.expect, end.verdict, end.as_expected);
+    if (of_run == ExitCode::held) continue;
+    if (std::exchange(code, worse(code, of_run)) != ExitCode::held) continue;
+    Note warning("unexpected_verdict", formatted("{}, seed {}: {}", label, seeds[s], end.why));
+    warning.with("variant", label).with("seed", seeds[s]).with("verdict", end.verdict);
+    if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
+    result.warnings.push_back(std::move(warning));
   }
   return code;
 }
@@ -125,111 +131,156 @@ std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
   return joined(sentences, " ");
 }
 
-// Returns the path of a value of --vary that begins another setting, as in "PATH=A", or else "".
-std::string own_path(const std::string& value) {
-  const auto end = std::ranges::find_if_not(value, [](unsigned char each) {
-    return std::isalnum(each) != 0 || each == '_' || each == '.' || each == '-';
-  });
-  return end != value.end() && *end == '=' ? std::string(value.begin(), end) : "";
-}
+// What both kinds of comparison need to run.
+struct ComparisonSetup {
+  VariantGrid grid;
+  std::vector<Metric> known;  // These are all metrics of the scenarios, and those that were asked.
+  std::vector<Metric> asked;
+  Ratio confidence;
+};
 
-// Loads the values of --vary, or the files. `axis` receives their names.
-std::vector<Scenario> load_values(const Arguments& arguments, GridAxis& axis) {
-  const std::vector<std::string>& files = arguments.all("FILES");
-  const std::unique_ptr<ScenarioLoader> loader = loader_for(arguments, files);
-  const bool has_sides = files.size() > 1 || loader->has_real();
-  if (has_sides == arguments.has("--vary"))
-    throw UsageError{ErrorCode::missing_argument,
-                     "give either several files, or one file and --vary PATH=A,B,C"};
-  std::vector<Scenario> variants;
-  if (has_sides) {
-    axis.path = "file";
-    for (const std::string& file : files) {
-      variants.push_back(loader->load(scenario_options(arguments, file), nullptr));
-      axis.values.push_back(visible(utf8(file)));
-      if (!loader->has_real()) continue;
-      variants.push_back(loader->load_real(scenario_options(arguments, file)));
-      axis.values.push_back(axis.values.back() + " (real)");
-    }
-    return variants;
-  }
-  axis = parse_grid(arguments.text("--vary"));
-  if (axis.values.size() < 2)
-    throw UsageError{ErrorCode::wrong_value, "--vary: got one value; expected two or more"};
-  const ScenarioOptions options = scenario_options(arguments, files.front());
-  loader->load(options, nullptr);  // an error of the file is none of a value
-  const bool has_one_path = std::ranges::all_of(
-      axis.values, [](const std::string& each) { return own_path(each).empty(); });
-  std::vector<std::string> full_paths;
-  std::string path = axis.path;
-  for (std::string& value : axis.values) {
-    if (const std::string other = own_path(value); !other.empty()) {
-      path = other;
-      value.erase(0, other.size() + 1);
-    }
-    variants.push_back(loader->load(with_varied(options, path, value), &full_paths));
-    if (!has_one_path) value = formatted("{}={}", path, value);
-  }
-  axis.path = has_one_path ? full_paths.front() : "setting";
-  return variants;
-}
-
-ExitCode execute_compare(const Arguments& arguments) {
-  const std::vector<std::string>& files = arguments.all("FILES");
-  SeedList seeds = seeds_of(arguments, "1..10");
-  Trials trials(jobs_of(arguments), 0, interrupted());
+// Returns the seeds of --seeds, or else at least `usual` ones, and as many as a winner needs.
+SeedList seeds_for(const Arguments& arguments, std::uint64_t usual, const ComparisonSetup& setup) {
+  const std::uint64_t needed =
+      seeds_needed(setup.grid.scenarios.size(), for_all(setup.confidence, 2));
+  SeedList seeds = seeds_of(arguments, formatted("1..{}", std::max(usual, needed)));
   if (seeds.size() < 2) {
     throw UsageError{ErrorCode::wrong_value,
                      "--seeds: one seed shows no variation; expected two or more, such as 1..10"};
   }
-  GridAxis axis;
-  const std::vector<Scenario> variants = load_values(arguments, axis);
-  const Scenario& base = variants.front();
-  std::vector<Metric> metrics = metrics_for_all(variants);
-  const std::vector<Metric> asked = parse_metrics(arguments.text("--metrics"), metrics);
-  add_metrics(metrics, asked);
+  return seeds;
+}
+
+void describe_method(const ComparisonSetup& setup, const SeedList& seeds, bool without_warmup,
+                     Result& result) {
+  result.title = setup.grid.scenarios.front().name;
+  result.method =
+      formatted("seeds {}, {} intervals{}", seeds.text(), percent_text(setup.confidence),
+                without_warmup ? ", without the warm-up" : "");
+  result.data.push_back({"seeds", seeds.text()});
+}
+
+// Compares the values of one axis in all metrics. `has_real` says that each is a model followed by
+// its real product.
+ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, bool has_real,
+                        Trials& trials, Result& result) {
+  const std::vector<Scenario>& variants = setup.grid.scenarios;
+  const GridAxis& axis = setup.grid.axes.front();
+  const PairedComparison compared =
+      compare_variants(variants, setup.known, seeds, setup.confidence, trials);
+  if (*interrupted() != 0) return ExitCode::interrupted;
+  result = comparison_result(axis, compared, setup.asked);
+  if (has_real) result.headline = agreement(axis, compared);
+  describe_method(setup, seeds, compared.without_warmup, result);
+  note_reordering(variants, axis, setup.known, trials, result);
+  std::vector<const VariantTotals*> totals;
+  for (const VariantTotals& each : compared.variants) totals.push_back(&each);
+  warn_of_scenarios(setup.grid, totals, result);
+  ExitCode code = ExitCode::held;
+  for (std::size_t v = 0; v < variants.size(); ++v)
+    code = worse(code, warn_of_runs(variants[v], axis.values[v], seeds, *totals[v], result));
+  return code;
+}
+
+// Adds the bounds of --require to those that the scenarios expect.
+ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup) {
+  ChoiceQuestion question{.metrics = setup.asked, .confidence = setup.confidence};
+  if (question.metrics.empty()) question.metrics = parse_metrics("p99", setup.known);
+  const std::vector<Requirement> required =
+      parse_requirements("--require", arguments.all("--require"), setup.known);
+  for (Scenario& scenario : setup.grid.scenarios) {
+    if (!scenario.expect && required.empty()) continue;
+    if (!scenario.expect) scenario.expect = ExpectSpec{};
+    std::vector<Requirement>& bounds = scenario.expect->bounds;
+    bounds.insert(bounds.end(), required.begin(), required.end());
+    for (const Requirement& each : bounds) add_metrics(question.metrics, {&each.metric, 1});
+  }
+  question.named_count = question.metrics.size();
+  add_metrics(question.metrics, parse_metrics("failed", setup.known));
+  if (!arguments.has("--may-miss")) return question;
+  const std::optional<Ratio> share = parse_ratio(arguments.text("--may-miss")).value;
+  if (!share || share->numerator >= share->denominator)
+    reject_value("--may-miss", arguments.text("--may-miss"), "a share below 100%, such as 5%");
+  question.may_miss = *share;
+  return question;
+}
+
+// A grid is expected to have bad cells. So the exit code reports a violation in any cell, but
+// inconclusive runs only if there is no choice, and the closest setting has no other misses.
+ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& question,
+                        const SeedList& seeds, Trials& trials, Result& result) {
+  const std::vector<Scenario>& variants = setup.grid.scenarios;
+  const Choice choice = choose(variants, question, seeds, trials);
+  if (*interrupted() != 0) return ExitCode::interrupted;
+  result = choice_result(setup.grid, question, choice);
+  describe_method(setup, seeds, choice.settings.front().first.without_warmup, result);
+  std::vector<const VariantTotals*> totals;
+  for (const Choice::Setting& each : choice.settings) totals.push_back(&each.first.variants[0]);
+  warn_of_scenarios(setup.grid, totals, result);
+  ExitCode code = choice.chosen ? ExitCode::held : ExitCode::inconclusive;
+  if (choice.closest &&
+      choice.settings[*choice.closest].latest().variants[0].runs_missing_bound() > 0)
+    code = ExitCode::too_slow;
+  const std::vector<std::string> labels = setup.grid.labels();
+  for (std::size_t v = 0; v < variants.size(); ++v) {
+    const Choice::Setting& setting = choice.settings[v];
+    const VariantTotals& runs = setting.latest().variants[0];
+    if (!runs.is_violated() && v != choice.chosen && v != choice.closest) continue;
+    const ExitCode of_runs = warn_of_runs(variants[v], labels[v],
+                                          setting.fresh ? choice.fresh_seeds : seeds, runs, result);
+    if (runs.is_violated()) code = worse(code, of_runs);
+  }
+  return code;
+}
+
+std::string default_directory(const VariantGrid& grid, const std::string& file) {
+  std::string name = "compare";
+  for (const GridAxis& axis : grid.axes) name += "-" + axis.path.substr(axis.path.rfind('.') + 1);
+  return in_results(stem_of(file) + "/" + folder_name(name));
+}
+
+ExitCode execute_compare(const Arguments& arguments) {
+  const std::vector<std::string>& files = arguments.all("FILES");
+  Trials trials(jobs_of(arguments), 0, interrupted());
+  ComparisonSetup setup{load_variants(arguments), {}, {}, {95, 100}};
+  const std::vector<Scenario>& variants = setup.grid.scenarios;
+  setup.known = metrics_for_all(variants);
+  setup.asked = parse_metrics(arguments.text("--metrics"), setup.known);
+  add_metrics(setup.known, setup.asked);
+  if (variants.front().statistics) setup.confidence = variants.front().statistics->confidence;
+  const bool is_grid = setup.grid.axes.size() > 1;
+  std::optional<ChoiceQuestion> question;
+  if (is_grid || arguments.has("--require") || arguments.has("--may-miss"))
+    question = read_question(arguments, setup);
+  const SeedList seeds = seeds_for(arguments, question ? 20 : 10, setup);
   const bool plot = arguments.has("--plot");
   std::string out = arguments.text("--out");
-  if (plot && out.empty()) {
-    const std::string setting = axis.path.substr(axis.path.rfind('.') + 1);
-    out = in_results(stem_of(files.front()) + "/" + folder_name("compare-" + setting));
-  }
+  if (plot && out.empty()) out = default_directory(setup.grid, files.front());
   std::optional<ResultDirectory> directory;
   if (!out.empty()) directory.emplace(out, files);
 
   const std::uint64_t begun = wall_milliseconds();
   catch_interrupts();
-  const Ratio confidence = base.statistics ? base.statistics->confidence : Ratio{95, 100};
-  const std::uint64_t needed = seeds_needed(variants.size(), for_all(confidence, 2));
-  if (!arguments.has("--seeds") && needed > seeds.size())
-    seeds = SeedList::parse(formatted("1..{}", needed));
-  const PairedComparison compared = compare_variants(variants, metrics, seeds, confidence, trials);
+  Result result;
+  const bool has_real = !arguments.has("--vary") && variants.size() > files.size();
+  ExitCode code = question ? choose_setting(setup, *question, seeds, trials, result)
+                           : compare_values(setup, seeds, has_real, trials, result);
   if (*interrupted() != 0) return ExitCode::interrupted;
-
-  Result result = comparison_result(axis, compared, asked);
-  result.title = base.name;
-  if (axis.path == "file" && variants.size() > files.size()) {
-    result.headline = agreement(axis, compared);
-  }
-  result.method = formatted("seeds {}, {} intervals{}", seeds.text(), percent_text(confidence),
-                            compared.without_warmup ? ", without the warm-up" : "");
-  result.data.push_back({"seeds", seeds.text()});
-  note_reordering(variants, axis, metrics, trials, result);
-  if (*interrupted() != 0) return ExitCode::interrupted;
-  ExitCode code = warn_of_runs(variants, axis, seeds, compared, result);
-  if (find_metric("lost_writes", asked) && std::ranges::any_of(variants, may_miss_lost_writes)) {
+  if (find_metric("lost_writes", setup.asked) &&
+      std::ranges::any_of(variants, may_miss_lost_writes)) {
     // A scenario with a bound on the metric has already brought this note as a warning.
     const Note note = inexact_lost_writes_note();
     if (std::ranges::count(result.warnings, note) == 0) result.notes.push_back(note);
   }
   if (directory) {
+    const std::string picture = is_grid ? "heat" : question ? "metrics" : "compare";
     directory->write("summary.json", result_json(result));
     directory->write("compare.csv", table_csv(result.tables.front()));
-    directory->write("report.html", result_page(result, "plots/compare.svg"));
+    directory->write("report.html", result_page(result, formatted("plots/{}.svg", picture)));
     directory->commit(manifest_json(arguments.command_line(), wall_milliseconds() - begun));
     const std::string results = visible(directory->path());
     result.next = {{"results", results}, {"page", results + "/report.html"}};
-    code = worse(code, add_picture(result, directory->path(), "compare", plot));
+    code = worse(code, add_picture(result, directory->path(), picture, plot));
   }
   return show_result(result, arguments, code);
 }
@@ -239,26 +290,37 @@ ExitCode execute_compare(const Arguments& arguments) {
 CommandSpec compare_spec() {
   return {
       "compare",
-      "Say which file or value is better, on the same requests",
+      "Say which file or setting is better, on the same requests",
       "Examples:\n"
       "  ballast compare scenarios/quick/balancing_equal.json --vary "
       "policy=random,round_robin,least_loaded\n"
       "  ballast compare FILE --vary policy=random,least_loaded --metrics p99,throughput --plot\n"
       "  ballast compare FILE --vary nodes.endpoint.count=8:12:1 --seeds 1..50 --json\n"
       "  ballast compare FILE --vary retries=2,0,queue_limit=20\n"
+      "  ballast compare FILE --vary heartbeat=50ms,100ms --vary election_timeout=500ms,1s,2s \\\n"
+      "    --require 'failover_time<3s' --metrics elections\n"
       "  ballast compare haproxy.cfg new.cfg --log access.log --fault kill\n\n"
       "Every value runs with every seed. A seed produces the same requests under each value\n"
       "(common random numbers), so differences are taken seed by seed. Values are written as for\n"
       "sweep --vary. The last part of a path is enough if it is unambiguous. The winner is\n"
       "significantly better than each other value, and does not fail significantly more.\n"
       "The list may go on with another PATH=. Each value still changes only its own setting.\n"
-      "The configuration of a proxy is read as by the command import.",
+      "The configuration of a proxy is read as by the command import.\n\n"
+      "With several --vary, or with --require, the command chooses a setting: of those that meet\n"
+      "the bounds, the best by the first metric. It confirms the choice with three times as many\n"
+      "fresh seeds, and reports those figures. The bounds of the scenario's expect count too. The\n"
+      "exit code is 3 if no setting meets them.",
       {files_option,
-       {"--vary", "PATH=A,B,C", "The setting to vary in a single file, and its values"},
-       {"--seeds", "A..B", "Two or more seeds; default 1..10, or as many as a winner needs"},
+       {"--vary", "PATH=A,B,C",
+        "A setting to vary in a single file, and its values; repeat it for a grid",
+        Occurs::any_number},
+       require_option,
+       {"--may-miss", "SHARE", "The share of a setting's runs that may miss; default 0%"},
+       {"--seeds", "A..B",
+        "Two or more seeds; default 1..10, 1..20 to choose, or what a winner needs"},
        {"--metrics", "A,B,C",
         "Show only these metrics, and decide by the first; default all, and p99"},
-       {"--plot", "", "Draw one picture of the metrics with their intervals"},
+       {"--plot", "", "Draw the metrics with their intervals, or a heat map of a grid"},
        {"--out", "DIR", "Save the comparison here; with --plot, default a folder in results/"},
        set_option,
        until_option,

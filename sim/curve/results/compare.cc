@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/command/present.h"
 #include "sim/measure/latency.h"
+#include "sim/output/grid_table.h"
 
 namespace ballast {
 namespace {
@@ -81,6 +82,9 @@ class ComparisonReport {
       const std::string remarks = joined(
           {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", failover_remark(each),
            abandoned_text(each.abandoned),
+           each.runs_missing_bound() > 0
+               ? counted(each.runs_missing_bound(), "run") + " did not meet the bounds of expect"
+               : "",
            is_backlog(each.open, each.invoked)
                ? share_text(each.open, each.invoked) + " of the requests were still open at the end"
                : ""},
@@ -100,10 +104,8 @@ class ComparisonReport {
   ResultTable values() const {
     ResultTable table{"values"};
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      const VariantTotals& totals = all_.variants[v];
-      ResultRow row{{"of", names_[v]}, {"invoked", totals.invoked}, {"open", totals.open}};
-      for (const MetricComparison& each : all_.metrics)
-        row.push_back({each.metric.key(), "", estimate_cell(each.metric.unit, each.values[v])});
+      ResultRow row = variant_columns(all_, v);
+      row.insert(row.begin(), {"of", names_[v]});
       table.rows.push_back(std::move(row));
     }
     return table;
@@ -165,6 +167,24 @@ class ComparisonReport {
     return share_text(requests.failed.count(), requests.count());
   }
 
+  // Says in which other metrics that the user has named the best value is significantly worse.
+  // Failed requests have a sentence of their own.
+  std::string trade_offs(const MetricComparison& deciding) const {
+    std::vector<std::string> parts;
+    for (const Metric& metric : asked_) {
+      if (metric.name == deciding.metric.name || metric.name == "failed") continue;
+      const MetricComparison& other = all_.of(metric.name);
+      if (!other.is_better(other.best, deciding.best)) continue;
+      const auto value = [&](std::size_t v) {
+        return metric_words(metric.unit, other.values[v].value, 1 << fine_bits);
+      };
+      parts.push_back(formatted("{} ({}, against {} under {})", metric.name, value(deciding.best),
+                                value(other.best), names_[other.best]));
+    }
+    return parts.empty() ? ""
+                         : formatted("But it is significantly worse in {}.", enumerated(parts));
+  }
+
   Answer answer_by(const MetricComparison& compared) const {
     const Metric& metric = compared.metric;
     const std::size_t best = compared.best;
@@ -210,7 +230,7 @@ class ComparisonReport {
     return {joined({lead, about("That beats {}.", beaten),
                     about("Its lead over {} is not significant.", level),
                     level.empty() ? "" : lack_of_seeds(compared),
-                    about("But it fails significantly more than {}.", safer),
+                    about("But it fails significantly more than {}.", safer), trade_offs(compared),
                     about("A violation rules out {}.", violated),
                     about("The runs of {} have no such value.", unknown)},
                    " "),
@@ -224,6 +244,23 @@ class ComparisonReport {
 };
 
 }  // namespace
+
+std::vector<std::string> VariantGrid::labels() const {
+  std::vector<std::string> all;
+  for (const Cell& cell : cells) {
+    if (cell.variant)
+      all.push_back(axes.size() == 1 ? cell.settings[0] : grid_label(names, cell.settings));
+  }
+  return all;
+}
+
+ResultRow variant_columns(const PairedComparison& compared, std::size_t variant) {
+  const VariantTotals& totals = compared.variants[variant];
+  ResultRow row{{"invoked", totals.invoked}, {"open", totals.open}};
+  for (const MetricComparison& each : compared.metrics)
+    row.push_back({each.metric.key(), estimate_cell(each.metric.unit, each.values[variant])});
+  return row;
+}
 
 Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
                          std::span<const Metric> asked) {

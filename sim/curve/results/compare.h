@@ -1,16 +1,40 @@
 // The result of `ballast compare`.
 #pragma once
 
+#include "sim/curve/choice.h"
 #include "sim/curve/compare.h"
 #include "sim/output/result.h"
 #include "sim/trials/grid.h"
 
 namespace ballast {
 
+// The scenarios that are compared, and their places in a grid.
+struct VariantGrid {
+  struct Cell {
+    std::vector<std::string> settings;        // There is one for each axis.
+    std::optional<std::size_t> variant = {};  // This is the index of its scenario, if it is valid.
+    std::string why_invalid = {};
+  };
+
+  std::vector<GridAxis> axes;      // They have the full paths.
+  std::vector<std::string> names;  // People read these in place of the paths.
+  std::vector<Cell> cells = {};    // They stand in the order of grid_points().
+  std::vector<Scenario> scenarios = {};
+
+  // Names each scenario: by its value if there is one axis, and else as grid_label() does.
+  std::vector<std::string> labels() const;
+};
+
 // Shows the `asked` metrics, or all without any. The first of them, or else p99, decides: a value
 // *beats* another if it is significantly better and does not fail significantly more. The winner
 // beats all others. A value that violates a property cannot win.
 Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
                          std::span<const Metric> asked);
+
+// Shows the grid in one table, and names the choice in one sentence.
+Result choice_result(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice);
+
+// Returns a variant's row of compare.csv, from the column `invoked` on.
+ResultRow variant_columns(const PairedComparison& compared, std::size_t variant);
 
 }  // namespace ballast

@@ -1,0 +1,284 @@
+// The result of `ballast compare` for a grid, or under bounds.
+#include <algorithm>
+
+#include "sim/base/escape.h"
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/curve/results/compare.h"
+#include "sim/measure/latency.h"
+#include "sim/output/grid_table.h"
+#include "sim/trials/interval.h"
+
+namespace ballast {
+namespace {
+
+class ChoiceReport {
+ public:
+  ChoiceReport(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice)
+      : grid_(grid), question_(question), choice_(choice), labels_(grid.labels()) {
+    for (const Scenario& scenario : grid.scenarios) {
+      if (!scenario.expect) continue;
+      for (const Requirement& each : scenario.expect->bounds) {
+        const std::string text = each.metric.name + bound_text(each);
+        if (std::ranges::count(bounds_, text) == 0) bounds_.push_back(text);
+      }
+    }
+  }
+
+  Result result() const {
+    std::vector<std::string> shown;
+    for (const Metric& metric : shown_metrics()) shown.push_back(metric.name);
+    std::vector<ResultRow> axes;
+    for (std::size_t a = 0; a < grid_.axes.size(); ++a)
+      axes.push_back({{"path", grid_.axes[a].path}, {"name", grid_.names[a]}});
+    const bool is_clear = tied_count() == 0 && !fails_more();
+    return {.tables = {values(), for_people()},
+            .headline = choice_.chosen ? chosen_sentence() : no_choice_sentence(),
+            .ends_with_answer = true,
+            .data = {{"choice", label_of(choice_.chosen)},
+                     {"winner", label_of(is_clear ? choice_.chosen : std::nullopt)},
+                     {"closest", label_of(choice_.closest)},
+                     {"confirmation", confirmation()},
+                     {"trade_offs", trade_off_rows()},
+                     {"axes", list_cell(axes)},
+                     {"bounds", json_cell(to_json(bounds_))},
+                     {"may_miss", json_cell(to_json(question_.may_miss))},
+                     {"confidence", json_cell(to_json(question_.confidence))},
+                     {"asked_metrics", json_cell(to_json(shown))}}};
+  }
+
+ private:
+  ResultCell label_of(std::optional<std::size_t> variant) const {
+    return variant ? ResultCell(labels_[*variant]) : ResultCell();
+  }
+
+  // Returns "heartbeat=100ms with election_timeout=1s".
+  std::string in_words(std::size_t variant) const {
+    const auto cell = std::ranges::find(grid_.cells, variant, &VariantGrid::Cell::variant);
+    return visible(
+        grid_label(grid_.names, cell->settings, grid_.axes.size() == 2 ? " with " : " "));
+  }
+
+  std::size_t tied_count() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(choice_.settings, &Choice::Setting::is_tied));
+  }
+
+  bool fails_more() const {
+    return std::ranges::any_of(choice_.trade_offs, [&](const TradeOff& each) {
+      return question_.metrics[each.metric].name == "failed";
+    });
+  }
+
+  bool has_failures() const {
+    return std::ranges::any_of(choice_.settings, [](const Choice::Setting& each) {
+      return each.first.variants[0].requests.failed.count() > 0;
+    });
+  }
+
+  // Failed requests need no column unless the user has named them, or they distort a latency.
+  std::vector<Metric> shown_metrics() const {
+    std::vector<Metric> metrics = question_.metrics;
+    if (!has_failures() || std::ranges::none_of(metrics, &Metric::is_latency))
+      metrics.resize(question_.named_count);
+    return metrics;
+  }
+
+  static std::string value_text(const PairedComparison& setting, const Metric& metric) {
+    return estimate_cell(metric.unit, setting.of(metric.name).values[0]).text;
+  }
+
+  std::string remark_on(std::size_t variant) const {
+    const Choice::Setting& setting = choice_.settings[variant];
+    if (variant == choice_.chosen) return "CHOSEN";
+    if (setting.is_tied) return "tied";
+    const VariantTotals& runs = setting.latest().variants[0];
+    const auto count = [&](std::uint64_t some, std::string_view what) {
+      return formatted("{}/{} {}", some, runs.verdicts.size(), what);
+    };
+    if (runs.is_violated()) return count(runs.count(Verdict::violated), "violated");
+    if (setting.is_acceptable) return bounds_.empty() ? "" : "meets";
+    return count(runs.misses(),
+                 runs.count(Verdict::inconclusive) < runs.misses() ? "missed" : "inconclusive");
+  }
+
+  ResultTable for_people() const {
+    GridTable grid{grid_.names, shown_metrics()};
+    for (const VariantGrid::Cell& cell : grid_.cells) {
+      GridTable::Cell shown{cell.settings, std::vector<MetricEstimate>(grid.metrics.size()),
+                            cell.variant ? remark_on(*cell.variant) : "invalid"};
+      for (std::size_t m = 0; m < grid.metrics.size() && cell.variant; ++m)
+        shown.values[m] = choice_.settings[*cell.variant].first.metrics[m].values[0];
+      grid.cells.push_back(std::move(shown));
+    }
+    ResultTable table = grid.for_terminal("--json");
+    if (has_failures() && std::ranges::any_of(grid.metrics, &Metric::is_latency))
+      table.footnotes.emplace_back(failures_count);
+    const auto invalid =
+        std::ranges::find_if(grid_.cells, [](const auto& cell) { return !cell.variant; });
+    if (invalid != grid_.cells.end()) {
+      table.footnotes.push_back(visible(formatted(
+          "{} is invalid: {}", grid_label(grid_.names, invalid->settings), invalid->why_invalid)));
+    }
+    if (!bounds_.empty() && question_.may_miss.is_zero())
+      table.footnotes.emplace_back(
+          "a bound must hold in every run; --may-miss 5% allows some misses");
+    if (choice_.chosen) table.footnotes.push_back(confirmation_text());
+    return table;
+  }
+
+  std::string confirmation_text() const {
+    const PairedComparison& fresh = *choice_.settings[*choice_.chosen].fresh;
+    std::vector<std::string> values;
+    for (const Metric& metric : shown_metrics())
+      values.push_back(formatted("{} {}", metric.name, value_text(fresh, metric)));
+    const std::uint64_t missed = fresh.variants[0].misses();
+    const std::uint64_t runs = choice_.fresh_seeds.size();
+    const std::string misses = formatted(
+        "; {} of {} missed a bound, so the probability of a miss is below {}", missed,
+        counted(runs, "run"), percent(failure_probability(missed, runs).high, Bound::upper));
+    return formatted("the choice with the fresh seeds {}: {}{}", choice_.fresh_seeds.text(),
+                     joined(values), bounds_.empty() ? "" : misses);
+  }
+
+  // Returns "p99<200ms and failed<=1% in 95 % of the runs".
+  std::string bounds_text() const {
+    if (question_.may_miss.is_zero()) return enumerated(bounds_);
+    const auto [missing, all] = question_.may_miss;
+    return formatted("{} in {} of the runs", enumerated(bounds_),
+                     percent_text({all - missing, all}));
+  }
+
+  std::string chosen_sentence() const {
+    const Metric& objective = question_.metrics[0];
+    const auto acceptable = static_cast<std::size_t>(
+        std::ranges::count_if(choice_.settings, &Choice::Setting::is_acceptable));
+    const MetricEstimate& fresh = choice_.settings[*choice_.chosen].fresh->metrics[0].values[0];
+    const std::string value = estimate_cell(objective.unit, {fresh.runs, fresh.value}).text;
+    const std::string name =
+        objective.name == "failed" ? "share of failed requests" : objective.name;
+    const std::string subject = in_words(*choice_.chosen);
+    if (acceptable == 1) {
+      return formatted("Only {} {}; it has {} {}.", subject,
+                       bounds_.empty() ? "holds" : "keeps " + bounds_text(), name, value);
+    }
+    const std::string condition = !bounds_.empty() ? " that keep " + bounds_text()
+                                  : acceptable < choice_.settings.size() ? " whose runs hold"
+                                                                         : "";
+    const std::string_view lowest = objective.unit == MetricUnit::count ? "fewest" : "lowest";
+    std::vector<std::string> clauses{
+        formatted("Of the {} settings{}, {} has the {} {}, {}", acceptable, condition, subject,
+                  objective.higher_is_better ? "highest" : lowest, name, value),
+        ties_clause(acceptable), trade_off_clause()};
+    return joined(clauses, "; ") + ".";
+  }
+
+  std::string ties_clause(std::size_t acceptable) const {
+    const std::size_t tied = tied_count();
+    if (tied == 0) return {};
+    const std::size_t seeds = choice_.settings[0].first.variants[0].verdicts.size();
+    if (seeds < seeds_needed(2, for_all(question_.confidence, acceptable - 1)))
+      return "the seeds are too few to show a significant lead";
+    if (tied > 1) return formatted("{} others are tied", tied);
+    const auto other = std::ranges::find_if(choice_.settings, &Choice::Setting::is_tied);
+    return in_words(static_cast<std::size_t>(other - choice_.settings.begin())) + " is tied";
+  }
+
+  std::string trade_off_clause() const {
+    std::vector<std::string> parts;
+    for (const TradeOff& each : choice_.trade_offs) {
+      const Metric& metric = question_.metrics[each.metric];
+      parts.push_back(formatted(
+          "in {} (by {}) than {}", metric.name == "failed" ? "failed requests" : metric.name,
+          metric_words(metric.unit, each.gain, 1 << fine_bits), in_words(each.setting)));
+    }
+    return parts.empty() ? "" : "but the choice is significantly worse " + enumerated(parts);
+  }
+
+  bool has_value_anywhere(std::string_view metric) const {
+    return std::ranges::any_of(choice_.settings, [&](const Choice::Setting& each) {
+      return each.first.of(metric).values[0].runs > 0;
+    });
+  }
+
+  std::string no_choice_sentence() const {
+    if (std::ranges::any_of(choice_.settings, &Choice::Setting::is_acceptable)) {
+      return formatted("No setting{} has a value for {}; name another metric with --metrics.",
+                       bounds_.empty() ? "" : " that keeps " + bounds_text(),
+                       question_.metrics[0].name);
+    }
+    if (!choice_.closest) return "No setting can be chosen: each of them violates a property.";
+    const std::optional<ExpectSpec>& expect = grid_.scenarios[*choice_.closest].expect;
+    if (!expect || expect->bounds.empty())
+      return "No setting can be chosen: each of them has runs that are not as expected.";
+    const PairedComparison& latest = choice_.settings[*choice_.closest].latest();
+    std::vector<std::string> values;
+    for (const Requirement& each : expect->bounds) {
+      const std::string& name = each.metric.name;
+      if (!has_value_anywhere(name))
+        return formatted("No setting keeps {}, because no run has a value for {}.", bounds_text(),
+                         name);
+      values.push_back(latest.of(name).values[0].runs == 0
+                           ? "no value for " + name
+                           : formatted("{} {}", name, value_text(latest, each.metric)));
+    }
+    return formatted("No setting keeps {}; the closest is {}, which misses in {} of {} and has {}.",
+                     bounds_text(), in_words(*choice_.closest), latest.variants[0].misses(),
+                     counted(latest.variants[0].verdicts.size(), "run"), enumerated(values));
+  }
+
+  ResultTable values() const {
+    ResultTable table{"values"};
+    for (const VariantGrid::Cell& cell : grid_.cells) {
+      if (!cell.variant) continue;
+      const Choice::Setting& setting = choice_.settings[*cell.variant];
+      const VariantTotals& runs = setting.first.variants[0];
+      ResultRow row{{"of", labels_[*cell.variant]}};
+      for (std::size_t a = 0; a < grid_.axes.size(); ++a)
+        row.push_back({grid_.axes[a].path, cell.settings[a]});
+      row.insert(row.end(), {{"runs", std::uint64_t{runs.verdicts.size()}},
+                             {"violated", runs.count(Verdict::violated)},
+                             {"inconclusive", runs.count(Verdict::inconclusive)},
+                             {"missed", runs.misses()},
+                             {"acceptable", setting.is_acceptable},
+                             {"tied", setting.is_tied}});
+      std::ranges::move(variant_columns(setting.first, 0), std::back_inserter(row));
+      table.rows.push_back(std::move(row));
+    }
+    return table;
+  }
+
+  ResultCell confirmation() const {
+    if (!choice_.chosen) return {};
+    const PairedComparison& fresh = *choice_.settings[*choice_.chosen].fresh;
+    ResultRow row{{"seeds", choice_.fresh_seeds.text()}, {"missed", fresh.variants[0].misses()}};
+    std::ranges::move(variant_columns(fresh, 0), std::back_inserter(row));
+    return object_cell(row);
+  }
+
+  ResultCell trade_off_rows() const {
+    std::vector<ResultRow> rows;
+    for (const TradeOff& each : choice_.trade_offs) {
+      const Metric& metric = question_.metrics[each.metric];
+      rows.push_back({{"metric", metric.name},
+                      {"better", labels_[each.setting]},
+                      {"by", number_cell(metric_decimal(metric.unit, each.gain, 1 << fine_bits))}});
+    }
+    return list_cell(rows);
+  }
+
+  const VariantGrid& grid_;
+  const ChoiceQuestion& question_;
+  const Choice& choice_;
+  std::vector<std::string> labels_;
+  std::vector<std::string> bounds_;  // Each reads as in --require: "p99<200ms".
+};
+
+}  // namespace
+
+Result choice_result(const VariantGrid& grid, const ChoiceQuestion& question,
+                     const Choice& choice) {
+  return ChoiceReport(grid, question, choice).result();
+}
+
+}  // namespace ballast
