@@ -151,7 +151,8 @@ def main():
         pictures = Pictures(options.ballast, work)
         for name in options.only:
             fig = pictures.incident(name) if name in INCIDENTS else getattr(pictures, name)()
-            print(*style.save(fig, options.out, "inference-" + name), flush=True)
+            files = style.usual_files(options.out, "inference-" + name)
+            print(*style.save(fig, files), flush=True)
 
 
 if __name__ == "__main__":

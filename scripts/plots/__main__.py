@@ -2,6 +2,7 @@
 import argparse
 import json
 import os
+import re
 import sys
 
 import curve
@@ -20,15 +21,18 @@ KINDS = {
     "ccdf": tails.ccdf, "time": timeline.over_time, "inference": inference.over_time,
     "heat": grids.heat, "queue": tails.queue, "balance": tails.balance, "moves": timeline.moves,
     "elections": tails.elections, "messages": grids.messages, "spread": grids.spread,
-    "detection": detection.tradeoff, "outages": grids.outages, "tiers": timeline.tiers,
+    "detection": detection.tradeoff, "outages": tails.outages, "tiers": timeline.tiers,
 }
 USUAL_COUNT = 2  # of pictures, if the user names no kind
+INCHES = {"in": 1, "cm": 1 / 2.54, "mm": 1 / 25.4, "pt": 1 / 72}
 
 
 def usual_kinds(results):
     """The kinds that may answer the question behind these results, the likeliest first."""
     if results.curve or results.varied:
         return ["curve" if results.curve else "compare"]
+    if results.is_choice:
+        return ["heat", "metrics"]
     if not results.is_sweep:
         return ["inference", "tiers", "moves", "time", "ccdf"]
     if len(results.series) == 1:
@@ -40,7 +44,10 @@ def arguments():
     parser = argparse.ArgumentParser(prog="ballast plot", usage="see ballast plot --help")
     parser.add_argument("words", nargs="+")
     parser.add_argument("--out")
-    parser.add_argument("--title", default="")
+    parser.add_argument("--title", type=data.as_label)
+    parser.add_argument("--size")
+    parser.add_argument("--style")
+    parser.add_argument("--cells", action="append", default=[])
     parser.add_argument("--metrics", type=lambda text: text.split(","))
     parser.add_argument("--value")
     parser.add_argument("--kind", action="append", default=[])
@@ -56,6 +63,40 @@ def arguments():
     return options
 
 
+def inches(size):
+    """"18x9cm" -> (7.09, 3.54). Returns None for a text that is no reasonable size."""
+    parts = re.fullmatch(r"(\d+(?:\.\d+)?)x(\d+(?:\.\d+)?)(in|cm|mm|pt)?", size)
+    sides = parts and tuple(float(side) * INCHES[parts[3] or "in"] for side in parts.groups()[:2])
+    return sides if sides and all(1 <= side <= 100 for side in sides) else None
+
+
+def names_one_file(out):
+    return bool(out and style.format_of(out)) and not os.path.isdir(out)
+
+
+def mistakes_in(options):
+    mistakes = []
+    if options.size is not None and not inches(options.size):
+        mistakes.append(f'--size: got "{options.size}"; expected a width and a height from 1 to '
+                        "100 inches, such as 7x3.5 or 18x9cm")
+    if options.style is not None and options.style not in style.known_styles():
+        mistakes.append(f'--style: got "{options.style}"; expected one of '
+                        + ", ".join(style.known_styles()))
+    if names_one_file(options.out) and (len(options.kinds) > 1 or "all" in options.kinds):
+        mistakes.append(f"--out: the file {options.out} holds one picture; name one kind, or give "
+                        "a folder")
+    if options.out and re.search(r"\.(eps|ps|jpe?g|gif|tiff?|webp|pgf)$", options.out, re.I):
+        mistakes.append(f'--out: got "{options.out}"; expected a folder, or a file '
+                        '.pdf, .svg or .png')
+    return mistakes
+
+
+def files_for(kind, options):
+    if names_one_file(options.out):
+        return [options.out]
+    return style.usual_files(options.out or os.path.join(options.places[0], "plots"), kind)
+
+
 def progress(text=""):
     """Rewrites the last line of a terminal. A log shows each path as it is written."""
     if sys.stderr.isatty() and os.environ.get("TERM") != "dumb":
@@ -66,6 +107,8 @@ def draw(kind, results, options):
     function = KINDS[kind]
     if results.curve and kind != "curve":
         raise data.NoData(f"{kind}: the results of `ballast curve` have only the kind curve")
+    if results.is_choice and kind not in ("heat", "metrics"):
+        raise data.NoData(f"{kind}: the choice of a setting has only the kinds heat and metrics")
     if kind in ("curve", "compare", "metrics"):
         return function(results, options.metrics)
     return function(results, options.value) if kind == "heat" else function(results)
@@ -76,7 +119,10 @@ def main():
         options = arguments()
     except SystemExit as stop:
         return 64 if stop.code else 0
-    style.set_up()
+    if mistakes := mistakes_in(options):
+        print(*(f"ballast: {each}" for each in mistakes), sep="\n", file=sys.stderr)
+        return 64
+    style.set_up(options.title, options.size and inches(options.size), options.style)
     written = []
     missing = []
     try:
@@ -91,23 +137,29 @@ def main():
     except KeyError as key:
         print(f"ballast: the results lack {key}; make them with this version", file=sys.stderr)
         return 65
-    folder = options.out or os.path.join(options.places[0], "plots")
-    results.heading = data.as_label(options.title)
+    try:
+        for wish in options.cells:
+            results = data.with_cells(results, wish)
+    except ValueError as why:
+        print(f"ballast: {why}", file=sys.stderr)
+        return 64
     if not options.kinds and not (results.curve or results.varied):
         options.kinds = ["metrics"] * bool(options.metrics) + ["heat"] * bool(options.value)
     wants_all = "all" in options.kinds
+    most = 1 if names_one_file(options.out) else len(KINDS) if options.kinds else USUAL_COUNT
     for count, kind in enumerate(KINDS if wants_all else options.kinds or usual_kinds(results)):
-        if not options.kinds and count - len(missing) == USUAL_COUNT:
+        if count - len(missing) == most:
             break
         progress(f"drawing {kind}")
+        paths = files_for(kind, options)
         try:
-            paths = style.save(draw(kind, results, options), folder, kind)
+            style.save(draw(kind, results, options), paths)
         except data.NoData as why:
             missing.append(str(why))
             continue
         except OSError as error:
             progress()
-            print(f"ballast: {error.filename or folder}: cannot write: {error.strerror}",
+            print(f"ballast: {error.filename or paths[0]}: cannot write: {error.strerror}",
                   file=sys.stderr)
             return 73 if isinstance(error, (FileExistsError, PermissionError)) else 74
         finally:

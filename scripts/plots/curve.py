@@ -49,7 +49,6 @@ def draw_panel(ax, summary, lines, name):
     if unit == "duration" and all(m.value > 0 for m in values):
         ax.set_yscale("log")
         style.log_time(ax.yaxis)
-        ax.set_ylabel("log scale")
     else:
         ax.set_ylim(0, 1.06 * ax.get_ylim()[1])
         ax.yaxis.set_major_formatter(lambda v, _: style.amount(v, unit) if v else "0")
@@ -61,7 +60,7 @@ def draw_panel(ax, summary, lines, name):
         ax.set_xlim(left=0)
         ax.locator_params(axis="x", nbins=4)
     ax.xaxis.set_major_formatter(lambda v, _: style.amount(v, "number"))
-    ax.set_title("goodput, also in overload" if name == "throughput" else style.heading(name))
+    ax.set_ylabel("goodput: " * (name == "throughput") + style.heading(name))
     ax.set_xlabel("requests answered per second" if name not in AGAINST_LOAD else
                   "clients" if lines[0]["points"][0]["clients"] else "requests offered per second")
 
@@ -99,6 +98,6 @@ def picture(results, wanted=None):
     for ax in grid.flat[len(names):]:
         ax.remove()
     legend(fig, grid.flat[:len(names)], lines)
-    title = results.heading or f"{results.title} ({as_label(summary['method'])})"
-    fig.suptitle(textwrap.shorten(title, 130, placeholder=" ..."), x=0.01, ha="left", fontsize=10)
+    title = f"{results.title} ({as_label(summary['method'])})"
+    style.set_title(fig, textwrap.shorten(title, 130, placeholder=" ..."))
     return fig

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 FEW_OPEN = 0.01  # every run ends with some open requests; a larger share may be a backlog
 
-UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
+UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
 
 
 class NoData(Exception):
@@ -115,6 +115,8 @@ class Series:
     folder: str = ""                               # of a run
     unfinished: float = 0                          # share of requests that were open at the end
     metrics: dict = field(default_factory=dict)   # Metric by name
+    meets_bounds: bool = False                     # False also if there are no bounds
+    is_chosen: bool = False
 
     def add_metrics(self, row):
         """Takes the metrics of a row of summary.json, and the share of open requests."""
@@ -140,6 +142,10 @@ class Series:
         row = self.cell or self.runs[0]
         return float(row[name]) if row.get(name) else float("nan")
 
+    def of_runs(self, name):
+        """A column of runs.csv, for the runs that have a value."""
+        return [int(row[name]) for row in self.runs if row[name]]
+
     def backlog(self):
         """Whether many requests were open at the end."""
         return self.unfinished > FEW_OPEN
@@ -162,7 +168,8 @@ class Results:
     confidence: str = "95 %"
     warning: str = ""     # why some runs cannot be trusted
     asked: list = field(default_factory=list)  # the metrics that the command has shown
-    heading: str = ""   # the user's title
+    heading: str = ""   # replaces the first line of the usual title
+    is_choice: bool = False  # of a comparison that has chosen a setting
     curve: dict = field(default_factory=dict)  # the summary of `ballast curve`
 
     def only(self, series):
@@ -231,9 +238,29 @@ def read_comparison(path, summary):
                               and (name, row["of"]) not in significant)
         series.append(each)
     return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series, [],
-                   varied=varied, confidence=f"{number(str(summary['confidence'])) * 100:g} %",
+                   varied=varied, confidence=confidence_of(summary),
                    warning=as_label(first_warning(summary)),
                    asked=summary["asked_metrics"])
+
+
+def read_choice(path, summary):
+    paths = [axis["path"] for axis in summary["axes"]]
+    series = []
+    for row in summary["values"]:
+        values = {as_label(axis): as_label(row[axis]) for axis in paths}
+        series.append(Series(label_of(values), [], [], values=values, failed=row["failed"]["value"],
+                             unfinished=row["open"] / max(1, row["invoked"]),
+                             meets_bounds=bool(summary["bounds"]) and row["acceptable"],
+                             is_chosen=row["of"] == summary["choice"]))
+        series[-1].add_metrics(row)
+    return Results(path, as_label(summary["scenario"]), "seeds " + summary["seeds"], series,
+                   [as_label(axis) for axis in paths], is_choice=True,
+                   confidence=confidence_of(summary), warning=as_label(first_warning(summary)),
+                   asked=summary["asked_metrics"])
+
+
+def confidence_of(summary):
+    return f"{number(str(summary['confidence'])) * 100:g} %"
 
 
 def first_warning(summary):
@@ -267,6 +294,8 @@ def read_sweep(path):
             sent=sum(int(r["sent"]) for r in own), decisions=sum(int(r["decisions"]) for r in own),
             ok=sum(int(r["ok"]) for r in own), runs=own, cell=row, values=values,
             scenario=as_label(summary["cells"][int(row["cell"]) - 1]["scenario"]),
+            meets_bounds=summary.get("missed", 0) > 0 and row.get("missed") == "0"
+            and row["held"] == row["runs"],
             failed=share(row["failed_share"]), unfinished=share(row["open_share"]) or 0.0))
         series[-1].add_metrics(summary["cells"][int(row["cell"]) - 1]["metrics"])
     odd = sum(run["verdict"] != "held" for run in runs)
@@ -333,6 +362,8 @@ def read(path):
                            asked=summary["asked_metrics"])
         if "same_jobs" in summary:
             return read_comparison(path, summary)
+        if "choice" in summary:
+            return read_choice(path, summary)
     raise NoData(f"{path}: neither a run nor a sweep wrote this: no metrics.csv and no runs.csv")
 
 
@@ -370,6 +401,9 @@ def together(all_results):
     """Several results as one, with the directory in labels where two would be the same."""
     if len(all_results) == 1:
         return all_results[0]
+    if alone := [r.path for r in all_results if r.curve or r.is_choice]:
+        raise NoData(f"{alone[0]}: a curve or the choice of a setting cannot share a picture with "
+                     "other results; draw it alone")
     name_by_settings(all_results)
     labels = [s.label for r in all_results for s in r.series]
     for result in all_results:
@@ -383,4 +417,20 @@ def together(all_results):
     title = " / ".join(titles[:3]) + (" ..." if len(titles) > 3 else "")
     return Results(all_results[0].path, title, ", ".join(seeds),
                    [s for r in all_results for s in r.series], all_results[0].axes,
-                   all(r.is_sweep for r in all_results))
+                   all(r.is_sweep for r in all_results),
+                   asked=list(dict.fromkeys(name for r in all_results for name in r.asked)))
+
+
+def with_cells(results, wish):
+    """Keeps the cells that a value of --cells names, such as "count=3,5". Raises ValueError."""
+    name, _, listed = as_label(wish).partition("=")
+    axes = [axis for axis in results.axes if f".{axis}".endswith(f".{name}")]
+    if len(axes) != 1 or not listed:
+        raise ValueError(f'--cells: got "{wish}"; expected PATH=A,B with one axis of these '
+                         "results: " + (", ".join(results.axes) or "they have none"))
+    known = natural([s.values[axes[0]] for s in results.series if axes[0] in s.values])
+    wanted = [listed] if listed in known else listed.split(",")
+    if unknown := [value for value in wanted if value not in known]:
+        raise ValueError(f"--cells: no cell has {name}={','.join(unknown)}; "
+                         f"the values are {', '.join(known)}")
+    return results.only([s for s in results.series if s.values.get(axes[0]) in wanted])

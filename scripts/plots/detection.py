@@ -29,7 +29,6 @@ def tradeoff(results):
     axes[0].set_yscale("symlog", linthresh=1, linscale=0.4)  # a good detector reaches 0
     axes[0].set_ylim(0, axes[0].get_ylim()[1] * 1.5)
     axes[1].legend()
-    fig.suptitle("Detection time against false suspicions: lower left is better\n"
-                 f"one point for each setting; {results.seeds}; bars are 95 % intervals",
-                 x=0.01, ha="left", fontsize=10)
+    style.set_title(fig, "Detection time against false suspicions: lower left is better",
+                    f"one point for each setting; {results.seeds}; bars are 95 % intervals")
     return fig

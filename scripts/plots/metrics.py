@@ -1,11 +1,13 @@
 """Metrics with their intervals, a panel for each: comparisons and sweeps."""
 import difflib
+import itertools
 import math
 import textwrap
 
+import multiples
 import style
-from data import NoData, label_of, natural, number, percent
-from grids import first_rows, numeric_axes
+from data import NoData, natural, number, percent
+from grids import check_rows, numeric_axes
 
 
 def chosen(results, wanted):
@@ -31,17 +33,15 @@ def chosen(results, wanted):
     return list(dict.fromkeys(names))
 
 
-def panels(names, height, margin, **options):
-    """A figure with a titled panel for each name. `margin` is the room for labels, in inches."""
-    rows = math.ceil(len(names) / 3)
-    columns = math.ceil(len(names) / rows)
+def panels(count, height, margin, columns=None, **options):
+    """A figure with so many panels. `margin` is the room for labels, in inches."""
+    columns = columns or math.ceil(count / math.ceil(count / 3))
+    rows = math.ceil(count / columns)
     fig, grid = style.figure(rows, columns, squeeze=False, **options,
                              figsize=(max(7.6, 2.9 * columns + margin), rows * height + 1.2))
-    for ax in grid.flat[len(names):]:
+    for ax in grid.flat[count:]:
         ax.remove()
-    for ax, name in zip(grid.flat, names):
-        ax.set_title(style.heading(name))
-    return fig, list(grid.flat[:len(names)])
+    return fig, list(grid.flat[:count])
 
 
 def highest(values):
@@ -76,20 +76,23 @@ def footnote(fig, results, *more):
         sentences.append(f"Up to {percent(unfinished)} of the requests were open at the end.")
     if results.warning:
         sentences.append("WARNING: " + results.warning)
+    if style.wishes.title == "" and not results.warning:
+        return  # A figure without a title goes into a document, which has its own caption.
     fig.supxlabel(textwrap.fill(" ".join(sentences), int(fig.get_figwidth() * 16)), x=0.01,
                   ha="left", fontsize=8, color="#444444")
 
 
 def rows_of_values(results, wanted, what):
-    series, which = first_rows(results.series)
-    results = results.only(series)
+    series = results.series
+    check_rows("metrics", series)
     names = chosen(results, wanted)
     labels = [textwrap.fill(s.label, 36) for s in series]
     lines = max(label.count("\n") + 1 for label in labels)
-    fig, axes = panels(names, 0.7 + (0.12 + 0.14 * lines) * len(series), 1.8, sharey=True)
+    fig, axes = panels(len(names), 0.7 + (0.12 + 0.14 * lines) * len(series), 1.8, sharey=True)
     fig.get_layout_engine().set(wspace=0.07, hspace=0.06)
-    style.title(fig, what + which, results)
+    style.title(fig, what, results)
     for ax, name in zip(axes, names):
+        ax.set_title(style.heading(name))
         values = [s.metrics.get(name) for s in series]
         for row, m in enumerate(values):
             ax.annotate(style.amount(m.value, m.unit) if m else "-", (1.02, row), va="center",
@@ -104,7 +107,8 @@ def rows_of_values(results, wanted, what):
         if results.varied and values[0]:
             ax.axvline(values[0].value, color="#999999", linewidth=0.8, linestyle=":")
         ax.tick_params(axis="y", length=0)
-        scale(ax.xaxis, [m for m in values if m])
+        if any(values):
+            scale(ax.xaxis, [m for m in values if m])
     axes[0].set_yticks(range(len(series)), labels)
     axes[0].set_ylim(len(series) - 0.5, -0.5)
     return fig
@@ -119,42 +123,47 @@ def compare(results, wanted=None):
     return fig
 
 
+def draw_along(ax, lines, name, axis, everywhere):
+    """Draws one metric. Its values in all panels, `everywhere`, set the scale."""
+    for line in lines:
+        values = [s.metrics.get(name) for s in line.cells]
+        if any(values):
+            reaches = [m.reach(top=2 * highest(everywhere)) if m else (0, 0) for m in values]
+            ax.errorbar([number(s.values[axis]) for s in line.cells],
+                        [m.value if m else math.nan for m in values], list(zip(*reaches)),
+                        label=line.label, capsize=2, elinewidth=0.8, **line.look)
+    scale(ax.yaxis, everywhere)
+    ax.set(xlabel=axis, ylabel=textwrap.fill(style.heading(name), 22))
+
+
 def along(results, wanted, axis):
-    lines = {}
-    for s in sorted(results.series, key=lambda s: number(s.values[axis])):
-        lines.setdefault(label_of({a: v for a, v in s.values.items() if a != axis}), []).append(s)
-    if len(lines) > style.MAX_LINES:
-        raise NoData(f"metrics: {len(lines)} lines; a picture has 1 to {style.MAX_LINES}")
-    names = chosen(results, wanted)
-    fig, axes = panels(names, 2.7, 3.6 if len(lines) > 1 else 1.2)
+    """A panel for each metric. In small multiples, each metric has a row of panels."""
+    cells = sorted(results.series, key=lambda s: number(s.values[axis]))
+    parts = multiples.along(results, cells, axis)
+    pairs = list(itertools.product(chosen(results, wanted), parts))
+    multiples.check_count("metrics", len(pairs))
+    has_legend = any(len(part.lines) > 1 for part in parts)
+    fig, axes = panels(len(pairs), 2.7, 3.6 if has_legend else 1.2,
+                       columns=len(parts) if 1 < len(parts) <= 4 else None)
     style.title(fig, f"Metrics against {axis}", results)
-    ticks = natural([s.values[axis] for s in results.series])
+    ticks = natural([s.values[axis] for s in cells])
     ticks = ticks[::math.ceil(sum(len(tick) + 2 for tick in ticks) / 36)]
-    for ax, name in zip(axes, names):
-        for i, (label, cells) in enumerate(lines.items()):
-            values = [s.metrics.get(name) for s in cells]
-            if not any(values):
-                continue
-            top = 2 * highest(s.metrics.get(name) for s in results.series)
-            reaches = [m.reach(top) if m else (0, 0) for m in values]
-            ax.errorbar([number(s.values[axis]) for s in cells],
-                        [m.value if m else math.nan for m in values],
-                        list(zip(*reaches)), label=label, capsize=2,
-                        color=style.COLOURS[i], marker=style.MARKERS[i], elinewidth=0.8)
-        scale(ax.yaxis, [s.metrics[name] for s in results.series if name in s.metrics])
+    for ax, (name, part) in zip(axes, pairs):
+        everywhere = [s.metrics[name] for s in cells if name in s.metrics]
+        draw_along(ax, part.lines, name, axis, everywhere)
+        ax.set_title(part.title)
         if number(ticks[-1]) >= 20 * number(ticks[0]) > 0:
             ax.set_xscale("log")
             ax.minorticks_off()
         ax.set_xticks([number(tick) for tick in ticks], ticks)
-        ax.set_xlabel(axis)
-    if len(lines) > 1:
-        corner = axes[axes[0].get_gridspec().ncols - 1]
-        corner.legend(loc="upper left", bbox_to_anchor=(1, 1))
+    multiples.slant_ticks(axes)
+    if has_legend:
+        multiples.legend(axes)
     return fig
 
 
 def of_sweep(results, wanted=None):
-    if not results.is_sweep and not wanted:
+    if not (results.is_sweep or results.is_choice or wanted):
         raise NoData("metrics: takes a sweep, or runs and --metrics")
     # The cells of several sweeps form lines only if they make up one grid.
     points = {tuple(s.values.values()) for s in results.series if list(s.values) == results.axes}
@@ -164,5 +173,5 @@ def of_sweep(results, wanted=None):
                     max(axes, key=lambda a: len({s.values[a] for s in results.series})))
     else:
         fig = rows_of_values(results, wanted, "Metrics")
-    footnote(fig, results)
+    footnote(fig, results, *(f"Chosen: {s.label}." for s in results.series if s.is_chosen))
     return fig

@@ -3,6 +3,7 @@ import errno
 import os
 import re
 import textwrap
+from dataclasses import dataclass
 
 # The import reads the working directory's matplotlibrc, which can run code.
 started_in = os.getcwd()
@@ -23,22 +24,55 @@ MAX_LINES = len(COLOURS)
 LATENCY = "latency; failed requests count as their timeout"
 LATENCY_UPWARDS = LATENCY.replace(" count", "\ncount")  # beside an axis there is less room
 DRAWN_BY = "ballast plot"
+FORMATS = {  # The metadata name the creator, and leave out the date.
+    "png": {"Software": DRAWN_BY},
+    "svg": {"Date": None, "Creator": DRAWN_BY},
+    "pdf": {"CreationDate": None, "Creator": DRAWN_BY},
+}
 
 
-def set_up():
+@dataclass
+class Wishes:
+    """What the user has chosen for all pictures. None stands for no choice."""
+    title: str = None  # An empty title is left out.
+    size: tuple = None  # (width, height) in inches
+
+
+wishes = Wishes()
+
+
+def known_styles():
+    return [name for name in plt.style.available if not name.startswith("_")]
+
+
+def set_up(title=None, size=None, style=None):
+    """Sets the look of all later pictures. `style` is one of known_styles()."""
+    wishes.title, wishes.size = title, size
     matplotlib.rcdefaults()  # whatever this machine's matplotlibrc says
     plt.rcParams.update({
-        "svg.hashsalt": "ballast", "font.family": "DejaVu Sans", "font.size": 9,
-        "axes.titlesize": 10, "axes.titlelocation": "left", "axes.grid": True,
+        "font.size": 9, "axes.titlesize": 10, "axes.titlelocation": "left", "axes.grid": True,
         "grid.color": "#DDDDDD", "grid.linewidth": 0.6, "axes.axisbelow": True,
         "axes.spines.top": False, "axes.spines.right": False, "legend.frameon": False,
         "legend.fontsize": 8, "lines.linewidth": 1.4, "lines.markersize": 4.5,
         "figure.figsize": (7.2, 4.3), "figure.dpi": 120, "savefig.dpi": 120,
     })
+    if style:
+        plt.style.use(style)
+        if cycle := plt.style.library[style].get("axes.prop_cycle"):
+            COLOURS[:] = (cycle.by_key()["color"] * MAX_LINES)[:MAX_LINES]
+    # Text stays text in SVG. A PDF embeds TrueType fonts, because publishers refuse Type 3.
+    plt.rcParams.update({"svg.hashsalt": "ballast", "svg.fonttype": "none", "pdf.fonttype": 42})
 
 
 def figure(rows=1, columns=1, **options):
+    if wishes.size:
+        options["figsize"] = wishes.size
     return plt.subplots(rows, columns, layout="constrained", **options)
+
+
+def look(line):
+    """The colour and the marker of the line with this index."""
+    return {"color": COLOURS[line], "marker": MARKERS[line]}
 
 
 def failures(series):
@@ -57,16 +91,28 @@ def named(series):
     return f"{series.label} ({series.failures()})" if series.failed else series.label
 
 
+def set_title(fig, *lines):
+    """Sets the lines as the title, unless the user has chosen another one or none."""
+    if wishes.title is not None:
+        lines = [wishes.title]
+    width = int(fig.get_figwidth() * 13)
+    if text := "\n".join(textwrap.fill(line, width) for line in lines if line):
+        fig.suptitle(text, x=0.01, ha="left", fontsize=10)
+
+
 def title(fig, what, results):
-    """Sets the title: the subject, the failure rate, the scenario and the seeds."""
-    what = textwrap.fill(results.heading, int(fig.get_figwidth() * 12)) or what
+    """Sets the usual title: the subject, and then the scenario, the seeds and any failures."""
     subject = textwrap.shorten(results.title, 70, placeholder=" ...")
-    fig.suptitle(f"{what}\n{failures(results.series)}\n{subject}; {results.seeds}", x=0.01,
-                 ha="left", fontsize=10)
+    has_losses = any(s.failed or s.backlog() for s in results.series)
+    set_title(fig, results.heading or what,
+              "; ".join([subject, results.seeds] + [failures(results.series)] * has_losses))
 
 
 def in_time(value, _=None):
     """1.5e-3 -> "1.5 ms" """
+    if value >= 999.5:
+        unit, size = ("d", 86400) if value >= 86400 else ("h", 3600) if value >= 3600 else ("s", 1)
+        return f"{amount(value / size, 'number')} {unit}"
     for unit, size in (("s", 1.0), ("ms", 1e-3), ("µs", 1e-6), ("ns", 1e-9)):
         if value >= size * 0.9995 or unit == "ns":
             return f"{value / size:.3g} {unit}"
@@ -91,15 +137,16 @@ def amount(value, unit):
     return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
 
 
-def log_time(axis):
-    """An axis of durations in seconds, labelled with their units."""
+def log_time(axis, few_ticks=False):
+    """An axis of durations in seconds, labelled with units. Small panels need few ticks."""
     ax = axis.axes
     (ax.set_xscale if axis is ax.xaxis else ax.set_yscale)("log")
     low, high = axis.get_view_interval()
-    narrow = high / max(low, 1e-12) < 300
+    narrow = high / max(low, 1e-12) < (30 if few_ticks else 300)
     # Choose ticks by the width of the range, so that there are several and they do not overlap.
     axis.set_major_locator(MaxNLocator(4, steps=(1, 2, 5, 10)) if high < 5 * low else
-                           LogLocator(subs=(1, 2, 5) if narrow else (1,), numticks=12))
+                           LogLocator(subs=(1, 2, 5) if narrow else (1,),
+                                      numticks=5 if few_ticks else 12))
     axis.set_major_formatter(FuncFormatter(in_time))
     axis.set_minor_formatter(NullFormatter())
 
@@ -120,33 +167,42 @@ def legend(ax, count, **options):
 
 
 def is_ours(path):
-    """Whether a file may be replaced: its header must name this script as its creator."""
+    """Whether a file may be replaced: its metadata must name this script as its creator."""
     if os.path.islink(path):
         return False
     if not os.path.exists(path):
         return True
     with open(path, "rb") as file:
-        return DRAWN_BY.encode() in file.read(4096)
+        content = file.read()
+    if content.startswith(b"%PDF"):  # A PDF has its metadata near the end.
+        return f"/Creator ({DRAWN_BY})".encode() in content
+    return DRAWN_BY.encode() in content[:4096]
 
 
-def save(fig, folder, name):
-    """Writes each picture atomically. Refuses to replace a file that this script did not draw."""
-    os.makedirs(folder, exist_ok=True)
-    written = []
-    for ending, metadata in (("png", {"Software": DRAWN_BY}),
-                             ("svg", {"Date": None, "Creator": DRAWN_BY})):
-        path = os.path.join(folder, f"{name}.{ending}")
+def format_of(path):
+    """The key of FORMATS that the file name ends in, or None."""
+    ending = os.path.splitext(path)[1][1:].lower()
+    return ending if ending in FORMATS else None
+
+
+def usual_files(folder, name):
+    return [os.path.join(folder, f"{name}.{ending}") for ending in ("png", "svg")]
+
+
+def save(fig, paths):
+    """Writes each file atomically, and returns the paths. Refuses to replace a stranger's file."""
+    for path in paths:
+        os.makedirs(os.path.dirname(path) or ".", exist_ok=True)
         if not is_ours(path):
             raise FileExistsError(errno.EEXIST, "it exists, and Ballast did not draw it", path)
-        scratch = path + ".tmp"
-        if os.path.islink(scratch):
-            os.remove(scratch)
-        try:
-            fig.savefig(scratch, metadata=metadata, format=ending)
-            os.replace(scratch, path)
-        finally:
-            if os.path.exists(scratch):
-                os.remove(scratch)
-        written.append(path)
+        scratch = f"{path}.{os.getpid()}.tmp"
+        with open(scratch, "xb") as file:  # This mode neither replaces a file nor follows a link.
+            try:
+                fig.savefig(file, metadata=FORMATS[format_of(path)], format=format_of(path))
+                file.flush()
+                os.replace(scratch, path)
+            finally:
+                if os.path.exists(scratch):
+                    os.remove(scratch)
     plt.close(fig)
-    return written
+    return paths

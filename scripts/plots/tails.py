@@ -1,26 +1,21 @@
-"""Distributions: latency, queues and elections, one line for each run or cell."""
+"""Distributions: latency, elections, outages and queues, one line for each run or cell."""
+import itertools
+from dataclasses import replace
+
 import numpy as np
 
+import multiples
 import style
-from data import NoData, number, short
+from data import NoData
 
 QUANTILES = ((0.5, "p50"), (0.9, "p90"), (0.99, "p99"), (0.999, "p99.9"))
 
 
 def chosen(results, has):
-    """The series that fit into one plot; for a large grid, those at its highest load."""
+    """The runs that fit into one plot, and a note for the title if some were left out."""
     series = [s for s in results.series if has(s)]
-    if len(series) <= style.MAX_LINES:
-        return series, ""
-    for axis in results.axes:
-        values = [number(s.values.get(axis, "")) for s in series]
-        if None in values or len(set(values)) < 2:
-            continue
-        kept = [s for s, value in zip(series, values) if value == max(values)]
-        if len(kept) <= style.MAX_LINES:
-            return kept, f", at {short(axis)} {kept[0].values[axis]}"
     kept = series[:style.MAX_LINES]
-    return kept, f", the first {len(kept)} of {len(series)}"
+    return kept, f", the first {len(kept)} of {len(series)}" if len(kept) < len(series) else ""
 
 
 def cumulative(histogram):
@@ -30,67 +25,107 @@ def cumulative(histogram):
     return values, np.cumsum(counts) / counts.sum()
 
 
-def steps(ax, series, histogram, tail=False):
-    for i, each in enumerate(series):
-        values, share = cumulative(histogram(each))
-        if tail:
-            values = values[:-1]
-            share = 1 - share[:-1]  # the greatest value has nothing above it
-        ax.step(values, share, where="post", color=style.COLOURS[i], label=style.named(each),
-                marker=style.MARKERS[i], markevery=max(1, len(values) // 8))
+def draw_steps(kind, results, series, points, label=style.named):
+    """Draws a step line for each series, as small multiples if they are many.
+
+    `points` gives the durations in seconds and the shares of a series. `label` names its line.
+    """
+    panels = multiples.of_cells(results, series)
+    fig, axes = multiples.figure(kind, panels)
+    for ax, panel in zip(axes, panels):
+        for line in panel.lines:
+            cell = replace(line.cells[0], label=line.label)
+            values, share = points(cell)
+            ax.step(values, share, where="post", label=label(cell),
+                    markevery=max(1, len(values) // 8), **line.look)
+    return fig, axes
+
+
+def share_axis(ax):
+    ax.set_ylim(0, 1.02)
+    ax.yaxis.set_major_formatter(lambda v, _: f"{v * 100:.0f} %")
 
 
 def cdf(results):
-    series, which = chosen(results, lambda s: s.latency)
+    series = [s for s in results.series if s.latency]
     if not series:
         raise NoData("cdf: there were no requests, or latency.csv is missing")
-    fig, ax = style.figure()
-    style.title(fig, "Latency from the intended send time" + which, results)
-    steps(ax, series, lambda s: s.latency)
-    style.log_time(ax.xaxis)
-    ax.set(xlabel=style.LATENCY, ylabel="cumulative share of requests")
-    ax.set_ylim(0, 1.02)
-    ax.yaxis.set_major_formatter(lambda v, _: f"{v * 100:.0f} %")
-    style.legend(ax, len(series))
+    fig, axes = draw_steps("cdf", results, series, lambda s: cumulative(s.latency))
+    style.title(fig, "Latency from the intended send time", results)
+    style.log_time(axes[0].xaxis, few_ticks=len(axes) > 1)
+    share_axis(axes[0])
+    multiples.name_axes(fig, axes, style.LATENCY, "cumulative share of requests")
+    multiples.legend(axes)
     return fig
 
 
 def ccdf(results):
-    series, which = chosen(results, lambda s: len(s.latency) > 1)
+    def tail(cell):
+        values, share = cumulative(cell.latency)
+        return values[:-1], 1 - share[:-1]  # The greatest value has nothing above it.
+
+    series = [s for s in results.series if len(s.latency) > 1]
     if not series:
         raise NoData("ccdf: fewer than two different latencies, or latency.csv is missing")
-    fig, ax = style.figure()
-    style.title(fig, "Latency tail from the intended send time" + which, results)
-    steps(ax, series, lambda s: s.latency, tail=True)
-    style.log_time(ax.xaxis)
-    style.log_share(ax.yaxis)
-    for level, name in QUANTILES[1:]:
+    fig, axes = draw_steps("ccdf", results, series, tail)
+    style.title(fig, "Latency tail from the intended send time", results)
+    style.log_time(axes[0].xaxis, few_ticks=len(axes) > 1)
+    style.log_share(axes[0].yaxis)
+    for ax, (level, name) in itertools.product(axes, QUANTILES[1:]):
         ax.axhline(1 - level, color="#999999", linewidth=0.7, linestyle=":")
         ax.annotate(name, (1, 1 - level), xycoords=("axes fraction", "data"), fontsize=7,
                     color="#555555", ha="right", va="bottom")
-    ax.set(xlabel=style.LATENCY, ylabel="share of slower requests")
-    style.legend(ax, len(series))
+    multiples.name_axes(fig, axes, style.LATENCY, "share of slower requests")
+    multiples.legend(axes)
     return fig
 
 
 def elections(results):
-    series, which = chosen(results, lambda s: s.elections)
+    def from_zero(cell):
+        values, share = cumulative(cell.elections)
+        return np.r_[values[0], values], np.r_[0, share]
+
+    def with_count(cell):
+        return f"{cell.label} ({sum(count for _, count in cell.elections)} elections)"
+
+    series = [s for s in results.series if s.elections]
     if not series:
         raise NoData("elections: no leader was replaced, or elections.csv is missing")
-    fig, ax = style.figure()
-    style.title(fig, "Time until a new leader was elected" + which, results)
-    for i, each in enumerate(series):
-        values, share = cumulative(each.elections)
-        total = sum(count for _, count in each.elections)
-        ax.step(np.r_[values[0], values], np.r_[0, share], where="post", color=style.COLOURS[i],
-                label=f"{each.label} ({total} elections)", marker=style.MARKERS[i],
-                markevery=max(1, len(values) // 8))
-    style.log_time(ax.xaxis)
-    ax.set(xlabel="time from the loss of the leader to the election",
-           ylabel="cumulative share of elections")
-    ax.set_ylim(0, 1.02)
-    ax.yaxis.set_major_formatter(lambda v, _: f"{v * 100:.0f} %")
-    ax.legend()  # even for one line, because the label has the count
+    fig, axes = draw_steps("elections", results, series, from_zero, with_count)
+    style.title(fig, "Time until a new leader was elected", results)
+    style.log_time(axes[0].xaxis, few_ticks=len(axes) > 1)
+    share_axis(axes[0])
+    multiples.name_axes(fig, axes, "time from the loss of the leader to the election",
+                        "cumulative share of elections")
+    for ax in axes:
+        ax.legend()  # even for one line, because the label has the count
+    return fig
+
+
+def outages(results):
+    def lengths(cell):
+        values = sorted(ns / 1e9 for ns in cell.of_runs("longest_outage_ns"))
+        return [0, *values], np.linspace(0, 1, len(values) + 1)
+
+    series = [s for s in results.series if s.of_runs("longest_outage_ns")]
+    if not any(any(s.of_runs("longest_outage_ns")) for s in series):
+        raise NoData("outages: takes a sweep with requests")
+    if not any(s.failed or any(s.of_runs("faults")) or s.of_runs("failover_time_ns")
+               for s in series):
+        raise NoData("outages: no run had a fault, a failed request or a failover")
+    fig, axes = draw_steps("outages", results, series, lengths,
+                           lambda s: f"{s.label} ({len(s.of_runs('longest_outage_ns'))} runs)")
+    style.title(fig, "The longest outage of each run", results)
+    axes[0].set_xlim(left=0)
+    axes[0].xaxis.set_major_formatter(lambda v, _: style.in_time(v) if v else "none")
+    share_axis(axes[0])
+    multiples.name_axes(fig, axes, "longest time in which no request succeeded",
+                        "runs with no longer outage")
+    if len(axes) == 1:
+        axes[0].legend()
+    else:
+        axes[0].locator_params(axis="x", nbins=4)
+        multiples.legend(axes)
     return fig
 
 

@@ -127,13 +127,13 @@ class Plots(simulator.Case):
         self.assertGreater(line["p99"].get_zorder(), line["max"].get_zorder())
         self.assertLess(line["p99"].get_linewidth(), line["max"].get_linewidth())
 
-    def test_a_title_keeps_the_failures_and_a_terminal_sees_progress(self):
+    def test_a_title_is_replaced_and_a_terminal_sees_progress(self):
         screen, terminal = pty.openpty()
         self.plot("run", "--title", "Ours", "cdf", "--out", "ours", stdout=terminal,
                   stderr=terminal, env={"TERM": "xterm"})
         self.assertRegex(os.read(screen, 4096), rb"(?<!/)cdf")  # before any path
         text = (self.folder / "ours/cdf.svg").read_text(encoding="utf-8")
-        self.assertRegex(text, r"(?s)<!-- Ours -->.*<!--[^>]* 0 %")
+        self.assertIn(">Ours</text>", text)
 
     def test_a_comparison_is_one_picture_with_its_intervals(self):
         told = json.loads(self.ballast(
@@ -204,8 +204,8 @@ class Plots(simulator.Case):
         _, panel = style.figure()
         curve.draw_panel(panel, summary, summary["lines"][:1], "throughput")
         self.assertIn(len(points), [len(line.get_xdata()) for line in panel.lines])
-        title = panel.get_title("left") or panel.get_title()
-        self.assertTrue(title and title in drawn, title)
+        quantity = panel.get_ylabel()
+        self.assertTrue(quantity and quantity in drawn, quantity)
         again = json.loads(self.plot("curve", "--json").stdout)["pictures"][1]
         self.assertEqual((self.folder / again).read_text(encoding="utf-8"), drawn)
 

@@ -9,9 +9,12 @@ namespace {
 
 ExitCode execute_plot(const Arguments& arguments) {
   std::vector<std::string> options;
-  for (const std::string option : {"--out", "--title", "--metrics", "--value"}) {
-    if (arguments.has(option)) options.push_back(option + "=" + arguments.text(option));
+  for (const std::string option :
+       {"--out", "--title", "--size", "--style", "--metrics", "--value"}) {
+    // An empty title counts too.
+    if (!arguments.all(option).empty()) options.push_back(option + "=" + arguments.text(option));
   }
+  for (const std::string& cells : arguments.all("--cells")) options.push_back("--cells=" + cells);
   if (format_of(arguments) == Format::json) options.emplace_back("--json");
   std::vector<std::string> words = arguments.all("RESULTS");
   for (std::string& word : words) word = follow_to_earlier(word);
@@ -27,21 +30,28 @@ CommandSpec plot_spec() {
       "Examples:\n"
       "  ballast plot results/raft_leader_crash/seed-7\n"
       "  ballast plot RESULTS throughput heat\n"
-      "  ballast plot RUN OTHER_RUN --title 'Before and after'\n\n"
+      "  ballast plot RUN OTHER_RUN --title 'Before and after'\n"
+      "  ballast plot RESULTS against --cells count=3,5 --size 7x3 --title '' --out figure.pdf\n\n"
       "Needs matplotlib. Several runs or sweeps are drawn into one picture. Words that are not\n"
       "folders choose the kinds of pictures; by default the one or two that fit best,\n"
       "and with the word all every kind that there is data for:\n"
       "  of a curve       curve\n"
-      "  of a comparison  compare\n"
+      "  of a comparison  compare; if it chose a setting, heat and metrics\n"
       "  of a sweep       metrics, throughput (over the load), against (any other number),\n"
-      "                   heat (two axes), spread (over seeds), outages, detection\n"
+      "                   heat (a grid), spread (over seeds), outages, detection\n"
       "  of runs          time, tiers, queue, balance, moves, inference (with --trace facts)\n"
       "  of either        cdf, ccdf, elections, messages",
       {{"RESULTS", "", "Folders of results, and kinds of pictures", Occurs::at_least_once},
-       {"--out", "DIR", "Where the pictures go; default plots/ of the first result"},
-       {"--title", "TEXT", "Replace the first line of each title"},
+       {"--out", "PATH",
+        "A folder, or one file .pdf, .svg or .png; default plots/ of the first result"},
+       {"--title", "TEXT", "Replace the title; '' leaves it out"},
+       {"--size", "WxH", "The size in inches, as in 7x3.5, or in other units, as in 18x9cm"},
+       {"--style", "NAME", "A style of matplotlib, such as grayscale"},
+       {"--cells", "PATH=A,B", "Draw only the cells of a grid with these values; may be repeated",
+        Occurs::any_number},
        {"--metrics", "A,B,C", "The panels of the kinds curve, compare and metrics"},
-       {"--value", "NAME", "The metric of a heat map; default violations if any, else p99"},
+       {"--value", "NAME",
+        "The metric of a heat map; default violations, the first one asked, or p99"},
        json_option},
       execute_plot,
       ProgramUse::typed};
