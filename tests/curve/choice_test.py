@@ -56,6 +56,11 @@ class Choice(simulator.Case):
         told = self.choose(pool() | {"expect": {"p99": "<1ms"}}, GRID + "--seeds 1..2", code=3)
         self.assertEqual(told["bounds"], ["p99<1ms"])
 
+    def test_inconclusive_runs_are_not_reported_as_a_missed_bound(self):
+        told = self.choose(pool(), GRID + "--require 'p99<2s' --until 3ms --seeds 1..4", code=2)
+        self.assertIsNone(told["choice"])
+        self.assertIn("inconclusive", told["headline"])
+
     def test_files_may_differ_in_having_bounds(self):
         (self.folder / "idle.json").write_text(json.dumps(pool() | {"workload": None}))
         told = self.choose(pool() | {"expect": {"p99": "<1ms"}},

@@ -212,6 +212,12 @@ class ChoiceReport {
     if (!expect || expect->bounds.empty())
       return "No setting can be chosen: each of them has runs that are not as expected.";
     const PairedComparison& latest = choice_.settings[*choice_.closest].latest();
+    if (const VariantTotals& runs = latest.variants[0]; runs.runs_missing_bound() == 0) {
+      return formatted(
+          "It is unknown whether a setting keeps {}: under {}, {} of {} are inconclusive.",
+          bounds_text(), in_words(*choice_.closest), runs.misses(),
+          counted(runs.verdicts.size(), "run"));
+    }
     std::vector<std::string> values;
     for (const Requirement& each : expect->bounds) {
       const std::string& name = each.metric.name;
