@@ -36,6 +36,11 @@ class Grid(simulator.Case):
         self.assertEqual(self.summary()["coverage"], [])
         self.assertEqual(self.summary()["axis_names"], ["count", "heartbeat", "latency"])
 
+    def test_a_grid_tells_of_failovers_that_outlast_their_runs(self):
+        shown = self.sweep(RAFT, 2, 0, faults=[{"at": "3s", "crash": "leader"}],
+                           options="--vary count=2,3 --metrics failover_time")
+        self.assertIn(self.summary()["outage"], shown)
+
     def test_the_faults_are_counted_by_kind(self):
         self.sweep(RAFT, 4, 0, "--profile", faults=CRASH)
         self.assertEqual(self.summary()["faults_by_kind"], [{"kind": "crash", "count": 4}])

@@ -153,12 +153,15 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
       .next = {{"results", visible(result_path)}, {"page", visible(result_path) + "/report.html"}}};
   // Random faults are there to find bugs, and their outages say little about the system.
   const bool reports_outages = !plan.has_random_faults() && sweep.sum().had_faults_or_failures();
-  if (const std::string extremes = extremes_sentence(sweep); !extremes.empty()) {
-    result.explanation.push_back({"", extremes});
-    result.ends_with_answer = true;
-  } else if (reports_outages) {
+  const std::string extremes = extremes_sentence(sweep);
+  // A grid that asks for metrics needs no outages, unless one that outlasts a run cuts a value
+  // short.
+  const bool is_cut_short =
+      sweep.sum().runs_ending_in_outage + sweep.sum().runs_ending_in_failover > 0;
+  if (reports_outages && (extremes.empty() || is_cut_short))
     result.explanation.push_back({"", outage_sentence(sweep)});
-  }
+  result.explanation.push_back({"", extremes});
+  result.ends_with_answer = !extremes.empty();
   if (quiet) return result;
   result.title = plan.is_single_scenario() ? plan.cells[0].name
                                            : counted(plan.cells.size(), "cell") + " of a grid";
