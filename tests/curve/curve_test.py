@@ -35,6 +35,10 @@ class Curve(simulator.Case):
         self.assertIn("server", line["bottleneck"])
         self.assertNotIn("front", line["bottleneck"])
 
+    def test_an_axis_that_overwrites_another_is_refused(self):
+        self.refused(ENDPOINTS, "--vary fast.count=1,2 --vary nodes.fast.count=3,4", "duplicate",
+                     code=64)
+
     def test_capacity_and_bottleneck_of_uneven_servers(self):
         self.curve(ENDPOINTS, "--vary policy=round_robin,least_loaded --objective p99=300ms")
         turns, least = self.summary()["lines"]

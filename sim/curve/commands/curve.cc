@@ -97,6 +97,7 @@ Scenario load_variant(const Arguments& arguments, ScenarioLoader& loader, const 
   }
   std::vector<std::string> paths;
   Scenario scenario = loader.load(options, &paths);
+  require_independent_axes(paths);
   for (const std::string& path : paths) {
     if (path != "workload.load" &&
         !(path.starts_with("workload.arrivals.") && !path.ends_with("think")))
