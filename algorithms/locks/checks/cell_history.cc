@@ -14,7 +14,7 @@ void follow_children(CellHistory::Key& key) {
 }  // namespace
 
 bool CellHistory::add(const Entry& entry) {
-  if (log_.size() > 0 && entry.revision <= log_.end()[-1].first) return false;
+  if (log_.size() > 0 && entry.revision <= log_.back().first) return false;
   log_[entry.revision] = entry;
   if (entry.kind == ChangeKind::elect) {
     election_ = entry;

@@ -147,7 +147,7 @@ class HolderMeter final : public Meter {
     }
   };
   Sentence name_of_lock(const std::pair<NodeId, std::uint64_t>& key) const {
-    const bool has_one_service = locks_.begin()->first.first == locks_.end()[-1].first.first;
+    const bool has_one_service = locks_.begin()->first.first == locks_.back().first.first;
     return has_one_service ? Sentence("Lock {}", key.second)
                            : Sentence("Lock {} of the service at {}", key.second, key.first);
   }

@@ -43,7 +43,7 @@ Notable Layout::on(const ShardPlaced& placed, const StatedFact& heard) {
     if (shard.first <= before.last) predecessor_ = before.epoch;
   }
   map_.put(shard);
-  if (versions_.size() == 0 || versions_.end()[-1].first < shard.epoch) {
+  if (versions_.size() == 0 || versions_.back().first < shard.epoch) {
     versions_[shard.epoch] = {shard, heard.event};
   }
   return Notable::yes;
