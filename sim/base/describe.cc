@@ -5,26 +5,19 @@ namespace ballast {
 // Eight bytes to a word, little-endian by construction rather than by the host's byte order.
 void fold(Fingerprint& f, std::string_view text) {
   f.fold(text.size());
-  std::uint64_t word = 0;
-  int filled = 0;
-  for (const char c : text) {
-    word |= static_cast<std::uint64_t>(static_cast<unsigned char>(c)) << (8 * filled);
-    if (++filled == 8) {
-      f.fold(word);
-      word = 0;
-      filled = 0;
-    }
-  }
-  if (filled > 0) f.fold(word);
+  const auto byte = [&](std::size_t i) {
+    return std::uint64_t{static_cast<unsigned char>(text[i])} << (8 * i);
+  };
+  Fingerprint whole = f;  // A local copy stays in registers.
+  for (; text.size() >= 8; text.remove_prefix(8))
+    whole.fold(byte(0) | byte(1) | byte(2) | byte(3) | byte(4) | byte(5) | byte(6) | byte(7));
+  std::uint64_t rest = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) rest |= byte(i);
+  if (!text.empty()) whole.fold(rest);
+  f = whole;
 }
 
-void write_json(JsonWriter& w, NodeId v) {
-  if (w.style() == JsonWriter::Style::typed) {
-    w.begin_object().member(JsonWriter::node_tag, v.value).end_object();
-  } else {
-    w.value(v.value);
-  }
-}
+void write_json(JsonWriter& w, NodeId v) { w.node(v.value); }
 void write_json(JsonWriter& w, Duration v) { w.value(to_text(v)); }
 void write_json(JsonWriter& w, Time v) { w.value(to_text(Duration{v.ns})); }
 void write_json(JsonWriter& w, const DurationRange& v) {

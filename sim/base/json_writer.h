@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace ballast {
 
@@ -20,7 +21,12 @@ class JsonWriter {
 
   explicit JsonWriter(std::string& out, Style style = Style::compact) : out_(out), style_(style) {}
 
-  Style style() const { return style_; }
+  // Writes compact JSON, and lists the places in `out` at which the number of a node begins.
+  // append_typed() makes the typed text from both, which is cheaper than writing the value again.
+  JsonWriter(std::string& out, std::vector<std::size_t>& node_places)
+      : out_(out), style_(Style::compact), node_places_(&node_places) {}
+  static void append_typed(std::string& out, std::string_view compact,
+                           const std::vector<std::size_t>& node_places);
 
   JsonWriter& begin_object() { return open('{'); }
   JsonWriter& end_object() { return close('}'); }
@@ -37,6 +43,7 @@ class JsonWriter {
   JsonWriter& value(T number) {
     return integer(std::conditional_t<std::is_signed_v<T>, std::int64_t, std::uint64_t>{number});
   }
+  JsonWriter& node(std::uint32_t number);
   JsonWriter& null() { return raw("null"); }
 
   // Inserts text that is JSON already, such as a decimal whose digits the caller formed.
@@ -53,13 +60,16 @@ class JsonWriter {
   JsonWriter& integer(std::uint64_t number);
   JsonWriter& open(char bracket);
   JsonWriter& close(char bracket);
+  bool needs_comma();
   void separate();
+  void append_string(std::string_view text, std::string_view suffix);
   void line();
   void quote(std::string_view text);
   void escape(char c);
 
   std::string& out_;
   Style style_;
+  std::vector<std::size_t>* node_places_ = nullptr;
   int depth_ = 0;
   bool first_ = true;
   bool after_key_ = false;
