@@ -76,7 +76,19 @@ LinkSet::LinkSet(std::vector<LinkBlock> blocks) {
       digest_ = mix(digest_);
     }
   }
-  blocks_ = std::make_shared<const std::vector<LinkBlock>>(std::move(blocks));
+  std::vector<IndexEntry> index = index_of(blocks);
+  content_ = std::make_shared<const Content>(Content{std::move(blocks), std::move(index)});
+}
+
+std::vector<LinkSet::IndexEntry> LinkSet::index_of(std::span<const LinkBlock> blocks) {
+  // Trying this many blocks takes about as long as the two searches in an index.
+  constexpr std::size_t max_unindexed_blocks = 8;
+  std::vector<IndexEntry> index;
+  if (blocks.size() <= max_unindexed_blocks) return index;
+  for (std::uint32_t i = 0; i < blocks.size(); ++i)
+    index.push_back({blocks[i].from.size() == 1 ? blocks[i].from.front() : NodeId{}, i});
+  sort_by(index, [](const IndexEntry& entry) { return entry.sender.value; });
+  return index;
 }
 
 LinkSet LinkSet::between(const NodeSet& a, const NodeSet& b) {
@@ -84,9 +96,19 @@ LinkSet LinkSet::between(const NodeSet& a, const NodeSet& b) {
 }
 
 bool LinkSet::contains(NodeId from, NodeId to) const {
-  return from != to && std::ranges::any_of(blocks(), [&](const LinkBlock& block) {
-           return block.from.contains(from) && block.to.contains(to);
-         });
+  if (from == to || empty()) return false;
+  const auto has_link = [&](const LinkBlock& block) {
+    return block.from.contains(from) && block.to.contains(to);
+  };
+  if (content_->by_sender.empty()) return std::ranges::any_of(content_->blocks, has_link);
+  for (const NodeId sender : {from, NodeId{}}) {
+    const auto end = content_->by_sender.end();
+    auto entry = std::ranges::lower_bound(content_->by_sender, sender, {}, &IndexEntry::sender);
+    for (; entry != end && entry->sender == sender; ++entry) {
+      if (has_link(content_->blocks[entry->block])) return true;
+    }
+  }
+  return false;
 }
 
 bool LinkSet::touches(NodeId node) const {

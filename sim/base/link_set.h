@@ -65,11 +65,11 @@ class LinkSet {
   // Whether the node is an end of any link.
   bool touches(NodeId node) const;
   bool intersects(const LinkSet& other) const;
-  bool empty() const { return blocks_ == nullptr; }
+  bool empty() const { return content_ == nullptr; }
   NodeSet ends() const;
   // None of them is empty.
   std::span<const LinkBlock> blocks() const {
-    return empty() ? std::span<const LinkBlock>() : *blocks_;
+    return empty() ? std::span<const LinkBlock>() : content_->blocks;
   }
   // Identifies the list of blocks; 0 for the empty set.
   std::uint64_t digest() const { return digest_; }
@@ -77,7 +77,20 @@ class LinkSet {
   friend LinkSet operator-(const LinkSet& a, const LinkSet& b);
 
  private:
-  std::shared_ptr<const std::vector<LinkBlock>> blocks_;
+  // A chain or a ring has a block for each sender, and contains() must not try them all. So a set
+  // of many blocks has an index.
+  struct IndexEntry {
+    NodeId sender;  // A block with several senders is listed under no node.
+    std::uint32_t block = 0;
+  };
+  struct Content {
+    std::vector<LinkBlock> blocks;
+    std::vector<IndexEntry> by_sender;
+  };
+
+  static std::vector<IndexEntry> index_of(std::span<const LinkBlock> blocks);
+
+  std::shared_ptr<const Content> content_;
   std::uint64_t digest_ = 0;
 };
 

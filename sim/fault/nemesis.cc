@@ -185,8 +185,8 @@ FaultAction FamilyGenerator::draw_partition() {
   return split;
 }
 
-// A larger group gets no ring, chain, star or swizzle fault. These list every node or every pair,
-// which would cost more to simulate than the group's traffic.
+// A larger group gets no ring, chain, star or swizzle fault. These list every node, which
+// would cost more to simulate than the group's traffic.
 constexpr std::uint32_t max_listed_nodes = 64;
 
 FaultAction FamilyGenerator::draw_partial_partition() {

@@ -89,12 +89,14 @@ struct DropOutbound {
 
 struct MajoritiesRing {
   Selector nodes = Selector::all();
+  static constexpr std::size_t max_shuffled_runs = 64;
   static constexpr std::string_view name = "ring";
   static constexpr FaultProperties properties{.is_partition_shape = true};
   static constexpr std::string_view doc =
       "Puts the nodes into a ring, in random order, in which each sees a different bare majority "
       "around itself (Jepsen's majorities-ring). With 3, 7, 11 ... nodes one of them sees one more "
-      "than a majority: no graph gives every node an odd number of neighbours.";
+      "than a majority: no graph gives every node an odd number of neighbours. More than 64 nodes "
+      "are shuffled in 64 runs of consecutive nodes.";
   static constexpr auto fields =
       Fields{field("nodes", &MajoritiesRing::nodes, "The nodes of the ring.")};
 };

@@ -10,17 +10,14 @@ namespace {
 
 using Nodes = std::vector<NodeId>;
 
-void shuffle(Nodes& nodes, Stream& random) {
-  for (std::size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[random.below(i)]);
+template <class T>
+void shuffle(std::vector<T>& items, Stream& random) {
+  for (std::size_t i = items.size(); i > 1; --i) std::swap(items[i - 1], items[random.below(i)]);
 }
 
 Nodes shuffled(Nodes nodes, Stream& random) {
   shuffle(nodes, random);
   return nodes;
-}
-
-bool contains(const Nodes& nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
 Nodes without(Nodes nodes, NodeId node) {
@@ -91,13 +88,13 @@ std::optional<std::vector<Nodes>> assign_at_random(const std::vector<Nodes>& ini
 // Fills the first part, then distributes the remaining nodes evenly over the other parts.
 std::optional<std::vector<Nodes>> parts_of(const Split& split, Stream& random) {
   const Nodes all = nodes_of(split.nodes);
-  const Nodes with = split.with ? nodes_of(*split.with) : Nodes{};
+  const NodeSet with = split.with ? nodes_of(*split.with) : Nodes{};
   std::vector<Nodes> parts(split.into);
   Nodes others;
   if (all.size() < 2) return std::nullopt;
   const std::optional<std::size_t> first_size = first_part_size(split, all.size(), random);
   for (const NodeId node : all) {
-    if (contains(with, node)) {
+    if (with.contains(node)) {
       parts.front().push_back(node);
     } else {
       others.push_back(node);
@@ -149,11 +146,45 @@ std::optional<FaultAction> explicit_fault(const ClientOnly& shape, const Selecto
 
 // --- Rings, chains and stars ---------------------------------------------------------------------
 
+// A set of nodes takes memory for each run of consecutive numbers. In a ring of wholly random
+// order, each node would reach a set with as many runs as a quarter of all nodes. So a large ring
+// is shuffled in a limited number of runs.
+Nodes shuffled_in_runs(const Nodes& nodes, Stream& random) {
+  std::vector<Nodes> runs(std::min(nodes.size(), MajoritiesRing::max_shuffled_runs));
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    runs[i * runs.size() / nodes.size()].push_back(nodes[i]);
+  shuffle(runs, random);
+  Nodes order;
+  for (const Nodes& run : runs) order.insert(order.end(), run.begin(), run.end());
+  return order;
+}
+
+// Returns the nodes at the places from `begin` up to `end`, which may wrap around the ring.
+Nodes arc_of(const Nodes& ring, std::size_t begin, std::size_t end) {
+  Nodes arc;
+  for (std::size_t place = begin; place < end; ++place) arc.push_back(ring[place % ring.size()]);
+  return arc;
+}
+
+// Connects each place p from `begin` up to `end` with the places from begin + reach to p + reach.
+// These pairs form a triangle. One list covers the largest rectangle in it, which leaves two
+// triangles of half the size. So the lists name n log n nodes, where the pairs would be n squared.
+void connect_to_next_arc(const Nodes& ring, std::size_t begin, std::size_t end, std::size_t reach,
+                         KeptLinks& kept) {
+  if (begin == end) return;
+  const std::size_t middle = (begin + end) / 2;
+  Nodes together = arc_of(ring, middle, end);
+  std::ranges::copy(arc_of(ring, begin + reach, middle + reach + 1), std::back_inserter(together));
+  kept.connect_all(std::move(together));
+  connect_to_next_arc(ring, begin, middle, reach, kept);
+  connect_to_next_arc(ring, middle + 1, end, reach, kept);
+}
+
 // Each node has n / 2 neighbours, rounded down: those next to it on either side, and if that number
 // is odd one across. If n is odd too, one node is left over, and is linked to a second node across.
 std::optional<FaultAction> explicit_fault(const MajoritiesRing& ring, const SelectorContext&,
                                           Stream& random) {
-  const Nodes ring_order = shuffled(nodes_of(ring.nodes), random);
+  const Nodes ring_order = shuffled_in_runs(nodes_of(ring.nodes), random);
   const std::size_t n = ring_order.size();
   if (n < 3) return std::nullopt;
   KeptLinks kept(ring.nodes);
@@ -161,8 +192,10 @@ std::optional<FaultAction> explicit_fault(const MajoritiesRing& ring, const Sele
     kept.connect(ring_order[i], ring_order[(i + steps) % n]);
   };
   const std::size_t neighbours = n / 2;
-  for (std::size_t steps = 1; steps <= neighbours / 2; ++steps) {
-    for (std::size_t i = 0; i < n; ++i) link(i, steps);
+  const std::size_t reach = neighbours / 2;
+  for (std::size_t begin = 0; reach > 0 && begin < n; begin += reach) {
+    if (reach > 1) kept.connect_all(arc_of(ring_order, begin, begin + reach));
+    connect_to_next_arc(ring_order, begin, std::min(begin + reach, n), reach, kept);
   }
   if (neighbours % 2 == 1) {
     for (std::size_t i = 0; i < n / 2; ++i) link(i, n / 2);
