@@ -60,11 +60,16 @@ struct SelectorContext {
   const RoleTracker& roles;
 };
 
-// Makes a fault explicit: replaces each selector by nodes, and makes all random choices. Returns
-// false, and leaves the stream unchanged, if the fault has no target now. If a FireTimer fails only
-// for lack of a timer, `nodes_without_timer` receives its nodes.
+// Says what a fault lacks if its nodes exist, so that it tries again only when that has appeared.
+struct MissingTargets {
+  std::vector<NodeId> nodes_without_timer;  // A FireTimer sets this.
+  LinkSet links_without_connection;         // A ResetConnection sets this.
+};
+
+// Makes a fault explicit: replaces each selector by nodes, and makes all random choices. If the
+// fault has no target now, this fills in `missing`, leaves the stream unchanged, and returns false.
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
-             std::vector<NodeId>& nodes_without_timer);
+             MissingTargets& missing);
 // Makes a fault's random choices other than its nodes, such as which record to corrupt. Returns
 // false if the fault cannot fire now.
 bool resolve_random_choices(FaultAction& action, const World& world, Stream& random);

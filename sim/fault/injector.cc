@@ -248,7 +248,7 @@ void FaultInjector::retry_waiting_firings(World& world) {
 [[gnu::always_inline]] inline std::uint64_t FaultInjector::target_version(
     const World& world) const {
   return stream_version_ + roles_.change_count() + world.counters().crashes +
-         world.counters().restarts + world.tcp().handshakes();
+         world.counters().restarts;
 }
 
 // Hundreds of faults may wait for a leader, so the answer is kept until a role changes.
@@ -266,7 +266,14 @@ bool FaultInjector::may_have_target(const WaitingFiring& waiting, const World& w
   if (waiting.last_tried_version != target_version(world) ||
       target_needs_[index].retry_after_each_event)
     return true;
-  for (const NodeId node : waiting.nodes_without_timer) {
+  // This runs after every event, and an event completes at most one handshake.
+  if (waiting.handshakes_when_tried != world.tcp().handshakes()) {
+    const Tcp::Path opened = world.tcp().last_handshake();
+    const LinkSet& awaited = waiting.missing.links_without_connection;
+    if (awaited.contains(opened.from, opened.to) || awaited.contains(opened.to, opened.from))
+      return true;
+  }
+  for (const NodeId node : waiting.missing.nodes_without_timer) {
     if (!world.is_up(node)) continue;
     if (find_timer(world, node, schedule_[index].action.get<FireTimer>().timer)) return true;
   }
@@ -358,7 +365,8 @@ void FaultInjector::begin(const Firing& firing, World& world) {
 bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   const Firing& firing = waiting.firing;
   const std::size_t index = firing.schedule_index;
-  waiting.nodes_without_timer.clear();
+  waiting.missing = {};
+  waiting.handshakes_when_tried = world.tcp().handshakes();
   // The frequent reasons for a failure are tested first, because they need no copy of the fault.
   const std::vector<NodeId>& members = groups_.front().nodes;
   const auto is_writing = [&](NodeId node) { return world.is_writing(node); };
@@ -371,8 +379,7 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   if (world.last_event().value < schedule_[index].after_event.value_or(0)) return false;
   Fault fault = schedule_[index];
   bind_trigger_node(fault, firing.trigger_node);
-  if (!resolve(fault.action, {world, groups_, roles_}, streams_[index],
-               waiting.nodes_without_timer)) {
+  if (!resolve(fault.action, {world, groups_, roles_}, streams_[index], waiting.missing)) {
     return false;
   }
   ++stream_version_;

@@ -50,9 +50,9 @@ bool resolve_role(Role role, bool roles_pick_down_nodes, const SelectorContext& 
     }
   }
   // Eligible nodes are up (for a restart: down) and not selected yet.
+  const NodeSet selected = out;
   std::erase_if(eligible, [&](NodeId node) {
-    return std::find(out.begin(), out.end(), node) != out.end() ||
-           context.world.is_up(node) == roles_pick_down_nodes;
+    return selected.contains(node) || context.world.is_up(node) == roles_pick_down_nodes;
   });
   // "shortest_log" and "last_booted" compare only the eligible nodes.
   const bool is_comparative = role == Role::shortest_log || role == Role::last_booted;
@@ -88,16 +88,12 @@ bool resolve_part(const Selector::Part& part, bool roles_pick_down_nodes,
 // A node in several groups, such as a leader in {"partition": ["leader", "all"]}, belongs to the
 // first of them. False if that leaves fewer than two groups: nothing would be cut.
 bool make_disjoint(Partition& partition) {
-  std::vector<NodeId> taken;
+  NodeSet taken;
   std::vector<Selector> groups;
   for (const Selector& group : partition.groups) {
-    Selector kept;
-    for (const Selector::Part& part : group.parts) {
-      if (std::find(taken.begin(), taken.end(), part.node) != taken.end()) continue;
-      taken.push_back(part.node);
-      kept.parts.push_back(part);
-    }
-    if (!kept.parts.empty()) groups.push_back(std::move(kept));
+    const NodeSet kept = NodeSet(nodes_of(group)) - taken;
+    taken = taken | kept;
+    if (!kept.empty()) groups.push_back(Selector::of(kept.nodes()));
   }
   partition.groups = std::move(groups);
   return partition.groups.size() >= 2;
@@ -106,7 +102,7 @@ bool make_disjoint(Partition& partition) {
 }  // namespace
 
 bool resolve(FaultAction& action, const SelectorContext& context, Stream& random,
-             std::vector<NodeId>& nodes_without_timer) {
+             MissingTargets& missing) {
   bool has_targets = true;
   const bool roles_pick_down_nodes = properties_of(action).needs == FaultNeeds::down_nodes;
   // The work is done on copies, so that a failed attempt changes neither the fault nor its stream.
@@ -127,7 +123,10 @@ bool resolve(FaultAction& action, const SelectorContext& context, Stream& random
   }
   if (auto* swizzle = resolved.get_if<Swizzle>()) draw_clog_spans(*swizzle, trial_random);
   if (!has_targets || !resolve_partition_shape(resolved, context, trial_random)) return false;
-  if (const auto* fire = resolved.get_if<FireTimer>()) nodes_without_timer = nodes_of(fire->nodes);
+  if (const auto* fire = resolved.get_if<FireTimer>())
+    missing.nodes_without_timer = nodes_of(fire->nodes);
+  if (const auto* reset = resolved.get_if<ResetConnection>())
+    missing.links_without_connection = links_of(*reset, context.world);
   if (!resolve_random_choices(resolved, context.world, trial_random)) return false;
   action = std::move(resolved);
   random = trial_random;

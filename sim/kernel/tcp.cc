@@ -370,6 +370,7 @@ void Tcp::establish(Host& host, Connection& connection) {
   connection.handshake = host.now() - connection.dialled;
   if (opener.timeouts == 0) connection.round_trip = *connection.handshake;  // Karn's rule
   ++handshakes_;
+  last_handshake_ = opener.path;
   opener.state = State::open;
   acceptor.state = host.machine(opener.path.to) == Machine::listening ? State::open : State::gone;
   resume(host, connection, opener, 0);
