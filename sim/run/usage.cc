@@ -40,14 +40,13 @@ std::array<BusiestNode, resource_count> busiest_of(const Scenario& scenario,
   };
   const auto ns = [](Duration time) { return static_cast<Wide>(time.ns); };
   for (const NodeGroup& group : scenario.groups) {
-    for (std::uint32_t i = 0; i < group.count; ++i) {
+    for (const std::uint64_t capacity : group.capacities(node.next())) {
       node = node.next();
       const Usage& used = usage[node.value - 1];
       keep_if_busiest(Resource::cpu, ns(used.cpu.total()) / scenario.cpu_of(group).cores,
                       main_activity_of(used.cpu));
       keep_if_busiest(Resource::nic, ns(used.nic.total()), main_activity_of(used.nic));
       keep_if_busiest(Resource::disk, ns(used.disk));
-      const std::uint64_t capacity = group.algorithm->options(group.config_of(node)).capacity();
       if (capacity > 0)
         keep_if_busiest(Resource::workers,
                         Wide{used.requests} * ns(job_time_at_unit_capacity) / capacity);

@@ -44,15 +44,8 @@ Wide total_capacity(const Scenario& scenario, const std::vector<const NodeGroup*
   Wide all = 0;
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {
-    // Most nodes share their group's configuration, so reuse the last capacity.
-    const std::any* known = nullptr;
-    std::uint64_t capacity = 0;
-    const bool counts = only.empty() || std::ranges::count(only, &group) > 0;
-    for (std::uint32_t i = 0; counts && i < group.count; ++i) {
-      const std::any& config = group.config_of(NodeId{first + i});
-      if (&config != known) capacity = group.algorithm->options(config).capacity();
-      known = &config;
-      all += capacity;
+    if (only.empty() || std::ranges::count(only, &group) > 0) {
+      for (const std::uint64_t capacity : group.capacities({first})) all += capacity;
     }
     first += group.count;
   }

@@ -300,6 +300,19 @@ const std::any& NodeGroup::config_of(NodeId node) const {
   return *best;
 }
 
+// A capacity integrates a distribution, so it is computed once for each configuration.
+std::vector<std::uint64_t> NodeGroup::capacities(NodeId first) const {
+  std::vector<std::uint64_t> all(count, algorithm->options(config).capacity());
+  for (const NodeVariant& variant : variants) {
+    const std::uint64_t capacity = algorithm->options(variant.config).capacity();
+    for (const Selector::Part& part : variant.nodes.parts) {
+      if (part.node >= first && part.node.value - first.value < count)
+        all[part.node.value - first.value] = capacity;
+    }
+  }
+  return all;
+}
+
 std::vector<Operation> operations_of(const Workload& workload) {
   auto weights = workload.operations.weights();
   if (workload.script) {

@@ -397,6 +397,8 @@ struct NodeGroup {
 
   // The configuration of a node of this group.
   const std::any& config_of(NodeId node) const;
+  // Returns AlgorithmConfig::capacity() for each node of this group, whose first node is `first`.
+  std::vector<std::uint64_t> capacities(NodeId first) const;
 
   bool has_member(const NodeGroup& other) const;
   // These ask the options of the group, or of one of its variants. REQUIRE an algorithm.
