@@ -217,10 +217,10 @@ std::vector<std::uint32_t> Network::released(const LinkSet& unclogged) {
 }
 
 Duration Network::copy_delay(NodeId from, NodeId to, std::uint64_t word) const {
-  if (!link(from, to).routed) return profile(from, to).latency.at(word);
+  if (!is_routed(from, to)) return profiles_.latency(from, to).at(word);
   Time sum;
   for_each_hop(from, to, [&](NodeId here, NodeId next) {
-    sum = saturating_add(sum, profile(here, next).latency.at(word));
+    sum = saturating_add(sum, profiles_.latency(here, next).at(word));
     word = mix(word);
   });
   return sum - Time{};
@@ -244,13 +244,13 @@ void Network::impair(NodeId from, NodeId to, std::uint64_t number, Time now, std
     if (!harm(here, next).impaired) return;
     Transit transit{number, mix(entity(from, to)), now, bytes, *this, here, next, delivery, late};
     const Duration delay =
-        profile(here, next).latency.at(hop_word(Purpose::hop_delay, from, to, hop, number));
+        profiles_.latency(here, next).at(hop_word(Purpose::hop_delay, from, to, hop, number));
     for (std::size_t i = 0; i < delivery.arrivals; ++i) {
       transit.entered[i] = std::max(now, delivery.at[i] - delay);
     }
     pass(transit);
   });
-  if (harm(from, to).impaired && !link(from, to).is_bypassed()) {
+  if (harm(from, to).impaired && !is_bypassed(from, to)) {
     Transit transit{number, 0, now, bytes, *this, from, to, delivery, late};
     pass(transit);
   }

@@ -7,20 +7,13 @@
 
 namespace ballast {
 
-Network::Behaviour::Behaviour(LinkProfile profile)
-    : LinkProfile(std::move(profile)),
-      only_delays(loss.is_zero() && duplicate.is_zero() && !fifo),
-      constant(latency.min() == latency.max()),
-      shortest(latency.min()) {}
-
 Network::Network(std::uint64_t seed, std::uint32_t nodes, LinkProfile profile,
                  std::vector<std::string> routers)
     : seed_(seed),
       nodes_(nodes + static_cast<std::uint32_t>(routers.size())),
+      profiles_(std::move(profile)),
       links_(nodes_),
-      routers_(std::move(routers)) {
-  profiles_.emplace_back(std::move(profile));
-}
+      routers_(std::move(routers)) {}
 
 NodeId Network::router(std::string_view name) const {
   const auto found = std::find(routers_.begin(), routers_.end(), name);
@@ -45,19 +38,42 @@ Time Network::last_arrival(const NodeSet& among) const {
   return last;
 }
 
-std::uint16_t Network::add_profile(LinkProfile profile) {
-  SIM_ASSERT(profiles_.size() < 0xFFFF, "at most 65,535 kinds of links");
-  profiles_.emplace_back(std::move(profile));
-  return static_cast<std::uint16_t>(profiles_.size() - 1);
+void Network::change_profiles(const LinkSet& links, const ProfileChange& change) {
+  profiles_.add(links, change);
+  ++version_;
 }
 
-const LinkProfile& Network::profile(NodeId from, NodeId to) const {
-  return profiles_[link(from, to).profile];
+void Network::look_up_rules(Link& used, NodeId from, NodeId to) {
+  used.profile = profiles_.number_of(from, to);
+  used.routed = is_routed(from, to);
+  used.harm = find_harm(from, to);
+  used.version = version_;
+}
+
+void Network::add_edge(NodeId a, NodeId b) {
+  constexpr std::uint64_t median = std::uint64_t{1} << 63;
+  const Duration latency = profiles_.latency(a, b).at(median);
+  edges_.push_back({a, b, std::clamp<std::int64_t>(latency.ns, 1, Routes::max_weight)});
+  link(a, b).is_edge = link(b, a).is_edge = true;
+}
+
+void Network::start_routing(std::uint32_t ends, std::optional<Duration> convergence) {
+  ends_ = ends;
+  convergence_ = convergence;
+  find_routes();
+  original_routes_ = routes_;
+}
+
+void Network::find_routes() {
+  ++version_;
+  for (Routes::Edge& edge : edges_)
+    edge.is_cut = link(edge.a, edge.b).known_cut || link(edge.b, edge.a).known_cut;
+  routes_ = std::make_shared<const Routes>(has_routers() ? nodes_ : ends_, ends_, edges_);
 }
 
 bool Network::route_has(bool Harm::* kind, NodeId from, NodeId to) const {
   if (!has_routes()) return harm(from, to).*kind;
-  return (harm(from, to).*kind && !link(from, to).is_bypassed()) ||
+  return (harm(from, to).*kind && !is_bypassed(from, to)) ||
          any_hop(from, to, [&](NodeId here, NodeId next) { return harm(here, next).*kind; });
 }
 
@@ -70,24 +86,12 @@ LinkSet Network::severed_pairs() const {
   return routed_over(LinkSet(std::move(hops)));
 }
 
-std::optional<Network> Network::with_original_routes() const {
-  const auto is_avoided = [&](const WeightedEdge& edge) {
-    return link(edge.a, edge.b).known_cut || link(edge.b, edge.a).known_cut;
-  };
-  if (std::none_of(edges_.begin(), edges_.end(), is_avoided)) return std::nullopt;
-  Network original = *this;
-  for (const WeightedEdge& edge : edges_)
-    original.link(edge.a, edge.b).known_cut = original.link(edge.b, edge.a).known_cut = false;
-  original.find_routes();
-  return original;
-}
-
 std::optional<Time> Network::announce(const LinkSet& links, Time now) {
   if (!convergence_) return std::nullopt;
   const Time due = saturating_add(now, *convergence_);
   const bool is_first = announcements_.empty() || announcements_.back().due < due;
   const std::size_t before = announcements_.size();
-  for (const WeightedEdge& edge : edges_) {
+  for (const Routes::Edge& edge : edges_) {
     for (const auto& [from, to] : {std::pair(edge.a, edge.b), std::pair(edge.b, edge.a)}) {
       if (links.contains(from, to)) announcements_.push({due, from, to, harm(from, to).cut});
     }
@@ -104,31 +108,6 @@ std::optional<std::pair<NodeId, NodeId>> Network::converge(Time limit) {
   }
   if (first) find_routes();
   return first;
-}
-
-// The routes to one node form a tree, so each node's answer is that of its next hop.
-LinkSet Network::routed_over(const LinkSet& hops) const {
-  std::vector<LinkBlock> blocks;
-  for (NodeId to{1}; to.value <= ends_; to = to.next()) {
-    std::vector<std::optional<bool>> passes(nodes_ + 1);
-    passes[0] = passes[to.value] = false;
-    std::vector<NodeId> senders;
-    for (NodeId from{1}; from.value <= ends_; from = from.next()) {
-      NodeId known = from;
-      while (!passes[known.value].has_value() && !hops.contains(known, link(known, to).via))
-        known = link(known, to).via;
-      passes[known.value] = passes[known.value].value_or(true);
-      for (NodeId on = from; on != known; on = link(on, to).via)
-        passes[on.value] = passes[known.value];
-      if (*passes[from.value] && link(from, to).routed) senders.push_back(from);
-    }
-    if (!blocks.empty() && blocks.back().from == NodeSet(senders)) {
-      blocks.back().to = blocks.back().to | to;
-    } else {
-      blocks.push_back({senders, to});
-    }
-  }
-  return LinkSet(std::move(blocks));
 }
 
 // Arrival times must differ, because events of the same instant may be shuffled.
@@ -177,7 +156,7 @@ Delivery Network::send_slow(NodeId from, NodeId to, Time now, std::uint64_t byte
 Delivery Network::send_directly(NodeId from, NodeId to, Link& used, std::uint64_t number,
                                 Time now) const {
   if (used.harm.cut) return {0, DropReason::cut, 0, {}, 0};
-  const Behaviour& behaviour = profiles_[used.profile];
+  const LinkProfile& behaviour = profiles_[used.profile];
   if (!behaviour.loss.is_zero() &&
       behaviour.loss.happens(draw(stream_key(seed_, Purpose::loss, entity(from, to)), number))) {
     return {0, DropReason::lost, 0, {}, 0};
@@ -196,7 +175,7 @@ Delivery Network::send_directly(NodeId from, NodeId to, Link& used, std::uint64_
 
 Delivery Network::send_along_route(NodeId from, NodeId to, std::uint64_t number, Time now,
                                    bool& fifo) {
-  if (!link(from, to).via) return {0, DropReason::unreachable, 0, {}, 0};
+  if (!routes_->next_hop(from, to)) return {0, DropReason::unreachable, 0, {}, 0};
   if (is_cut(from, to)) return {0, DropReason::cut, 0, {}, 0};
   Delivery delivery{1, DropReason::lost, 0, {now, now}, 0};
   bool duplicated = false;
@@ -204,7 +183,7 @@ Delivery Network::send_along_route(NodeId from, NodeId to, std::uint64_t number,
   std::uint64_t hop = 0;
   const auto word = [&](Purpose purpose) { return hop_word(purpose, from, to, hop, number); };
   const bool lost = any_hop(from, to, [&](NodeId here, NodeId next) {
-    const LinkProfile& behaviour = profile(here, next);
+    const LinkProfile& behaviour = profiles_[current_link(here, next).profile];
     ++hop;
     duplicated |= behaviour.duplicate.happens(word(Purpose::duplicate));
     fifo &= behaviour.fifo;

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,7 +14,9 @@
 #include "sim/base/distribution.h"
 #include "sim/base/random.h"
 #include "sim/kernel/link_conditions.h"
+#include "sim/kernel/link_profiles.h"
 #include "sim/kernel/link_table.h"
+#include "sim/kernel/routes.h"
 
 namespace ballast {
 
@@ -26,15 +29,6 @@ namespace ballast {
 //   overflow     the queue before a slow link, or of a CPU, had no room for it
 //   closed       its TCP connection was closed or reset, or timed out
 BALLAST_ENUM(DropReason, lost, cut, down, unreachable, corrupted, overflow, closed);
-
-// The behaviour of a link. Random delays can reorder messages, unless the link is `fifo`: then each
-// message arrives at least a nanosecond after the previous one.
-struct LinkProfile {
-  Distribution latency;
-  Ratio loss;
-  Ratio duplicate;
-  bool fifo = false;
-};
 
 // The outcome of sending one message: no arrival, one, or several.
 struct Delivery {
@@ -51,8 +45,8 @@ struct Delivery {
 // network: a node that is down or paused still passes messages on. Routers are numbered after the
 // nodes.
 //
-// A fault is one rule for a set of links. A link looks up the rules when a message uses it, and
-// remembers the result until they change.
+// A fault or a setting is one rule for a set of links. A link looks up the rules when a message
+// uses it, and remembers the result until they change.
 //
 // Invariants: the faults are ascending by id. A route has no loop. Arrivals on a fifo link are
 // strictly ascending.
@@ -67,17 +61,12 @@ class Network {
   NodeId router(std::string_view name) const;
   bool is_router(NodeId id) const { return id.value > nodes_ - routers_.size(); }
   bool has_routers() const { return !routers_.empty(); }
-  bool has_routes() const { return ends_ > 0; }
+  bool has_routes() const { return routes_ != nullptr; }
   std::uint64_t bytes_held() const;
 
-  // Adds a link profile and returns its number, from 1 to 65,535. Profile 0 is the mesh's.
-  std::uint16_t add_profile(LinkProfile profile);
-  // Assigns a profile to one directed link.
-  void use_profile(NodeId from, NodeId to, std::uint16_t profile) {
-    link(from, to).profile = profile;
-  }
-  std::uint16_t profile_number(NodeId from, NodeId to) const { return link(from, to).profile; }
-  const LinkProfile& profile(NodeId from, NodeId to) const;
+  // Changes the behaviour of these links for good.
+  void change_profiles(const LinkSet& links, const ProfileChange& change);
+  const LinkProfiles& profiles() const { return profiles_; }
 
   // Adds a link to the graph, in both directions. Its weight is its present median latency.
   void add_edge(NodeId a, NodeId b);
@@ -91,28 +80,23 @@ class Network {
   // Lets the routes learn of the changes that are due by `limit`. Returns the first link among
   // them, or nothing if there is none.
   std::optional<std::pair<NodeId, NodeId>> converge(Time limit);
-  // Returns a copy that routes as if no link had been cut, so without detours. Returns nothing if
-  // routing knows of no cut, because the current routes are then the original ones.
-  std::optional<Network> with_original_routes() const;
+  // Returns the routes as they were before any link was cut. REQUIRES has_routes().
+  const Routes& original_routes() const { return *original_routes_; }
   // The pairs of nodes whose route has a cut hop.
   LinkSet severed_pairs() const;
 
-  // Sets the next hop from `from` towards `to`; no node means unreachable. Delays add up along a
-  // route, and each hop may lose the message.
-  void set_next_hop(NodeId from, NodeId to, NodeId via) { link(from, to).via = via; }
-  // Sends messages from `from` to `to` along the route instead of the direct link.
-  void use_route(NodeId from, NodeId to) {
-    link(from, to).routed = true;
-    ends_ = std::max({ends_, from.value, to.value});
-  }
+  // Whether messages take a route instead of a direct link. Delays add up along a route, and each
+  // hop may lose the message.
+  bool is_routed(NodeId from, NodeId to) const { return routes_ && routes_->is_routed(from, to); }
 
   // Calls `test(here, next)` for each hop of a routed pair until it returns true. A pair that has a
   // link, or no path, has no hops.
   template <class Test>
   bool any_hop(NodeId from, NodeId to, Test&& test) const {
-    if (!link(from, to).routed || !link(from, to).via) return false;
+    if (!is_routed(from, to)) return false;
     for (NodeId here = from; here != to;) {
-      const NodeId next = link(here, to).via;
+      const NodeId next = routes_->next_hop(here, to);
+      if (!next) return false;
       if (test(here, next)) return true;
       here = next;
     }
@@ -127,10 +111,12 @@ class Network {
     });
   }
   bool has_path(NodeId from, NodeId to) const {
-    return !link(from, to).routed || link(from, to).via;
+    return !is_routed(from, to) || routes_->next_hop(from, to);
   }
   // The routed pairs that have one of these links as a hop.
-  LinkSet routed_over(const LinkSet& hops) const;
+  LinkSet routed_over(const LinkSet& hops) const {
+    return routes_ ? routes_->pairs_over(hops) : LinkSet();
+  }
 
   // Uses this seed for all further random choices.
   void reseed(std::uint64_t seed);
@@ -155,7 +141,7 @@ class Network {
   std::vector<std::pair<NodeId, NodeId>> used_links() const;
   // False if no condition can act on the sending of a message from `from` to `to`.
   bool may_meet_conditions(NodeId from, NodeId to) const {
-    return faults_.size() > cuts_ + clogs_ && (harm(from, to).impaired || link(from, to).routed);
+    return faults_.size() > cuts_ + clogs_ && (harm(from, to).impaired || is_routed(from, to));
   }
   // When the fifo links among these nodes will have delivered their backlog.
   Time last_arrival(const NodeSet& among) const;
@@ -182,12 +168,8 @@ class Network {
   [[gnu::always_inline]] inline std::optional<Time> try_send_fast(NodeId from, NodeId to,
                                                                   Time now) {
     if (from == to) return now;  // a node reaches itself without a network
-    Link& used = link(from, to);
-    const Behaviour& behaviour = profiles_[used.profile];
-    if (used.version != version_) {
-      used.harm = find_harm(from, to);
-      used.version = version_;
-    }
+    Link& used = current_link(from, to);
+    const LinkProfiles::Behaviour& behaviour = profiles_[used.profile];
     if (used.harm.cut || used.harm.impaired || used.routed || !behaviour.only_delays) return {};
     const std::uint64_t number = used.count++;
     return saturating_add(now, behaviour.constant
@@ -197,7 +179,7 @@ class Network {
 
   // Whether the mesh has a constant delay, so that undisturbed messages arrive in sending order
   // even across links.
-  bool keeps_order() const { return profiles_.front().constant; }
+  bool keeps_order() const { return profiles_[0].constant; }
 
  private:
   // The faults of a direct link.
@@ -210,21 +192,14 @@ class Network {
     std::uint64_t count = 0;      // messages so far
     std::uint64_t delay_key = 0;  // the cached key of the delay stream
     Time last_arrival{-1};        // fifo
-    std::uint64_t version = 0;    // for which `harm` is valid
-    NodeId via;                   // the next hop
-    std::uint16_t profile = 0;
+    // The next three members are valid while this equals Network::version_.
+    std::uint64_t version = ~std::uint64_t{0};
+    std::uint32_t profile = 0;
     bool routed = false;
     Harm harm;
     bool has_key = false;
     bool is_edge = false;    // of the graph
     bool known_cut = false;  // to the routes
-    // The routes lead around this edge, so that its own faults do not act on its pair.
-    bool is_bypassed() const { return is_edge && routed; }
-  };
-  struct WeightedEdge {
-    NodeId a;
-    NodeId b;
-    std::int64_t weight = 0;
   };
   struct Announcement {
     Time due;
@@ -237,19 +212,22 @@ class Network {
     NodeId to;
     std::uint32_t arrival = 0;
   };
-  // A profile with precomputed properties.
-  struct Behaviour : LinkProfile {
-    explicit Behaviour(LinkProfile profile);
-    bool only_delays = false;  // no loss, no duplication, not fifo
-    bool constant = false;     // every delay equals `shortest`
-    Duration shortest;
-  };
 
   std::uint64_t index(NodeId from, NodeId to) const {
     return static_cast<std::uint64_t>(from.value - 1) * nodes_ + (to.value - 1);
   }
   Link& link(NodeId from, NodeId to) { return links_[index(from, to)]; }
   const Link& link(NodeId from, NodeId to) const { return links_[index(from, to)]; }
+  [[gnu::always_inline]] Link& current_link(NodeId from, NodeId to) {
+    Link& used = link(from, to);
+    if (used.version != version_) look_up_rules(used, from, to);
+    return used;
+  }
+  void look_up_rules(Link& used, NodeId from, NodeId to);
+  // Whether the routes lead around this edge, so that its own faults do not act on its pair.
+  bool is_bypassed(NodeId from, NodeId to) const {
+    return is_edge(from, to) && is_routed(from, to);
+  }
   static std::uint64_t entity(NodeId from, NodeId to) {
     return (static_cast<std::uint64_t>(from.value) << 32) | to.value;
   }
@@ -285,15 +263,17 @@ class Network {
 
   std::uint64_t seed_ = 0;
   std::uint32_t nodes_ = 0;  // with the routers
-  std::vector<Behaviour> profiles_;
+  LinkProfiles profiles_;
   LinkTable<Link> links_;
   std::vector<LinkFault> faults_;
   std::size_t cuts_ = 0;                 // among them
   std::size_t clogs_ = 0;                // likewise
-  std::uint64_t version_ = 0;            // grows whenever the faults or the routes change
+  std::uint64_t version_ = 0;            // grows whenever the rules or the routes change
   std::vector<CloggedArrival> clogged_;  // in order
   std::vector<std::string> routers_;
-  std::vector<WeightedEdge> edges_;
+  std::vector<Routes::Edge> edges_;
+  std::shared_ptr<const Routes> routes_;  // A full mesh has none.
+  std::shared_ptr<const Routes> original_routes_;
   std::uint32_t ends_ = 0;
   std::optional<Duration> convergence_;
   Ring<Announcement> announcements_;

@@ -1,8 +1,5 @@
 #include "sim/kernel/topology.h"
 
-#include <algorithm>
-#include <boost/graph/adjacency_list.hpp>
-#include <boost/graph/dijkstra_shortest_paths.hpp>
 #include <set>
 #include <utility>
 
@@ -10,18 +7,6 @@
 
 namespace ballast {
 namespace {
-
-using Weight = std::int64_t;
-using Graph =
-    boost::adjacency_list<boost::vecS, boost::vecS, boost::undirectedS, boost::no_property,
-                          boost::property<boost::edge_weight_t, Weight>>;
-
-constexpr std::uint64_t median = std::uint64_t{1} << 63;
-
-// Far more than any path: 2^62 ns. Sums of a path stay below 2^63.
-constexpr Weight unreachable = Weight{1} << 62;
-// The greatest weight of a link, three days, and what a cut adds to it. No path has 8,192 links.
-constexpr Weight heaviest = Weight{1} << 48;
 
 std::vector<Edge> edges_of(const TopologySpec& spec, std::uint32_t n, std::uint64_t seed) {
   std::vector<Edge> edges;
@@ -55,61 +40,7 @@ std::vector<Edge> edges_of(const TopologySpec& spec, std::uint32_t n, std::uint6
   return edges;
 }
 
-// Gives both directions of a link a latency of its own.
-void set_latency(NodeId from, NodeId to, const Distribution& latency, Network& network) {
-  LinkProfile profile = network.profile(from, to);
-  profile.latency = latency;
-  const std::uint16_t number = network.add_profile(std::move(profile));
-  network.use_profile(from, to, number);
-  network.use_profile(to, from, number);
-}
-
 }  // namespace
-
-void Network::add_edge(NodeId a, NodeId b) {
-  // At least 1, so that every hop reduces the distance.
-  edges_.push_back({a, b, std::clamp<Weight>(profile(a, b).latency.at(median).ns, 1, heaviest)});
-  link(a, b).is_edge = link(b, a).is_edge = true;
-}
-
-void Network::start_routing(std::uint32_t ends, std::optional<Duration> convergence) {
-  ends_ = ends;
-  convergence_ = convergence;
-  find_routes();
-}
-
-void Network::find_routes() {
-  ++version_;
-  const std::size_t vertices = has_routers() ? nodes_ : ends_;
-  const auto is_down = [&](NodeId a, NodeId b) {
-    return link(a, b).known_cut || link(b, a).known_cut;
-  };
-  Graph graph(vertices);
-  for (const WeightedEdge& edge : edges_) {
-    const Weight weight = edge.weight + (is_down(edge.a, edge.b) ? heaviest : 0);
-    boost::add_edge(edge.a.value - 1, edge.b.value - 1, weight, graph);
-  }
-  const auto weights = boost::get(boost::edge_weight, graph);
-  std::vector<Weight> distance(vertices);
-  for (std::size_t to = 0; to < ends_; ++to) {
-    boost::dijkstra_shortest_paths(graph, to,
-                                   boost::distance_map(distance.data()).distance_inf(unreachable));
-    for (std::size_t from = 0; from < vertices; ++from) {
-      if (from == to) continue;
-      // The library's own predecessors depend on its version where paths tie.
-      std::size_t via = vertices;
-      for (auto [edge, end] = boost::out_edges(from, graph); edge != end; ++edge) {
-        const std::size_t neighbour = boost::target(*edge, graph);
-        if (distance[neighbour] + weights[*edge] == distance[from]) via = std::min(via, neighbour);
-      }
-      const NodeId here{static_cast<std::uint32_t>(from + 1)};
-      const NodeId there{static_cast<std::uint32_t>(to + 1)};
-      Link& pair = link(here, there);
-      pair.via = via < vertices ? NodeId{static_cast<std::uint32_t>(via + 1)} : NodeId{};
-      pair.routed = !pair.is_edge || (is_down(here, there) && distance[from] < heaviest);
-    }
-  }
-}
 
 std::vector<std::string> RouterGraph::routers() const {
   std::vector<std::string> names;
@@ -126,7 +57,7 @@ void lay_out(const TopologySpec& spec, std::uint32_t nodes, std::uint64_t seed, 
              std::optional<Duration> convergence) {
   if (std::holds_alternative<FullMesh>(spec)) return;
   for (const Edge& edge : edges_of(spec, nodes, seed)) {
-    if (edge.latency) set_latency(edge.a, edge.b, *edge.latency, network);
+    if (edge.latency) network.change_profiles(LinkSet::between(edge.a, edge.b), {edge.latency});
     network.add_edge(edge.a, edge.b);
   }
   network.start_routing(nodes, convergence);
@@ -137,23 +68,22 @@ void lay_out(const TopologySpec& spec, std::uint32_t nodes, std::uint64_t seed, 
 void lay_out(const RouterGraph& graph, const std::vector<std::string>& places, Network& network,
              std::optional<Duration> convergence) {
   const auto plain = [&](const Distribution& latency, Ratio loss = {}) {
-    return network.add_profile({latency, loss, {}, /*fifo=*/true});
+    return ProfileChange{latency, loss, /*duplicate=*/Ratio{}, /*fifo=*/true};
   };
   for (const RouterLink& link : graph.links) {
     const NodeId a = network.router(link.between.front());
     const NodeId b = network.router(link.between.back());
-    const std::uint16_t profile = plain(link.latency, link.loss);
-    network.use_profile(a, b, profile);
-    network.use_profile(b, a, profile);
+    network.change_profiles(LinkSet::between(a, b), plain(link.latency, link.loss));
     network.add_edge(a, b);
   }
-  const std::uint16_t last_hop = plain({});
+  std::vector<NodeId> routers;
   NodeId node;
   for (const std::string& place : places) {
     node = node.next();
-    network.use_profile(network.router(place), node, last_hop);
-    network.add_edge(node, network.router(place));
+    routers.push_back(network.router(place));
+    network.add_edge(node, routers.back());
   }
+  network.change_profiles({routers, NodeSet::first(node.value)}, plain({}));
   network.start_routing(node.value, convergence);
 }
 

@@ -61,19 +61,17 @@ bool gets_requests_even_if_broken(const Scenario& scenario, const NodeGroup& gro
 // Moves into the core each reserve node that lies on a route between two core nodes. The routes to
 // and from the added nodes count too. Detours around cut links do not, because heal_routes()
 // restores the original routes.
-void add_routers(Core& core, const Network& current) {
-  if (!current.has_routes()) return;
-  const std::optional<Network> copy = current.with_original_routes();
-  const Network& without_detours = copy ? *copy : current;
-  const auto add = [&](NodeId, NodeId router) {
+void add_routers(Core& core, const Network& network) {
+  if (!network.has_routes()) return;
+  for (std::size_t known = 0; known < core.nodes.size();) {
+    known = core.nodes.size();
+    std::set<NodeId> on_routes;
+    for (const auto& [a, b] : network.original_routes().hops_among(core.nodes))
+      on_routes.insert({a, b});
+    const auto is_on_route = [&](NodeId node) { return on_routes.contains(node); };
     for (std::vector<NodeId>& reserve : core.reserves) {
-      if (std::erase(reserve, router) > 0) core.nodes.push_back(router);
-    }
-  };
-  for (std::size_t i = 0; i < core.nodes.size(); ++i) {
-    for (std::size_t j = 0; j < i; ++j) {
-      without_detours.for_each_hop(core.nodes[i], core.nodes[j], add);
-      without_detours.for_each_hop(core.nodes[j], core.nodes[i], add);
+      std::ranges::copy_if(reserve, std::back_inserter(core.nodes), is_on_route);
+      std::erase_if(reserve, is_on_route);
     }
   }
 }
@@ -91,16 +89,9 @@ bool is_loss_tolerated(NodeId lost, std::vector<NodeId> core,
 void heal_routes(const std::vector<NodeId>& core, World& world) {
   world.heal_all({core, core});
   if (!world.network().has_routes()) return;
-  const std::optional<Network> copy = world.network().with_original_routes();
-  const Network& without_detours = copy ? *copy : world.network();
   // A route may lead through nodes that are not in `core`, so its hops are healed one by one.
-  std::set<std::pair<NodeId, NodeId>> hops;
-  for (const NodeId from : core) {
-    for (const NodeId to : core)
-      without_detours.for_each_hop(from, to,
-                                   [&](NodeId a, NodeId b) { hops.insert(std::minmax(a, b)); });
-  }
-  for (const auto& [a, b] : hops) world.heal_all(LinkSet::between(a, b));
+  for (const auto& [a, b] : world.network().original_routes().hops_among(core))
+    world.heal_all(LinkSet::between(a, b));
   world.converge();
 }
 

@@ -11,72 +11,37 @@ namespace ballast {
 namespace {
 
 void apply_zones(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
-  const auto nodes_in_zone = [&](const std::string& name) {
-    for (const ZoneSpec& each : spec.zones) {
-      if (each.zone == name) return named_nodes(each.nodes, groups);
-    }
-    return std::vector<NodeId>{};
-  };
+  if (spec.zone_latency.empty()) return;
+  std::map<std::string_view, NodeSet> zones;
+  for (const ZoneSpec& each : spec.zones) zones.emplace(each.zone, named_nodes(each.nodes, groups));
   for (const ZoneLatency& each : spec.zone_latency) {
-    const std::vector<NodeId> a = nodes_in_zone(each.zones.front());
-    const std::vector<NodeId> b = nodes_in_zone(each.zones.back());
-    const std::uint16_t profile =
-        network.add_profile({each.latency, spec.loss, spec.duplicate, spec.fifo});
-    for (const NodeId x : a) {
-      for (const NodeId y : b) {
-        network.use_profile(x, y, profile);
-        network.use_profile(y, x, profile);
-      }
-    }
+    network.change_profiles(LinkSet::between(zones[each.zones.front()], zones[each.zones.back()]),
+                            {each.latency});
   }
 }
 
 void apply_links(const NetworkSpec& spec, const std::vector<Group>& groups, Network& network) {
   for (const LinkSpec& link : spec.links) {
     if (!link.changes_profile()) continue;
-    // Links that shared a profile also share the changed profile.
-    std::map<std::uint16_t, std::uint16_t> new_profile_by_old;
-    const auto change = [&](NodeId from, NodeId to) {
-      const auto [number, is_new] =
-          new_profile_by_old.try_emplace(network.profile_number(from, to));
-      if (is_new) {
-        LinkProfile profile = network.profile(from, to);
-        if (link.latency) profile.latency = *link.latency;
-        if (link.loss) profile.loss = *link.loss;
-        if (link.duplicate) profile.duplicate = *link.duplicate;
-        if (link.fifo) profile.fifo = *link.fifo;
-        number->second = network.add_profile(std::move(profile));
-      }
-      network.use_profile(from, to, number->second);
-    };
-    for (const NodeId from : named_nodes(link.from, groups)) {
-      for (const NodeId to : named_nodes(link.to, groups)) {
-        if (from == to) continue;
-        change(from, to);
-        if (link.both_ways) change(to, from);
-      }
-    }
+    const NodeSet from = named_nodes(link.from, groups);
+    const NodeSet to = named_nodes(link.to, groups);
+    network.change_profiles(link.both_ways ? LinkSet::between(from, to) : LinkSet(from, to),
+                            {link.latency, link.loss, link.duplicate, link.fifo});
   }
 }
 
 // A client protocol such as Maelstrom's may prescribe the latency between clients and servers. If
 // so, this applies it to those links in place of network.latency.
-void apply_client_latency(const Scenario& scenario, std::uint32_t nodes, LinkProfile profile,
-                          Network& network) {
+void apply_client_latency(const Scenario& scenario, std::uint32_t nodes, Network& network) {
   const std::optional<Duration> latency =
       scenario.dialect() ? scenario.dialect()->client_latency() : std::nullopt;
   if (!latency) return;
-  profile.latency = Distribution::constant(*latency);
-  const std::uint16_t client_profile = network.add_profile(std::move(profile));
-  for (NodeId server{1}; server.value <= scenario.server_count(); ++server.value) {
-    for (NodeId client{scenario.server_count() + 1}; client.value <= nodes; ++client.value) {
-      network.use_profile(server, client, client_profile);
-      network.use_profile(client, server, client_profile);
-    }
-  }
+  const NodeSet servers = NodeSet::first(scenario.server_count());
+  network.change_profiles(LinkSet::between(servers, NodeSet::first(nodes) - servers),
+                          {Distribution::constant(*latency)});
 }
 
-// Sets every latency to this percentile and removes all loss.
+// Sets every latency to this percentile.
 NetworkSpec with_constant_latencies(NetworkSpec network, std::uint64_t percent) {
   const auto fix = [&](Distribution& distribution) {
     distribution = Distribution::constant(capped_percentile(distribution, percent));
@@ -85,7 +50,6 @@ NetworkSpec with_constant_latencies(NetworkSpec network, std::uint64_t percent) 
   for (ZoneLatency& each : network.zone_latency) fix(each.latency);
   for (LinkSpec& each : network.links) {
     if (each.latency) fix(*each.latency);
-    each.loss.reset();
   }
   if (auto* graph = std::get_if<EdgeList>(&network.topology)) {
     for (Edge& each : graph->edges) {
@@ -93,14 +57,22 @@ NetworkSpec with_constant_latencies(NetworkSpec network, std::uint64_t percent) 
     }
   }
   if (auto* graph = std::get_if<RouterGraph>(&network.topology)) {
-    for (RouterLink& each : graph->links) {
-      fix(each.latency);
-      each.loss = {};
-    }
+    for (RouterLink& each : graph->links) fix(each.latency);
   }
-  network.loss = {};
-  network.messages.clear();
   return network;
+}
+
+// Servers are interchangeable if the same rules name them, and if they hang on the same hub of the
+// graph. Returns two of each kind, so that the paths within a kind are represented too.
+std::vector<NodeId> representative_servers(const Network& network, std::uint32_t servers) {
+  std::map<std::pair<NodeId, LinkProfiles::RulesOfNode>, int> counts;
+  std::vector<NodeId> chosen;
+  for (NodeId node{1}; node.value <= servers; node = node.next()) {
+    const NodeId hub = network.has_routes() ? network.original_routes().hub_of(node) : NodeId{};
+    if (hub == node || ++counts[{hub, network.profiles().rules_of(node)}] <= 2)
+      chosen.push_back(node);
+  }
+  return chosen;
 }
 
 }  // namespace
@@ -120,7 +92,7 @@ Network network_of(const Scenario& scenario, const NetworkSpec& spec,
     return network;
   }
   Network network(scenario.seed, nodes, default_profile);
-  apply_client_latency(scenario, nodes, default_profile, network);
+  apply_client_latency(scenario, nodes, network);
   apply_zones(spec, groups, network);
   lay_out(spec.topology, scenario.server_count(), scenario.seed, network, spec.convergence);
   apply_links(spec, groups, network);
@@ -131,7 +103,8 @@ Duration capped_percentile(const Distribution& distribution, std::uint64_t perce
   return std::min(distribution.at(~std::uint64_t{0} / 100 * percent), max_estimated_wait);
 }
 
-PathLatencies::PathLatencies(const Scenario& scenario, std::uint64_t percent) {
+PathLatencies::PathLatencies(const Scenario& scenario, std::uint64_t percent)
+    : servers_(scenario.server_count()) {
   const NetworkSpec& spec = scenario.network;
   if (std::holds_alternative<FullMesh>(spec.topology) && spec.zone_latency.empty() &&
       spec.links.empty()) {
@@ -141,11 +114,31 @@ PathLatencies::PathLatencies(const Scenario& scenario, std::uint64_t percent) {
   }
 }
 
-std::optional<Duration> PathLatencies::between(NodeId from, NodeId to) {
+std::optional<Duration> PathLatencies::between(NodeId from, NodeId to) const {
   if (common_) return common_;
-  const Delivery delivery = network_->send(from, to, Time{});
-  if (delivery.arrivals == 0) return std::nullopt;
-  return std::min(delivery.at[0] - Time{}, max_estimated_wait);
+  if (!network_->has_path(from, to)) return std::nullopt;
+  return std::min(network_->copy_delay(from, to, /*word=*/0), max_estimated_wait);
+}
+
+Duration PathLatencies::slowest() const {
+  if (common_) return *common_;
+  const auto add_link = [&](Duration rest, NodeId from, NodeId to) {
+    return std::min(rest + network_->profiles().latency(from, to).min(), max_estimated_wait);
+  };
+  const std::vector<NodeId> servers = representative_servers(*network_, servers_);
+  Duration slowest;
+  for (const NodeId to : servers) {
+    std::vector<std::optional<Duration>> routes;
+    if (network_->has_routes())
+      routes = network_->original_routes().accumulate_towards<Duration>(to, add_link);
+    for (const NodeId from : servers) {
+      if (from == to) continue;
+      const Duration delay = network_->is_routed(from, to) ? routes[from.value].value_or(Duration{})
+                                                           : add_link({}, from, to);
+      slowest = std::max(slowest, delay);
+    }
+  }
+  return slowest;
 }
 
 }  // namespace ballast

@@ -25,13 +25,14 @@ class PathLatencies {
  public:
   PathLatencies(const Scenario& scenario, std::uint64_t percent);
 
-  // Returns the delay of all paths, if the network has only one kind of them.
-  std::optional<Duration> common() const { return common_; }
-  // Returns nothing if there is no path.
-  std::optional<Duration> between(NodeId from, NodeId to);
+  // Returns the delay between two different nodes, or nothing if there is no path.
+  std::optional<Duration> between(NodeId from, NodeId to) const;
+  // Returns the longest delay between any two servers.
+  Duration slowest() const;
 
  private:
-  std::optional<Duration> common_;
+  std::uint32_t servers_;
+  std::optional<Duration> common_;  // It is set if the network has only one kind of paths.
   std::optional<Network> network_;  // It is built only if the paths differ.
 };
 

@@ -188,9 +188,8 @@ TEST_CASE("a second link profile that equals the first changes nothing") {
   TestWorldSettings settings = chatter(3);
   TestWorld split(settings);
   Network network(3, 4, settings.link);
-  const std::uint16_t twin = network.add_profile(settings.link);
-  network.use_profile(n1, n2, twin);
-  network.use_profile(n3, n1, twin);
+  network.change_profiles({n1, n2}, {settings.link.latency});
+  network.change_profiles({n3, n1}, {settings.link.latency});
   // Build the same world again, with the second profile in use from the start.
   World world(3, Ties::shuffled);
   for (std::uint32_t i = 1; i <= 4; ++i) {

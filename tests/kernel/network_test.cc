@@ -171,7 +171,7 @@ TEST_CASE("a cut does not change the fate of the messages after it") {
 
 TEST_CASE("a single link can have its own profile") {
   Network network(seed, 3, constant(1_ms));
-  network.use_profile(n1, n2, network.add_profile(constant(7_ms)));
+  network.change_profiles({n1, n2}, {Distribution::constant(7_ms)});
   CHECK(network.send(n1, n2, {}).at[0] == Time{} + 7_ms);
   CHECK(network.send(n2, n1, {}).at[0] == Time{} + 1_ms);
   CHECK(network.send(n1, n3, {}).at[0] == Time{} + 1_ms);
@@ -181,16 +181,17 @@ TEST_CASE("a single link can have its own profile") {
 
 namespace {
 
-// n1 reaches n4 through n2 and n3, over links of 1, 2 and 4 ms; the direct link has 100 ms.
+// n1 reaches n4 through n2 and n3, over links of 1, 2 and 4 ms; the link from n2 to n4 has 100 ms.
 Network chain(const LinkProfile& last = constant(4_ms)) {
   Network network(seed, 4, constant(100_ms));
-  network.use_profile(n1, n2, network.add_profile(constant(1_ms)));
-  network.use_profile(n2, n3, network.add_profile(constant(2_ms)));
-  network.use_profile(n3, n4, network.add_profile(last));
-  network.set_next_hop(n1, n4, n2);
-  network.set_next_hop(n2, n4, n3);
-  network.set_next_hop(n3, n4, n4);
-  network.use_route(n1, n4);
+  network.change_profiles({n1, n2}, {Distribution::constant(1_ms)});
+  network.change_profiles({n2, n3}, {Distribution::constant(2_ms)});
+  network.change_profiles({n3, n4}, {last.latency, last.loss, last.duplicate, last.fifo});
+  network.add_edge(n1, n2);
+  network.add_edge(n2, n3);
+  network.add_edge(n3, n4);
+  network.add_edge(n2, n4);
+  network.start_routing(4, {});
   return network;
 }
 
@@ -231,10 +232,10 @@ TEST_CASE(
 
   for (const bool fifo : {true, false}) {
     Network network(seed, 3, {Distribution::uniform(1_ms, 9_ms), {}, {}, true});
-    if (!fifo) network.use_profile(n2, n3, network.add_profile(jitter()));
-    network.set_next_hop(n1, n3, n2);
-    network.set_next_hop(n2, n3, n3);
-    network.use_route(n1, n3);
+    network.change_profiles({n2, n3}, {.fifo = fifo});
+    network.add_edge(n1, n2);
+    network.add_edge(n2, n3);
+    network.start_routing(3, {});
     Time last{-1};
     bool in_order = true;
     for (int i = 0; i < 100; ++i) {
@@ -247,12 +248,12 @@ TEST_CASE(
 }
 
 TEST_CASE("a message without a route is dropped as unreachable, not as cut") {
-  Network network(seed, 2, constant(1_ms));
-  network.use_route(n1, n2);
+  Network network(seed, 3, constant(1_ms));
+  network.start_routing(2, {});
   CHECK(network.send(n1, n2, {}).arrivals == 0);
   CHECK(network.send(n1, n2, {}).reason == DropReason::unreachable);
   CHECK(!network.is_cut(n1, n2));
-  CHECK(network.send(n2, n1, {}).arrivals == 1);
+  CHECK(network.send(n3, n1, {}).arrivals == 1);
 }
 
 TEST_CASE("a copy of the network goes on as the original does, and leaves it alone") {
