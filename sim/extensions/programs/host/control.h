@@ -72,19 +72,31 @@ enum {
 };
 enum { max_sockets = 8192, max_transfer = 65536 };
 
+// A question costs two context switches. So the host defers a call on a socket if it knows the
+// result, and sends the call along with its next question. The bytes of a send follow their call.
+struct DeferredCall {
+  long long what;  // This is socket_send, socket_receive or socket_set_option.
+  long long number;
+  long long size;
+  long long at;
+};
+enum { max_deferred_bytes = 32768 };
+
 // Wall clocks start at this second, 2024-01-01. Files that were there before have this time.
 enum { first_second = 1704067200 };
 
 // control_sync takes this value in place of an inode, to sync all files.
 enum { sync_everything = -1 };
 
-// Two paths may follow a question in its packet, each with a zero byte at its end.
+// In its packet, a question is followed by the deferred calls, which are served first. Two paths
+// may come after those, each with a zero byte at its end.
 struct ControlQuestion {
   long long what;
   long long number;
   long long size;
   long long at;
   long long wall;  // A question about a file gives the program's wall clock, in nanoseconds.
+  long long deferred_bytes;
   char text[104];
 };
 
@@ -110,6 +122,9 @@ struct ControlAnswer {
   long long mode, modified, changed;
   // This many SocketReadiness follow each answer, in the order of the sockets' numbers.
   long long socket_count;
+  // The answer to a wait or a send may end with all the unread bytes of one socket, so that the
+  // host can defer reading them. They lie from `preview_begin` up to `preview_end`.
+  long long preview_socket, preview_begin, preview_end;
   long long is_server;  // An unmodified server may start processes, and its output is its log.
   char host_name[16];   // The name is empty if the program has no network.
 };
@@ -117,4 +132,6 @@ struct ControlAnswer {
 struct SocketReadiness {
   unsigned short events;   // The bits are those of poll().
   unsigned short changes;  // This counts the edges for EPOLLET.
+  // If this is set, sending max_deferred_bytes succeeds and changes the readiness of no socket.
+  unsigned short may_defer_sends;
 };

@@ -5,6 +5,7 @@
 #include <poll.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"
@@ -70,6 +71,32 @@ std::string SocketTable::serve(const ControlQuestion& question, std::string_view
     update(sockets_[number], question.what == socket_shutdown);
   }
   return out;
+}
+
+void SocketTable::serve_deferred(std::string_view calls) {
+  for (DeferredCall call{}; calls.size() >= sizeof call;) {
+    std::memcpy(&call, calls.data(), sizeof call);
+    calls.remove_prefix(sizeof call);
+    const std::string_view bytes =
+        calls.substr(0, call.what == socket_send ? static_cast<std::size_t>(call.size) : 0);
+    calls.remove_prefix(bytes.size());
+    ControlAnswer unheard{};
+    serve({call.what, call.number, call.size, call.at, {}, {}, {}}, bytes, unheard);
+  }
+}
+
+// The host takes a socket for no longer readable once it has read the preview. So there is none if
+// more bytes or the end of the stream would follow, or if the read would open the window of a peer.
+std::string SocketTable::take_preview(ControlAnswer& answer) {
+  const auto heard = by_link_.find(std::exchange(last_heard_, 0));
+  if (heard == by_link_.end()) return {};
+  const Socket& socket = sockets_[heard->second];
+  if (socket.state != State::connected || socket.is_read_shut ||
+      socket.unread.size() > max_transfer || socket.received + socket.unread.size() >= window_step)
+    return {};
+  answer.preview_socket = static_cast<long long>(socket.number);
+  answer.preview_end = std::ssize(socket.unread);
+  return {socket.unread.begin(), socket.unread.end()};
 }
 
 long long SocketTable::call(Socket& socket, const ControlQuestion& question, std::string& bytes,
@@ -258,6 +285,9 @@ void SocketTable::update(const Socket& socket, bool is_edge) {
       (socket.in_flight < window_size || socket.link == 0 || socket.is_write_shut))
     events |= out;
   readiness_[socket.number].events = static_cast<unsigned short>(events);
+  readiness_[socket.number].may_defer_sends = socket.state == State::connected && socket.link > 0 &&
+                                              socket.error == 0 && !socket.is_write_shut &&
+                                              socket.in_flight + max_deferred_bytes < window_size;
   if (is_edge) ++readiness_[socket.number].changes;
 }
 
@@ -319,6 +349,7 @@ void SocketTable::receive(Link link, NodeId peer, const StreamSegment& segment) 
   if (segment.kind == SegmentKind::Window)
     socket.in_flight -= std::min(window_step, socket.in_flight);
   socket.is_read_shut |= segment.kind == SegmentKind::Shutdown;
+  last_heard_ = link;
   socket.unread.insert(socket.unread.end(), segment.bytes.begin(), segment.bytes.end());
   update(socket, true);
 }

@@ -23,6 +23,10 @@ class SocketTable {
 
   // Serves a call, whose `bytes` have followed the question. Returns those for the answer.
   std::string serve(const ControlQuestion& question, std::string_view bytes, ControlAnswer& answer);
+  // Serves a series of DeferredCall.
+  void serve_deferred(std::string_view calls);
+  // Returns the bytes for the answer to a wait or a send, and sets its members `preview_*`.
+  std::string take_preview(ControlAnswer& answer);
   // Takes the event `socket`. Returns whether the program can notice it.
   bool hear(const Value& event);
   // The orders since the last call, as a JSON array.
@@ -90,6 +94,7 @@ class SocketTable {
   std::vector<SocketReadiness> readiness_;
   std::map<Link, std::size_t> by_link_;
   Link dialled_ = 0;
+  Link last_heard_ = 0;  // The program will probably read this connection next.
   std::vector<std::string> orders_;
   std::set<Port> changed_ports_;
   std::set<std::size_t> changed_timeouts_;

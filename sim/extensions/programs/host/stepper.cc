@@ -115,7 +115,7 @@ std::string Stepper::run(Time wall, Time monotonic, bool wakes) {
   while (feed() || wakes || sleep() == Duration{}) {
     wakes = false;
     set_clocks();
-    answer();
+    answer(sockets_.take_preview(now_));
     await_wait();
   }
   const std::string lines = output_.substr(0, output_.rfind('\n') + 1);
@@ -191,7 +191,7 @@ void Stepper::answer(std::string_view bytes) {
   packet.msg_iov = parts;
   packet.msg_iovlen = std::size(parts);
   sendmsg(control_.get(), &packet, MSG_NOSIGNAL | MSG_DONTWAIT);
-  now_.failed_from = now_.inspect = 0;
+  now_.failed_from = now_.inspect = now_.preview_end = 0;
 }
 
 ControlQuestion Stepper::next_question() {
@@ -201,6 +201,10 @@ ControlQuestion Stepper::next_question() {
   const auto size =
       static_cast<std::size_t>(std::max<ssize_t>(readv(control_.get(), parts, 2), sizeof question));
   attached_ = {buffer_.data(), size - sizeof question};
+  const std::string_view deferred =
+      attached_.substr(0, static_cast<std::size_t>(question.deferred_bytes));
+  attached_.remove_prefix(deferred.size());
+  if (now_.host_name[0] != 0) sockets_.serve_deferred(deferred);
   return question;
 }
 
@@ -265,7 +269,9 @@ void Stepper::await_wait() try {
   ControlQuestion question = next_question();
   for (; question.what < control_no_deadline; question = next_question()) {
     if (question.what <= socket_open && now_.host_name[0] != 0) {
-      answer(sockets_.serve(question, attached_, now_));
+      const std::string bytes = sockets_.serve(question, attached_, now_);
+      // Another thread of the program may be about to read what was sent.
+      answer(question.what == socket_send ? sockets_.take_preview(now_) : bytes);
       continue;
     }
     serve_files(question);

@@ -61,6 +61,10 @@ void ask(struct ControlQuestion question);
 void ask_about(struct ControlQuestion question, const char* path, const char* second_path);
 // Returns the bytes that end the answer.
 const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second);
+const char* bytes_of_answer(void);
+// Keeps a call for the next question. Returns false if there is no room for it.
+bool defer(struct DeferredCall call, struct iovec bytes);
+void flush_deferred_calls(void);
 void tell(long long what, long long number, const char* text);
 // Ends the run with "Ballast cannot simulate this program: " and both texts.
 _Noreturn void refuse(const char* what, const char* detail);
@@ -143,7 +147,9 @@ static const Nanoseconds longest_turn = 1000000;
 // The memory that all processes of a server have in common. The simulator has no access to it.
 typedef struct __attribute__((aligned(page_size))) {
   // The rest of the simulator's last answer.
-  struct SocketReadiness readiness[max_sockets + max_transfer / sizeof(struct SocketReadiness)];
+  struct SocketReadiness readiness[max_sockets + max_transfer / sizeof(struct SocketReadiness) + 1];
+  char deferred[max_deferred_bytes];
+  size_t deferred_size;
   int holders[max_sockets];  // the descriptors of each socket
 } Shared;
 extern Shared shared;

@@ -38,7 +38,10 @@ void ask_about(struct ControlQuestion question, const char* path, const char* se
 }
 
 const char* ask_with(struct ControlQuestion question, struct iovec first, struct iovec second) {
-  const struct iovec parts[] = {{&question, sizeof question}, first, second};
+  question.deferred_bytes = shared.deferred_size;
+  shared.deferred_size = 0;
+  const struct iovec parts[] = {
+      {&question, sizeof question}, {shared.deferred, question.deferred_bytes}, first, second};
   const struct iovec answer[] = {{&simulator, sizeof simulator},
                                  {shared.readiness, sizeof shared.readiness}};
   flush_output();
@@ -46,7 +49,25 @@ const char* ask_with(struct ControlQuestion question, struct iovec first, struct
       KERNEL(readv, control_descriptor, answer, COUNT(answer)) < (long)sizeof simulator) {
     KERNEL(exit_group, 0);  // the simulator is gone
   }
+  return bytes_of_answer();
+}
+
+const char* bytes_of_answer(void) {
   return (const char*)(shared.readiness + simulator.socket_count);
+}
+
+bool defer(struct DeferredCall call, struct iovec bytes) {
+  if (shared.deferred_size + sizeof call + bytes.iov_len > sizeof shared.deferred) return false;
+  char* const end = shared.deferred + shared.deferred_size;
+  memcpy(end, &call, sizeof call);
+  memcpy(end + sizeof call, bytes.iov_base, bytes.iov_len);
+  shared.deferred_size += sizeof call + bytes.iov_len;
+  return true;
+}
+
+// Any question would carry the calls, and this one changes nothing.
+void flush_deferred_calls(void) {
+  if (shared.deferred_size > 0) ask((struct ControlQuestion){.what = control_usage});
 }
 
 void tell(long long what, long long number, const char* text) {

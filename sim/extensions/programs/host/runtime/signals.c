@@ -33,6 +33,7 @@ static bool is_ignored(int signal) {
 
 void die(int status) {
   flush_output();
+  flush_deferred_calls();
   status = end_process(status);
   const int signal = status & 127;
   if (signal == 0) KERNEL(exit_group, status >> 8);

@@ -14,11 +14,35 @@ struct SocketReadiness readiness_of(int descriptor) {
   return shared.readiness[descriptors[descriptor].number];
 }
 
-// Returns the bytes of the answer. The peer may be another thread of this process.
+// Answers a read from the preview in the simulator's last answer.
+static const char* read_preview(int number, long size, bool peeks) {
+  const char* const bytes = bytes_of_answer() + simulator.preview_begin;
+  simulator.result = least(size, simulator.preview_end - simulator.preview_begin);
+  if (!peeks) simulator.preview_begin += simulator.result;
+  if (simulator.preview_begin == simulator.preview_end)
+    shared.readiness[number].events &= ~(POLLIN | POLLRDNORM);
+  return bytes;
+}
+
+static bool knows_result(int number, long what) {
+  if (what == socket_receive)
+    return number == simulator.preview_socket && simulator.preview_begin < simulator.preview_end;
+  if (what == socket_send) return shared.readiness[number].may_defer_sends;
+  return what == socket_set_option;
+}
+
+// Sets simulator.result, and returns the bytes of the answer. The peer may be another thread of
+// this process.
 static const char* exchange(int number, long what, long size, long at) {
   has_changed = has_made_call = true;
+  const struct iovec sent = {outgoing, what == socket_send ? size : 0};
+  if (knows_result(number, what) && defer((struct DeferredCall){what, number, size, at}, sent)) {
+    if (what == socket_receive) return read_preview(number, size, at != 0);
+    simulator.result = sent.iov_len;
+    return NULL;
+  }
   return ask_with((struct ControlQuestion){.what = what, .number = number, .size = size, .at = at},
-                  (struct iovec){outgoing, what == socket_send ? size : 0}, (struct iovec){0});
+                  sent, (struct iovec){0});
 }
 
 long ask_socket(int descriptor, long what, long size, long at) {
