@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/host/socket_traffic.h"
 
 namespace ballast::external {
 
@@ -18,6 +19,10 @@ class Channel {
   // incarnation, and then logs where the threads wait. Or it takes `crash`, and answers with the
   // cache of files. Throws ProgramError, after which only log() may be called.
   virtual std::string_view ask(std::string_view event) = 0;
+  // A program with sockets gets the content of each event `socket` before that event, and may have
+  // orders after any answer.
+  virtual void hear(const SocketInput&) {}
+  virtual SocketOrders take_socket_orders() { return {}; }
   // The program's standard error during the last event.
   virtual std::string_view log() const = 0;
   // The output that followed the last answer; a correct program has none.

@@ -23,6 +23,20 @@ void expect_same(std::string_view event, std::string_view first, std::string_vie
                          std::string(usual_causes)};
 }
 
+std::string_view ask_channel(Channel& channel, std::string_view event,
+                             const std::optional<SocketInput>& input) {
+  if (input) channel.hear(*input);
+  return channel.ask(event);
+}
+
+// Estimates the size of a SocketInput or a SocketOrder, in the same way on every machine.
+template <class Traffic>
+std::uint64_t bytes_of_traffic(const Traffic& traffic) {
+  constexpr std::uint64_t header_bytes = 100;
+  const auto* data = std::get_if<LinkSegment>(&traffic);
+  return header_bytes + (data != nullptr ? data->segment.bytes.size() : 0);
+}
+
 }  // namespace
 
 Conversation::Conversation(const Settings& settings)
@@ -37,53 +51,79 @@ Conversation::Conversation(const Conversation& other)
       listener_(nullptr),
       check_determinism_(other.check_determinism_),
       transcript_(other.transcript_),
-      too_long_(other.too_long_),
+      socket_traffic_(other.socket_traffic_),
+      bytes_of_incarnation_(other.bytes_of_incarnation_),
       bytes_(other.bytes_) {}
 
-std::string_view Conversation::ask(NodeId node, std::string_view event) {
+std::string_view Conversation::ask(NodeId node, std::string_view event,
+                                   std::optional<SocketInput> input) {
   std::string_view answer;
   try {
-    answer = ask_patiently(event);
+    answer = ask_patiently(event, input);
   } catch (ProgramError& error) {
     if (listener_ != nullptr) listener_->hear({node, event, {}, channel_ ? channel_->log() : ""});
     if (error.timed_out) error.evidence += "; the event was " + excerpt(event);
     throw;
   }
   if (listener_ != nullptr) listener_->hear({node, event, answer, channel_->log()});
+  orders_ = channel_->take_socket_orders();
+  SocketTraffic traffic{std::move(input), orders_};
   if (check_determinism_) {
     // A new process also reveals state that leaks from one incarnation into the next.
     if (!twin_) twin_ = caught_up(program_.start());
-    expect_same(event, answer, twin_->ask(event));
+    repeat(*twin_, event, answer, traffic);
   }
-  bytes_ += event.size() + answer.size();
-  too_long_ = too_long_ || transcript_.size() + event.size() + answer.size() > longest_transcript;
-  if (!too_long_) {
-    transcript_.append(event) += '\n';
-    transcript_.append(answer) += '\n';
-  }
+  remember(event, answer, std::move(traffic));
   return answer;
 }
 
+bool Conversation::is_too_long() const { return bytes_of_incarnation_ > longest_transcript; }
+
+void Conversation::remember(std::string_view event, std::string_view answer,
+                            SocketTraffic traffic) {
+  std::uint64_t bytes = event.size() + answer.size();
+  if (traffic.input) bytes += bytes_of_traffic(*traffic.input);
+  for (const SocketOrder& order : traffic.orders) bytes += bytes_of_traffic(order);
+  bytes_ += bytes;
+  bytes_of_incarnation_ += bytes;
+  if (is_too_long()) return;
+  if (traffic.input || !traffic.orders.empty())
+    socket_traffic_.emplace_hint(socket_traffic_.end(), transcript_.size(), std::move(traffic));
+  transcript_.append(event) += '\n';
+  transcript_.append(answer) += '\n';
+}
+
+void Conversation::repeat(Channel& channel, std::string_view event, std::string_view answer,
+                          const SocketTraffic& traffic) {
+  expect_same(event, answer, ask_channel(channel, event, traffic.input));
+  const SocketOrders orders = channel.take_socket_orders();
+  if (digest(orders) != digest(traffic.orders))
+    expect_same(event, to_json(traffic.orders), to_json(orders));
+}
+
 // A busy machine can make a correct program miss its deadline, so a hang must happen twice.
-std::string_view Conversation::ask_patiently(std::string_view event) {
+std::string_view Conversation::ask_patiently(std::string_view event,
+                                             const std::optional<SocketInput>& input) {
   try {
     if (!channel_) channel_ = caught_up(program_.take());
-    return channel_->ask(event);
+    return ask_channel(*channel_, event, input);
   } catch (const ProgramError& error) {
-    if (!error.timed_out || too_long_) throw;
+    if (!error.timed_out || is_too_long()) throw;
   }
   channel_.reset();
   channel_ = caught_up(program_.start());
-  return channel_->ask(event);
+  return ask_channel(*channel_, event, input);
 }
 
 std::unique_ptr<Channel> Conversation::caught_up(std::unique_ptr<Channel> channel) const {
-  if (too_long_)
+  if (is_too_long())
     throw ProgramError{{"too_long_to_copy",
                         "an incarnation of over 64 MiB of events and answers cannot be copied"}};
   for (std::string_view rest = transcript_; !rest.empty();) {
+    const auto traffic = socket_traffic_.find(transcript_.size() - rest.size());
     const std::string_view event = take_line(rest);
-    expect_same(event, take_line(rest), channel->ask(event));
+    repeat(*channel, event, take_line(rest),
+           traffic != socket_traffic_.end() ? traffic->second : SocketTraffic());
   }
   return channel;
 }
@@ -110,7 +150,8 @@ void Conversation::end() {
   if (channel_) program_.give_back(std::move(channel_));
   twin_.reset();
   transcript_.clear();
-  too_long_ = false;
+  socket_traffic_.clear();
+  bytes_of_incarnation_ = 0;
 }
 
 void Conversation::abandon() {

@@ -1,6 +1,7 @@
 // The events and answers of one incarnation of a node, and the process that has seen them.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -25,7 +26,9 @@ class Conversation {
   ~Conversation() { end(); }
 
   // Returns the answer, which lasts until the next call. Throws ProgramError.
-  std::string_view ask(NodeId node, std::string_view event);
+  std::string_view ask(NodeId node, std::string_view event, std::optional<SocketInput> input = {});
+  // Returns the orders that belong to the last answer.
+  SocketOrders take_socket_orders() { return std::exchange(orders_, {}); }
   // Throws ProgramError if a second answer has followed the last one.
   void expect_silence() const;
   // Tells the listener where the threads of a hosted program wait. Returns false if nobody listens.
@@ -39,14 +42,28 @@ class Conversation {
   void abandon();
 
  private:
-  std::string_view ask_patiently(std::string_view event);
+  // What has travelled beside one event and its answer.
+  struct SocketTraffic {
+    std::optional<SocketInput> input;
+    SocketOrders orders;
+  };
+
+  std::string_view ask_patiently(std::string_view event, const std::optional<SocketInput>& input);
+  void remember(std::string_view event, std::string_view answer, SocketTraffic traffic);
+  // Throws ProgramError unless the channel gives the same answer and the same orders.
+  static void repeat(Channel& channel, std::string_view event, std::string_view answer,
+                     const SocketTraffic& traffic);
+  bool is_too_long() const;
   std::unique_ptr<Channel> caught_up(std::unique_ptr<Channel> channel) const;
 
   const Program& program_;
   Listener* listener_;
   bool check_determinism_;
   std::string transcript_;  // events and answers, a line for each
-  bool too_long_ = false;   // the transcript was given up
+  // The key is the offset of an event in transcript_. Most programs have no such traffic.
+  std::map<std::size_t, SocketTraffic> socket_traffic_;
+  SocketOrders orders_;
+  std::uint64_t bytes_of_incarnation_ = 0;
   std::uint64_t bytes_ = 0;
   std::unique_ptr<Channel> channel_;
   std::unique_ptr<Channel> twin_;  // with check_determinism

@@ -94,8 +94,7 @@ class ProgramNode final : public Process {
     Pools& pools = *context.pools;
     if (settings_.site && SocketBridge::takes(pools, payload)) {
       JsonWriter w = begin_event("socket", context);
-      sockets_.write_event(w, from, payload, context);
-      ask(w, context);
+      ask(w, context, sockets_.input_of(from, payload, context));
     } else if (server() != nullptr && (from != context.self || payload.type != message_type_)) {
       context.effects->broken_rule = {.rule = scenario_is_wrong,
                                       .detail = ": a real server takes only bytes over its sockets",
@@ -290,7 +289,7 @@ class ProgramNode final : public Process {
     return w;
   }
 
-  void ask(JsonWriter& event, StepContext& context) {
+  void ask(JsonWriter& event, StepContext& context, std::optional<SocketInput> input = {}) {
     Step<StepTypes> step(context, message_type_, journal_);
     if (has_ended_) step.exit();
     if (has_ended_ && !is_stopping_) step.restart(*server()->restart);
@@ -299,7 +298,7 @@ class ProgramNode final : public Process {
     try {
       if (error_of_crash_) throw ProgramError(*error_of_crash_);
       const Value answer =
-          apply_answer(conversation_.ask(context.self, event_),
+          apply_answer(conversation_.ask(context.self, event_, std::move(input)),
                        {step, algorithm_.timers, context.node_count, state_, is_hosted_});
       if (const Value* report = answer.find("report")) read_report(*report);
       if (settings_.site) obey_host(answer, context);
@@ -332,7 +331,8 @@ class ProgramNode final : public Process {
   }
 
   void obey_host(const Value& answer, StepContext& context) {
-    for (const Value& order : get(answer, "sockets").children) sockets_.carry_out(order, context);
+    for (SocketOrder& order : conversation_.take_socket_orders())
+      sockets_.carry_out(std::move(order), context);
     log_.clear();
     for (const Value& line : get(answer, "log").children)
       log_.push_back({line.children[0].text, line.children[1].truth});

@@ -72,7 +72,7 @@ bool HostedIncarnation::absorbs(const Value& event) {
     });
     wakes_ = true;
   }
-  wakes_ |= kind == "socket" ? sockets_.hear(event) : is_own;
+  wakes_ |= is_own;
   first_ticket_ = program_.last_ticket();
   return is_own || kind == "socket";
 }
@@ -114,7 +114,6 @@ void HostedIncarnation::write_effects(JsonWriter& effects) {
 }
 
 void HostedIncarnation::write_members(JsonWriter& answer) {
-  if (!setup_.host_name.empty()) answer.key("sockets").raw(sockets_.take_orders());
   if (report_.is_used.empty() && report_.warnings.empty() && report_.executed.empty()) return;
   answer.key("report").begin_object().key("used").begin_array();
   for (const auto& [words, is_used] : report_.is_used) answer.value(utf8(words));

@@ -18,6 +18,8 @@ class HostedIncarnation {
  public:
   HostedIncarnation(const Launch& launch, const Value& boot);
 
+  // Takes the content of the event `socket` that comes next.
+  void hear(const SocketInput& input) { wakes_ |= sockets_.hear(input); }
   // Begins the step of an event. Returns true if the event is not meant for the program.
   bool absorbs(const Value& event);
   void queue_line(std::string_view line) { program_.queue_line(line); }
@@ -34,8 +36,7 @@ class HostedIncarnation {
   std::string run();
   // Ends the step: writes the incarnation's own effects into an open array.
   void write_effects(JsonWriter& effects);
-  // Writes the host's own members of the answer: "sockets" if the program has a network, and
-  // "report" if the step has added to that.
+  // Writes the member "report" of the answer, if the step has added to that.
   void write_members(JsonWriter& answer);
 
   // Holds what the current step has to report.

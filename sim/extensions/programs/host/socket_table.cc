@@ -11,7 +11,6 @@
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/child.h"
-#include "sim/extensions/programs/line.h"
 #include "sim/protocol/host/effects.h"
 
 namespace ballast::external {
@@ -365,14 +364,14 @@ void SocketTable::end(Socket& socket, int error) {
   update(socket, true);
 }
 
-bool SocketTable::hear(const Value& event) {
-  const Link link = number_at(event, "link");
+bool SocketTable::hear(const SocketInput& input) {
+  const Link link = std::visit([](const auto& each) { return each.link; }, input);
   const bool was_known = by_link_.contains(link);
-  if (event.find("change") == nullptr) {
-    receive(link, {static_cast<std::uint32_t>(number_at(event, "peer"))}, read_segment(event));
+  if (const auto* arrived = std::get_if<LinkSegment>(&input)) {
+    receive(link, arrived->peer, arrived->segment);
   } else if (was_known) {
     constexpr int errors[] = {0, 0, ECONNREFUSED, ECONNRESET, ETIMEDOUT};
-    const auto change = member_as<SocketChange>(event, "change");
+    const SocketChange change = std::get<LinkChange>(input).change;
     Socket& socket = sockets_[by_link_[link]];
     socket.state = State::connected;
     change == SocketChange::established ? update(socket, true)
@@ -382,13 +381,10 @@ bool SocketTable::hear(const Value& event) {
 }
 
 void SocketTable::send(const Socket& socket, SegmentKind kind, std::string_view bytes) {
-  const StreamSegment segment{kind, socket.local, socket.remote, socket.port, std::string(bytes)};
+  StreamSegment segment{kind, socket.local, socket.remote, socket.port, std::string(bytes)};
   if (socket.link < 0) return receive(socket.link ^ 1, self_, segment);
   if (socket.link == 0) return;
-  JsonWriter w(orders_.emplace_back());
-  write_segment(w.begin_object().member("link", socket.link).member("peer", socket.peer.value),
-                segment);
-  w.end_object();
+  orders_.emplace_back(LinkSegment{socket.link, socket.peer, std::move(segment)});
 }
 
 void SocketTable::order_timeouts(const Socket& socket) {
@@ -401,12 +397,10 @@ void SocketTable::order_timeouts(const Socket& socket) {
                                 second * bounded(TCP_KEEPIDLE, 32'767),
                                 second * bounded(TCP_KEEPINTVL, 32'767),
                                 static_cast<std::uint32_t>(bounded(TCP_KEEPCNT, 127))};
-  JsonWriter w(orders_.emplace_back());
-  write_json(w.begin_object().member("link", socket.link).key("timeouts"), timeouts);
-  w.end_object();
+  orders_.emplace_back(TimeoutsOrder{socket.link, timeouts});
 }
 
-std::string SocketTable::take_orders() {
+SocketOrders SocketTable::take_orders() {
   for (const std::size_t number : std::exchange(changed_timeouts_, {})) {
     if (sockets_[number].link > 0) order_timeouts(sockets_[number]);
   }
@@ -417,12 +411,11 @@ std::string SocketTable::take_orders() {
       if (each.local.port == port && is_public(each))
         room += each.backlog - std::min(each.backlog, each.queue.size());
     }
-    JsonWriter w(orders_.emplace_back());
-    w.begin_object().member("listen", std::uint32_t{port});
-    if (listens_on(port)) w.member("room", room);
-    w.end_object();
+    ListenOrder order{port, std::nullopt};
+    if (listens_on(port)) order.room = static_cast<std::uint32_t>(room);
+    orders_.emplace_back(order);
   }
-  return "[" + joined(std::exchange(orders_, {}), ",") + "]";
+  return std::exchange(orders_, {});
 }
 
 }  // namespace ballast::external

@@ -12,7 +12,7 @@
 #include "sim/base/random.h"
 #include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/host/setup.h"
-#include "sim/extensions/programs/host/socket_bridge.h"
+#include "sim/extensions/programs/host/socket_traffic.h"
 
 namespace ballast::external {
 
@@ -27,10 +27,10 @@ class SocketTable {
   void serve_deferred(std::string_view calls);
   // Returns the bytes for the answer to a wait or a send, and sets its members `preview_*`.
   std::string take_preview(ControlAnswer& answer);
-  // Takes the event `socket`. Returns whether the program can notice it.
-  bool hear(const Value& event);
-  // The orders since the last call, as a JSON array.
-  std::string take_orders();
+  // Returns whether the program can notice the input.
+  bool hear(const SocketInput& input);
+  // Returns the orders since the last call.
+  SocketOrders take_orders();
   // Lines for the program's log, about mistakes of the scenario.
   std::string take_warnings() { return std::exchange(warnings_, {}); }
 
@@ -95,7 +95,7 @@ class SocketTable {
   std::map<Link, std::size_t> by_link_;
   Link dialled_ = 0;
   Link last_heard_ = 0;  // The program will probably read this connection next.
-  std::vector<std::string> orders_;
+  SocketOrders orders_;
   std::set<Port> changed_ports_;
   std::set<std::size_t> changed_timeouts_;
   std::set<std::uint32_t> unknown_addresses_;

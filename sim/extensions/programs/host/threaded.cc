@@ -44,6 +44,10 @@ class ThreadedChannel final : public Channel {
     throw;
   }
 
+  void hear(const SocketInput& input) override { incarnation_->hear(input); }
+  SocketOrders take_socket_orders() override {
+    return incarnation_ ? incarnation_->sockets().take_orders() : SocketOrders();
+  }
   std::string_view log() const override { return log_; }
 
  private:

@@ -53,6 +53,10 @@ class ServerChannel final : public Channel {
     return answer_;
   }
 
+  void hear(const SocketInput& input) override { incarnation_->hear(input); }
+  SocketOrders take_socket_orders() override {
+    return incarnation_ ? incarnation_->sockets().take_orders() : SocketOrders();
+  }
   std::string_view log() const override { return {}; }
 
  private:

@@ -103,8 +103,22 @@ print('goodbye', file=open('/var/log/own.log', 'a'), flush=True); os._exit(3)"""
                          .splitlines().count("1"), 3)
 
     def test_the_last_write_before_an_exit_arrives(self):
-        ends = server("s = own.accept()[0]; s.send(b'!'); os._exit(0)", restart="1s")
-        self.assertEqual(self.logs(DIAL + "print(s.recv(9), s.recv(9))", ends), "b'!' b''")
+        for end in "os._exit(0)", "os.kill(os.getpid(), 9)", "ctypes.string_at(0)":
+            ends = server("import ctypes; s = own.accept()[0]; s.send(b'!'); " + end, restart="1s")
+            self.assertEqual(self.logs(DIAL + "print(s.recv(9), s.recv(9))", ends), "b'!' b''")
+
+    def test_many_small_calls_keep_their_bytes_and_their_order(self):
+        """The host defers most of these calls, and its buffer for them fills several times."""
+        data = "import random; data = random.Random(1).randbytes(200_000)\n"
+        writes = """s = own.accept()[0]
+for at in range(0, len(data), 500): s.sendall(data[at:at + 500])
+s.close()"""
+        reads = """got = b''
+while ahead := s.recv(random.randrange(1, 400), MSG_PEEK):
+    assert s.recv(len(ahead)) == ahead
+    got += ahead
+print(got == data)"""
+        self.assertEqual(self.logs(data + DIAL + reads, data + writes), "True")
 
     def test_a_burst_does_not_overfill_the_backlog(self):
         counts = """own.listen(1); time.sleep(2); print(sum(
@@ -125,7 +139,9 @@ for each in kept: each.connect_ex(('n1', 80))"""
 numbers = [0, 1, 2, 3, -1, 80, 70000, 2**31, 2**62, -2**63, 0x0a000002 << 16 | 80, 0x60004]
 for _ in range(100):
     question = random.randrange(-114, -99), *random.choices(numbers, k=3)
-    os.write(100, struct.pack('4q112x', *question) + b'x' * random.randrange(3))
+    deferred = struct.pack('4q', random.randrange(-114, -99), *random.choices(numbers, k=3))
+    packet = struct.pack('4q8xq104x', *question, random.choice(numbers)) + deferred
+    os.write(100, packet + b'x' * random.randrange(3))
     own.getsockname()"""
         for seed in range(1, 6):
             self.logs(server(forges, timeout="1s"), "", code=(1, 2, 4, 65), seed=seed)
