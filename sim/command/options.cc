@@ -42,7 +42,7 @@ TraceLevel trace_of(const Arguments& arguments) {
 }
 
 std::uint64_t trace_cap_of(const Arguments& arguments) {
-  return arguments.number("--trace-cap", 1, 1'000'000'000).value_or(200'000);
+  return arguments.number("--trace-cap", 1, 1'000'000'000).value_or(0);
 }
 
 bool expects_violation(const Arguments& arguments) {

@@ -58,7 +58,8 @@ inline constexpr OptionSpec allow_programs_option{
 inline constexpr OptionSpec trace_option =
     choice_option<TraceLevel>("--trace", "Detail of the trace; default messages");
 inline constexpr OptionSpec trace_cap_option{
-    "--trace-cap", "N", "Keep the last N records of the trace; default 200000"};
+    "--trace-cap", "N",
+    "Keep N records of the trace, around the faults and the end; default about 20 MB"};
 inline constexpr OptionSpec out_option{"--out", "DIR",
                                        "Directory for the results; default a folder in results/"};
 inline constexpr OptionSpec expect_option{"--expect", "violation",
@@ -80,6 +81,7 @@ std::string consent_arguments(const Arguments& arguments);
 SeedList seeds_of(const Arguments& arguments, std::string_view fallback = {});
 std::uint32_t jobs_of(const Arguments& arguments);  // 0 means one per CPU
 TraceLevel trace_of(const Arguments& arguments);
+// Returns 0 if the option is not given; see RecordingOptions::trace_cap.
 std::uint64_t trace_cap_of(const Arguments& arguments);
 bool expects_violation(const Arguments& arguments);
 Format format_of(const Arguments& arguments);

@@ -56,11 +56,7 @@ RecordingOptions recording_of(const std::string& trace) {
   const auto names = enumerators(TraceLevel{});
   const auto level = std::find(names.begin(), names.end(), text_of("level"));
   if (level != names.end()) options.trace = static_cast<TraceLevel>(level - names.begin());
-  const std::optional<std::uint64_t> records = parse_seed(text_of("records"));
-  const std::optional<std::uint64_t> left_out = parse_seed(text_of("left_out"));
-  if (records && left_out) {
-    options.trace_cap = *left_out > 0 ? *records : std::max(*records, options.trace_cap);
-  }
+  options.trace_cap = parse_seed(text_of("records")).value_or(0);
   return options;
 }
 

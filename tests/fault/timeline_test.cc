@@ -15,7 +15,7 @@ using namespace literals;
 
 class Follower final : public Recorder {
  public:
-  OccurrenceMask wants() const override { return TraceSink(TraceLevel::facts, 0).wants(); }
+  OccurrenceMask wants() const override { return traced_occurrences(TraceLevel::facts); }
   void see(const Occurrence& seen, const World& world) override {
     follow_faults(timeline, seen, world);
   }

@@ -137,7 +137,7 @@ TEST_CASE("each trace level includes the one below, and the lowest writes nothin
   CHECK(write_down(scenario, {TraceLevel::none, 1'000'000}).trace.empty());
 }
 
-TEST_CASE("a cap keeps the last records and says how many went before") {
+TEST_CASE("a capped trace has records of the whole one, and says how many it leaves out") {
   const Scenario scenario = scenario_of(small_raft);
   const Written whole = write_down(scenario, {TraceLevel::full, 1'000'000});
   for (const std::uint64_t cap : {std::uint64_t{1}, std::uint64_t{7}, std::uint64_t{999}}) {
@@ -145,18 +145,51 @@ TEST_CASE("a cap keeps the last records and says how many went before") {
     REQUIRE(run.trace.size() == cap);
     CHECK(number_at(run.about, "records") == cap);
     CHECK(number_at(run.about, "left_out") == whole.trace.size() - cap);
-    CHECK(number_at(run.trace.front(), "seq") == whole.trace.size() - cap + 1);
     CHECK(number_at(run.trace.back(), "seq") == whole.trace.size());
-    // A step that has waited for the disk since before the first kept record still has its state.
-    CHECK(whole.text.ends_with(run.text.substr(run.text.find('\n') + 1)));
+    // A step that has waited for the disk since before a window still has its state.
+    for (const Value& record : run.trace)
+      REQUIRE(to_json(record) == to_json(whole.trace[number_at(record, "seq") - 1]));
   }
 }
 
-TEST_CASE("a cap far below the length of a run still keeps exactly the last records") {
-  const Scenario scenario = scenario_of(small_raft, {"duration=20s"});
+TEST_CASE("without faults, a cap keeps exactly the last records") {
+  const Scenario scenario = scenario_of(small_raft, {"duration=20s", "faults=[]"});
   const Written run = write_down(scenario, {TraceLevel::full, 3'000});
   CHECK(run.trace.size() == 3'000);
   CHECK(number_at(run.trace.front(), "seq") == number_at(run.about, "left_out") + 1);
+}
+
+TEST_CASE("the windows of a trace fill its cap, and hold each fault if there is room") {
+  constexpr std::uint64_t records = 50'000;
+  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+    CAPTURE(seed);
+    Stream random(seed, Purpose::fault, 0);
+    TraceSurvey survey;
+    std::vector<std::uint64_t> faults;
+    for (Occurrence seen; survey.records() < records; survey.count(seen)) {
+      const bool is_fault = random.below(records) < seed % 10;
+      seen.what = is_fault ? OccurrenceKind::crashed : OccurrenceKind::sent;
+      if (is_fault) faults.push_back(survey.records());
+    }
+    const std::uint64_t cap = 1 + random.below(records);
+    const bool is_violated = seed % 3 == 0;
+    const std::vector<TraceWindow> windows = survey.around_faults(cap, is_violated).windows;
+    std::uint64_t kept = 0;
+    for (std::size_t i = 0; i < windows.size(); ++i) {
+      REQUIRE(
+          (windows[i].begin < windows[i].end && (i == 0 || windows[i - 1].end < windows[i].begin)));
+      kept += windows[i].end - windows[i].begin;
+    }
+    CHECK(kept == cap);
+    CHECK(windows.back().end == records);
+    if (is_violated) CHECK(windows.back().begin <= records - cap / 2);
+    if (cap < 4000 * faults.size()) continue;
+    for (const std::uint64_t fault : faults) {
+      CHECK(std::ranges::any_of(windows, [&](const TraceWindow& each) {
+        return each.begin <= fault && fault < each.end;
+      }));
+    }
+  }
 }
 
 TEST_CASE("recording a run does not change it") {

@@ -23,6 +23,11 @@ def with_states(records):
         yield {**record, "state": copy.deepcopy(state)}
 
 
+def identity_of(record):
+    """Identifies a record in traces of any level, up to the facts of a step."""
+    return tuple(record.get(key) for key in ("event", "cause", "what", "name", "message"))
+
+
 class Trace(simulator.Case):
     def trace(self, scenario, options):
         self.play(simulator.shipped(scenario), (0, 2), options=f"--until 4s {options}")
@@ -34,7 +39,19 @@ class Trace(simulator.Case):
         for scenario, cap in (("guide/first", 200_000), ("guide/first", 999),
                               ("quick/balancing_equal", 3000)):
             short = self.trace(scenario, f"--trace-cap {cap}")
-            full = self.trace(scenario, f"--trace full --trace-cap {2 * cap}")[-len(short):]
+            by_identity = {identity_of(each): each
+                           for each in self.trace(scenario, "--trace full --trace-cap 1000000")}
+            full = [by_identity[identity_of(each)] for each in short]
             self.assertEqual([each["state"] for each in with_states(copy.deepcopy(short))],
                              [each["state"] for each in full])
             self.assertLess(len(json.dumps(short)), 0.7 * len(json.dumps(full)))
+
+    def test_a_long_run_keeps_the_time_around_each_fault_within_25_mb(self):
+        faults = [{"at": "30s", "crash": "leader", "for": "20s"}, {"at": "90s", "pause": 1}]
+        self.play({**simulator.shipped("guide/first"), "duration": "120s", "faults": faults}, 0)
+        lines = (self.folder / "out/trace.jsonl").read_text().splitlines()[1:]
+        seconds = {json.loads(line)["time"] // 10**9 for line in lines}
+        self.assertLessEqual({29, 30, 31, 49, 50, 89, 90, 119}, seconds)
+        self.assertFalse({10, 40, 70, 105} & seconds)
+        self.assertLess(sum(each.stat().st_size for each in (self.folder / "out").iterdir()), 25e6)
+        simulator.ballast("replay", self.folder / "out")  # It compares the trace, byte for byte.

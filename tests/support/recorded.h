@@ -72,11 +72,12 @@ inline Written write_down(const Scenario& scenario, const RecordingOptions& opti
   written.outcome = run(scenario, {&recording, true, nullptr});
   recording.finish();
   if (recording.trace().left_out() > 0) {
-    RecordingOptions of_end = options;
-    of_end.trace_skipped = recording.trace().left_out();
-    Recording end(of_end);
-    run(scenario, {&end});
-    end.trace().write(trace);
+    RecordingOptions of_repeat = options;
+    of_repeat.selection = recording.trace().survey().around_faults(
+        recording.trace_cap(), written.outcome.verdict == Verdict::violated);
+    Recording repeat(of_repeat);
+    run(scenario, {&repeat});
+    repeat.trace().write(trace);
   } else {
     recording.trace().write(trace);
   }

@@ -463,15 +463,19 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
       record(with_history ? heard : scenario, recording, options.is_violated, options.interrupted);
   recording.finish();
   const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
-  const bool lacks_end = with_history && recording.trace().left_out() > 0 && !interrupted;
+  const bool exceeds_cap = with_history && recording.trace().left_out() > 0 && !interrupted;
   const bool lacks_story = result.outcome.verdict == Verdict::violated && !teller;
-  RecordingOptions of_end = wanted;
-  of_end.trace_skipped = recording.trace().left_out();
-  Recording end(lacks_end ? of_end : RecordingOptions{TraceLevel::none});
-  if (lacks_end || lacks_story)
+  RecordingOptions of_repeat{TraceLevel::none};
+  if (exceeds_cap) {
+    of_repeat = wanted;
+    of_repeat.selection = recording.trace().survey().around_faults(
+        recording.trace_cap(), result.outcome.verdict == Verdict::violated);
+  }
+  Recording repeat(of_repeat);
+  if (exceeds_cap || lacks_story)
     result.diverged =
-        record(scenario, end, lacks_story, nullptr).fingerprint != result.outcome.fingerprint;
-  const Recording& last = lacks_end ? end : recording;
+        record(scenario, repeat, lacks_story, nullptr).fingerprint != result.outcome.fingerprint;
+  const Recording& last = exceeds_cap ? repeat : recording;
   const TraceSink& kept = last.trace();
   if (with_history) {
     close_or_throw(history, directory.shown(prefix + "history.jsonl"));
@@ -499,8 +503,8 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   // early among them to show its causes.
   const Story* story = result.story ? &*result.story : nullptr;
   const bool too_early =
-      lacks_end && story != nullptr &&
-      story->at - last.packed().window_start() < result.outcome.ended - story->at;
+      exceeds_cap && story != nullptr &&
+      story->at - last.packed().last_window_start() < result.outcome.ended - story->at;
   result.page = too_early ? page_run_around(scenario, story, {}, wanted)
                           : page_run(scenario, result.outcome, story, last);
   directory.write(prefix + "report.html", run_page({&result.page}, invocation()));

@@ -92,12 +92,12 @@ struct RecordOptions {
   bool is_violated = false;  // as an earlier run has shown
 };
 
-// A recorded run. A second run is needed for the story of an unexpected violation, or for the end
-// of a trace that exceeds its cap. If that run differs, the simulation is not deterministic, which
-// is worse than any violation.
 // The path of program.log in a finished result; empty if it has none.
 std::string program_log_in(const std::string& folder);
 
+// A recorded run. A second run is needed for the story of an unexpected violation, or for a trace
+// that exceeds its cap. If that run differs, the simulation is not deterministic, which is worse
+// than any violation.
 struct RecordedRun {
   RunOutcome outcome;
   std::optional<Story> story;

@@ -91,8 +91,9 @@ export class Diagram {
       pen.box(x, AXIS_HEIGHT - 4, 1, pen.height, "line", 0.5);
       if (x > pen.left + 4 * digits + 10) pen.label(seconds(time, digits), x, 8, "muted");
     }
-    const { from, to } = run.recorded;
-    for (const gap of [{ from: 0, to: from }, { from: to, to: run.end }]) {
+    const gaps = [...run.recorded, { from: run.end }]
+      .map((next, i) => ({ from: run.recorded[i - 1]?.to ?? 0, to: next.from }));
+    for (const gap of gaps) {
       const [x, width] = pen.extent(gap);
       if (width <= 1) continue;
       pen.box(x, this.lanesTop - LANES_MARGIN, width, pen.height, "panel");
@@ -216,7 +217,8 @@ export class Diagram {
   // Draws each operation of a client as a bar. Concurrent operations lie on different tracks.
   drawOperations(run, node, y, height) {
     const { pen } = this;
-    const [, recordedWidth] = pen.extent(run.recorded);
+    const recordedWidth = run.recorded
+      .reduce((sum, period) => sum + Math.max(pen.extent(period)[1], 0), 0);
     const operations = run.operations[node].within(pen.range, recordedWidth / PIXELS_PER_OPERATION);
     if (!operations) {
       const counts = (times) => histogram(times, pen.range, Math.ceil(pen.width / 4));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "sim/kernel/world.h"
 #include "sim/output/record/trace.h"
@@ -9,9 +10,9 @@
 namespace ballast {
 namespace {
 
-constexpr OccurrenceMask with_message =
-    mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
-    mask_of(OccurrenceKind::dropped) | mask_of(OccurrenceKind::corrupted);
+// The page draws neither of these.
+constexpr OccurrenceMask never_packed =
+    mask_of(OccurrenceKind::flushed) | mask_of(OccurrenceKind::finished);
 
 void pack_number(std::string& out, std::uint64_t number) {
   for (; number >= 32; number /= 32) out += static_cast<char>('_' + number % 32);
@@ -28,6 +29,10 @@ void pack_literal(std::string& out, std::string_view text) {
   std::size_t size = 0;
   for (const char c : text) size += is_safe(c) ? 1U : 3U;
   pack_number(out, size);
+  if (size == text.size()) {
+    out += text;
+    return;
+  }
   constexpr std::string_view hex = "0123456789abcdef";
   for (const char c : text) {
     out += is_safe(c) ? c : '%';
@@ -47,7 +52,8 @@ std::size_t common_prefix(std::string_view a, std::string_view b) {
 
 bool is_outline(const Occurrence& seen) {
   if (seen.what == OccurrenceKind::logged) return seen.is_notable;
-  if (seen.fact == nullptr) return (mask_of(seen.what) & (with_message | PackedTrace::links)) == 0;
+  if (seen.fact == nullptr)
+    return (mask_of(seen.what) & (with_message | PackedTrace::links | never_packed)) == 0;
   return seen.fact->is<TermStarted>() || seen.fact->kind().is_milestone;
 }
 
@@ -85,25 +91,30 @@ void PackedTrace::begin(const World& world) {
   w.end_array();
 }
 
-void PackedTrace::see(const Occurrence& seen, const World& world, bool in_window) {
-  if (seen.what == OccurrenceKind::flushed || seen.what == OccurrenceKind::finished) return;
-  if (in_window) {
-    if (in_window_++ == 0) {
-      before_window_ = count_;
-      window_start_ = seen.at;
-    }
-    add(seen, world);
-  } else if (is_outline(seen)) {
-    outline_complete_ = count_ - in_window_ < longest_outline;
-    if (outline_complete_) add(seen, world);
+void PackedTrace::add_to_window(const Occurrence& seen, const World& world,
+                                const FieldText& fields) {
+  if ((mask_of(seen.what) & never_packed) != 0) return;
+  if (!std::exchange(is_in_window_, true)) {
+    windows_.push_back({count_, count_});
+    window_start_ = seen.at;
+    first_message_ = UINT64_MAX;
   }
+  add(seen, world, fields);
+  windows_.back().end = count_;
+}
+
+void PackedTrace::add_to_outline(const Occurrence& seen, const World& world, FieldTexts& fields) {
+  is_in_window_ = false;
+  if (!is_outline(seen)) return;
+  outline_complete_ = ++in_outline_ <= longest_outline;
+  if (outline_complete_) add(seen, world, fields.of(seen, world));
 }
 
 std::size_t PackedTrace::kind_of(OccurrenceKind what, std::string_view name,
                                  std::string_view outcome) {
-  const auto [known, is_new] =
-      kind_numbers_.try_emplace({what, std::string(name), outcome}, kinds_.size());
-  if (!is_new) return known->second;
+  const auto known = kind_numbers_.find(std::tuple(what, name, outcome));
+  if (known != kind_numbers_.end()) return known->second;
+  kind_numbers_.try_emplace({what, std::string(name), outcome}, kinds_.size());
   kinds_.push_back({what, std::string(name), outcome});
   fields_.emplace_back();
   return kinds_.size() - 1;
@@ -111,25 +122,22 @@ std::size_t PackedTrace::kind_of(OccurrenceKind what, std::string_view name,
 
 // An arrival or a drop has no fields if the reader finds them at the sending. An operator's
 // command has no sending; it arrives as a message from the node to itself.
-void PackedTrace::format_fields(const Occurrence& seen, const World& world) {
+void PackedTrace::format_fields(const Occurrence& seen, const World& world,
+                                const FieldText& fields) {
   text_.clear();
-  JsonWriter w(text_, JsonWriter::Style::typed);
-  if (seen.fact != nullptr) {
-    seen.fact->kind().write(w, *seen.fact);
-  } else if ((mask_of(seen.what) & with_message) == 0) {
-    append_trace_details(text_, seen, world);
+  const bool is_arrival_or_drop =
+      seen.what == OccurrenceKind::received || seen.what == OccurrenceKind::dropped;
+  if (fields.json.empty()) {
+    append_trace_details(text_, seen, world, {});
     if (!text_.empty()) (text_ += '}')[0] = '{';
-  } else if (seen.what == OccurrenceKind::sent || seen.what == OccurrenceKind::corrupted ||
-             seen.message < first_message_ || seen.peer == seen.node) {
-    w.begin_object();
-    world.pools()[seen.payload].write_members(seen.payload.slot, w);
-    w.end_object();
+  } else if (!is_arrival_or_drop || seen.message < first_message_ || seen.peer == seen.node) {
+    JsonWriter::append_typed(text_, fields.json, fields.node_places);
   }
 }
 
 // A record is its kind, its node, and flags for the parts that follow. The key pairs two records
 // without their fields: it is the number of a message, a session or a ticket.
-void PackedTrace::add(const Occurrence& seen, const World& world) {
+void PackedTrace::add(const Occurrence& seen, const World& world, const FieldText& fields) {
   std::string_view name;
   std::string_view outcome;
   std::uint64_t key = seen.message;
@@ -155,7 +163,7 @@ void PackedTrace::add(const Occurrence& seen, const World& world) {
     if (seen.what == OccurrenceKind::sent) first_message_ = std::min(first_message_, seen.message);
   }
   const std::size_t kind = kind_of(seen.what, name, outcome);
-  format_fields(seen, world);
+  format_fields(seen, world, fields);
   PackedTexts& states = states_[seen.node.value - 1];
   const bool new_event = seen.event != event_ || seen.at != time_;
   const bool keyed = key != 0 || peer.value != 0;
@@ -183,7 +191,10 @@ void PackedTrace::add(const Occurrence& seen, const World& world) {
 
 std::string PackedTrace::write(JsonWriter& w, const Names& names) const {
   w.begin_object().member("count", count_);
-  w.member("before_window", before_window_).member("in_window", in_window_);
+  w.key("windows").begin_array();
+  for (const TraceWindow& each : windows_)
+    w.begin_object().member("first", each.begin).member("last", each.end - 1).end_object();
+  w.end_array();
   w.member("outline_complete", outline_complete_).key("nodes").raw(nodes_);
   w.key("milestones").begin_array();
   for (const auto& [record, fact] : milestones_)

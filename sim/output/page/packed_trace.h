@@ -13,6 +13,8 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/kernel/observer.h"
+#include "sim/output/record/field_texts.h"
+#include "sim/output/record/trace_windows.h"
 #include "sim/output/text/names.h"
 
 namespace ballast {
@@ -35,7 +37,7 @@ class PackedTexts {
   std::uint64_t count_ = 0;
 };
 
-// Holds all records of one window of a run. Outside the window it holds the outline: boots, faults,
+// Holds all records of some windows of a run. Outside of them it holds the outline: boots, faults,
 // terms and milestones.
 class PackedTrace {
  public:
@@ -44,8 +46,10 @@ class PackedTrace {
       mask_of(OccurrenceKind::fired) | mask_of(OccurrenceKind::persisted);
 
   void begin(const World& world);
-  void see(const Occurrence& seen, const World& world, bool in_window);
-  Time window_start() const { return window_start_; }
+  // Each occurrence goes to one of these two. The second ends a window, and keeps few records.
+  void add_to_window(const Occurrence& seen, const World& world, const FieldText& fields);
+  void add_to_outline(const Occurrence& seen, const World& world, FieldTexts& fields);
+  Time last_window_start() const { return window_start_; }
 
   // Writes the table of contents as a JSON object, and returns the data.
   std::string write(JsonWriter& w, const Names& names) const;
@@ -61,13 +65,14 @@ class PackedTrace {
     std::uint32_t last_key = 0;
   };
   std::size_t kind_of(OccurrenceKind what, std::string_view name, std::string_view outcome);
-  void add(const Occurrence& seen, const World& world);
-  void format_fields(const Occurrence& seen, const World& world);
+  void add(const Occurrence& seen, const World& world, const FieldText& fields);
+  void format_fields(const Occurrence& seen, const World& world, const FieldText& fields);
 
   std::string nodes_ = "[]";  // as JSON
   std::vector<Kind> kinds_;
   // A program may give each of its messages another type.
-  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t> kind_numbers_;
+  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t, std::less<>>
+      kind_numbers_;
   std::string records_;
   std::vector<PackedTexts> fields_;                         // by kind
   std::vector<PackedTexts> states_;                         // by node
@@ -78,8 +83,9 @@ class PackedTrace {
   EventId event_;
   std::uint64_t first_message_ = UINT64_MAX;  // that was sent in the window
   std::uint64_t count_ = 0;
-  std::uint64_t before_window_ = 0;
-  std::uint64_t in_window_ = 0;
+  std::vector<TraceWindow> windows_;  // They count the records of the page, not those of the run.
+  bool is_in_window_ = false;
+  std::uint64_t in_outline_ = 0;
   bool outline_complete_ = true;
 };
 

@@ -43,29 +43,23 @@ void write_story(JsonWriter& w, const Story& story) {
   w.end_array().end_object();
 }
 
-// Counts the records of a trace, and those up to an event or, without an event, up to a time.
-class RecordCounter final : public Recorder {
+// Counts the records of a trace up to an event or, without an event, up to a time.
+class RecordCounter final : public Observer {
  public:
   RecordCounter(TraceLevel level, EventId event, Time at)
-      : wants_(TraceSink(level, 0).wants()), event_(event), at_(at) {}
+      : wants_(traced_occurrences(level)), event_(event), at_(at) {}
   OccurrenceMask wants() const override { return wants_; }
+  void write_state(NodeId, const Process&, std::string&) const override {}
   void see(const Occurrence& seen, const World&) override {
-    ++all_;
-    if (event_ ? seen.event <= event_ : seen.at <= at_) ++before_;
+    if (event_ ? seen.event <= event_ : seen.at <= at_) ++count_;
   }
-
-  // The records before a window of this size that has the event in its middle, if it can.
-  std::uint64_t skipped(std::uint64_t size) const {
-    const std::uint64_t end = std::min(all_, before_ + size / 2);
-    return end - std::min(end, size);
-  }
+  std::uint64_t count() const { return count_; }
 
  private:
   OccurrenceMask wants_;
   EventId event_;
   Time at_;
-  std::uint64_t all_ = 0;
-  std::uint64_t before_ = 0;
+  std::uint64_t count_ = 0;
 };
 
 // Joins the modules or the styles of a folder into one. A module's imports stand together, and end
@@ -148,8 +142,11 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
 PageRun page_run_around(const Scenario& scenario, const Story* story, EventId event,
                         RecordingOptions options) {
   RecordCounter counter(options.trace, event, story != nullptr ? story->at : Time::max());
-  run(scenario, {&counter, true, nullptr, {}, options.progress});
-  options.trace_skipped = counter.skipped(options.trace_cap);
+  Recording first({.trace = options.trace, .trace_cap = options.trace_cap, .page = false});
+  RecorderPair both(first, counter);
+  run(scenario, {.recorder = &both, .progress = options.progress});
+  if (first.trace().left_out() > 0)
+    options.selection = first.trace().survey().around(counter.count(), first.trace_cap());
   Recording recording(options);
   const RunOutcome outcome =
       run(scenario,

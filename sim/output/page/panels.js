@@ -10,11 +10,12 @@ const rowSentence = (row) => mainClause(row) + row.detail;
 function omissions(view) {
   const { summary, contents, recorded, nodes } = view.run;
   const { level, records, left_out } = summary.trace;
+  const periods = recorded.length > 3 ? `of ${recorded.length} periods around faults and the end`
+    : recorded.map(({ from, to }) => `from ${seconds(from, 3)} to ${seconds(to, 3)}`).join(", ");
   return [
     ["none", "facts"].includes(level) &&
       `The trace level is "${level}". Run with --trace messages to see messages and states.`,
-    left_out > 0 && `This page has all records from ${seconds(recorded.from, 3)} to ` +
-      `${seconds(recorded.to, 3)}, and elsewhere only ` +
+    left_out > 0 && `This page has all records ${periods}, and elsewhere only ` +
       `${contents.outline_complete ? "" : "the first 100,000 changes of "}faults and roles. ` +
       `For everything, use ballast run with --trace-cap ${records + left_out}.`,
     nodes.length > view.usualLanes.length && `The diagram starts with ${view.usualLanes.length} ` +
@@ -101,7 +102,7 @@ export function scenesPanel(view) {
   const card = (scene) => button(classes(scene), () => view.visit(scene),
     element("span", element("b.number", scene.number), seconds(scene.time, 3),
       scene.clashes && element("b.bad", " · in conflict")),
-    withLogs && scene.time >= view.run.recorded.from &&
+    withLogs && view.run.periodAt(scene.time) &&
       logsTable(view, replicas, cursorOf(trace, scene), story.entry - 2, 4),
     scene.main.map(sentence), scene.explanation && element("span", scene.explanation),
     withLogs && remark(entryRemark(view.run, scene)),

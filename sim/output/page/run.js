@@ -55,8 +55,9 @@ export class Run {
     this.end = Number(run.summary.time);
     const trace = (this.trace = new Trace(run.trace, records));
     this.nodes = trace.nodes.slice(1);
-    this.recorded = run.summary.trace.left_out === 0 ? { from: 0, to: this.end }
-      : { from: trace.time[trace.first], to: trace.time[trace.last] };
+    // The page has all records of these periods, of which there is one for each window.
+    this.recorded = run.summary.trace.left_out === 0 ? [{ from: 0, to: this.end }]
+      : trace.windows.map(({ first, last }) => ({ from: trace.time[first], to: trace.time[last] }));
     this.faults = trace.select((kind) => kind.isFault || kind.what === "booted");
     const tenures = this.byNode(() => []);
     for (const { node, from, to } of run.leaders) {
@@ -71,6 +72,16 @@ export class Run {
     const showsRole = ({ id }) => trace.lastStep(id, trace.last)?.after?.role !== undefined;
     this.states = this.story || this.nodes.slice(0, 12).some(showsRole)
       ? stateBands(this, Number(this.story?.time ?? this.end)) : [];
+  }
+
+  // Returns the recorded period that has this time, or undefined.
+  periodAt(time) {
+    return this.recorded.find(({ from, to }) => from <= time && time <= to);
+  }
+
+  // Returns the recorded period that has this record, or undefined.
+  periodOf(record) {
+    return this.recorded[this.trace.windows.indexOf(this.trace.windowOf(record))];
   }
 
   byNode(make) {
@@ -219,13 +230,15 @@ export class Run {
       const time = trace.time[record];
       const { outcome } = trace.kindOf(record);
       if (!outcome) {
-        const to = this.recorded.to;
+        const { to } = this.periodOf(record);
         operations[node].push({ from: time, to, record, end: -1, outcome: "open", track: 0 });
         open[node].set(trace.key[record], operations[node].at(-1));
         continue;
       }
       const operation = open[node].get(trace.key[record]);
       if (!operation || operation.end >= 0) continue;
+      // After a gap in the records, the session may be at a later operation.
+      if (this.periodOf(operation.record) !== this.periodOf(record)) continue;
       operation.to = time;
       operation.end = record;
       operation.outcome = outcome;
@@ -255,27 +268,23 @@ export class Run {
     const { trace } = this;
     const request = JSON.stringify(trace.fields(record).request);
     const path = [];
-    for (let i = record; i <= (end < 0 ? trace.last : end); ++i) {
+    for (let i = record; i <= (end < 0 ? trace.windowOf(record).last : end); ++i) {
       if (trace.fieldsIndex[i] < 0 || !trace.fieldsText(i).includes(request)) continue;
       path.push(i, ...(trace.kindOf(i).isSending ? trace.fates(i) : []));
     }
     return path.sort((a, b) => a - b);
   }
 
-  // Counts as Spread does, in sim/output/record/series.h. Where records are left out,
-  // `sampled` has the mean length in each interval of the metrics.
+  // Counts as EndpointLoad does, in sim/output/record/series.h. After a gap in the records, the
+  // open requests are unknown, so `sampled` has the mean length in each interval of the metrics.
   findQueues(requestTimes) {
     const { trace } = this;
     const queues = [];
-    this.exactFrom = this.recorded.from;
+    this.exactUntil = this.summary.trace.left_out === 0 ? Infinity : this.periodAt(0)?.to ?? -1;
     const open = this.byNode(() => new Map());
     for (const record of this.factsAndCrashes(["routed", "ended"])) {
       const tickets = open[trace.node[record]];
       const { label } = trace.kindOf(record);
-      // The count lacks the requests from before the first record, until they have ended.
-      const isOld = label === "ended" && this.recorded.from > 0 &&
-        !tickets.has(trace.key[record]) && trace.fields(record).ending !== "rejected";
-      if (isOld) this.exactFrom = trace.time[record];
       for (const ticket of label === "crashed" ? [...tickets.keys()] : [trace.key[record]]) {
         tickets.get(ticket)?.change(trace.time[record], -1);
         tickets.delete(ticket);
@@ -316,7 +325,7 @@ export class Run {
 
   queueLength({ exact, sampled }, from, to) {
     if (from > this.end) return 0;
-    const isExact = this.trace.count > 0 && from >= this.exactFrom && from <= this.recorded.to;
+    const isExact = this.trace.count > 0 && to <= this.exactUntil;
     return (isExact ? exact : sampled).mean(from, to);
   }
 
@@ -341,9 +350,10 @@ export class Run {
   logAt(node, cursor, low) {
     const records = this.logs[node];
     const log = { entries: new Map() };
-    if (cursor > this.trace.last) return log;
+    const kept = this.trace.windowOf(Math.max(cursor, 0));
+    if (!kept) return log;
     let unknown = Infinity; // the highest index that later records do not settle
-    for (let at = countUpTo(records, cursor) - 1; at >= 0; --at) {
+    for (let at = countUpTo(records, cursor) - 1; records[at] >= kept.first; --at) {
       const { name } = this.trace.kindOf(records[at]);
       if (name === "committed") {
         log.committed ??= this.trace.fields(records[at]).index;
@@ -356,7 +366,7 @@ export class Run {
         break;
       }
     }
-    if (this.recorded.from === 0) log.length ??= 0;
+    if (this.periodOf(kept.first).from === 0) log.length ??= 0;
     return log;
   }
 }

@@ -8,15 +8,14 @@ const MAX_SERVERS = 12;
 // Returns the spans {from, to, text} of each field, over the node's last steps up to `until`.
 function spansByField(run, node, until) {
   const { trace } = run;
-  const marks = trace.nodes[node].records.filter((record) => record >= trace.first &&
-    record <= trace.last && (trace.kindOf(record).startsStep ||
-      trace.kindOf(record).what === "crashed"));
+  const marks = trace.nodes[node].records.filter((record) => trace.windowOf(record) &&
+    (trace.kindOf(record).startsStep || trace.kindOf(record).what === "crashed"));
   const most = Math.floor(MAX_STEPS / run.servers);
   const start = Math.max(0, marks.filter((record) => trace.time[record] <= until).length - most);
   const fields = new Map();
   for (let at = start; at < Math.min(marks.length, start + 2 * most); ++at) {
     const from = trace.time[marks[at]];
-    const to = trace.time[marks[at + 1]] ?? run.recorded.to;
+    const to = Math.min(trace.time[marks[at + 1]] ?? Infinity, run.periodOf(marks[at]).to);
     for (const [key, value] of rowsOf(trace.lastStep(node, marks[at])?.after)) {
       if (!fields.has(key)) fields.set(key, []);
       const text = inWords(value, trace.nodes);

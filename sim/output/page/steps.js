@@ -237,7 +237,7 @@ function generalSteps(run) {
   const answered = run.operations.flatMap(({ items }) => items)
     .filter(({ outcome }) => outcome === "ok").sort((a, b) => a.end - b.end);
   if (faults.length === 0) {
-    return [...milestoneSteps(run, run.recorded.from, answered[0]?.to).slice(-2),
+    return [...milestoneSteps(run, run.recorded[0]?.from, answered[0]?.to).slice(-2),
       ...(answered.length > 0 ? requestSteps(run, answered[0]) : [])];
   }
   const outage = run.summary.outages.find(({ to }) => Number(to) > faults[0].time);
@@ -250,7 +250,8 @@ function generalSteps(run) {
 // Numbers the steps. A long duel keeps its beginning and its end. The ballots are explained by the
 // rules of Paxos, which needs all their records and a node that keeps those rules.
 export function stepsOf(run) {
-  const isDuel = run.hasBallots && run.recorded.from === 0 && !run.meantToFail;
+  const isDuel = run.hasBallots && run.recorded.length === 1 && run.periodAt(0) &&
+    !run.meantToFail;
   const steps = (isDuel ? ballotSteps(run) : generalSteps(run))
     .sort((a, b) => a.time - b.time || a.record - b.record)
     .map((step, i) => ({ ...step, number: i + 1, event: run.trace.event[step.record] }));

@@ -100,7 +100,7 @@ function heldOpening(run) {
   const strong = [...new Set(steps.flatMap((step) => step.causes))];
   const [from, to] = [trace.time[trace.sending[steps[0]?.record]] ?? steps[0]?.time,
     steps.at(-1)?.time];
-  const isWhole = run.queues.length > 0 || !(run.recorded.from <= from && from < to);
+  const isWhole = run.queues.length > 0 || !(run.periodAt(from) && from < to);
   const range = isWhole ? padded(0, run.end) : padded(from, to);
   return { scenes, frames: [], strong, range, byEvents: !isWhole,
     cursor: steps[0]?.record ?? run.slowest?.record ?? trace.first };

@@ -82,9 +82,10 @@ export class Trace {
     }));
     this.nodes = [null, ...nodes.map((node, i) => (
       { ...node, id: i + 1, states: texts(kinds.length + i), records: [] }))];
-    // The window has all records; the others are an outline.
-    this.first = contents.before_window;
-    this.last = contents.before_window + contents.in_window - 1;
+    // A window {first, last} has all records. Between the windows, there is only an outline.
+    this.windows = contents.windows;
+    this.first = this.windows[0]?.first ?? 0;
+    this.last = this.windows.at(-1)?.last ?? -1;
     this.time = new Float64Array(count);
     this.event = new Float64Array(count);
     this.cause = new Float64Array(count);
@@ -140,6 +141,11 @@ export class Trace {
       while (this.nextFate[last] >= 0) last = this.nextFate[last];
       this.nextFate[last] = i;
     }
+  }
+
+  // Returns undefined for a record of the outline.
+  windowOf(record) {
+    return this.windows.find(({ first, last }) => first <= record && record <= last);
   }
 
   kindOf(record) {
@@ -234,15 +240,16 @@ export class Trace {
   // first effect, or else with the start of the next step.
   lastStep(node, cursor) {
     const { records } = this.nodes[node];
-    if (cursor < this.first || cursor > this.last) return null;
+    const kept = this.windowOf(cursor);
+    if (!kept) return null;
     let at = countUpTo(records, cursor) - 1;
     for (; at >= 0 && !this.kindOf(records[at]).startsStep; --at) {
       if (this.kindOf(records[at]).what === "crashed") return null;
     }
-    if (at < 0 || records[at] < this.first) return null;
+    if (at < 0 || records[at] < kept.first) return null;
     const start = records[at];
     const before = this.state(start);
-    for (++at; records[at] <= this.last; ++at) {
+    for (++at; records[at] <= kept.last; ++at) {
       const next = records[at];
       if (this.kindOf(next).what === "crashed") break;
       const shows = this.kindOf(next).startsStep || this.cause[next] === this.event[start];

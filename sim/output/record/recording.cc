@@ -1,5 +1,6 @@
 #include "sim/output/record/recording.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <ostream>
 
@@ -11,10 +12,25 @@ namespace {
 
 constexpr std::size_t buffer_bytes = std::size_t{1} << 20;
 
+// The page adds about a tenth, so that a result stays under 25 MB.
+constexpr std::uint64_t usual_trace_and_history_bytes = 20'000'000;
+// A history is never cut, because `ballast check` needs all of it. A long one leaves the trace this
+// much, which is some ten thousand records.
+constexpr std::uint64_t min_trace_bytes = 3'000'000;
+
+std::uint64_t room_for_trace(std::uint64_t history_bytes) {
+  return usual_trace_and_history_bytes -
+         std::min(history_bytes, usual_trace_and_history_bytes - min_trace_bytes);
+}
+
+TraceSelection first_records(std::uint64_t cap) { return {{{0, cap == 0 ? UINT64_MAX : cap}}}; }
+
 }  // namespace
 
 Recording::Recording(const RecordingOptions& options, std::ostream* history)
-    : trace_(options.trace, options.trace_cap, options.trace_skipped),
+    : trace_cap_(options.trace_cap),
+      stops_at_size_(options.trace_cap == 0 && !options.selection),
+      trace_(options.trace, options.selection.value_or(first_records(options.trace_cap))),
       history_(history),
       metrics_(
           "from_ns,to_ns,invoked,ok,fail,info,failed_share,p50_ns,p99_ns,max_ns,sent,received,"
@@ -32,8 +48,34 @@ void Recording::begin(const Scenario& scenario, const World& world) {
   dialect_ = scenario.dialect();
 }
 
+void Recording::see(const Occurrence& seen, const World& world) {
+  const OccurrenceMask kind = mask_of(seen.what);
+  const bool is_traced = (trace_.wants() & kind) != 0;
+  const bool is_packed = (packed_occurrences_ & kind) != 0;
+  if ((is_traced || is_packed) && trace_.keeps_next()) {
+    const FieldText& fields = fields_.of(seen, world);
+    if (is_packed) packed_.add_to_window(seen, world, fields);
+    if (is_traced) trace_.see(seen, world, fields.json);
+    if (stops_at_size_ && trace_.bytes_kept() >= room_for_trace(history_bytes_))
+      trace_.keep_no_more();
+  } else {
+    if (is_packed) packed_.add_to_outline(seen, world, fields_);
+    if (is_traced) trace_.see(seen, world, {});
+  }
+  if ((EndpointLoad::wants() & kind) != 0) spread_.see(seen);
+  if (seen.what == OccurrenceKind::logged) keep_log_line(seen, world);
+}
+
+// The records that this run has kept show how long a record is.
+std::uint64_t Recording::trace_cap() const {
+  if (trace_cap_ > 0) return trace_cap_;
+  const std::uint64_t kept = trace_.records() - trace_.left_out();
+  return std::max<std::uint64_t>(kept * room_for_trace(history_bytes_) / trace_.bytes_kept(), 1);
+}
+
 void Recording::line(const HistoryLine& line) {
   if (history_ == nullptr) return;
+  const std::size_t begin = lines_.size();
   JsonWriter w(lines_);
   const ClientOperation& op = *line.operation;
   write_json(w, line, next_line_++, world_->name(op.client),
@@ -41,6 +83,7 @@ void Recording::line(const HistoryLine& line) {
                                  : dialect_->history_members(*world_, op.request,
                                                              !line.invocation && op.succeeded()));
   lines_ += '\n';
+  history_bytes_ += lines_.size() - begin;
   if (lines_.size() >= buffer_bytes) finish();
 }
 
@@ -85,6 +128,7 @@ void Recording::sample(const Sample& s) {
 // A balancer's state lists all its endpoints. Sampling keeps its cost per step constant.
 void Recording::write_state(NodeId node, const Process& process, std::string& state) const {
   constexpr std::size_t large = 4096, bytes_per_step = 512;
+  if (trace_.is_full()) return;
   const auto skip = states_to_skip_.find(node);
   if (skip != states_to_skip_.end() && skip->second > 0) {
     --skip->second;
@@ -97,7 +141,7 @@ void Recording::write_state(NodeId node, const Process& process, std::string& st
 
 // Each of the two gets the state in its own style. A zero byte, which no JSON has, parts the texts.
 void RecorderPair::write_state(NodeId node, const Process& process, std::string& state) const {
-  if (first_.wants_states() && !first_.trace().is_full()) first_.write_state(node, process, state);
+  if (first_.wants_states()) first_.write_state(node, process, state);
   second_.write_state(node, process, state += '\0');
 }
 

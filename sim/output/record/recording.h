@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <iosfwd>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,11 @@ namespace ballast {
 
 struct RecordingOptions {
   TraceLevel trace = TraceLevel::messages;
-  std::uint64_t trace_cap = 200'000;
-  std::uint64_t trace_skipped = 0;  // records before the first one that is kept
+  // The trace keeps at most this many records. With 0, it keeps as many as fit into about 20 MB
+  // together with the history.
+  std::uint64_t trace_cap = 0;
+  // Without a selection, the trace keeps its first records. An earlier run's survey gives one.
+  std::optional<TraceSelection> selection = {};
   bool page = true;                 // whether to pack the same records for report.html
   RunProgress* progress = nullptr;  // also hears the repeats of the run
 };
@@ -37,18 +41,14 @@ class Recording final : public Recorder {
   bool wants_next_state() const override { return trace_.wants_next_state(); }
   // Unless the trace is full, a large state is written only at some steps.
   void write_state(NodeId node, const Process& process, std::string& state) const override;
-  void see(const Occurrence& seen, const World& world) override {
-    if ((packed_occurrences_ & mask_of(seen.what)) != 0)
-      packed_.see(seen, world, trace_.keeps_next());
-    if ((trace_.wants() & mask_of(seen.what)) != 0) trace_.see(seen, world);
-    if ((EndpointLoad::wants() & mask_of(seen.what)) != 0) spread_.see(seen);
-    if (seen.what == OccurrenceKind::logged) keep_log_line(seen, world);
-  }
+  void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
   void line(const HistoryLine& line) override;
   void sample(const Sample& sample) override;
 
   const TraceSink& trace() const { return trace_; }
+  // Returns how many records a repeat of the run should keep. REQUIRES that some were left out.
+  std::uint64_t trace_cap() const;
   const PackedTrace& packed() const { return packed_; }
   // A header line, and one line for each sample.
   const std::string& metrics_csv() const { return metrics_; }
@@ -63,7 +63,10 @@ class Recording final : public Recorder {
  private:
   void keep_log_line(const Occurrence& seen, const World& world);
 
+  std::uint64_t trace_cap_;
+  bool stops_at_size_;
   TraceSink trace_;
+  FieldTexts fields_;
   std::map<std::string, std::string> logs_;
   mutable std::map<NodeId, std::size_t> states_to_skip_;
   PackedTrace packed_;
@@ -73,6 +76,7 @@ class Recording final : public Recorder {
   const ClientDialect* dialect_ = nullptr;
   std::string lines_;
   std::uint64_t next_line_ = 0;
+  std::uint64_t history_bytes_ = 0;
   std::string metrics_;
   std::string request_times_;
   EndpointLoad spread_;

@@ -14,14 +14,8 @@ namespace {
 
 constexpr std::size_t chunk_bytes = std::size_t{1} << 20;
 
-constexpr OccurrenceMask faults =
-    mask_of(OccurrenceKind::crashed) | mask_of(OccurrenceKind::paused) |
-    mask_of(OccurrenceKind::resumed) | mask_of(OccurrenceKind::cut) |
-    mask_of(OccurrenceKind::healed) | mask_of(OccurrenceKind::clock_set) |
-    mask_of(OccurrenceKind::imposed) | mask_of(OccurrenceKind::lifted) |
-    mask_of(OccurrenceKind::damaged) | mask_of(OccurrenceKind::refused);
 constexpr OccurrenceMask of_facts =
-    faults | mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::stated) |
+    traced_faults | mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::stated) |
     mask_of(OccurrenceKind::logged) | mask_of(OccurrenceKind::assertion_failed);
 constexpr OccurrenceMask of_messages =
     of_facts | mask_of(OccurrenceKind::sent) | mask_of(OccurrenceKind::received) |
@@ -41,14 +35,6 @@ void append(std::string& out, std::string_view key, std::string_view name) {
   out += key;
   out += name;
   out += '"';
-}
-
-void append_fields(std::string& out, const AnyPool& pool, std::uint32_t slot) {
-  out += ",\"fields\":";
-  JsonWriter w(out);
-  w.begin_object();
-  pool.write_members(slot, w);
-  w.end_object();
 }
 
 void append_records(std::string& out, const World& world, NodeId node, std::uint64_t count) {
@@ -90,7 +76,8 @@ void append_condition(std::string& out, const Occurrence& seen, const World& wor
 
 }  // namespace
 
-void append_trace_details(std::string& out, const Occurrence& seen, const World& world) {
+void append_trace_details(std::string& out, const Occurrence& seen, const World& world,
+                          std::string_view fields) {
   switch (seen.what) {
     case OccurrenceKind::sent:
     case OccurrenceKind::received:
@@ -103,17 +90,14 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       if (seen.what == OccurrenceKind::dropped) {
         append(out, ",\"reason\":\"", name_of(seen.reason));
       } else {
-        append_fields(out, pool, seen.payload.slot);
+        out.append(",\"fields\":").append(fields);
       }
       return;
     }
-    case OccurrenceKind::stated: {
+    case OccurrenceKind::stated:
       append(out, ",\"name\":\"", seen.fact->name());
-      out += ",\"fields\":";
-      JsonWriter w(out);
-      seen.fact->kind().write(w, *seen.fact);
+      out.append(",\"fields\":").append(fields);
       return;
-    }
     case OccurrenceKind::retransmitted:
       return append(out, ",\"peer\":\"", world.name(seen.peer));
     case OccurrenceKind::fired:
@@ -161,8 +145,8 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
   }
 }
 
-OccurrenceMask TraceSink::wants() const {
-  switch (level_) {
+OccurrenceMask traced_occurrences(TraceLevel level) {
+  switch (level) {
     case TraceLevel::none:
       return 0;
     case TraceLevel::facts:
@@ -188,23 +172,38 @@ void TraceSink::begin(const Scenario& scenario, const World& world) {
   w.end_object();
 }
 
-void TraceSink::see(const Occurrence& seen, const World& world) {
+void TraceSink::see(const Occurrence& seen, const World& world, std::string_view fields) {
   const bool keeps = keeps_next();
-  ++seen_;
+  survey_.count(seen);
   if (!keeps) return;
   ++kept_;
-  if (chunks_.empty() || chunks_.back().size() >= chunk_bytes) chunks_.emplace_back();
+  if (records() == selection_.windows[window_].end) ++window_;
+  // The last record of a chunk ends beyond chunk_bytes.
+  if (chunks_.empty() || chunks_.back().size() >= chunk_bytes)
+    chunks_.emplace_back().reserve(chunk_bytes + chunk_bytes / 16);
   std::string& out = chunks_.back();
-  append(out, "{\"seq\":", seen_);
-  append(out, ",\"time\":", static_cast<std::uint64_t>(seen.at.ns));
-  append(out, ",\"event\":", seen.event.value);
-  append(out, ",\"cause\":", seen.cause.value);
-  append(out, ",\"node\":\"", world.name(seen.node));
-  append(out, ",\"incarnation\":", seen.incarnation.value);
+  const std::size_t begin = out.size();
+  append(out, "{\"seq\":", records());
+  append_origin(out, seen, world);
   append(out, ",\"what\":\"", name_of(seen.what));
-  append_trace_details(out, seen, world);
+  append_trace_details(out, seen, world, fields);
   if (!seen.state.empty()) append_state(out, seen);
   out += "}\n";
+  bytes_kept_ += out.size() - begin;
+}
+
+void TraceSink::append_origin(std::string& out, const Occurrence& seen, const World& world) {
+  const std::tuple origin(seen.at, seen.event, seen.cause, seen.node, seen.incarnation);
+  if (origin != origin_) {
+    origin_ = origin;
+    origin_text_.clear();
+    append(origin_text_, ",\"time\":", static_cast<std::uint64_t>(seen.at.ns));
+    append(origin_text_, ",\"event\":", seen.event.value);
+    append(origin_text_, ",\"cause\":", seen.cause.value);
+    append(origin_text_, ",\"node\":\"", world.name(seen.node));
+    append(origin_text_, ",\"incarnation\":", seen.incarnation.value);
+  }
+  out += origin_text_;
 }
 
 void TraceSink::append_state(std::string& out, const Occurrence& seen) {

@@ -18,6 +18,15 @@ std::string_view take_token(std::string_view& text) {
   return token;
 }
 
+// Does what take_token() does if that would return `token`. Comparing is faster than scanning.
+bool take_if_equal(std::string_view& text, std::string_view token) {
+  if (!text.starts_with(token)) return false;
+  const std::string_view rest = text.substr(token.size());
+  if (!rest.empty() && rest.front() != ',' && rest.front() != ':') return false;
+  text = rest.substr(rest.empty() ? 0 : 1);
+  return true;
+}
+
 void append_step(std::string& pointer, std::string_view quoted_key) {
   for (const char c : quoted_key.substr(1, quoted_key.size() - 2)) {
     if (c == '~' || c == '/') pointer += '~';
@@ -37,18 +46,18 @@ bool append_inner_changes(std::string& out, std::string& pointer, std::string_vi
   before = before.substr(1, before.size() - 2);
   after = after.substr(1, after.size() - 2);
   const std::size_t outer = pointer.size();
-  for (std::size_t index = 0; !before.empty() && !after.empty(); ++index) {
+  for (std::size_t index = 0; before != after && !before.empty() && !after.empty(); ++index) {
     const std::string_view key = kind == '{' ? take_token(after) : std::string_view();
-    if (kind == '{' && take_token(before) != key) return false;
-    const std::string_view old_value = take_token(before);
+    if (kind == '{' && !take_if_equal(before, key)) return false;
     const std::string_view new_value = take_token(after);
-    if (old_value == new_value) continue;
+    if (take_if_equal(before, new_value)) continue;
+    const std::string_view old_value = take_token(before);
     pointer += '/';
     key.empty() ? static_cast<void>(pointer += std::to_string(index)) : append_step(pointer, key);
     append_change(out, pointer, old_value, new_value);
     pointer.resize(outer);
   }
-  return before.empty() && after.empty();
+  return before == after;
 }
 
 void append_change(std::string& out, std::string& pointer, std::string_view before,

@@ -204,7 +204,7 @@ ExitCode execute_show(const Arguments& arguments) {
   const std::vector<NodeId> nodes = shown_nodes(arguments, rerun.scenario());
   const Excerpt excerpt = rerun.excerpt(
       arguments,
-      {.occurrences = TraceSink(trace_of(arguments), 0).wants(), .nodes = nodes, .limit = 50});
+      {.occurrences = traced_occurrences(trace_of(arguments)), .nodes = nodes, .limit = 50});
   const std::string earlier = paging_command(arguments, excerpt, false);
   const std::string later = paging_command(arguments, excerpt, true);
   std::string text;

@@ -36,7 +36,7 @@ struct SweepCommand {
   // The script of --emit runs this many shards. Zero selects GitHub's workflow for pull requests.
   std::uint64_t shards = 1;
   TraceLevel trace = TraceLevel::messages;
-  std::uint64_t trace_cap = 200'000;
+  std::uint64_t trace_cap = 0;  // See RecordingOptions::trace_cap.
   std::string out;
   Format format = Format::text;
   bool expect_violation = false;

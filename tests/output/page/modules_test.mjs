@@ -45,9 +45,10 @@ function dataOf(trace, i) {
 
 function assertSameRecords({ trace, lines }) {
   const wanted = lines("trace.jsonl").slice(1).filter((line) => line.what !== "flushed");
-  assert.equal(trace.last - trace.first + 1, wanted.length);
+  const kept = [...trace.time.keys()].filter((i) => trace.windowOf(i));
+  assert.equal(kept.length, wanted.length);
   wanted.forEach((line, at) => {
-    const i = trace.first + at;
+    const i = kept[at];
     assert.deepEqual([trace.time[i], trace.event[i], trace.cause[i], trace.kindOf(i).what,
       trace.nodes[trace.node[i]].name, trace.nodes[trace.peer[i]]?.name, trace.state(i)],
     [line.time, line.event, line.cause, line.what, line.node, line.peer, line.state ?? null]);
@@ -181,9 +182,26 @@ test("faults become bands, also before the last records", () => {
 
 test("a capped page keeps a stale read from the middle of the run", () => {
   const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "300");
-  assert.ok(run.lines("trace.jsonl")[1].time > run.story.time);
+  assert.ok(run.periodAt(run.story.time) && !run.periodAt(run.end));
   const { text, detail } = opening(run).scenes.at(-1);
   assert.match(text + detail, /^read → \d+\D+n\d\D+\d/);
+});
+
+test("no operation and no queue reaches across a gap in the records", () => {
+  const options = ["--until", "3s", "--set", 'faults=[{"at":"1s","pause":2,"for":"500ms"}]'];
+  const [whole, capped] = ["1000000", "6000"]
+    .map((cap) => record("quick/balancing_equal", ...options, "--trace-cap", cap));
+  assert.deepEqual([1e9, 1.5e9, 2.2e9, 2.99e9].map((time) => Boolean(capped.periodAt(time))),
+    [true, true, false, true]);
+  const answered = (run) => run.operations.flatMap(({ items }) => items)
+    .filter(({ end }) => end >= 0).map(({ from, to }) => `${from} ${to}`);
+  const known = new Set(answered(whole));
+  assert.ok(answered(capped).length > 100 && answered(capped).every((each) => known.has(each)));
+  for (const { from_ns, to_ns } of capped.metrics) {
+    const lengths = (run) => run.queues.map((queue) => run.queueLength(queue, +from_ns, +to_ns));
+    const truth = lengths(whole);
+    assert.ok(lengths(capped).every((length, i) => Math.abs(length - truth[i]) < 0.01));
+  }
 });
 
 test("queues agree with endpoints.csv, and operations with the history", () => {
