@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "sim/base/sort.h"
 #include "sim/check/linearizable.h"
 #include "sim/check/open_operations.h"
 #include "sim/history/history.h"
@@ -63,13 +64,17 @@ class KeyRecorder final : public Recorder {
 struct RepeatedUpdate {
   const ClientOperation* operation;
   std::vector<RequestDeliveries::Arrival> arrivals;
+  // Holds the position in the log of each execution after the first, or 0 where that is unknown.
+  std::vector<std::uint32_t> repeat_slots = std::vector<std::uint32_t>(arrivals.size() - 1);
 };
 
 // Adds a copy of an operation that may take effect at any time after its invocation, or never.
-void add_with_unknown_outcome(ClientOperation op, std::deque<ClientOperation>& operations) {
+// `slot` is its position in the log, if that is known.
+void add_with_unknown_outcome(ClientOperation op, std::deque<ClientOperation>& operations,
+                              std::uint32_t slot = 0) {
   if (op.operation == Operation::read) return;
   op.outcome = Completion::info;
-  op.slot = 0;
+  op.slot = slot;
   // The copy gets a process of its own, with a number far above those of the clients, so that it is
   // not ordered with its client's other operations.
   constexpr std::uint64_t first_synthetic_process = std::uint64_t{1} << 40;
@@ -80,10 +85,30 @@ void add_with_unknown_outcome(ClientOperation op, std::deque<ClientOperation>& o
 std::deque<ClientOperation> with_repeats(std::deque<ClientOperation> operations,
                                          std::span<const RepeatedUpdate> repeated) {
   for (const RepeatedUpdate& each : repeated) {
-    for (std::size_t i = 1; i < each.arrivals.size(); ++i)
-      add_with_unknown_outcome(*each.operation, operations);
+    for (const std::uint32_t slot : each.repeat_slots)
+      add_with_unknown_outcome(*each.operation, operations, slot);
   }
   return operations;
+}
+
+// Assumes that the store executes each entry of its log, even if a later request of the session has
+// preceded it. Gives the operations their slots, and returns the repeats that reached the log.
+std::vector<RepeatedUpdate> place_in_log(std::deque<ClientOperation>& operations,
+                                         std::vector<RepeatedUpdate> repeated,
+                                         const DecidedLog& log) {
+  const auto by_request = log.slots_by_request();
+  for (ClientOperation& op : operations) {
+    if (const auto* slots = by_request.find(digest(op.as_request()))) op.slot = slots->front();
+  }
+  for (RepeatedUpdate& each : repeated) {
+    each.repeat_slots.clear();
+    const auto* slots = by_request.find(digest(each.operation->as_request()));
+    // An update may act only as often as it was delivered, whatever the log says.
+    const std::size_t executions = slots ? std::min(slots->size(), each.arrivals.size()) : 0;
+    for (std::size_t i = 1; i < executions; ++i) each.repeat_slots.push_back((*slots)[i]);
+  }
+  std::erase_if(repeated, [](const RepeatedUpdate& each) { return each.repeat_slots.empty(); });
+  return repeated;
 }
 
 // Returns the history of one key up to `end`. Of the operations that were open then, updates get an
@@ -93,9 +118,18 @@ std::deque<ClientOperation> key_history_until(const std::deque<ClientOperation>&
   std::deque<ClientOperation> known;
   for (const ClientOperation& op : all) {
     if (op.key != key || op.invoked > end) continue;
-    op.returned <= end ? known.push_back(op) : add_with_unknown_outcome(op, known);
+    op.returned <= end ? known.push_back(op) : add_with_unknown_outcome(op, known, op.slot);
   }
   return known;
+}
+
+// A binary search finds the shortest prefix of `repeated` that `explains` a violation. Returns the
+// last update of that prefix, which is necessary. REQUIRES that `repeated` is not empty.
+template <class Explains>
+const RepeatedUpdate& last_needed(std::span<const RepeatedUpdate> repeated, Explains explains) {
+  return *std::partition_point(
+      repeated.begin(), repeated.end() - 1,
+      [&](const RepeatedUpdate& last) { return !explains(std::span(repeated.data(), &last + 1)); });
 }
 
 bool is_same_violation(const LinearizabilityResult& a, const LinearizabilityResult& b) {
@@ -319,6 +353,7 @@ class LinearizableCheck final : public RunCheck {
         store.repeater != nullptr
             ? options_.budget
             : options_.budget / budget_divisor + steps_per_operation * operations.size();
+    if (explain_by_log(store, operations, repeated, budget, result)) return;
     const LinearizabilityResult lenient =
         search_for_valid_order(store, with_repeats(operations, repeated), budget);
     if (is_same_violation(lenient, result)) return;
@@ -336,17 +371,49 @@ class LinearizableCheck final : public RunCheck {
       if (prefix.size() < operations.size() && prefix_result.answer == Linearizability::no)
         recheck_with_duplicates(store, prefix, result = prefix_result);
     } else {
-      // A binary search finds the shortest prefix of `repeated` that explains the violation. The
-      // last update of that prefix is necessary, so it gets the blame.
-      const auto is_still_violated = [&](const RepeatedUpdate& last) {
-        const std::span<const RepeatedUpdate> some(std::as_const(repeated).data(), &last + 1);
-        return is_same_violation(
+      const auto explains = [&](std::span<const RepeatedUpdate> some) {
+        return !is_same_violation(
             search_for_valid_order(store, with_repeats(operations, some), budget), result);
       };
-      report_duplicate_execution(
-          *std::partition_point(repeated.begin(), repeated.end() - 1, is_still_violated), store,
-          result);
+      report_duplicate_execution(last_needed(repeated, explains), store, result);
     }
+  }
+
+  // Does the work of recheck_with_duplicates() without its searches, which many repeats make slow.
+  // Returns false, and changes nothing, unless the order of the log explains the history.
+  bool explain_by_log(const Store& store, Operations operations,
+                      const std::vector<RepeatedUpdate>& repeated, std::uint64_t budget,
+                      LinearizabilityResult& result) {
+    std::vector<RepeatedUpdate> logged =
+        place_in_log(operations, repeated, run_.observer.decided_log());
+    if (logged.empty() || promises_weaker_model(store)) return false;
+    const LinearizabilityResult lenient = check_by_log(store, with_repeats(operations, logged));
+    if (lenient.answer != Linearizability::yes) return false;
+    if (store.repeater != nullptr || run_.options.request_to_deduplicate) {
+      result = lenient;
+      return true;
+    }
+    std::erase_if(logged, [&](const RepeatedUpdate& each) {
+      return each.operation->key != result.key || each.operation->invoked > result.at;
+    });
+    if (logged.empty()) return false;
+    // The suspect is the last repeat that the log needs to explain the answers up to the violation.
+    sort_by(logged, [](const RepeatedUpdate& each) { return each.repeat_slots.front(); });
+    const Operations prefix = key_history_until(operations, result.key, result.at);
+    const RepeatedUpdate& suspect = last_needed(logged, [&](std::span<const RepeatedUpdate> some) {
+      return check_by_log(store, with_repeats(prefix, some)).answer == Linearizability::yes;
+    });
+    // A repeat may be visible and yet harmless, so the suspect must explain those answers alone.
+    const Operations with_suspect = with_repeats(prefix, {&suspect, 1});
+    if (search_for_valid_order(store, with_suspect, budget).answer != Linearizability::yes)
+      return false;
+    report_duplicate_execution(suspect, store, result);
+    return true;
+  }
+
+  // The check tries the order of the log before it spends any of its budget.
+  LinearizabilityResult check_by_log(const Store& store, Operations operations) const {
+    return search_for_valid_order(store, std::move(operations), /*budget=*/1);
   }
 
   // Reports the violation as a duplicate execution of `update`. A real stale read of its value

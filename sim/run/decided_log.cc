@@ -30,6 +30,13 @@ void DecidedLog::assign_slots(std::deque<ClientOperation>& operations) const {
   if (has_unknown) clear_superseded_slots(operations);
 }
 
+HashMap<std::uint64_t, std::vector<std::uint32_t>> DecidedLog::slots_by_request() const {
+  HashMap<std::uint64_t, std::vector<std::uint32_t>> slots;
+  for (std::size_t i = 0; i < value_digests_.size(); ++i)
+    slots[value_digests_[i]].push_back(static_cast<std::uint32_t>(forgotten_slots_ + i + 1));
+  return slots;
+}
+
 void DecidedLog::forget() {
   // Slots may be decided out of order, and the decision of a forgotten slot is ignored. A longer
   // tail tolerates more disorder, at eight bytes for each slot.

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "sim/base/hash_map.h"
 #include "sim/check/client_operation.h"
 #include "sim/protocol/checking/digest_set.h"
 #include "sim/protocol/fact.h"
@@ -42,6 +43,8 @@ class DecidedLog {
   // Sets each operation's `slot` to its position in the log. A request that was decided twice gets
   // the first position, where it took effect.
   void assign_slots(std::deque<ClientOperation>& operations) const;
+  // Maps the digest of each request to all its positions in the log, in ascending order.
+  HashMap<std::uint64_t, std::vector<std::uint32_t>> slots_by_request() const;
   // Forgets all but the latest slots, which may not be decided yet. Call assign_slots() first.
   void forget();
   std::uint64_t bytes_held() const {

@@ -113,6 +113,24 @@ class KeptTests(Case):
                          [None, "9s", True, "200us", "7s"])
 
 
+class LoggedDuplicates(Case):
+    def test_the_log_explains_a_history_with_many_repeats(self):
+        """Nearly every write is retried, and the budget is too small to search among them all."""
+        scenario = {
+            "duration": "3s", "network": {"latency": {"uniform": ["1ms", "40ms"]}},
+            "nodes": {"s": {"count": 3, "algorithm": "raft", "config": {"deduplicate": False}}},
+            "workload": {"start": "1s", "arrivals": {"poisson": "100/s"}, "retry_after": "30ms",
+                         "operations": {"read": 1, "write": 1}},
+            "check": [{"linearizable": {"budget": 1000}}]}
+        found = 0
+        for seed in range(1, 11):
+            self.play(scenario, (0, 1), seed=seed)
+            if self.summary()["violations"]:
+                self.require_violation("linearizable", code="duplicate_execution")
+                found += 1
+        self.assertGreater(found, 0)
+
+
 @pytest.mark.needs("programs")
 class Duplicates(Case):
     @pytest.mark.needs("balancing")
