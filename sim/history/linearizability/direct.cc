@@ -1,8 +1,29 @@
 #include "sim/history/linearizability/direct.h"
 
+#include <algorithm>
+
 #include "sim/history/linearizability/sets.h"
 
 namespace ballast::history {
+
+Direct linearize_consensus(const History& history, const std::vector<std::uint32_t>& operations) {
+  const auto answered = std::ranges::find_if(
+      operations, [&](std::uint32_t each) { return history.operations[each].known(); });
+  if (answered == operations.end() || history.initial_of(operations) != nil) return {};
+  const Word decision = history.operations[*answered].result;
+  const auto winner = std::ranges::find_if(operations, [&](std::uint32_t each) {
+    return history.operations[each].argument == decision;
+  });
+  if (winner == operations.end() || decision == nil) return {};
+  std::vector<std::uint32_t> order{*winner};
+  for (const std::uint32_t each : operations) {
+    const RecordedOperation& op = history.operations[each];
+    if (!op.known()) continue;
+    if (op.result != decision || op.returned < history.operations[*winner].called) return {};
+    if (each != *winner) order.push_back(each);
+  }
+  return Direct::yes(std::move(order));
+}
 
 Direct decide_directly(const History& history, Model model,
                        const std::vector<std::uint32_t>& operations) {
@@ -20,10 +41,11 @@ Direct decide_directly(const History& history, Model model,
       Finding finding = check_set(history, operations);
       return finding.sentence.empty() ? Direct::yes(std::move(finding.witness)) : Direct::no();
     }
+    case Model::consensus:
+      return linearize_consensus(history, operations);
     case Model::counter:
       return refute_counter(history, operations);
     case Model::append_list:
-    case Model::consensus:
     case Model::multi_register:
     case Model::bank:
     case Model::long_fork:

@@ -47,6 +47,10 @@ Direct linearize_queue(const History& history, const std::vector<std::uint32_t>&
 Direct linearize_lock(const History& history, Model model,
                       const std::vector<std::uint32_t>& operations);
 
+// Consensus objects. If all answers agree on a value that was proposed before the first of them,
+// that proposal goes first. Never answers no, which it leaves to the search.
+Direct linearize_consensus(const History& history, const std::vector<std::uint32_t>& operations);
+
 // Counters. Two reads must differ by an amount between the smallest and the largest sum of the
 // additions between them. Never answers yes: only a search can tell which sums are reachable.
 Direct refute_counter(const History& history, const std::vector<std::uint32_t>& operations);
