@@ -44,7 +44,8 @@ class CurveMeasurer {
         seeds_(seeds),
         options_(options),
         trials_(trials),
-        lines_(variants.size()) {
+        lines_(variants.size()),
+        own_capacities_(variants.size()) {
     for (const Scenario& variant : variants) {
       requests_ =
           std::max(requests_, options.requests > 0 ? options.requests : usual_requests(variant));
@@ -92,8 +93,8 @@ class CurveMeasurer {
   };
 
   LoadRun run_once(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                   std::uint64_t requests, bool checked = false) const {
-    LoadRun run = measure_load(scenario, load, seed, requests, trials_.interrupted(), checked);
+                   std::uint64_t requests, LoadPurpose purpose = LoadPurpose::metrics) const {
+    LoadRun run = measure_load(scenario, load, seed, requests, trials_.interrupted(), purpose);
     options_.progress();
     return run;
   }
@@ -108,21 +109,34 @@ class CurveMeasurer {
     known = {load, seed, run.trouble, run.violated, run.ended};
   }
 
-  // Steps by `factor` percent until the answer changes, and then bisects to `precision` percent.
+  // Most systems serve about their capacity when they are overloaded. So if that goodput lies in
+  // the lower half of the bracket, the search tries a load just above it, which cuts off more than
+  // the middle would. A system that collapses gives no such hint.
+  static std::uint64_t load_within(const Bracket& known, std::uint64_t goodput_in_overload,
+                                   std::uint64_t precision) {
+    const std::uint64_t middle = known.low + (known.high - known.low) / 2;
+    const std::uint64_t hint = goodput_in_overload * (100 + precision) / 100;
+    if (hint <= known.low) return middle;
+    return std::min(std::max(hint, known.low * (100 + precision) / 100), middle);
+  }
+
+  // Steps by `factor` percent until the answer changes, and then narrows to `precision` percent.
   // With an `upgraded` scenario, the line stays as it is, and `known` is where the search starts.
   Bracket search(std::size_t line, std::uint64_t load, std::uint64_t factor,
                  std::uint64_t precision, std::uint64_t requests,
                  const Scenario* upgraded = nullptr, Bracket known = {0, 0, 0},
                  std::uint64_t seed_index = 0) {
     const std::uint64_t lowest = std::max(load / 16, least_milli);
+    std::uint64_t goodput_in_overload = 0;
     while (!trials_.out_of_time()) {
-      const LoadRun run =
-          run_once(upgraded ? *upgraded : variants_[line], {load}, seeds_[seed_index], requests);
+      const LoadRun run = run_once(upgraded ? *upgraded : variants_[line], {load},
+                                   seeds_[seed_index], requests, LoadPurpose::search);
       if (!upgraded) note_trouble(line, {load}, seeds_[0], run);
       if (run.keep_up(lines_[line].cost_of_faults)) {
         known = {load, Ratio{run.invoked - run.unserved(), run.invoked}.of(load), known.high};
       } else {
         known.high = load;
+        goodput_in_overload = goodput_of(run);
         if (!upgraded) lines_[line].lightest_failure = run;
       }
       if (known.high == 0) {
@@ -133,7 +147,7 @@ class CurveMeasurer {
         if (load < lowest) break;
       } else {
         if ((known.high - known.low - 1) * 100 <= known.low * precision) break;
-        load = known.low + (known.high - known.low) / 2;
+        load = load_within(known, goodput_in_overload, precision);
       }
     }
     return known;
@@ -232,7 +246,7 @@ class CurveMeasurer {
       const std::uint64_t capacity = lines_[line].capacity;
       const std::uint64_t more = capacity == 0 ? 0 : requests_ * load.milli / capacity;
       runs[i] = run_once(variants_[line], load, seeds_[i % seeds], std::max(requests_, more),
-                         /*checked=*/true);
+                         LoadPurpose::checked_metrics);
     });
     for (std::size_t i = 0; i < wanted.size(); ++i) {
       const auto& [line, load] = wanted[i];
@@ -280,11 +294,12 @@ class CurveMeasurer {
   bool confirm(std::size_t line, OfferedLoad load) {
     const SeedList seeds = confirming_seeds(seeds_);
     // Some metrics, such as lost_writes, come from the checks.
-    const bool checked = !options_.objective->metric.is_pooled;
+    const LoadPurpose purpose =
+        options_.objective->metric.is_pooled ? LoadPurpose::metrics : LoadPurpose::checked_metrics;
     std::vector<LoadRun> runs(seeds.size());
     trials_.run_all(runs.size(), [&](std::size_t i) {
       runs[i] =
-          run_once(variants_[line], load, seeds[i], confirming_window_factor * requests_, checked);
+          run_once(variants_[line], load, seeds[i], confirming_window_factor * requests_, purpose);
     });
     std::optional<CurvePoint> point = point_of(line, load, seeds, runs);
     if (!point || !clearly_meets_objective(*point)) return false;
@@ -398,8 +413,9 @@ class CurveMeasurer {
         found[i] = capacity_of(line, variants_[line], nullptr, i % seeds);
     });
     for (std::size_t line = 0; line < lines_.size(); ++line) {
-      if (has_capacity(lines_[line]))
-        set_capacity_interval(lines_[line], std::span(found).subspan(line * seeds, seeds));
+      if (!has_capacity(lines_[line])) continue;
+      own_capacities_[line] = found[line * seeds];
+      set_capacity_interval(lines_[line], std::span(found).subspan(line * seeds, seeds));
     }
   }
 
@@ -417,7 +433,9 @@ class CurveMeasurer {
     }
     std::vector<Bracket> before(lines_.size());
     trials_.run_all(limited.size(), [&](std::size_t i) {
-      before[limited[i]] = capacity_of(limited[i], variants_[limited[i]], nullptr);
+      const std::size_t line = limited[i];
+      before[line] = own_capacities_[line] ? *own_capacities_[line]
+                                           : capacity_of(line, variants_[line], nullptr);
     });
     std::erase_if(upgrades, [&](const auto& each) { return before[each.first].goodput == 0; });
     std::vector<std::uint64_t> percents(upgrades.size());
@@ -446,6 +464,8 @@ class CurveMeasurer {
   Trials& trials_;
   std::uint64_t requests_ = 0;  // the same for all lines
   std::vector<CurveLine> lines_;
+  // Holds the capacity of each line with the first seed, once a search has found it.
+  std::vector<std::optional<Bracket>> own_capacities_;
 };
 
 }  // namespace

@@ -18,12 +18,17 @@ namespace {
 constexpr std::int64_t window_latencies = 15;
 // A window is at most this many times as long as asked for; see enough_requests().
 constexpr std::uint64_t max_window_factor = 3;
+// A window has this many requests for each one that is open at its beginning.
+constexpr std::uint64_t requests_per_open_request = 10;
 
 // Finds the window of a run, measures it, and then stops the run.
 class LoadWindow final : public Recorder, public RunProgress {
  public:
-  LoadWindow(std::uint64_t requests, const volatile int* interrupted)
-      : requests_(requests), interrupted_(interrupted), next_warmup_test_(requests / 2) {}
+  LoadWindow(std::uint64_t requests, LoadPurpose purpose, const volatile int* interrupted)
+      : requests_(requests),
+        purpose_(purpose),
+        interrupted_(interrupted),
+        next_warmup_test_(requests / 2) {}
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence&, const World&) override {}
@@ -84,9 +89,19 @@ class LoadWindow final : public Recorder, public RunProgress {
            (now - since) / window_latencies >= *first_latency_;
   }
 
+  // A search need not see the rest of the window if more requests have failed than the whole window
+  // allows, or if the backlog has grown by more than the longest queue for which the window was
+  // sized. A quarter of the window is always measured, because its goodput guides the search.
+  bool may_end_early(Time now) const {
+    if (purpose_ != LoadPurpose::search || !is_over(*from, now, requests_ / 4)) return false;
+    const RequestCounts at_best{.invoked = requests_, .ok = requests_, .failed = failed.count()};
+    return !at_best.keep_up() ||
+           backlog_growth() > static_cast<std::int64_t>(requests_ / requests_per_open_request);
+  }
+
   // A long queue changes slowly. The limit ends a run whose backlog grows for ever.
   std::uint64_t enough_requests() const {
-    return std::clamp(static_cast<std::uint64_t>(open_) * 10, requests_,
+    return std::clamp(static_cast<std::uint64_t>(open_) * requests_per_open_request, requests_,
                       max_window_factor * requests_);
   }
 
@@ -109,7 +124,7 @@ class LoadWindow final : public Recorder, public RunProgress {
       add_usage(-1);
     } else if (!from) {
       warmup_.began(now, static_cast<std::uint64_t>(open_));
-    } else if (!latest_ && is_over(*from, now, requests_)) {
+    } else if (!latest_ && (is_over(*from, now, requests_) || may_end_early(now))) {
       return close(now);
     }
     ++invoked;
@@ -129,6 +144,7 @@ class LoadWindow final : public Recorder, public RunProgress {
   }
 
   std::uint64_t requests_;
+  LoadPurpose purpose_;
   const volatile int* interrupted_;
   SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
   std::uint64_t next_warmup_test_;
@@ -282,11 +298,11 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 }
 
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, const volatile int* interrupted, bool checked) {
+                     std::uint64_t requests, const volatile int* interrupted, LoadPurpose purpose) {
   const Scenario s = under_load(scenario, load, seed);
-  LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), interrupted);
+  LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), purpose, interrupted);
   RunOutcome outcome = run(s, {.recorder = &window,
-                               .check = checked,
+                               .check = purpose == LoadPurpose::checked_metrics,
                                .interrupted = &window.stop,
                                .progress = &window,
                                .follows_open_requests = false});

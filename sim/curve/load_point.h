@@ -79,9 +79,16 @@ std::uint64_t usual_requests(const Scenario& scenario);
 // The scenario that measure_load() runs. It has no checks of progress, which an overload fails.
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed);
 
-// REQUIRES that why_load_is_fixed() is empty. `interrupted` may be null. Checks take time, so the
-// runs of a search leave them out. The runs whose results are shown are `checked`.
+// Says what the caller needs from a run, which does no more than that.
+enum class LoadPurpose : std::uint8_t {
+  search,   // Only keep_up() and the goodput count, so the run ends once it is clearly overloaded.
+  metrics,  // The window is complete, but no check runs.
+  checked_metrics
+};
+
+// REQUIRES that why_load_is_fixed() is empty. `interrupted` may be null.
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, const volatile int* interrupted, bool checked = false);
+                     std::uint64_t requests, const volatile int* interrupted,
+                     LoadPurpose purpose = LoadPurpose::metrics);
 
 }  // namespace ballast

@@ -212,6 +212,23 @@ TEST_CASE("a closed loop keeps Little's law, and each resource the utilisation l
   }
 }
 
+TEST_CASE("a run of a search ends early only if the whole run would not keep up") {
+  for (const char* max_pending : {"50", "1000000"}) {
+    const Scenario scenario =
+        group_of("raft", 3, {config(unbatched + R"(, "max_pending": )" + max_pending)});
+    const double capacity = capacity_of(scenario, 40);
+    for (const double share : {0.5, 0.95, 1.05, 1.5}) {
+      CAPTURE(share);
+      const OfferedLoad load{static_cast<std::uint64_t>(1000 * share * capacity)};
+      const LoadRun whole = measure_load(scenario, load, 1, 2000, nullptr);
+      const LoadRun search = measure_load(scenario, load, 1, 2000, nullptr, LoadPurpose::search);
+      CHECK(search.keep_up() == whole.keep_up());
+      if (whole.keep_up()) CHECK(search.invoked == whole.invoked);
+      if (share > 1.4) CHECK(search.invoked < whole.invoked / 2);
+    }
+  }
+}
+
 TEST_CASE("at three times its capacity each algorithm keeps 80 % of its goodput" *
           doctest::test_suite("long") *
           needs({"epaxos", "multi_paxos", "viewstamped_replication"})) {

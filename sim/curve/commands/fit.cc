@@ -259,7 +259,8 @@ class Fit {
       const Task& task = tasks[i / seeds];
       if (!task.scenario) return;
       runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds], requests_,
-                             interrupted(), /*checked=*/with_predicted);
+                             interrupted(),
+                             with_predicted ? LoadPurpose::checked_metrics : LoadPurpose::metrics);
       counter_.count();
     });
     if (*interrupted() != 0) return {};
