@@ -4,12 +4,14 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "algorithms/replication/checks/rings.h"
 #include "sim/base/hash_map.h"
+#include "sim/base/sort.h"
 #include "sim/protocol/checking/duty.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -28,26 +30,33 @@ struct Copies final : FactListener {
     Copy on(NodeId node) const { return copies.find(node) ? *copies.find(node) : Copy{}; }
   };
 
+  using Change = std::pair<EventId, KeyId>;
+
   void subscribe(Subscriptions& to) override { to.subscribe<VersionStored>(this); }
   void on(const VersionStored& stored, const StatedFact& heard) {
     Copy& copy = keys[stored.key].copies[heard.node];
-    std::vector<KeyId>& ids = held[heard.node];
-    if (!copy.stored) ids.insert(std::ranges::upper_bound(ids, stored.key), stored.key);
+    std::set<Change>& changes = last_changes[heard.node];
+    changes.erase({copy.stored, stored.key});
+    changes.emplace_hint(changes.end(), heard.event, stored.key);
     copy = {stored.siblings, std::max(copy.newest, stored.version), heard.event};
   }
 
-  // The keys of which one of two nodes has a copy, or both.
-  std::vector<KeyId> held_by(NodeId a, NodeId b) const {
+  // Returns the keys whose copy on either node last changed from `begin` up to `end`, ascending.
+  std::vector<KeyId> last_changed(NodeId a, NodeId b, EventId begin, EventId end) const {
     std::vector<KeyId> either;
-    const auto of = [&](NodeId node) {
-      return held.find(node) ? *held.find(node) : std::span<const KeyId>();
-    };
-    std::ranges::set_union(of(a), of(b), std::back_inserter(either));
+    for (const std::set<Change>* changes : {last_changes.find(a), last_changes.find(b)}) {
+      if (changes == nullptr) continue;
+      for (auto at = changes->lower_bound({begin, {}}); at != changes->end() && at->first < end;
+           ++at)
+        either.push_back(at->second);
+    }
+    sort_by(either, [](KeyId key) { return key.value; });
+    either.erase(std::unique(either.begin(), either.end()), either.end());
     return either;
   }
 
   FlatMap<KeyId, Key> keys;
-  PerNode<std::vector<KeyId>> held;  // ascending
+  PerNode<std::set<Change>> last_changes;
 };
 
 // Counts exchanges instead of time, so the check holds under faults and while other keys change.
@@ -71,7 +80,10 @@ class ReplicasConverge final : public Checker {
     own.copied_since = own.begun;
     const EventId since = std::min(own.begun, reverse);
     if (!use_common_ring(heard.node, exchange.peer, since)) return;
-    for (const KeyId id : copies_->held_by(heard.node, exchange.peer)) {
+    // A key that was judged before needs no second look, unless it or the ring has changed.
+    EventId judged = std::exchange(judged_until_[std::minmax(heard.node, exchange.peer)], since);
+    if (rings_->of(heard.node).changed >= judged) judged = {};
+    for (const KeyId id : copies_->last_changed(heard.node, exchange.peer, judged, since)) {
       const Copies::Key& key = *copies_->keys.find(id);
       const Copies::Copy here = key.on(heard.node);
       const Copies::Copy there = key.on(exchange.peer);
@@ -121,7 +133,8 @@ class ReplicasConverge final : public Checker {
   HashMap<KeyId, std::vector<NodeId>> replicas_;           // in that ring
   const Rings* rings_ = nullptr;
   const Copies* copies_ = nullptr;
-  std::map<std::pair<NodeId, NodeId>, Exchange> exchanges_;  // by node and peer
+  std::map<std::pair<NodeId, NodeId>, Exchange> exchanges_;    // by node and peer
+  std::map<std::pair<NodeId, NodeId>, EventId> judged_until_;  // The lower node comes first.
 };
 
 const RegisterCheck<ReplicasConverge> replicas_converge_check({

@@ -23,11 +23,31 @@ bool QuorumStore::is_replica(NodeId node, std::uint64_t key) const {
 }
 
 std::vector<std::uint64_t> QuorumStore::hashes_for(NodeId peer) const {
-  std::vector<std::uint64_t> hashes(range_count);
-  for (const auto& [key, object] : objects_) {
-    if (is_replica(peer, key) && is_replica(self_, key)) hashes[range_of(key)] += digest(object);
+  const std::vector<std::uint64_t>* known = range_hashes_.find(peer);
+  return known != nullptr ? *known : std::vector<std::uint64_t>(range_count);
+}
+
+// The hash of a range is the sum of its objects' digests, so a write updates it without a scan.
+void QuorumStore::add_to_hashes(std::uint64_t key, std::uint64_t difference) {
+  const std::vector<NodeId>& replicas = *homes_.find(key);
+  if (std::ranges::count(replicas, self_) == 0) return;
+  for (const NodeId peer : replicas) {
+    std::vector<std::uint64_t>& hashes = range_hashes_[peer];
+    hashes.resize(range_count);
+    hashes[range_of(key)] += difference;
   }
-  return hashes;
+}
+
+void QuorumStore::rebuild_hashes() {
+  range_hashes_ = {};
+  for (const auto& [key, object] : objects_) add_to_hashes(key, digest(object));
+}
+
+void QuorumStore::set_object(Object object) {
+  const std::uint64_t key = object.key;
+  const Object* old = objects_.find(key);
+  add_to_hashes(key, digest(object) - (old != nullptr ? digest(*old) : 0));
+  objects_[key] = std::move(object);
 }
 
 // With virtual nodes, almost any two members share keys.
@@ -45,6 +65,7 @@ void QuorumStore::compare_with_peers(Step<QuorumStore>& step) const {
 void QuorumStore::receive(NodeId from, const Compare& compare, Step<QuorumStore>& step) const {
   const std::vector<std::uint64_t> own = hashes_for(from);
   Repair repair{compare.tag, {}};
+  if (own == compare.hashes) return step.send(from, std::move(repair));
   for (const auto& [key, object] : objects_) {
     const bool differs = own[range_of(key)] != compare.hashes.at(range_of(key));
     if (differs && is_replica(from, key) && is_repaired(object)) repair.objects.push_back(object);

@@ -38,6 +38,7 @@ void QuorumStore::adopt(const Membership& news, Step<QuorumStore>& step) {
     const std::vector<NodeId> former = std::exchange(replicas, ring_.replicas_of(key));
     if (former != replicas) hand_over(local(key), former, step);
   }
+  rebuild_hashes();
   step.persist(membership_);
   for (const auto& [node, count] : membership_.changes) {
     if (count == before.of(node)) continue;

@@ -11,8 +11,8 @@ namespace {
 struct TombstoneCollected final : Mutant<TombstoneCollected, QuorumStore> {
   using Mutant::Mutant;
   void on_timer(Timer timer, Step<QuorumStore>& step) override {
-    for (auto& [key, object] : objects_) {
-      if (object.siblings.size() == 1 && object.newest().value == 0) object = {key};
+    for (const auto& [key, object] : objects_) {
+      if (object.siblings.size() == 1 && object.newest().value == 0) set_object({key});
     }
     QuorumStore::on_timer(timer, step);
   }

@@ -26,6 +26,7 @@ void QuorumStore::on_start(Step<QuorumStore>& step) {
   self_ = step.self();
   ring_ = MemberRing(config_, step.members(), membership_);
   for (const auto& [key, object] : objects_) homes_[key] = ring_.replicas_of(key);
+  rebuild_hashes();
   step.set_timer(Timer::timeout, config_.timeout);
   if (config_.anti_entropy) step.set_timer(Timer::anti_entropy, Duration{}, *config_.anti_entropy);
 }
@@ -72,7 +73,7 @@ bool QuorumStore::store(const Object& incoming, Step<QuorumStore>& step) {
   for (const Version& version : before.siblings) {
     if (!after.has(version)) step.observe(VersionDropped{{after.key}, version, has_clocks()});
   }
-  objects_[incoming.key] = std::move(after);
+  set_object(std::move(after));
   return true;
 }
 

@@ -144,6 +144,10 @@ class QuorumStore : public WithMutants<QuorumStore> {
   // anti_entropy.cc
   virtual bool is_repaired(const Object&) const { return true; }
   std::vector<std::uint64_t> hashes_for(NodeId peer) const;
+  void add_to_hashes(std::uint64_t key, std::uint64_t difference);
+  void rebuild_hashes();
+  // Replaces the object of a key, and updates the hashes. REQUIRES that homes_ has the key.
+  void set_object(Object object);
   bool is_replica(NodeId node, std::uint64_t key) const;
   void compare_with_peers(Step<QuorumStore>& step) const;
   void receive(NodeId from, const Compare& compare, Step<QuorumStore>& step) const;
@@ -161,6 +165,8 @@ class QuorumStore : public WithMutants<QuorumStore> {
   Membership membership_;  // durable
   MemberRing ring_;
   FlatMap<std::uint64_t, std::vector<NodeId>> homes_;
+  // Holds, for each peer, a hash of each range of the keys of which both nodes are replicas.
+  FlatMap<NodeId, std::vector<std::uint64_t>> range_hashes_;
   std::uint64_t gossip_rounds_ = 0;
   FlatMap<std::uint64_t, Object> objects_;                  // durable
   std::map<std::pair<NodeId, std::uint64_t>, Hint> hints_;  // durable; by replica and key
