@@ -11,7 +11,7 @@ LockClient::LockClient(const LockClient&) = default;
 
 LockClient::State LockClient::state() const {
   State state{session_.id, session_.state, session_.master};
-  for (const auto& [key, handle] : handles_) state.locks_held += handle.token != 0;
+  for (const KeyId key : active_keys_) state.locks_held += handles_.find(key)->token != 0;
   return state;
 }
 
@@ -23,7 +23,7 @@ void LockClient::on_message(NodeId from, const Message& message, Step<LockClient
   if (const auto* reply = std::get_if<Reply>(&message)) {
     receive(from, *reply, step);
   } else if (const auto* ack = std::get_if<Ack>(&message)) {
-    Handle& handle = handles_[ack->key];
+    Handle& handle = change_handle(ack->key);
     const bool awaited =
         ack->section == handle.access.section && ack->number == handle.access.number;
     if (handle.phase == Phase::writing && awaited) end_step(handle, ack->accepted, step);
@@ -36,9 +36,9 @@ void LockClient::on_answer(NodeId from, const Answer& answer, Step<LockClient>& 
   const auto update = [&](const Access& access, std::int64_t found) {
     return update_for(access, found);
   };
-  for (auto& [key, handle] : handles_) {
-    if (const std::optional<bool> accepted = handle.write.take(from, answer, update, step))
-      end_step(handle, *accepted, step);
+  for (const KeyId key : active_keys_) {
+    if (const std::optional<bool> accepted = handles_[key].write.take(from, answer, update, step))
+      end_step(change_handle(key), *accepted, step);
   }
   advance_all(step);
 }
@@ -54,7 +54,7 @@ void LockClient::on_timer(Timer timer, Step<LockClient>& step) {
       set_lease_timer(step);  // a fault may have fired the timer early
       break;
     case Timer::phase:
-      phase_timed_out(handles_[{step.timer_key()}], step);
+      phase_timed_out(change_handle({step.timer_key()}), step);
       break;
     case Timer::hold_limit:
       break;  // advance() releases the lock
@@ -65,8 +65,9 @@ void LockClient::on_timer(Timer timer, Step<LockClient>& step) {
 void LockClient::on_request(const Request& request, Step<LockClient>& step) {
   if (!fits_log(request)) return step.reply(request.id, {Outcome::failed, 0, {}});
   check_lease(step);
-  Handle& handle = handles_[{request.command.key}];
+  Handle& handle = change_handle({request.command.key});
   handle.key = {request.command.key};
+  active_keys_.insert(handle.key);
   // An acquire counts on arrival, or the owner would lose its lock while jeopardy blocks the call.
   if (request.command.operation == Operation::acquire && handle.is_owner(request.id))
     handle.owner_heard = step.monotonic();
@@ -155,10 +156,9 @@ void LockClient::renew(const Lease& lease, Step<LockClient>& step) {
 
 // 2.9: after a failover, any other event may have been lost.
 void LockClient::handle_event(const Event& event, Step<LockClient>& step) {
-  for (auto& [key, handle] : handles_) {
-    const auto concerns = [&, same_key = key == event.key](EventKind kind) {
-      return event.kind == EventKind::master_failed_over || (event.kind == kind && same_key);
-    };
+  const bool is_failover = event.kind == EventKind::master_failed_over;
+  const auto concerns = [&](EventKind kind) { return is_failover || event.kind == kind; };
+  const auto notify = [&](Handle& handle) {
     if (concerns(EventKind::file_changed)) handle.cached.reset();
     const bool asks = handle.phase == Phase::calling || handle.phase == Phase::queued;
     const Method method = handle.call.method;
@@ -169,6 +169,11 @@ void LockClient::handle_event(const Event& event, Step<LockClient>& step) {
     // A new master has no watches, and the deletion of any earlier child may fire this one.
     if (concerns(EventKind::child_deleted) && asks && method == Method::watch_child)
       on_predecessor_gone(handle, step);
+  };
+  if (is_failover) {
+    for (auto& [key, handle] : handles_) notify(change_handle(key));
+  } else if (handles_.find(event.key) != nullptr) {
+    notify(change_handle(event.key));
   }
 }
 
@@ -195,6 +200,7 @@ void LockClient::set_lease_timer(Step<LockClient>& step) const {
 void LockClient::enter(SessionState state, Step<LockClient>& step) {
   const ServiceConfig& service = config_.service;
   session_.state = state;
+  keys_to_advance_ = active_keys_;
   step.observe(SessionChanged{session_.id, state, less_drift(service.grace, service.max_drift)});
   for (auto& [key, handle] : handles_) handle.cached.reset();
 }
@@ -219,8 +225,18 @@ void LockClient::forget_lock(Handle& handle) {
 
 // --- Requests -----------------------------------------------------------------------------------
 
+LockClient::Handle& LockClient::change_handle(KeyId key) {
+  keys_to_advance_.insert(key);
+  return handles_[key];
+}
+
 void LockClient::advance_all(Step<LockClient>& step) {
-  for (auto& [key, handle] : handles_) advance(handle, step);
+  for (auto key = keys_to_advance_.begin(); key != keys_to_advance_.end();) {
+    Handle& handle = handles_[*key];
+    advance(handle, step);
+    if (handle.is_at_rest()) active_keys_.erase(*key);
+    key = handle.owner ? std::next(key) : keys_to_advance_.erase(key);
+  }
 }
 
 // Does all that can be done for a key now.
@@ -317,7 +333,7 @@ void LockClient::send_call(Handle& handle, Step<LockClient>& step) {
 
 void LockClient::take_result(const Reply& reply, Step<LockClient>& step) {
   const Result& result = reply.result;
-  Handle& handle = handles_[result.key];
+  Handle& handle = change_handle(result.key);
   if (handle.phase != Phase::calling || handle.call.number != result.call) return;
   handle.phase = Phase::idle;
   switch (handle.call.method) {

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -107,6 +108,10 @@ class LockClient : public WithMutants<LockClient> {
     FencedWrite write;  // if the resource is a store
     std::optional<RequestId> owner;
     Time owner_heard;
+    // Whether nothing happens to this key until its next request.
+    bool is_at_rest() const {
+      return phase == Phase::idle && requests.empty() && token == 0 && !stated && !owner;
+    }
     bool is_owner(const RequestId& id) const {
       return owner && owner->client == id.client && owner->session == id.session;
     }
@@ -127,6 +132,8 @@ class LockClient : public WithMutants<LockClient> {
   virtual void forget_lock(Handle& handle);
 
   // --- Requests ---
+  // Returns the handle of a key, and lets advance_all() look at it.
+  Handle& change_handle(KeyId key);
   void advance_all(Step<LockClient>& step);
   void advance(Handle& handle, Step<LockClient>& step);
   virtual bool may_act(const Handle& handle) const;
@@ -154,6 +161,11 @@ class LockClient : public WithMutants<LockClient> {
   Config config_;
   Session session_;
   FlatMap<KeyId, Handle> handles_;
+  // A client may have used thousands of keys, so a step must not look at all of them.
+  std::set<KeyId> active_keys_;  // These are not at rest.
+  // advance() can do something only for these keys: the step has changed their handles or the
+  // session, or they have an owner, whose hold limit depends on the time.
+  std::set<KeyId> keys_to_advance_;
   std::uint64_t calls_ = 0;
 };
 
