@@ -56,8 +56,10 @@ Time GroundTruth::last_arrival(NodeId from, NodeId to) const {
 }
 
 std::vector<NodeId> GroundTruth::members_of_interest(NodeId observer) const {
-  std::vector<NodeId> members(down_.begin(), down_.end());
-  for (const auto& view : observers_[observer.value].views) members.push_back(view.first);
+  const Observer& of = observers_[observer.value];
+  std::vector<NodeId> members(of.misjudged.begin(), of.misjudged.end());
+  if (of.last_corrected) members.push_back(of.last_corrected);
+  if (!down_.empty()) members.push_back(*down_.begin());
   members.push_back(covers(observer.next()) ? observer.next() : detectors_.front());
   std::erase_if(members, [&](NodeId id) { return !std::ranges::binary_search(detectors_, id); });
   sort_ascending(members);
@@ -74,17 +76,27 @@ Time GroundTruth::connected_since(NodeId a, NodeId b) const {
 
 void GroundTruth::set_down_since(NodeId id, Time at) {
   nodes_[id.value].down_since = at;
-  if (at == never) {
-    down_.erase(id);
-  } else {
-    down_.insert(id);
+  const bool has_changed = at == never ? down_.erase(id) > 0 : down_.insert(id).second;
+  if (!has_changed) return;
+  for (const NodeId observer : detectors_) compare_with_truth(observer, id);
+}
+
+void GroundTruth::compare_with_truth(NodeId observer, NodeId member) {
+  Observer& of = observers_[observer.value];
+  const std::optional<Belief> belief = view(observer, member).belief;
+  const bool is_down = node(member).down_since != never;
+  if (belief && (is_down ? belief->status < Status::failed : belief->status != Status::alive)) {
+    of.misjudged.insert(member);
+  } else if (of.misjudged.erase(member) > 0) {
+    of.last_corrected = member;
   }
 }
 
 std::uint64_t GroundTruth::bytes_held() const {
   std::uint64_t bytes = links_.size() * 64;
   // The other checks and the meter have a view too.
-  for (const Observer& each : observers_) bytes += 200 + each.views.size() * 128;
+  for (const Observer& each : observers_)
+    bytes += 200 + each.views.size() * 128 + each.misjudged.size() * 48;
   return bytes;
 }
 
@@ -93,6 +105,7 @@ void GroundTruth::on(const Lists& fact, const StatedFact& heard) {
   Observer& observer = observers_[heard.node.value];
   observer.list.ranges.push_back(fact);
   observer.listed = {Belief{}, heard.event, heard.at, heard.at};
+  for (const NodeId member : down_) compare_with_truth(heard.node, member);
 }
 
 void GroundTruth::on(const Believes& fact, const StatedFact& heard) {
@@ -108,6 +121,7 @@ void GroundTruth::on(const Believes& fact, const StatedFact& heard) {
   view.belief = fact.belief;
   view.stated = heard.event;
   observers_[heard.node.value].views[fact.member] = view;
+  compare_with_truth(heard.node, fact.member);
 }
 
 void GroundTruth::on(const Watching& fact, const StatedFact& heard) {

@@ -59,8 +59,8 @@ class GroundTruth final : public FactListener {
   View view(NodeId observer, NodeId member) const;
   // No message that has been sent so far arrives later, unless a fault holds it back now.
   Time last_arrival(NodeId from, NodeId to) const;
-  // The members that are down or have a view of their own, ascending. A further member stands for
-  // all the rest, which are up and believed alive.
+  // Returns the members about which the observer is wrong, ascending. A few further members stand
+  // for all the rest, so that a check can tell that it has seen a right belief.
   std::vector<NodeId> members_of_interest(NodeId observer) const;
   // Since when messages have passed in both directions; `never` during a fault.
   Time connected_since(NodeId a, NodeId b) const;
@@ -80,10 +80,14 @@ class GroundTruth final : public FactListener {
     FlatMap<NodeId, View> views;
     WatchList list;
     View listed;  // of the members on the list that have no other
+    // These members are down but not believed failed, or up but not believed alive.
+    std::set<NodeId> misjudged;
+    NodeId last_corrected;
   };
 
   Link link(NodeId from, NodeId to) const;
   void on_link_fault(const FaultPeriod& fault, Time at);
+  void compare_with_truth(NodeId observer, NodeId member);
   void set_down_since(NodeId id, Time at);
   static std::uint64_t key_of(NodeId from, NodeId to) {
     return std::uint64_t{from.value} << 32 | to.value;
