@@ -11,8 +11,7 @@ namespace ballast::balancing {
 namespace {
 
 void sort_by_hash(std::vector<RingPoint>& points) {
-  std::stable_sort(points.begin(), points.end(),
-                   [](const RingPoint& a, const RingPoint& b) { return a.hash < b.hash; });
+  sort_by(points, [](const RingPoint& point) { return point.hash; });
 }
 
 // The host, a zero byte, and the port if the address has one.
