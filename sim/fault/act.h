@@ -64,6 +64,7 @@ struct SelectorContext {
 struct MissingTargets {
   std::vector<NodeId> nodes_without_timer;  // A FireTimer sets this.
   LinkSet links_without_connection;         // A ResetConnection sets this.
+  bool unflushed_records = false;           // The role `unflushed` has found no node that writes.
 };
 
 // Makes a fault explicit: replaces each selector by nodes, and makes all random choices. If the

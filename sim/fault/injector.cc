@@ -251,21 +251,14 @@ void FaultInjector::retry_waiting_firings(World& world) {
          world.counters().restarts;
 }
 
-// Hundreds of faults may wait for a leader, so the answer is kept until a role changes.
-bool FaultInjector::has_leader() {
-  if (std::exchange(has_leader_version_, roles_.change_count()) != roles_.change_count()) {
-    has_leader_ = static_cast<bool>(roles_.leader(groups_.front().nodes));
-  }
-  return has_leader_;
-}
-
 // Whether a fault that has found no target should look again, which costs more than an event. A
 // failed attempt uses up no random numbers, so it fails again until its inputs change.
 bool FaultInjector::may_have_target(const WaitingFiring& waiting, const World& world) const {
   const std::size_t index = waiting.firing.schedule_index;
-  if (waiting.last_tried_version != target_version(world) ||
-      target_needs_[index].retry_after_each_event)
-    return true;
+  if (waiting.last_tried_version != target_version(world)) return true;
+  // Only the node of the last event can have begun to write.
+  if (waiting.missing.unflushed_records) return world.is_writing(world.last_stepped_node());
+  if (target_needs_[index].retry_after_each_event) return true;
   // This runs after every event, and an event completes at most one handshake.
   if (waiting.handshakes_when_tried != world.tcp().handshakes()) {
     const Tcp::Path opened = world.tcp().last_handshake();
@@ -372,10 +365,12 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   const auto is_writing = [&](NodeId node) { return world.is_writing(node); };
   if (target_needs_[index].leader) roles_.infer_leader(world);
   waiting.last_tried_version = target_version(world);
-  if (target_needs_[index].leader && !has_leader()) return false;
+  if (target_needs_[index].leader && !roles_.leader(members)) return false;
   if (target_needs_[index].unflushed_records &&
-      std::none_of(members.begin(), members.end(), is_writing))
+      std::none_of(members.begin(), members.end(), is_writing)) {
+    waiting.missing.unflushed_records = true;
     return false;
+  }
   if (world.last_event().value < schedule_[index].after_event.value_or(0)) return false;
   Fault fault = schedule_[index];
   bind_trigger_node(fault, firing.trigger_node);

@@ -175,7 +175,6 @@ class FaultInjector {
   void begin(const Firing& firing, World& world);
   // Returns a number that grows whenever a waiting fault may have gained a target.
   std::uint64_t target_version(const World& world) const;
-  bool has_leader();
   bool may_have_target(const WaitingFiring& waiting, const World& world) const;
   bool try_begin(WaitingFiring& waiting, World& world);
   void schedule_dependents(const Firing& firing, FaultBoundary point, Time now);
@@ -193,9 +192,6 @@ class FaultInjector {
   std::vector<Fault> schedule_;
   std::vector<Group> groups_;
   RoleTracker roles_;
-  // has_leader() caches its answer, together with the value of roles_.change_count() at that time.
-  bool has_leader_ = false;
-  std::uint64_t has_leader_version_ = 0;
   DiskDamageLimit damage_limit_;
   std::vector<Stream> streams_;     // Each entry of schedule_ has its own stream.
   std::vector<DueStep> due_steps_;  // This is a heap with the earliest step at the front.

@@ -33,6 +33,20 @@ void keep_random(std::vector<NodeId>& nodes, std::size_t count, Stream& random) 
   nodes.resize(count);
 }
 
+// Some roles compare a node with all others. Comparing it with the best of them gives the same
+// answer, and spares a comparison for each pair. Returns that node, if there is one.
+std::vector<NodeId> strongest_rival(Role role, const std::vector<NodeId>& eligible,
+                                    const SelectorContext& context) {
+  const RoleTracker& roles = context.roles;
+  if (eligible.empty()) return {};
+  if (role == Role::shortest_log)
+    return {std::ranges::min(eligible, {}, [&](NodeId node) { return roles.log_length(node); })};
+  if (role == Role::last_booted)
+    return {std::ranges::max(eligible, {}, [&](NodeId node) { return roles.booted_at(node); })};
+  if (const NodeId leader = roles.leader(context.groups.front().nodes)) return {leader};
+  return {};
+}
+
 // Appends the nodes that have the role, and returns false if there are too few. Chooses at random
 // if more are eligible than needed.
 bool resolve_role(Role role, bool roles_pick_down_nodes, const SelectorContext& context,
@@ -54,9 +68,7 @@ bool resolve_role(Role role, bool roles_pick_down_nodes, const SelectorContext& 
   std::erase_if(eligible, [&](NodeId node) {
     return selected.contains(node) || context.world.is_up(node) == roles_pick_down_nodes;
   });
-  // "shortest_log" and "last_booted" compare only the eligible nodes.
-  const bool is_comparative = role == Role::shortest_log || role == Role::last_booted;
-  const std::vector<NodeId> among = is_comparative ? eligible : members;
+  const std::vector<NodeId> among = strongest_rival(role, eligible, context);
   std::erase_if(eligible, [&](NodeId node) {
     return role == Role::unflushed ? !context.world.is_writing(node)
                                    : !context.roles.has_role(role, node, among);

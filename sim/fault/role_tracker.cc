@@ -162,6 +162,17 @@ Ballot RoleTracker::reported_term(NodeId node) const {
 }
 
 NodeId RoleTracker::leader(const std::vector<NodeId>& among) const {
+  // The members have consecutive numbers.
+  const bool asks_for_members = !among.empty() && among.size() == members_.size() &&
+                                among.front() == members_.front() &&
+                                among.back() == members_.back();
+  if (!asks_for_members) return find_leader(among);
+  if (std::exchange(leader_known_at_, change_count_) != change_count_)
+    leader_of_members_ = find_leader(among);
+  return leader_of_members_;
+}
+
+NodeId RoleTracker::find_leader(const std::vector<NodeId>& among) const {
   if (inferred_leader_ && std::find(among.begin(), among.end(), inferred_leader_) != among.end())
     return inferred_leader_;
   NodeId best;

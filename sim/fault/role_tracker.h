@@ -49,6 +49,7 @@ class RoleTracker {
 
   // The node in office with the highest term among these nodes, if any. It may be frozen or
   // isolated, so that a schedule can first isolate the leader and then crash it.
+  // REQUIRES that `among` is ascending.
   NodeId leader(const std::vector<NodeId>& among) const;
   bool leads(NodeId node) const { return reported_term(node) != Ballot{}; }
   // Whether the node has started an election and has neither won nor stepped down.
@@ -73,6 +74,7 @@ class RoleTracker {
   static bool update_log_position(const Fact& fact, NodeState& state);
   // Returns the term that the node has reported winning, or zero unless it is still in office.
   Ballot reported_term(NodeId node) const;
+  NodeId find_leader(const std::vector<NodeId>& among) const;
   NodeState& mutable_state(NodeId node);
   NodeState state(NodeId node) const {
     return node.value < states_.size() ? states_[node.value] : NodeState{};
@@ -91,6 +93,10 @@ class RoleTracker {
   std::uint64_t messages_since_decay_ = 0;
   NodeId inferred_leader_;
   std::uint64_t change_count_ = 0;
+  // Triggers and waiting faults may ask for the leader of the members after each event, so the
+  // answer is kept for as long as change_count_ stays the same.
+  mutable NodeId leader_of_members_;
+  mutable std::uint64_t leader_known_at_ = 0;
 };
 
 }  // namespace ballast

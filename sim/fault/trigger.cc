@@ -16,7 +16,7 @@ bool selects(const Selector& selector, NodeId node, const std::vector<Group>& gr
       if (is_member && roles.has_role(part.role, node, members)) return true;
     } else {
       for (const Group& group : groups) {
-        if (group.name == part.group && std::ranges::count(group.nodes, node) > 0) return true;
+        if (group.name == part.group && std::ranges::binary_search(group.nodes, node)) return true;
       }
     }
   }

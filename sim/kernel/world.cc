@@ -329,6 +329,7 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   if (effects_.records > 0 && !node.conditions.empty()) report_write_error(node, id, step);
   handler_watch_.leave();
   if (node.has_tcp()) messaging_.finish_tcp_step(event_context());
+  last_stepped_node_ = id;
   if (effects_.reached != 0) node.count_goals(effects_.reached);
   if (effects_.broken_rule) {
     discard(effects_);

@@ -182,6 +182,8 @@ class World {
   Time local_time(NodeId node) const { return machine(node).local_time(now()); }
   // Whether the node has unflushed records.
   bool is_writing(NodeId node) const { return machine(node).is_writing(); }
+  // Returns the node whose handler ran last. REQUIRES that the world has booted.
+  NodeId last_stepped_node() const { return last_stepped_node_; }
   const Pools& pools() const { return pools_; }
   const Network& network() const { return messaging_.network(); }
   const Tcp& tcp() const { return messaging_.tcp(); }
@@ -294,6 +296,7 @@ class World {
   std::uint64_t seed_;
   Scheduler scheduler_;
   NodeId last_sender_;
+  NodeId last_stepped_node_;
   NodeId last_node_;
   std::uint64_t next_condition_ = 1;
   std::vector<Machine> machines_;
