@@ -101,6 +101,7 @@ Checks::Checks(const Checks& other)
     : groups_(other.groups_),
       server_groups_(other.server_groups_),
       kinds_(other.kinds_),
+      stated_by_kind_(other.stated_by_kind_),
       active_(other.active_),
       violations_(std::make_unique<Violations>(*other.violations_)),
       faults_(std::make_unique<FaultTimeline>(*other.faults_)),
@@ -353,6 +354,12 @@ std::uint64_t Checks::decided(const Active& check) const {
   check.own_facts.for_each_index([&](std::size_t) { hears = true; });
   const FactSet& kinds = hears ? check.own_facts : check.facts;
   return check.info.scope == CheckScope::group ? count(kinds, server_groups_) : stated(kinds);
+}
+
+std::uint64_t Checks::stated(const FactSet& kinds) const {
+  std::uint64_t total = 0;
+  kinds.for_each_index([&](std::size_t kind) { total += stated_by_kind_[kind]; });
+  return total;
 }
 
 std::uint64_t Checks::count(const FactSet& kinds, std::size_t groups) const {

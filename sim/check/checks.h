@@ -31,6 +31,7 @@ class Checks {
   [[gnu::always_inline]] void hear(std::size_t group, const StatedFact& heard) {
     Route& route = routes_[group * kinds_ + heard.fact->kind().index];
     ++route.stated;
+    ++stated_by_kind_[heard.fact->kind().index];
     const Handler* each = route.trackers;
     if (each == nullptr) return;
     try {
@@ -113,7 +114,7 @@ class Checks {
   // How much the check has decided; see CheckInfo::counts_decisions.
   std::uint64_t decided(const Active& check) const;
   // The number of facts of these kinds that any node has stated.
-  std::uint64_t stated(const FactSet& kinds) const { return count(kinds, groups_.size()); }
+  std::uint64_t stated(const FactSet& kinds) const;
 
  private:
   using Handler = Subscriptions::Handler;
@@ -164,6 +165,7 @@ class Checks {
   std::vector<Group> groups_;
   std::size_t server_groups_;
   std::size_t kinds_;
+  std::vector<std::uint64_t> stated_by_kind_ = std::vector<std::uint64_t>(kinds_);
   std::vector<Active> active_;
   std::unique_ptr<Violations> violations_;  // checkers point to it, so a move must not relocate it
   std::vector<Member> trackers_;

@@ -16,6 +16,10 @@
 
 namespace ballast {
 
+// Some checks look at every server while they wait. They do so only once in this many events, so
+// that an event costs no more in a large world than in one of sixteen servers.
+constexpr std::uint64_t events_per_scan(std::uint64_t servers) { return 1 + servers / 17; }
+
 // The nodes that the liveness check heals, and from which it then demands progress.
 struct Core {
   // The healed nodes in ascending order. All clients are among them.

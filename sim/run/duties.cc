@@ -128,6 +128,8 @@ class BackgroundWorkWait {
   // after that, and false if they have finished it or the run cannot go on.
   bool wait_for_duties(Duration time) {
     const Time end = saturating_add(run_.world.now(), time);
+    const std::uint64_t scan_interval = events_per_scan(run_.scenario.server_count());
+    std::uint64_t unscanned_events = 0;
     while (!unfinished_duties_.empty() && run_.observer.violations().empty()) {
       const RunExtension::Result result = extension_.step(end);
       if (result == RunExtension::Result::stopped) {
@@ -136,9 +138,11 @@ class BackgroundWorkWait {
       }
       if (result == RunExtension::Result::idle) {
         run_.world.advance(end);
-        return true;
+        if (unscanned_events > 0) update_remaining_work();
+        return !unfinished_duties_.empty();
       }
-      update_remaining_work();
+      unscanned_events = (unscanned_events + 1) % scan_interval;
+      if (unscanned_events == 0) update_remaining_work();
       if (wait_cost_.event_allowances_spent() < WaitCost::max_allowances) continue;
       give_up("wait_too_expensive", "the wait has cost a hundred times as much as the run");
       break;
