@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/kernel/node_size.h"
 #include "sim/kernel/world.h"
 
 // Builds, seeds and boots a world.
@@ -56,7 +57,6 @@ void World::use_tcp(LinkSet links, Duration timeout) {
 }
 
 std::uint64_t World::bytes_of_nodes() const {
-  constexpr std::uint64_t bytes_per_node = 4096;
   constexpr std::uint64_t bytes_per_timer = 96;
   constexpr std::uint64_t bytes_per_open_request = 48;
   std::uint64_t bytes = timers_.slot_count() * bytes_per_timer;

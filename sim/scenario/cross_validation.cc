@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/kernel/node_size.h"
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/router_problems.h"
@@ -75,6 +76,14 @@ class CrossValidator {
       wrong(ErrorCode::too_large, scenario_.groups.front().at,
             "the scenario has " + std::to_string(nodes()) + " nodes; at most " +
                 std::to_string(most) + " are supported in such a network");
+    } else if (const std::uint64_t megabytes = nodes() * bytes_per_node >> 20;
+               megabytes > 2 * scenario_.budget.megabytes) {
+      // A run notices its budget only once its nodes exist, and promises to stay within twice that.
+      wrong(ErrorCode::too_large, scenario_.groups.front().at,
+            formatted("{} nodes take about {} MB before their first event, but budget.megabytes is "
+                      "{}; raise it, or use fewer nodes",
+                      with_commas(nodes()), with_commas(megabytes),
+                      with_commas(scenario_.budget.megabytes)));
     }
     std::uint32_t first = 1;
     for (NodeGroup& group : scenario_.groups) {

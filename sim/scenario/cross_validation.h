@@ -11,9 +11,12 @@
 namespace ballast {
 
 constexpr std::uint32_t max_nodes = 200'000;
-// Other topologies allow fewer nodes, because their routing table is quadratic.
+// Some topologies allow fewer nodes, because finding their routes takes quadratic time; see Routes.
 inline std::uint32_t max_nodes_in(const TopologySpec& topology) {
-  return std::holds_alternative<FullMesh>(topology) ? max_nodes : 2'000;
+  const bool has_few_hubs = std::holds_alternative<FullMesh>(topology) ||
+                            std::holds_alternative<StarGraph>(topology) ||
+                            std::holds_alternative<RouterGraph>(topology);
+  return has_few_hubs ? max_nodes : 2'000;
 }
 
 // The positions of the scenario's sections, for error messages.
