@@ -32,6 +32,24 @@ TEST_CASE("a FlatMap behaves like a std::map") {
                    [](auto& a, auto& b) { return a.first == b.first && a.second == b.second; }));
 }
 
+TEST_CASE("a FlatMap of many pages does not depend on the order of its insertions") {
+  constexpr std::uint64_t count = 5003;  // It is prime, so each stride visits every number.
+  FlatMap<std::uint64_t, std::uint64_t> first;
+  for (const std::uint64_t stride : {std::uint64_t{1}, count - 1, std::uint64_t{1777}}) {
+    FlatMap<std::uint64_t, std::uint64_t> map;
+    for (std::uint64_t i = 0; i < count; ++i) map[i * stride % count * 2] = i * stride % count;
+    std::uint64_t next = 0;
+    for (const auto& [key, value] : map) {
+      REQUIRE((key == 2 * next && value == next));
+      REQUIRE((map.find(key) == &value && map.find(key + 1) == nullptr));
+      ++next;
+    }
+    CHECK((next == count && map.size() == count && map.back().second == count - 1));
+    if (stride == 1) first = map;
+    CHECK((map == first && digest(map) == digest(first)));
+  }
+}
+
 TEST_CASE("a HashMap behaves like a std::map") {
   using Model = std::map<std::uint64_t, std::uint64_t>;
   HashMap<std::uint64_t, std::uint64_t> map;

@@ -37,6 +37,19 @@ TEST_CASE("node sets: union, intersection and difference of all small sets") {
   }
 }
 
+TEST_CASE("link sets: a set of many blocks is their union") {
+  for (std::uint64_t i = 0; i < 500; ++i) {
+    std::vector<LinkBlock> blocks;
+    std::uint64_t expected = 0;
+    for (std::uint64_t block = 0; block < i % 40; ++block) {
+      const std::uint64_t word = draw(mix(i), block);
+      blocks.push_back({nodes_in(word & word >> 8), nodes_in(word >> 16 & word >> 24)});
+      expected |= mask_of({blocks.back().from, blocks.back().to});
+    }
+    REQUIRE(mask_of(LinkSet(blocks)) == expected);
+  }
+}
+
 TEST_CASE("link sets: difference and intersection of random sets") {
   for (std::uint64_t i = 0; i < 5000; ++i) {
     const auto side = [&](std::uint64_t which) { return nodes_in(draw(mix(i), which)); };

@@ -92,7 +92,7 @@ TEST_CASE("clients are cut off from the servers, who still reach each other") {
 }
 
 TEST_CASE("in a majorities-ring each node sees a bare majority, and no two the same") {
-  for (std::uint32_t nodes = 3; nodes <= 13; ++nodes) {
+  for (std::uint32_t nodes = 3; nodes <= 100; nodes += nodes < 13 ? 1 : 17) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
       CAPTURE(nodes);
       const Partitioned partitioned(MajoritiesRing{}, nodes, seed);
