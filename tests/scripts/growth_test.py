@@ -2,6 +2,7 @@
 import json
 import os
 import resource
+import runpy
 import subprocess
 
 import pytest
@@ -19,12 +20,17 @@ def replicas(algorithm, **config):
     return {"s": {"count": 3, "algorithm": algorithm, "config": config}}
 
 
+def large_pool(endpoints):
+    return {"lb": {"algorithm": "balancer", "members": ["web"]},
+            "web": {"algorithm": "endpoint", "count": endpoints}}
+
+
 class Growth(simulator.Case):
-    def megabytes(self, code, **scenario):
+    def megabytes(self, code, command=("run",), **scenario):
         """Runs the scenario, requires an exit code, and returns the most resident memory."""
         (self.folder / "s.json").write_text(json.dumps({"duration": "1s", **scenario}))
         with subprocess.Popen(
-                [simulator.BALLAST, "run", "s.json", "--trace", "none", "--quiet", "--out", "out"],
+                [simulator.BALLAST, *command, "s.json", "--trace=none", "--quiet", "--out=out"],
                 cwd=self.folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                 preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (2 << 30,) * 2)) as child:
             said = " ".join(child.stdout.read().split())
@@ -38,16 +44,44 @@ class Growth(simulator.Case):
         self.assertLess(self.megabytes(0, nodes=groups, workload=LOAD), 400)
 
     def test_a_fault_of_links_is_one_event_and_costs_what_the_traffic_costs(self):
-        pool = {"lb": {"algorithm": "balancer", "members": ["web"]},
-                "web": {"algorithm": "endpoint", "count": 3000}}
+        pool = large_pool(3000)
         for fault in ({"latency": {"add": "2ms"}}, {"loss": {"rate": "1%", "correlation": "9%"}},
                       {"bandwidth": {}}, {"clog": {}}, {"isolate": "web"}, {"bridge": {"node": 2}},
                       {"split": {"nodes": "web"}}, {"flap": {"between": ["web", "web"]}},
-                      {"drop_inbound": "web"}, {"chain": {"nodes": "web"}}):
+                      {"drop_inbound": "web"}, {"chain": {"nodes": "web"}},
+                      {"ring": {"nodes": "web"}}):
             used = self.megabytes(0, nodes=pool, workload=LOAD, check=["liveness"],
                                   faults=[{"at": "800ms", **fault}])
             self.assertLess(used, 120, fault)
             self.assertLess(self.summary()["events"], 500_000, fault)
+
+    def test_a_network_takes_no_memory_for_a_pair_of_nodes(self):
+        # The zones are interleaved, which is the worst case for sets of ranges.
+        zones = [{"name": name, "nodes": list(range(n + 1, 3002, 3))}
+                 for n, name in enumerate("abc")]
+        zones[0]["nodes"].append("c1")
+        links = [{"between": list(pair), "latency": "2ms"} for pair in ("ab", "bc", "ac")]
+        for network in ({"zones": zones, "zone_latency": links, "transport": "tcp"},
+                        {"zones": zones, "topology": {"routers": {"links": links}}},
+                        {"topology": {"star": {"center": 2}}},
+                        {"links": [{"from": "web", "to": "web", "latency": "5ms"}]}):
+            used = self.megabytes(0, ("sweep", "--seeds=1..4", "--jobs=1"), nodes=large_pool(3000),
+                                  workload=LOAD, network=network)
+            self.assertLess(used, 150, list(network))
+
+    def test_a_large_world_stops_near_its_budget_or_is_not_built(self):
+        world = {"nodes": large_pool(10_000), "workload": LOAD, "network": {"transport": "tcp"}}
+        self.assertLess(self.megabytes(2, **world, budget={"megabytes": 70}), 140)
+        self.assertIn("memory_budget_spent", codes_of(self.summary()["reasons"]))
+        self.megabytes(65, **world, budget={"megabytes": 20})
+
+    def test_each_scenario_of_the_script_is_valid(self):
+        script = runpy.run_path(str(simulator.ROOT / "scripts/growth"))
+        for family in script["FAMILIES"].values():
+            for dimension in script["DIMENSIONS"].values():
+                if scenario := dimension(family, script["FACTOR"]):
+                    (self.folder / "s.json").write_text(json.dumps(scenario))
+                    simulator.ballast("validate", self.folder / "s.json")
 
     def test_a_large_state_is_sampled_unless_the_trace_is_full(self):
         pool = {"duration": "1s", "workload": LOAD, "nodes": {
