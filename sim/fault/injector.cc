@@ -236,6 +236,7 @@ void FaultInjector::retry_waiting_firings(World& world) {
       record_unfired(*waiting);
       retire_ended_faults(last_fault_end_);
     } else if (!may_have_target(*waiting, world) || !try_begin(*waiting, world)) {
+      waiting->handshakes_seen = world.tcp().handshakes();
       if (kept_end != waiting) *kept_end = std::move(*waiting);
       ++kept_end;
     }
@@ -259,13 +260,8 @@ bool FaultInjector::may_have_target(const WaitingFiring& waiting, const World& w
   // Only the node of the last event can have begun to write.
   if (waiting.missing.unflushed_records) return world.is_writing(world.last_stepped_node());
   if (target_needs_[index].retry_after_each_event) return true;
-  // This runs after every event, and an event completes at most one handshake.
-  if (waiting.handshakes_when_tried != world.tcp().handshakes()) {
-    const Tcp::Path opened = world.tcp().last_handshake();
-    const LinkSet& awaited = waiting.missing.links_without_connection;
-    if (awaited.contains(opened.from, opened.to) || awaited.contains(opened.to, opened.from))
-      return true;
-  }
+  if (const LinkSet& awaited = waiting.missing.links_without_connection; !awaited.empty())
+    return world.tcp().may_have_connected(awaited, waiting.handshakes_seen);
   for (const NodeId node : waiting.missing.nodes_without_timer) {
     if (!world.is_up(node)) continue;
     if (find_timer(world, node, schedule_[index].action.get<FireTimer>().timer)) return true;
@@ -359,7 +355,7 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   const Firing& firing = waiting.firing;
   const std::size_t index = firing.schedule_index;
   waiting.missing = {};
-  waiting.handshakes_when_tried = world.tcp().handshakes();
+  waiting.handshakes_seen = world.tcp().handshakes();
   // The frequent reasons for a failure are tested first, because they need no copy of the fault.
   const std::vector<NodeId>& members = groups_.front().nodes;
   const auto is_writing = [&](NodeId node) { return world.is_writing(node); };

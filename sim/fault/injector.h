@@ -138,7 +138,7 @@ class FaultInjector {
     // The value of target_version() when no target was last found. While it stays the same, most
     // faults need not try again.
     std::uint64_t last_tried_version = ~std::uint64_t{0};
-    std::uint64_t handshakes_when_tried = 0;
+    std::uint64_t handshakes_seen = 0;
     MissingTargets missing = {};
   };
   // The conditions that a fault needs to find a target, as its selectors show them.

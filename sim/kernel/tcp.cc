@@ -370,7 +370,10 @@ void Tcp::establish(Host& host, Connection& connection) {
   connection.handshake = host.now() - connection.dialled;
   if (opener.timeouts == 0) connection.round_trip = *connection.handshake;  // Karn's rule
   ++handshakes_;
-  last_handshake_ = opener.path;
+  // A caller of may_have_connected() scans all connections at most once for so many handshakes.
+  constexpr std::size_t remembered_handshakes = 256;
+  if (recent_handshakes_.size() == remembered_handshakes) recent_handshakes_.pop();
+  recent_handshakes_.push(opener.path);
   opener.state = State::open;
   acceptor.state = host.machine(opener.path.to) == Machine::listening ? State::open : State::gone;
   resume(host, connection, opener, 0);
@@ -596,6 +599,16 @@ bool Tcp::Connection::is_open_on(const LinkSet& links) const {
   const auto [id, a, b] = flows[0].path;
   return (flows[0].state == State::open || flows[1].state == State::open) &&
          (links.contains(a, b) || links.contains(b, a));
+}
+
+bool Tcp::may_have_connected(const LinkSet& links, std::uint64_t count) const {
+  const std::uint64_t unseen = handshakes_ - count;
+  if (unseen > recent_handshakes_.size()) return true;
+  for (std::size_t i = recent_handshakes_.size() - unseen; i < recent_handshakes_.size(); ++i) {
+    const auto [id, a, b] = recent_handshakes_[i];
+    if (links.contains(a, b) || links.contains(b, a)) return true;
+  }
+  return false;
 }
 
 bool Tcp::has_open(const LinkSet& links) const {

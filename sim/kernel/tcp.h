@@ -163,8 +163,9 @@ class Tcp final : public Sockets {
   // Returns the bytes that wait for a turn at the node's NIC, as NicSpec::backlog counts them.
   std::uint64_t backlog(NodeId node) const;
   std::uint64_t handshakes() const { return handshakes_; }
-  // Returns the path of the latest connection that was established.
-  Path last_handshake() const { return last_handshake_; }
+  // Whether a connection on these links may have been established since handshakes() was `count`.
+  // The answer is exact unless many others have been established meanwhile.
+  bool may_have_connected(const LinkSet& links, std::uint64_t count) const;
   std::uint64_t bytes_held() const { return slots_.size() * 1024 + segments_ * 128; }
 
  private:
@@ -316,7 +317,7 @@ class Tcp final : public Sockets {
   // Holds the number of connections that each listener has room for.
   std::map<std::pair<NodeId, Port>, std::uint32_t> listeners_;
   std::uint64_t handshakes_ = 0;
-  Path last_handshake_;
+  Ring<Path> recent_handshakes_;
   std::uint64_t segments_ = 0;  // Counts those neither delivered nor dropped.
 };
 

@@ -73,6 +73,15 @@ class Transport(Case):
             self.assertEqual(len(self.failures()), lost, (options, more))
             self.assertTrue(all(at < 1.02 for at in self.failures()))
 
+    def test_a_waiting_reset_finds_its_connection_among_simultaneous_handshakes(self):
+        """The first candidate connects to all others at once."""
+        scenario = {"duration": "1s", "network": TCP, "nodes": {"s": {**RAFT, "count": 5}}}
+        times = set()
+        for node in range(1, 6):
+            self.play(scenario, (0, 2), faults=[{"at": "0s", "reset_connection": {"nodes": node}}])
+            times.add(self.records("imposed", "reset_connection")[0]["time"])
+        self.assertEqual(len(times), 1)
+
     def test_an_old_connection_finishes_its_requests(self):
         self.play(pool(2, "200ms", connections={"max_age": "300ms"}), 0)
         self.assertEqual(self.failures(), [])
