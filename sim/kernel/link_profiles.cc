@@ -64,4 +64,12 @@ const Distribution& LinkProfiles::latency(NodeId from, NodeId to) const {
   return *latest;
 }
 
+Duration LinkProfiles::latency_bound(NodeId to) const {
+  Duration bound = behaviours_.front().latency.max();
+  for (const std::uint32_t rule : rules_of(to).as_receiver) {
+    if (rules_[rule].latency) bound = std::max(bound, rules_[rule].latency->max());
+  }
+  return bound;
+}
+
 }  // namespace ballast

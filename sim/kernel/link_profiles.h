@@ -59,6 +59,8 @@ class LinkProfiles {
   const Behaviour& operator[](std::uint32_t number) const { return behaviours_[number]; }
 
   const Distribution& latency(NodeId from, NodeId to) const;
+  // No link to this node takes longer than this.
+  Duration latency_bound(NodeId to) const;
   const RulesOfNode& rules_of(NodeId node) const;
 
  private:

@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "sim/base/sort.h"
 #include "sim/load/dialect.h"
 
 namespace ballast {
@@ -125,9 +126,14 @@ Duration PathLatencies::slowest() const {
   const auto add_link = [&](Duration rest, NodeId from, NodeId to) {
     return std::min(rest + network_->profiles().latency(from, to).min(), max_estimated_wait);
   };
-  const std::vector<NodeId> servers = representative_servers(*network_, servers_);
+  std::vector<NodeId> servers = representative_servers(*network_, servers_);
+  // If each server has a rule of its own, all are representatives. In a mesh, the one with the
+  // slowest rule then usually settles the matter.
+  const auto bound = [&](NodeId to) { return network_->profiles().latency_bound(to); };
+  sort_by(servers, [&](NodeId to) { return -bound(to).ns; });
   Duration slowest;
   for (const NodeId to : servers) {
+    if (!network_->has_routes() && bound(to) <= slowest) break;
     std::vector<std::optional<Duration>> routes;
     if (network_->has_routes())
       routes = network_->original_routes().accumulate_towards<Duration>(to, add_link);
