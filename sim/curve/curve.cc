@@ -109,25 +109,13 @@ class CurveMeasurer {
     known = {load, seed, run.trouble, run.violated, run.ended};
   }
 
-  // Most systems serve about their capacity when they are overloaded. So if that goodput lies in
-  // the lower half of the bracket, the search tries a load just above it, which cuts off more than
-  // the middle would. A system that collapses gives no such hint.
-  static std::uint64_t load_within(const Bracket& known, std::uint64_t goodput_in_overload,
-                                   std::uint64_t precision) {
-    const std::uint64_t middle = known.low + (known.high - known.low) / 2;
-    const std::uint64_t hint = goodput_in_overload * (100 + precision) / 100;
-    if (hint <= known.low) return middle;
-    return std::min(std::max(hint, known.low * (100 + precision) / 100), middle);
-  }
-
-  // Steps by `factor` percent until the answer changes, and then narrows to `precision` percent.
+  // Steps by `factor` percent until the answer changes, and then bisects to `precision` percent.
   // With an `upgraded` scenario, the line stays as it is, and `known` is where the search starts.
   Bracket search(std::size_t line, std::uint64_t load, std::uint64_t factor,
                  std::uint64_t precision, std::uint64_t requests,
                  const Scenario* upgraded = nullptr, Bracket known = {0, 0, 0},
                  std::uint64_t seed_index = 0) {
     const std::uint64_t lowest = std::max(load / 16, least_milli);
-    std::uint64_t goodput_in_overload = 0;
     while (!trials_.out_of_time()) {
       const LoadRun run = run_once(upgraded ? *upgraded : variants_[line], {load},
                                    seeds_[seed_index], requests, LoadPurpose::search);
@@ -136,7 +124,6 @@ class CurveMeasurer {
         known = {load, Ratio{run.invoked - run.unserved(), run.invoked}.of(load), known.high};
       } else {
         known.high = load;
-        goodput_in_overload = goodput_of(run);
         if (!upgraded) lines_[line].lightest_failure = run;
       }
       if (known.high == 0) {
@@ -147,7 +134,7 @@ class CurveMeasurer {
         if (load < lowest) break;
       } else {
         if ((known.high - known.low - 1) * 100 <= known.low * precision) break;
-        load = load_within(known, goodput_in_overload, precision);
+        load = known.low + (known.high - known.low) / 2;
       }
     }
     return known;

@@ -91,7 +91,7 @@ class LoadWindow final : public Recorder, public RunProgress {
 
   // A search need not see the rest of the window if more requests have failed than the whole window
   // allows, or if the backlog has grown by more than the longest queue for which the window was
-  // sized. A quarter of the window is always measured, because its goodput guides the search.
+  // sized. A quarter of the window is always measured, because a trend needs a sample.
   bool may_end_early(Time now) const {
     if (purpose_ != LoadPurpose::search || !is_over(*from, now, requests_ / 4)) return false;
     const RequestCounts at_best{.invoked = requests_, .ok = requests_, .failed = failed.count()};

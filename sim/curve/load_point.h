@@ -81,7 +81,7 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 
 // Says what the caller needs from a run, which does no more than that.
 enum class LoadPurpose : std::uint8_t {
-  search,   // Only keep_up() and the goodput count, so the run ends once it is clearly overloaded.
+  search,   // Only keep_up() counts, so the run ends once it is clearly overloaded.
   metrics,  // The window is complete, but no check runs.
   checked_metrics
 };
