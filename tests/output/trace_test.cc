@@ -172,8 +172,9 @@ TEST_CASE("the windows of a trace fill its cap, and hold each fault if there is 
       if (is_fault) faults.push_back(survey.records());
     }
     const std::uint64_t cap = 1 + random.below(records);
-    const bool is_violated = seed % 3 == 0;
-    const std::vector<TraceWindow> windows = survey.around_faults(cap, is_violated).windows;
+    std::optional<std::uint64_t> violation;
+    if (seed % 3 == 0) violation = faults.emplace_back(random.below(records));
+    const std::vector<TraceWindow> windows = survey.around_faults(cap, violation).windows;
     std::uint64_t kept = 0;
     for (std::size_t i = 0; i < windows.size(); ++i) {
       REQUIRE(
@@ -182,7 +183,6 @@ TEST_CASE("the windows of a trace fill its cap, and hold each fault if there is 
     }
     CHECK(kept == cap);
     CHECK(windows.back().end == records);
-    if (is_violated) CHECK(windows.back().begin <= records - cap / 2);
     if (cap < 4000 * faults.size()) continue;
     for (const std::uint64_t fault : faults) {
       CHECK(std::ranges::any_of(windows, [&](const TraceWindow& each) {

@@ -73,8 +73,7 @@ inline Written write_down(const Scenario& scenario, const RecordingOptions& opti
   recording.finish();
   if (recording.trace().left_out() > 0) {
     RecordingOptions of_repeat = options;
-    of_repeat.selection = recording.trace().survey().around_faults(
-        recording.trace_cap(), written.outcome.verdict == Verdict::violated);
+    of_repeat.selection = recording.trace().survey().around_faults(recording.trace_cap());
     Recording repeat(of_repeat);
     run(scenario, {&repeat});
     repeat.trace().write(trace);

@@ -429,6 +429,15 @@ void write_series(const EndpointLoad& spread, const RunOutcome& outcome,
   directory.write(prefix + "queue.csv", spread.queue_csv(outcome.ended));
 }
 
+// Returns the options for a repeat of the run that `first` has recorded only in part.
+RecordingOptions around_faults(RecordingOptions options, const Recording& first, Verdict verdict) {
+  const TraceSurvey& survey = first.trace().survey();
+  std::optional<std::uint64_t> violation;
+  if (verdict == Verdict::violated) violation = survey.records();  // Most violations end their run.
+  options.selection = survey.around_faults(first.trace_cap(), violation);
+  return options;
+}
+
 }  // namespace
 
 std::string program_log_in(const std::string& folder) {
@@ -465,13 +474,8 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
   const bool exceeds_cap = with_history && recording.trace().left_out() > 0 && !interrupted;
   const bool lacks_story = result.outcome.verdict == Verdict::violated && !teller;
-  RecordingOptions of_repeat{TraceLevel::none};
-  if (exceeds_cap) {
-    of_repeat = wanted;
-    of_repeat.selection = recording.trace().survey().around_faults(
-        recording.trace_cap(), result.outcome.verdict == Verdict::violated);
-  }
-  Recording repeat(of_repeat);
+  Recording repeat(exceeds_cap ? around_faults(wanted, recording, result.outcome.verdict)
+                               : RecordingOptions{TraceLevel::none});
   if (exceeds_cap || lacks_story)
     result.diverged =
         record(scenario, repeat, lacks_story, nullptr).fingerprint != result.outcome.fingerprint;

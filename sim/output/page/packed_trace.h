@@ -71,7 +71,10 @@ class PackedTrace {
   std::string nodes_ = "[]";  // as JSON
   std::vector<Kind> kinds_;
   // A program may give each of its messages another type.
-  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t, std::less<>>
+  struct KindOrder : std::less<std::tuple<OccurrenceKind, std::string_view, std::string_view>> {
+    using is_transparent = void;  // A lookup need not copy the name.
+  };
+  std::map<std::tuple<OccurrenceKind, std::string, std::string_view>, std::size_t, KindOrder>
       kind_numbers_;
   std::string records_;
   std::vector<PackedTexts> fields_;                         // by kind

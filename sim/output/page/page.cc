@@ -145,8 +145,11 @@ PageRun page_run_around(const Scenario& scenario, const Story* story, EventId ev
   Recording first({.trace = options.trace, .trace_cap = options.trace_cap, .page = false});
   RecorderPair both(first, counter);
   run(scenario, {.recorder = &both, .progress = options.progress});
-  if (first.trace().left_out() > 0)
-    options.selection = first.trace().survey().around(counter.count(), first.trace_cap());
+  if (first.trace().left_out() > 0) {
+    const TraceSurvey& survey = first.trace().survey();
+    options.selection = event ? survey.around(counter.count(), first.trace_cap())
+                              : survey.around_faults(first.trace_cap(), counter.count());
+  }
   Recording recording(options);
   const RunOutcome outcome =
       run(scenario,

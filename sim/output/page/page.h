@@ -29,7 +29,8 @@ struct PageRun {
 PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Story* story,
                  const Recording& recording);
 
-// Repeats a run, and keeps the records around an event, by default around the end of the story.
+// Repeats a run, and keeps the records around an event. Without one, it keeps those around the
+// faults and the end of the story.
 PageRun page_run_around(const Scenario& scenario, const Story* story, EventId event = {},
                         RecordingOptions options = {});
 

@@ -66,11 +66,13 @@ void Recording::see(const Occurrence& seen, const World& world) {
   if (seen.what == OccurrenceKind::logged) keep_log_line(seen, world);
 }
 
-// The records that this run has kept show how long a record is.
+// The records that this run has kept show how long a record is. Those around faults tend to be
+// longer, as when a follower catches up, so a fifth of the room is left for that.
 std::uint64_t Recording::trace_cap() const {
   if (trace_cap_ > 0) return trace_cap_;
   const std::uint64_t kept = trace_.records() - trace_.left_out();
-  return std::max<std::uint64_t>(kept * room_for_trace(history_bytes_) / trace_.bytes_kept(), 1);
+  const std::uint64_t room = room_for_trace(history_bytes_) / 5 * 4;
+  return std::max<std::uint64_t>(kept * room / trace_.bytes_kept(), 1);
 }
 
 void Recording::line(const HistoryLine& line) {
@@ -126,17 +128,23 @@ void Recording::sample(const Sample& s) {
 }
 
 // A balancer's state lists all its endpoints. Sampling keeps its cost per step constant.
+// Other observers change how often the world asks for a state, and must not change the trace. So
+// the sampling counts events instead of calls, and only those in a window.
 void Recording::write_state(NodeId node, const Process& process, std::string& state) const {
-  constexpr std::size_t large = 4096, bytes_per_step = 512;
-  if (trace_.is_full()) return;
-  const auto skip = states_to_skip_.find(node);
-  if (skip != states_to_skip_.end() && skip->second > 0) {
-    --skip->second;
-    return;
+  constexpr std::size_t large = 4096, bytes_per_event = 512;
+  if (trace_.has_ended()) return;
+  if (trace_.wants_every_state()) return Recorder::write_state(node, process, state);
+  if (!trace_.wants_next_state()) return;
+  const EventId event = world_->last_event();
+  if (const auto known = large_states_.find(node); known != large_states_.end()) {
+    StateSampling& sampling = known->second;
+    if (std::exchange(sampling.event, event) != event)
+      sampling.is_sampled = sampling.events_to_skip-- == 0;
+    if (!sampling.is_sampled) return;
+    large_states_.erase(known);
   }
   Recorder::write_state(node, process, state);
-  if (state.size() > large && !trace_.wants_every_state())
-    states_to_skip_[node] = state.size() / bytes_per_step;
+  if (state.size() > large) large_states_[node] = {event, true, state.size() / bytes_per_event};
 }
 
 // Each of the two gets the state in its own style. A zero byte, which no JSON has, parts the texts.

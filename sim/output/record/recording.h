@@ -39,7 +39,7 @@ class Recording final : public Recorder {
   bool wants_tiers() const override { return true; }
   bool wants_states() const override { return trace_.wants_states(); }
   bool wants_next_state() const override { return trace_.wants_next_state(); }
-  // Unless the trace is full, a large state is written only at some steps.
+  // Below the level `full`, a large state is written only at some steps.
   void write_state(NodeId node, const Process& process, std::string& state) const override;
   void see(const Occurrence& seen, const World& world) override;
   void begin(const Scenario& scenario, const World& world) override;
@@ -61,6 +61,12 @@ class Recording final : public Recorder {
   void finish();
 
  private:
+  struct StateSampling {
+    EventId event;  // The node's state was last asked for in this event.
+    bool is_sampled = true;
+    std::size_t events_to_skip = 0;
+  };
+
   void keep_log_line(const Occurrence& seen, const World& world);
 
   std::uint64_t trace_cap_;
@@ -68,7 +74,7 @@ class Recording final : public Recorder {
   TraceSink trace_;
   FieldTexts fields_;
   std::map<std::string, std::string> logs_;
-  mutable std::map<NodeId, std::size_t> states_to_skip_;
+  mutable std::map<NodeId, StateSampling> large_states_;
   PackedTrace packed_;
   OccurrenceMask packed_occurrences_ = 0;
   std::ostream* history_;

@@ -39,7 +39,7 @@ class TraceSink {
   bool wants_states() const { return level_ >= TraceLevel::messages; }
   bool wants_next_state() const { return reaches_window_within(selection_.lead); }
   bool wants_every_state() const { return level_ == TraceLevel::full; }
-  bool is_full() const { return window_ == selection_.windows.size(); }
+  bool has_ended() const { return window_ == selection_.windows.size(); }
   bool keeps_next() const { return reaches_window_within(0); }
   void keep_no_more() { window_ = selection_.windows.size(); }
 
@@ -57,7 +57,7 @@ class TraceSink {
 
  private:
   bool reaches_window_within(std::uint64_t more_records) const {
-    return !is_full() && records() + more_records >= selection_.windows[window_].begin;
+    return !has_ended() && records() + more_records >= selection_.windows[window_].begin;
   }
   void append_origin(std::string& out, const Occurrence& seen, const World& world);
   void append_state(std::string& out, const Occurrence& seen);

@@ -1,7 +1,8 @@
 #include "sim/output/record/trace_windows.h"
 
 #include <algorithm>
-#include <span>
+
+#include "sim/base/sort.h"
 
 namespace ballast {
 namespace {
@@ -15,24 +16,17 @@ bool begins_or_ends_fault(const Occurrence& seen) {
   return (mask_of(seen.what) & traced_faults) != 0 && seen.sentence != cpu_overloaded;
 }
 
-// Returns the union of a window of `length` around each mark, and of the `last` one.
-std::vector<TraceWindow> merged_windows(std::span<const std::uint64_t> marks, std::uint64_t length,
-                                        TraceWindow last) {
-  std::vector<TraceWindow> windows;
-  const auto add = [&](TraceWindow window) {
-    if (window.begin >= window.end) return;
-    if (!windows.empty() && window.begin <= windows.back().end) {
-      windows.back().end = window.end;
-    } else {
-      windows.push_back(window);
+std::vector<TraceWindow> union_of(std::vector<TraceWindow> windows) {
+  sort_by(windows, [](const TraceWindow& each) { return each.begin; });
+  std::vector<TraceWindow> merged;
+  for (const TraceWindow& each : windows) {
+    if (!merged.empty() && each.begin <= merged.back().end) {
+      merged.back().end = std::max(merged.back().end, each.end);
+    } else if (each.begin < each.end) {
+      merged.push_back(each);
     }
-  };
-  for (const std::uint64_t mark : marks) {
-    const std::uint64_t begin = mark - std::min(mark, length / 4);
-    add({begin, std::min(begin + length, last.begin)});
   }
-  add(last);
-  return windows;
+  return merged;
 }
 
 // Returns the greatest n up to `cap` for which windows_for(n) have at most `cap` records.
@@ -64,17 +58,25 @@ void TraceSurvey::count(const Occurrence& seen) {
   longest_event_ = std::max(longest_event_, records_ - first_record_of_event_);
 }
 
-TraceSelection TraceSurvey::around_faults(std::uint64_t cap, bool ends_in_violation) const {
+TraceSelection TraceSurvey::around_faults(std::uint64_t cap,
+                                          std::optional<std::uint64_t> violation) const {
   cap = std::min(cap, records_);
-  const std::uint64_t reserved_for_end = ends_in_violation ? cap / 2 : 0;
+  const std::uint64_t for_violation = violation ? cap / 2 : 0;
   const std::uint64_t max_marks =
-      std::max<std::uint64_t>((cap - reserved_for_end) / shortest_useful_window, 1);
+      std::max<std::uint64_t>((cap - for_violation) / shortest_useful_window, 1);
   std::vector<std::uint64_t> marks(std::min<std::uint64_t>(fault_records_.size(), max_marks));
   for (std::size_t i = 0; i < marks.size(); ++i)
     marks[i] = fault_records_[i * fault_records_.size() / marks.size()];
 
   const auto windows_of = [&](std::uint64_t length, std::uint64_t at_end) {
-    return merged_windows(marks, length, {records_ - std::max(at_end, reserved_for_end), records_});
+    std::vector<TraceWindow> windows;
+    if (violation) windows = around(*violation, for_violation).windows;
+    for (const std::uint64_t mark : marks) {
+      const std::uint64_t begin = mark - std::min(mark, length / 4);
+      windows.push_back({begin, std::min(begin + length, records_)});
+    }
+    windows.push_back({records_ - at_end, records_});
+    return union_of(std::move(windows));
   };
   const std::uint64_t length =
       longest_that_fits(cap, [&](std::uint64_t each) { return windows_of(each, each); });

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "sim/kernel/observer.h"
@@ -31,9 +32,11 @@ class TraceSurvey {
   // Both select exactly `cap` records, or all if there are no more. REQUIRES cap > 0.
   //
   // The beginning and the end of each fault get windows of one length, of which a quarter lies
-  // before them. The end of the run gets as many records, or at least half of all if it
-  // `ends_in_violation`. If the windows would be too short to read, only some faults get one.
-  TraceSelection around_faults(std::uint64_t cap, bool ends_in_violation) const;
+  // before them. The end of the run gets as many records. Half of the cap goes to a window around
+  // the record of a `violation`. If the windows would be too short to read, only some faults get
+  // one.
+  TraceSelection around_faults(std::uint64_t cap,
+                               std::optional<std::uint64_t> violation = {}) const;
   // Selects one window that has the record in its middle, as far as the ends of the run allow.
   TraceSelection around(std::uint64_t record, std::uint64_t cap) const;
 

@@ -182,7 +182,7 @@ test("faults become bands, also before the last records", () => {
 
 test("a capped page keeps a stale read from the middle of the run", () => {
   const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "300");
-  assert.ok(run.periodAt(run.story.time) && !run.periodAt(run.end));
+  assert.ok(run.periodAt(run.story.time) && run.periodAt(run.firedFaults[0].time));
   const { text, detail } = opening(run).scenes.at(-1);
   assert.match(text + detail, /^read → \d+\D+n\d\D+\d/);
 });
