@@ -26,7 +26,7 @@ def facts(folder):
         raise NoData(f"inference: {path} is missing; {advice}")
     with open(path, encoding="utf-8") as file:
         if json.loads(next(file))["left_out"]:
-            raise NoData(f"inference: {path} lacks its beginning; {advice}")
+            raise NoData(f"inference: {path} has gaps; {advice}")
         yield from (json.loads(line) for line in file if '"what":"stated"' in line)
 
 

@@ -18,6 +18,8 @@ class Run:
 
     def __init__(self, folder):
         self.summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
+        if self.summary["trace"]["left_out"]:
+            raise RunFailed(f"the trace in {folder} has gaps; raise --trace-cap")
         with open(folder / "trace.jsonl", encoding="utf-8") as file:
             self.trace = [json.loads(line) for line in file]
         begun, self.operations = {}, []

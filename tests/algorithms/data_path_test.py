@@ -25,7 +25,7 @@ class Case(simulator.Case):
         del scenario["expect"], scenario["$schema"]
         for key, options in (changes or {}).items():
             scenario["nodes"][key].setdefault("config", {}).update(options)
-        return self.play(scenario, code, *parts, **more)
+        return self.play(scenario, code, *parts, options="--trace-cap 1000000", **more)
 
     def refused(self, nodes, *values, **more):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", "nodes": nodes, **more}))

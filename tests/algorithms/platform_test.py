@@ -24,7 +24,7 @@ class Run:
 
     def __init__(self, *options, trace="facts", **settings):
         simulator.ballast("run", SCENARIO, *simulator.settings(settings, PATHS), *options,
-                          "--trace", trace, "--out", "out")
+                          "--trace", trace, "--trace-cap", 1_000_000, "--out", "out")
         self.summary = json.loads(pathlib.Path("out/summary.json").read_text())
         assert self.summary["trace"]["left_out"] == 0
         self.trace = pathlib.Path("out/trace.jsonl").read_text().splitlines()

@@ -26,6 +26,7 @@ class Case(simulator.Case):
         settings.update({"faults": faults, "nodes.pager.config": pager, "expect": {}, **dict(more)})
         given = {key: value for key, value in settings.items() if value is not None}
         done = self.ballast("run", SCENARIOS / f"{name}.json", "--out", self.out, "--trace", trace,
+                            "--trace-cap", 1_000_000,
                             *simulator.settings(given, {}), "--json", code=code)
         self.told = json.loads(done.stdout)
         return self.told.get("metrics")

@@ -82,7 +82,7 @@ class Rafts(simulator.Case):
                  "--set", "nodes.server.check_determinism=true")
         traces = ""
         for seed in seeds:
-            self.run_external("busy_operator", "--seed", seed, *words)
+            self.run_external("busy_operator", "--seed", seed, "--trace-cap", 200_000, *words)
             traces += (self.folder / "out/trace.jsonl").read_text()
         for sign in ('"snapshot_taken"', '"snapshot_installed"', 'TimeoutNow"', '"crashed"',
                      '"learners":[1-9]'):
