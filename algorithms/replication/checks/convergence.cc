@@ -156,17 +156,31 @@ class KeysHandedOver final : public Duty {
     rings_ = to.tracker<Rings>();
     to.subscribe<VersionStored, MemberChanged>(this);
   }
-  void on(const VersionStored&, const StatedFact&) { has_news_ = true; }
-  void on(const MemberChanged&, const StatedFact&) { has_news_ = has_changed_ = true; }
+  void on(const VersionStored& stored, const StatedFact&) {
+    if (ring_) changed_keys_.insert(stored.key);
+  }
+  void on(const MemberChanged&, const StatedFact&) { is_ring_outdated_ = has_changed_ = true; }
 
   bool begin(const Healing&) override { return has_changed_; }
+  // This is asked after each event, so it looks only at the keys that have changed.
   std::optional<Debt> debt(const Healing& healing) override {
-    if (std::exchange(has_news_, false)) debt_ = find_debt(healing);
-    return debt_;
+    if (std::exchange(is_ring_outdated_, false)) ring_debt_ = find_common_ring(healing);
+    if (ring_debt_) return ring_debt_;
+    for (const KeyId id : std::exchange(changed_keys_, {})) {
+      if (const auto old = key_debts_.extract(id)) missing_copies_ -= old.mapped().amount;
+      if (std::optional<Debt> owed = debt_of(id, healing)) {
+        missing_copies_ += owed->amount;
+        key_debts_.emplace(id, std::move(*owed));
+      }
+    }
+    if (key_debts_.empty()) return std::nullopt;
+    const Debt& first = key_debts_.begin()->second;
+    return Debt{first.node, first.sentence, missing_copies_};
   }
 
  private:
-  std::optional<Debt> find_debt(const Healing& healing) const {
+  // Sets ring_ if all healed nodes agree on it, and otherwise returns one that is behind.
+  std::optional<Debt> find_common_ring(const Healing& healing) {
     std::vector<NodeId> healed = store_.nodes;
     std::erase_if(healed, [&](NodeId node) { return !healing.has(node); });
     Membership latest;
@@ -176,23 +190,27 @@ class KeysHandedOver final : public Duty {
       return Debt{node, Sentence("{} has not learnt of a change of the ring", node),
                   ~std::uint64_t{0}};
     }
-    const MemberRing ring = Rings::ring_of(store_, latest);
+    ring_ = Rings::ring_of(store_, latest);
+    for (const auto& [id, key] : copies_->keys) changed_keys_.insert(id);
+    return std::nullopt;
+  }
+
+  std::optional<Debt> debt_of(KeyId id, const Healing& healing) const {
+    const Copies::Key& key = *copies_->keys.find(id);
+    const std::vector<NodeId> replicas = ring_->replicas_of(id.value);
     std::optional<Debt> debt;
-    for (const auto& [id, key] : copies_->keys) {
-      const std::vector<NodeId> replicas = ring.replicas_of(id.value);
-      for (const auto& [former, copy] : key.copies) {
-        if (!healing.has(former) || std::ranges::count(replicas, former) > 0) continue;
-        for (const NodeId replica : replicas) {
-          if (!healing.has(replica) || key.on(replica).newest >= copy.newest) continue;
-          if (!debt) {
-            debt = {
-                replica,
-                Sentence("{} is a replica of key {}, but lacks {}, which the former replica {} has",
-                         replica, id, copy.newest, former),
-                0};
-          }
-          ++debt->amount;
+    for (const auto& [former, copy] : key.copies) {
+      if (!healing.has(former) || std::ranges::count(replicas, former) > 0) continue;
+      for (const NodeId replica : replicas) {
+        if (!healing.has(replica) || key.on(replica).newest >= copy.newest) continue;
+        if (!debt) {
+          debt = {
+              replica,
+              Sentence("{} is a replica of key {}, but lacks {}, which the former replica {} has",
+                       replica, id, copy.newest, former),
+              0};
         }
+        ++debt->amount;
       }
     }
     return debt;
@@ -202,8 +220,12 @@ class KeysHandedOver final : public Duty {
   const Copies* copies_ = nullptr;
   const Rings* rings_ = nullptr;
   bool has_changed_ = false;
-  bool has_news_ = false;
-  std::optional<Debt> debt_;
+  bool is_ring_outdated_ = false;
+  std::optional<MemberRing> ring_;
+  std::optional<Debt> ring_debt_;
+  std::set<KeyId> changed_keys_;
+  std::map<KeyId, Debt> key_debts_;
+  std::uint64_t missing_copies_ = 0;  // This is the sum over key_debts_.
 };
 
 const RegisterCheck<KeysHandedOver> keys_handed_over_check({
