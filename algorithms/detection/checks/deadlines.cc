@@ -28,7 +28,7 @@ class DeadlineCheck : public Checker {
   }
 
  protected:
-  // Explains why the observer should have changed its belief by now, if it should.
+  // Explains why the observer should have changed its belief by now, if it has one and should.
   virtual std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const = 0;
 
   const GroundTruth* truth_ = nullptr;
@@ -36,9 +36,9 @@ class DeadlineCheck : public Checker {
  private:
   bool judge(const StatedFact& heard) {
     for (const NodeId member : truth_->members_of_interest(heard.node)) {
-      const GroundTruth::View view = truth_->view(heard.node, member);
-      const auto why = view.belief ? overdue(heard.node, member, heard.at) : std::nullopt;
+      const std::optional<Sentence> why = overdue(heard.node, member, heard.at);
       if (!why) continue;
+      const GroundTruth::View view = truth_->view(heard.node, member);
       raise(heard, "outdated_belief",
             Sentence("{} still lists {} as {}, although {}", heard.node, member, *view.belief, *why)
                 .about(beliefs_about(member)),
@@ -52,9 +52,10 @@ class DeadlineCheck : public Checker {
 // A node can detect a crash on its own, so neither loss nor a partition excuses it.
 class Completeness final : public DeadlineCheck {
   std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const override {
-    const GroundTruth::View view = truth_->view(observer, member);
     const Time crashed = truth_->node(member).down_since;
     if (crashed == GroundTruth::never) return std::nullopt;
+    const GroundTruth::View view = truth_->view(observer, member);
+    if (!view.belief) return std::nullopt;
     if (view.belief->status >= Status::failed) {
       decided();
       return std::nullopt;
@@ -79,12 +80,13 @@ class TimelyRecovery final : public DeadlineCheck {
     const GroundTruth::Node& b = truth_->node(member);
     const Duration bound = std::max(a.guarantees.recovers_within, b.guarantees.recovers_within);
     if (!has_passed(bound, std::max(a.healthy_since, b.healthy_since), now)) return std::nullopt;
-    // A member that does not list the observer owes it no sign of life.
-    if (!truth_->view(member, observer).belief) return std::nullopt;
-    const GroundTruth::View view = truth_->view(observer, member);
     const Time undisturbed_since =
         std::max({a.healthy_since, b.healthy_since, truth_->connected_since(observer, member)});
     if (!has_passed(bound, undisturbed_since, now)) return std::nullopt;
+    // A member that does not list the observer owes it no sign of life.
+    if (!truth_->view(member, observer).belief) return std::nullopt;
+    const GroundTruth::View view = truth_->view(observer, member);
+    if (!view.belief) return std::nullopt;
     if (view.belief->status == Status::alive) {
       if (observer != member) decided();
       return std::nullopt;
