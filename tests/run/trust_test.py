@@ -114,8 +114,8 @@ class KeptTests(Case):
 
 
 class LoggedDuplicates(Case):
-    def test_the_log_explains_a_history_with_many_repeats(self):
-        """Nearly every write is retried, and the budget is too small to search among them all."""
+    def test_a_violation_among_many_repeats_is_named_as_a_duplicate(self):
+        """Nearly every write is retried, and so stands in the log several times."""
         scenario = {
             "duration": "3s", "network": {"latency": {"uniform": ["1ms", "40ms"]}},
             "nodes": {"s": {"count": 3, "algorithm": "raft", "config": {"deduplicate": False}}},
