@@ -2,10 +2,13 @@
 
 #include "sim/base/text.h"
 #include "sim/protocol/host/normalised_state.h"
+#include "sim/run/core.h"
 
 namespace ballast {
 
 void LivelockDetector::record_state(const World& world, std::uint32_t servers) {
+  events_per_sample_ = events_per_scan(servers);
+  if (world.counters().events % events_per_sample_ != 0) return;
   NormalisedState state;
   for (std::uint32_t node = 1; node <= servers; ++node) {
     state.add_word(world.is_up({node}));
@@ -25,6 +28,12 @@ bool LivelockDetector::is_livelock() const {
 }
 
 Sentence LivelockDetector::describe_activity() const {
+  // A sample may miss changes, so it cannot show that the nodes are stuck.
+  if (events_per_sample_ > 1) {
+    return Sentence("a sample of one in {} events showed {} of the nodes, {} of them different{}",
+                    events_per_sample_, counted(state_changes_, "state"),
+                    with_commas(visits_by_state_.size()), is_livelock() ? ": a livelock" : "");
+  }
   if (state_changes_ <= 1) return "no node changed its state meanwhile: they are stuck";
   if (is_livelock()) {
     return "meanwhile the nodes went through " + with_commas(visits_by_state_.size()) + " states " +

@@ -12,6 +12,7 @@ namespace ballast {
 // Counts how often the servers return to the same state, ignoring time and absolute term numbers.
 class LivelockDetector {
  public:
+  // Call this after each event. In a large world it samples them; see events_per_scan().
   void record_state(const World& world, std::uint32_t servers);
   // Returns whether the recorded states repeat, as opposed to standing still or moving on.
   bool is_livelock() const;
@@ -22,6 +23,7 @@ class LivelockDetector {
   std::map<std::uint64_t, std::uint64_t> visits_by_state_;
   std::uint64_t last_state_digest_ = 0;
   std::uint64_t state_changes_ = 0;
+  std::uint64_t events_per_sample_ = 1;
 };
 
 }  // namespace ballast

@@ -266,9 +266,9 @@ class CoreLiveness final : public RunCheck {
         if (try_postpone(deadline)) continue;
         return has_answered_each_class() ? WaitResult::answered : WaitResult::timed_out;
       }
-      if (run_.world.counters().events %
-              (events_between_cost_checks * events_per_scan(core_.left_dead.size())) ==
-          0) {
+      const std::uint64_t interval =
+          events_between_cost_checks * events_per_scan(core_.left_dead.size());
+      if (run_.world.counters().events % interval == 0) {
         if (heal_needed_nodes(deadline)) continue;
         if (const std::optional<WaitResult> end = end_if_too_expensive(cost, deadline)) return *end;
       }
@@ -330,8 +330,7 @@ class CoreLiveness final : public RunCheck {
       deadline.renew(now);
     } else if (deadline.deadline() - now < progress_timeout_ / 2) {
       // Hashing all states is slow, so it begins only when a violation has become likely.
-      if (run_.world.counters().events % events_per_scan(server_count_) == 0)
-        livelock_.record_state(run_.world, server_count_);
+      livelock_.record_state(run_.world, server_count_);
     }
   }
 
