@@ -168,7 +168,7 @@ JsonWriter& JsonWriter::integer(std::int64_t number) {
 }
 
 JsonWriter& JsonWriter::integer(std::uint64_t number) {
-  // Half of the numbers in a trace have one digit.
+  // Many numbers in a trace, such as nodes and terms, have one digit.
   if (number < 10) {
     separate();
     out_ += static_cast<char>('0' + number);

@@ -81,7 +81,7 @@ LinkSet::LinkSet(std::vector<LinkBlock> blocks) {
 }
 
 std::vector<LinkSet::IndexEntry> LinkSet::index_of(std::span<const LinkBlock> blocks) {
-  // Trying this many blocks takes about as long as the two searches in an index.
+  // Most sets have one or two blocks, and should not pay for building an index.
   constexpr std::size_t max_unindexed_blocks = 8;
   std::vector<IndexEntry> index;
   if (blocks.size() <= max_unindexed_blocks) return index;

@@ -257,7 +257,7 @@ void FaultInjector::retry_waiting_firings(World& world) {
 bool FaultInjector::may_have_target(const WaitingFiring& waiting, const World& world) const {
   const std::size_t index = waiting.firing.schedule_index;
   if (waiting.last_tried_version != target_version(world)) return true;
-  // Only the node of the last event can have begun to write.
+  // Only the node of the last step can have begun to write.
   if (waiting.missing.unflushed_records) return world.is_writing(world.last_stepped_node());
   if (target_needs_[index].retry_after_each_event) return true;
   if (const LinkSet& awaited = waiting.missing.links_without_connection; !awaited.empty())

@@ -15,7 +15,7 @@ namespace ballast {
 // Holds the routes for one state of the graph, and never changes.
 //
 // No state is kept for each pair. A *leaf* is a vertex with a single edge, such as a node at its
-// router or at the centre of a star. All its routes lead through its neighbour, so only the other
+// router or an outer node of a star. All its routes lead through its neighbour, so only the other
 // vertices, the *hubs*, have routing tables. A table has one entry for each range of consecutive
 // destinations with the same next hop, so a node of a ring needs at most three.
 class Routes {

@@ -182,7 +182,8 @@ class World {
   Time local_time(NodeId node) const { return machine(node).local_time(now()); }
   // Whether the node has unflushed records.
   bool is_writing(NodeId node) const { return machine(node).is_writing(); }
-  // Returns the node whose handler ran last. REQUIRES that the world has booted.
+  // Returns the node whose handler ran last. Unlike last_node(), this does not change with the
+  // event of a fault. REQUIRES that the world has booted.
   NodeId last_stepped_node() const { return last_stepped_node_; }
   const Pools& pools() const { return pools_; }
   const Network& network() const { return messaging_.network(); }

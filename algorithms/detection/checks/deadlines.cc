@@ -28,7 +28,7 @@ class DeadlineCheck : public Checker {
   }
 
  protected:
-  // Explains why the observer should have changed its belief by now, if it has one and should.
+  // Explains why the observer should have changed its belief by now, or returns nothing.
   virtual std::optional<Sentence> overdue(NodeId observer, NodeId member, Time now) const = 0;
 
   const GroundTruth* truth_ = nullptr;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t buffer_bytes = std::size_t{1} << 20;
 
-// The page adds about a tenth, so that a result stays under 25 MB.
+// The page adds about a tenth, so a result usually stays under 25 MB.
 constexpr std::uint64_t usual_trace_and_history_bytes = 20'000'000;
 // A history is never cut, because `ballast check` needs all of it. A long one leaves the trace this
 // much, which is some ten thousand records.

@@ -84,7 +84,7 @@ void SocketTable::serve_deferred(std::string_view calls) {
   }
 }
 
-// The host takes a socket for no longer readable once it has read the preview. So there is none if
+// After reading a preview, the host marks the socket as not readable. So there is no preview if
 // more bytes or the end of the stream would follow, or if the read would open the window of a peer.
 std::string SocketTable::take_preview(ControlAnswer& answer) {
   const auto heard = by_link_.find(std::exchange(last_heard_, 0));
