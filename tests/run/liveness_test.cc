@@ -436,6 +436,15 @@ TEST_CASE("recurring states are not a livelock if another seed escapes them") {
   check_golden("run/livelock", coincide.violations.front().sentence.text());
 }
 
+TEST_CASE("the states of a large stalled cluster are reported as a sample") {
+  const RunOutcome outcome = run(scenario_from(R"({ "name": "large", "duration": "1s",
+    "nodes": { "server": { "count": 21, "algorithm": "raft",
+      "config": { "election_timeout": "150ms" } } },
+    "workload": { "arrivals": { "poisson": "20/s" } }, "check": [ "liveness" ] })"));
+  REQUIRE(outcome.verdict == Verdict::violated);
+  check_golden("run/sampled_livelock", outcome.violations.front().sentence.text());
+}
+
 TEST_CASE("a request from before the healing must be answered if its client still waits") {
   // No quorum ever answers: latencies are longer than every election timeout.
   Scenario s = scenario("");
