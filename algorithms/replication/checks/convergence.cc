@@ -128,12 +128,13 @@ class ReplicasConverge final : public Checker {
     return replicas;
   }
 
-  Group store_;                                            // without nodes for another algorithm
-  std::optional<std::pair<Membership, MemberRing>> ring_;  // the last one used
-  HashMap<KeyId, std::vector<NodeId>> replicas_;           // in that ring
+  Group store_;  // It has no nodes if the group runs another algorithm.
+  // These cache the ring that was used last, and the replicas of each key in it.
+  std::optional<std::pair<Membership, MemberRing>> ring_;
+  HashMap<KeyId, std::vector<NodeId>> replicas_;
   const Rings* rings_ = nullptr;
   const Copies* copies_ = nullptr;
-  std::map<std::pair<NodeId, NodeId>, Exchange> exchanges_;    // by node and peer
+  std::map<std::pair<NodeId, NodeId>, Exchange> exchanges_;    // The peer comes second.
   std::map<std::pair<NodeId, NodeId>, EventId> judged_until_;  // The lower node comes first.
 };
 
