@@ -51,9 +51,7 @@ struct DirectoryConfig : AlgorithmConfig {
   bool balances() const { return placement == Scheme::least_loaded; }
 
   Traits traits() const override {
-    return {.inactivity_timeout = detector.usual_timeout(),
-            .takes_commands = true,
-            .states_voters = true};
+    return {.inactivity_timeout = detector.usual_timeout(), .states_voters = true};
   }
   void vary(Stream& random, Duration round_trip) override;
   bool can_reach(std::size_t goal) const override;

@@ -54,7 +54,7 @@ std::string connect_listeners(ControllerConfig& config, const Peers& peers,
                                     group->algorithm->has_messages_of(*machines.algorithm));
     };
     if (group == nullptr || !group->serves(Operation::administer) ||
-        !group->traits().takes_commands || !lists_machines()) {
+        !group->algorithm->takes_commands(*group->config) || !lists_machines()) {
       return "directory must name a group that adds and removes the machines on command: their own "
              "group, if it runs raft, multi_paxos or quorum_store, or their shard_directory";
     }

@@ -85,8 +85,10 @@ struct Traits {
   // Whether a group that forwards sends each key to one of its member groups, and finds a node
   // there that serves. The members are then the shards of one store.
   bool splits_keys = false;
-  // Whether sweeps may act as an operator, who sends any Administration about any member.
-  bool takes_commands = false;
+  // Whether sweeps may act as an operator, who sends any Administration about any member. By
+  // default they may if the group serves Operation::administer and does not forward. Ask
+  // AlgorithmInfo::takes_commands() for the result.
+  std::optional<bool> takes_commands = {};
   // Whether `quorums` holds for a group that takes commands, until a node states other voters.
   // Otherwise the quorum is a guess, unless the nodes state Reconfigured at their start.
   bool states_voters = false;

@@ -83,8 +83,7 @@ std::string voters_lost(const MissedDeadline& missed) {
 std::string quorum_guessed(const MissedDeadline& missed) {
   for (std::size_t g = 0; g < missed.run.scenario.groups.size() && !missed.is_all_healed; ++g) {
     const NodeGroup& group = missed.run.scenario.groups[g];
-    const Traits traits = group.traits();
-    if (!traits.takes_commands || traits.states_voters ||
+    if (!group.takes_commands() || group.traits().states_voters ||
         missed.run.observer.voters()[g].are_stated())
       continue;
     return in_quotes(group.name) +

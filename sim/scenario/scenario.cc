@@ -52,7 +52,7 @@ bool Scenario::has(const NodeGroup& group, Ability ability) const {
     case Ability::disk:
       return group.algorithm->writes;
     case Ability::commands:
-      return group.support(Operation::administer).served || group.traits().takes_commands;
+      return group.support(Operation::administer).served || group.takes_commands();
     case Ability::visible_log:
       return group.traits().replicates_log || group.abilities.has(ability);
     case Ability::gray_failures:

@@ -405,6 +405,7 @@ struct NodeGroup {
   Traits traits() const { return traits(config); }
   Traits traits(const std::any& given) const { return algorithm->options(given).traits(); }
   Support support(Operation operation) const { return algorithm->support(config, operation); }
+  bool takes_commands() const { return algorithm->takes_commands(config); }
   // The name of the mutant that the group runs, or "none"; empty if the algorithm has no mutants.
   std::string_view mutant() const {
     return algorithm->mutant == nullptr ? "" : algorithm->mutant(config);

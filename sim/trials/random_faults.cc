@@ -315,7 +315,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   // themselves. A command names the voters in a bit mask, which limits their number.
   constexpr std::uint32_t voter_mask_bits = 64;
   context.takes_commands =
-      first.traits().takes_commands && scenario.groups.size() == 1 && first.count < voter_mask_bits;
+      first.takes_commands() && scenario.groups.size() == 1 && first.count < voter_mask_bits;
   return context;
 }
 

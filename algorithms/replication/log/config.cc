@@ -14,7 +14,9 @@ Traits ReplicaConfig::traits() const {
           .longest_round_trip = lock_clients.empty() ? Duration::max() : lock_hold_limit / 4,
           .quorums = quorum::Grid{1},
           .removes_duplicates = true,
-          .replicates_log = true};
+          .replicates_log = true,
+          // The only command is to move the primary, and the members never change.
+          .takes_commands = false};
 }
 
 void ReplicaConfig::vary(Stream& random, Duration round_trip) {

@@ -56,10 +56,7 @@ struct StoreConfig : AlgorithmConfig, AdmissionControl {
   Support support(Operation) const override { return {.linearizable = false}; }
   // checks/duties.cc says which nodes the liveness check may leave dead.
   Traits traits() const override {
-    return {.inactivity_timeout = timeout * 2,
-            .quorums = quorum::Grid{1},
-            .takes_commands = true,
-            .states_voters = true};
+    return {.inactivity_timeout = timeout * 2, .quorums = quorum::Grid{1}, .states_voters = true};
   }
   // A write has two rounds with two other replicas, and a node answers as many as it begins.
   void adapt_defaults(const CpuCosts& cpu) override {

@@ -76,6 +76,12 @@ Support AlgorithmInfo::support(const std::any& given, Operation operation) const
   return found;
 }
 
+bool AlgorithmInfo::takes_commands(const std::any& given) const {
+  const Traits traits = options(given).traits();
+  return traits.takes_commands.value_or(traits.forwarding == Forwarding::none &&
+                                        support(given, Operation::administer).served);
+}
+
 std::any AlgorithmInfo::connected(std::any given, const Peers& peers) const {
   options(given).connect(peers);
   return given;

@@ -55,6 +55,8 @@ struct AlgorithmInfo {
   }
   // Like AlgorithmConfig::support(), for any operation.
   Support support(const std::any& given, Operation operation) const;
+  // Traits::takes_commands, or else its default.
+  bool takes_commands(const std::any& given) const;
   // A copy of the options after connect(). REQUIRES that the scenario was validated.
   std::any connected(std::any given, const Peers& peers) const;
 };

@@ -64,7 +64,7 @@ struct State {
 
 struct Config : AlgorithmConfig {
   MutantOption<struct BugTag> bug;
-  Traits traits() const override { return {.inactivity_timeout = 300_ms, .takes_commands = true}; }
+  Traits traits() const override { return {.inactivity_timeout = 300_ms}; }
   static constexpr std::string_view name = "changing_paxos";
   static constexpr auto fields = Fields{field("bug", &Config::bug, "The planted mistake.")};
 };
