@@ -87,7 +87,8 @@ WakeDelay wake(const Crash& crash, FaultContext& context) {
 }
 
 WakeDelay begin(const CrashAtWrite& crash, FaultContext& context) {
-  impose(context, crash.nodes, condition::CrashOnWrite{crash.nth, crash.keep, crash.down});
+  impose(context, crash.nodes,
+         condition::CrashOnWrite{crash.nth, crash.keep, crash.down, crash.of});
   return std::nullopt;
 }
 

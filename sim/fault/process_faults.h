@@ -68,6 +68,7 @@ struct CrashAtWrite {
   std::uint64_t nth = 1;
   std::uint64_t keep = 0;  // This many of the step's records become durable.
   std::optional<Duration> down{};
+  std::string of{};
   static constexpr std::string_view name = "crash_at_write";
   static constexpr FaultProperties properties{.ability = Ability::disk};
   static constexpr std::string_view doc =
@@ -82,7 +83,12 @@ struct CrashAtWrite {
             "How many of the step's records become durable: 0 for none, a large number for all."),
       field("down", &CrashAtWrite::down,
             "The time until the node restarts; by default it stays down.")
-          .at_least(0)};
+          .at_least(0),
+      field("of", &CrashAtWrite::of,
+            "Count only the steps with this kind of write: the type of a record, or \"replace\" "
+            "for any record that replaces the journal. For files, the kinds are \"create\", "
+            "\"rename\", \"remove\", \"truncate\" (any change of the size) and \"write\", and a "
+            "step writes them when it syncs them. By default every write counts.")};
 };
 
 struct CrashLoop {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <variant>
 
@@ -58,6 +59,7 @@ struct CrashOnWrite {
   std::uint64_t nth = 1;
   std::optional<std::uint64_t> keep;
   std::optional<Duration> down;  // until it restarts by itself
+  std::string of = {};           // If set, only steps with this kind of write count.
 };
 
 // Each step waits for a service time, one step after the other. The CPU's costs and the work on

@@ -6,6 +6,18 @@
 #include "sim/base/assert.h"
 
 namespace ballast {
+namespace {
+
+// Whether the step, whose records are the last of the journal, has made this kind of write.
+bool has_written(std::string_view kind, const Process& process, const Effects& step) {
+  if (kind == WriteKinds::replace && step.replacing > 0) return true;
+  for (std::uint64_t i = process.journal_size() - step.records; i < process.journal_size(); ++i) {
+    if (process.write_kind(i) == kind) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 const NodeConditions::Imposed& NodeConditions::add(Imposed imposed) {
   kinds_ |= 1u << imposed.what.index();
@@ -70,12 +82,14 @@ bool NodeConditions::refuses_write(NodeFaultCounts& counts) {
   return refuses;
 }
 
-std::optional<condition::CrashOnWrite> NodeConditions::crash_at_write(const Process& process) {
+std::optional<condition::CrashOnWrite> NodeConditions::crash_at_write(const Process& process,
+                                                                      const Effects& step) {
   if (!holds<condition::CrashOnWrite>()) return std::nullopt;
   for (Imposed& each : imposed_) {
     auto* const crash = std::get_if<condition::CrashOnWrite>(&each.what);
     if (crash == nullptr || (!crash->keep && process.handles_write_errors())) continue;
-    if (crash->nth > 0 && --crash->nth == 0) return *crash;
+    if (crash->nth == 0 || (!crash->of.empty() && !has_written(crash->of, process, step))) continue;
+    if (--crash->nth == 0) return *crash;
   }
   return std::nullopt;
 }

@@ -60,7 +60,8 @@ class NodeConditions {
   // Whether this write returns an error. Only a process that handles write errors asks.
   bool refuses_write(NodeFaultCounts& counts);
   // Returns the condition that crashes the node at this write, if any.
-  std::optional<condition::CrashOnWrite> crash_at_write(const Process& process);
+  std::optional<condition::CrashOnWrite> crash_at_write(const Process& process,
+                                                        const Effects& step);
 
  private:
   // REQUIRES holds<C>().

@@ -114,7 +114,7 @@ bool World::crash_if_write_fails(Machine& node, NodeId id, EventId step) {
     return true;
   }
   const std::optional<condition::CrashOnWrite> fault =
-      node.conditions.crash_at_write(*node.process);
+      node.conditions.crash_at_write(*node.process, effects_);
   if (!fault) return false;
   std::uint64_t kept = node.disk.durable();
   if (fault->keep) {

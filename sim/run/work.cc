@@ -44,15 +44,37 @@ void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
   mark_inconclusive(scenario, {"ended_before_faults", text + "its first fault"}, outcome);
 }
 
+// Being armed is enough for a fault to count as fired, which would hide a misspelled kind of write.
+void require_awaited_writes(const Scenario& scenario, RunOutcome& outcome) {
+  if (outcome.counters.node_faults.crashes_on_write > 0) return;
+  for (const FaultRecord& each : outcome.faults) {
+    const auto* crash = each.fault.action.get_if<CrashAtWrite>();
+    if (crash == nullptr || crash->of.empty() || !each.fired || each.fault.optional) continue;
+    Note reason("fault_never_fired",
+                formatted("the fault \"{}\" due at {} never fired: too few steps wrote {}",
+                          CrashAtWrite::name, each.fault.at, in_quotes(crash->of)));
+    reason.with("fault", CrashAtWrite::name).with("at", each.fault.at).with("suppressed", false);
+    mark_inconclusive(scenario, std::move(reason), outcome);
+  }
+}
+
 bool serves_clients(const Scenario& scenario) {
   return std::any_of(scenario.groups.begin(), scenario.groups.end(),
                      [](const NodeGroup& group) { return !group.algorithm->operations.empty(); });
 }
 
+bool has_safety_result(const RunOutcome& outcome) {
+  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
+    return tally.decided > 0 && find_check(tally.property) != nullptr;
+  });
+}
+
 // Explains why a run without clients proves nothing. A scenario that needs no clients, such as one
 // about elections, must name its checks, and each check must have judged something.
 std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunOutcome& outcome) {
-  if (outcome.counters.facts == 0) return Note("no_facts", "no node stated anything");
+  // The checks of `role` and `term` read the nodes' state, and so need no facts.
+  if (outcome.counters.facts == 0 && !has_safety_result(outcome))
+    return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.safety) {
     return Note("no_workload",
@@ -124,12 +146,6 @@ void require_results_of_named_checks(const std::vector<std::string>& names, RunO
   }
 }
 
-bool has_safety_result(const RunOutcome& outcome) {
-  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
-    return tally.decided > 0 && find_check(tally.property) != nullptr;
-  });
-}
-
 // Returns why `linearizable` had nothing to verify, if no safety check verified anything either.
 // Liveness checks do not count, because wrong answers satisfy them too.
 std::optional<Note> why_history_proves_nothing(const RunOutcome& outcome) {
@@ -195,6 +211,7 @@ void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
 
 void detect_vacuous_run(const Scenario& scenario, bool checked, RunOutcome& outcome) {
   require_faults_fired(scenario, outcome);
+  require_awaited_writes(scenario, outcome);
   if (outcome.statistics && !outcome.statistics->converged) {
     outcome.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
   }

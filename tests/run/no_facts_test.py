@@ -1,6 +1,7 @@
 """Finds and explains the bugs of nodes that state no facts."""
 import json
 import pathlib
+import re
 import shlex
 import sys
 
@@ -16,6 +17,18 @@ LOAD = {"arrivals": {"poisson": "100/s"}}
 SCRIPT = {"script": [{"at": "10ms", "server": 1, "write": 4},
                      {"at": "50ms", "server": 1, "read": 0}]}
 LISTS = {"operations": ["read", "write", "append"]}
+# Each node becomes the leader of this term when its timer fires.
+TAKES_TURNS = """import json, sys
+sys.stdin.readline()
+print(json.dumps(dict(protocol=1, name="turns", timers=["lead"])), flush=True)
+for line in map(json.loads, sys.stdin):
+    if line["event"] == "boot":
+        number, state = line["self"], dict(role="follower", term=0)
+        effects = [dict(do="timer", timer="lead", after=str(number * 100) + "ms")]
+    else:
+        effects, state = [], dict(role="leader", term={term})
+    print(json.dumps(dict(effects=effects, state=state)), flush=True)
+"""
 
 
 def store(count=1, workload=None, **config):
@@ -31,6 +44,17 @@ class Terms(simulator.Case):
         self.play(leaders, 1)
         self.require_violation("election_safety", "term 3", "n1", "n2")
         self.play(leaders, 0, check=[{"except": "election_safety"}])
+
+    def test_the_terms_alone_can_acquit(self):
+        """As in a shrunk run, there is no workload."""
+        node = self.folder / "node.py"
+        node.write_text(TAKES_TURNS.format(term="3"))
+        program = shlex.join([sys.executable, "-S", str(node)])
+        self.play({"duration": "400ms", "nodes": {"s": {"count": 2, "program": program}}}, 1)
+        self.command("replay out --fixed --allow-programs", 1)
+        node.write_text(TAKES_TURNS.format(term="number"))
+        self.command("replay out --fixed --keep corpus --allow-programs", 0)
+        self.assertTrue(list(self.folder.glob("corpus/*")))
 
     def test_a_ballot_counts_only_if_it_is_called_unique(self):
         states = [{"role": "leader", "ballot": [3, 1]}]
@@ -75,6 +99,18 @@ class Workloads(simulator.Case):
                   budget={"duration_events": 10}, faults=[{"at": "8s", "crash": 1}])
         require_reason(self.summary(), "ended_before_faults")
 
+    def test_a_crash_that_waits_for_an_unknown_kind_of_write_is_inconclusive(self):
+        for kind, code in ("Put", 0), ("put", 2):
+            crash = {"nodes": 1, "of": kind, "down": "1ms"}
+            self.play(store(), code, faults=[{"at": "0s", "crash_at_write": crash}])
+        require_reason(self.summary(), "fault_never_fired", fault="crash_at_write")
+
+    def test_a_sweep_says_that_it_sends_no_commands_beside_other_groups(self):
+        scenario = store(hello={"operations": ["read", "write", "administer"]})
+        scenario["nodes"]["other"] = store()["nodes"]["s"]
+        self.sweep(scenario, 1, (0, 1, 2), workload=LOAD | {"target": "s"})
+        require_note(self.summary(), "no_operator_commands", setting="nodes.s")
+
     def test_a_sweep_uses_lists_if_the_store_has_them(self):
         self.sweep(store(hello=LISTS), 40, 0)
         self.sweep(store(hello=LISTS, skips=1), 40, 1)
@@ -110,7 +146,7 @@ class Stories(simulator.Case):
     def steps_in(self, story):
         """Returns the lists of a story, without its tables and commands."""
         lines = (self.folder / story).read_text().splitlines(True)
-        return "".join(line for line in lines if line.startswith("- "))
+        return "".join(line for line in lines if re.match(r"- |\d+\. |   ", line))
 
     def test_the_crash_that_lost_a_write_is_named(self):
         self.play(store(1, SCRIPT, skips=1), 1, network={"latency": "1ms"},
@@ -146,4 +182,5 @@ class Stories(simulator.Case):
         self.assertIn(violation["code"], ("stale_read", "lost_write"))
         self.assertRegex(violation["sentence"], "n[12]")
         self.assertNotIn("n3", violation["sentence"])
-        self.assertNotIn("- n3 ", self.steps_in("out/violation.md"))
+        steps = json.loads((self.folder / "out/story.json").read_text())["steps"]
+        self.assertNotIn("n3", [each["node"] for step in steps for each in step])

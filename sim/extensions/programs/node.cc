@@ -219,6 +219,9 @@ class ProgramNode final : public Process {
   std::string_view record_name(std::uint64_t index) const override {
     return journal_[index - dropped_].type;
   }
+  std::string_view write_kind(std::uint64_t index) const override {
+    return is_hosted_ ? write_kind_of(journal_[index - dropped_]) : record_name(index);
+  }
   void write_record(std::uint64_t index, JsonWriter& w) const override {
     const Item& record = journal_[index - dropped_];
     if (!is_hosted_ || !is_file_record(record.type)) return write_body(w, record.body);
@@ -337,6 +340,8 @@ class ProgramNode final : public Process {
     for (const Value& line : get(answer, "log").children)
       log_.push_back({line.children[0].text, line.children[1].truth});
     context.effects->log = &log_;
+    for (const Value& goal : get(answer, "goals").children)
+      context.effects->reached |= std::uint64_t{1} << integer_of(goal).value_or(0);
     if (const Value* why = answer.find("refused")) throw ProgramError{not_covered, why->text};
     if (const Value* why = answer.find("real_change"))
       throw ProgramError{changes_real_file, why->text};

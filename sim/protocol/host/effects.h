@@ -54,6 +54,17 @@ struct LogLine {
   bool is_notable = false;  // the scenario has a pattern for it
 };
 
+// The kinds of writes that a fault can wait for, beside the types of a node's own records.
+struct WriteKinds {
+  static constexpr std::string_view replace = "replace";  // A record replaces the journal.
+  // The others are changes of files.
+  static constexpr std::string_view create = "create";
+  static constexpr std::string_view rename = "rename";
+  static constexpr std::string_view remove = "remove";
+  static constexpr std::string_view truncate = "truncate";
+  static constexpr std::string_view write = "write";
+};
+
 // The effects of one step. Timers act at once, and messages that are sent ahead leave at once.
 // Facts and messages, in this order, leave when the records of this and all earlier steps of the
 // node are durable.

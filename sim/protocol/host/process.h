@@ -158,6 +158,8 @@ class Process {
   virtual void add_state_to(NormalisedState&) const {}
   // The record numbered `index` from 0, for traces.
   virtual std::string_view record_name(std::uint64_t index) const = 0;
+  // What a fault calls the record: its name, or one of the WriteKinds for a change of a file.
+  virtual std::string_view write_kind(std::uint64_t index) const { return record_name(index); }
   virtual void write_record(std::uint64_t index, JsonWriter& w) const = 0;
 };
 

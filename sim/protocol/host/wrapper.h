@@ -80,6 +80,9 @@ class ProcessWrapper : public Process {
     return inner_->metrics(members);
   }
   void add_state_to(NormalisedState& shape) const override { inner_->add_state_to(shape); }
+  std::string_view write_kind(std::uint64_t index) const override {
+    return inner_->write_kind(index);
+  }
   std::string_view record_name(std::uint64_t index) const override {
     return inner_->record_name(index);
   }

@@ -9,6 +9,7 @@
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/protocol/host/effects.h"
 
 namespace ballast::external {
 namespace {
@@ -181,6 +182,17 @@ Item FileChange::record() const {
 
 std::optional<FileChange> file_change(const Item& record) {
   return is_file_record(record.type) ? change_in(record.type, parsed(record.body)) : std::nullopt;
+}
+
+std::string_view write_kind_of(const Item& record) {
+  // Most records are pages of data, which need not be parsed.
+  if (record.type == record_types[static_cast<std::size_t>(FileChange::Kind::write)])
+    return WriteKinds::write;
+  const std::optional<FileChange> change = file_change(record);
+  if (!change) return record.type;
+  if (change->kind == FileChange::Kind::size) return WriteKinds::truncate;
+  if (change->removed.empty()) return WriteKinds::create;
+  return change->added.empty() ? WriteKinds::remove : WriteKinds::rename;
 }
 
 std::vector<FileChange> read_changes(const Value& records) {

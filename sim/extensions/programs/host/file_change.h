@@ -52,6 +52,8 @@ inline std::string parent_of(const std::string& name) { return name.substr(0, na
 inline bool is_file_record(std::string_view type) { return type.starts_with("file_"); }
 // Nothing for a record of another type.
 std::optional<FileChange> file_change(const Item& record);
+// Returns one of the WriteKinds for a change of a file, and the type of any other record.
+std::string_view write_kind_of(const Item& record);
 // Both use an array of {"type": ..., "body": ...}, as in the journal of the event `boot`.
 std::vector<FileChange> read_changes(const Value& records);
 void write_changes(JsonWriter& w, std::span<const FileChange> changes);

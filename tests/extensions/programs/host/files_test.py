@@ -27,13 +27,13 @@ EMPTY = "f = new('a'); os.sync(); "
 
 
 class Crashes(Case):
-    def outcomes(self, change, look="read('a')", faults=(POWER_LOSS,), seeds=12):
+    def outcomes(self, change, look="read('a')", faults=(POWER_LOSS,), seeds=12, code=0):
         """The values that `look` has after the faults, over all seeds."""
         server = {"program": python("-c", NODE, change, look), "threads": True}
         script = [{"at": "500ms", "write": 1}, {"at": "50s", "read": 0}]
         found, self.told = set(), ""
         for seed in range(1, seeds + 1):
-            self.play({"duration": "51s", "seed": seed, "nodes": {"server": server}}, 0,
+            self.play({"duration": "51s", "seed": seed, "nodes": {"server": server}}, code,
                       options="--trace full", disk={"flush": "10ms"}, faults=list(faults),
                       workload={"script": script, "retry_after": None})
             lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
@@ -41,6 +41,35 @@ class Crashes(Case):
             found.add(own[-1]["state"].get("found"))
             self.told += " ".join(each.get("files", each.get("how", "")) for each in own)
         return found
+
+    def test_a_story_shows_the_step_that_destroyed_the_file_of_a_write(self):
+        save = "f = new('a'); os.write(f, b'%d' % event['value']); os.sync(); "
+        for change in ("os.remove('a')", "os.ftruncate(f, 0)", "os.pwrite(f, b'x', 0)",
+                       "os.rename('a', 'b'); os.sync(); new('c'); os.rename('c', 'b')"):
+            server = {"program": python("-c", NODE, save + change + "; os.sync()", "0"),
+                      "threads": True}
+            script = [{"at": "500ms", "write": 7}, {"at": "900ms", "read": 0}]
+            # The node answers each read with 1, which is the older value.
+            self.play({"duration": "1s", "nodes": {"server": server}}, 1,
+                      workload={"script": [{"at": "100ms", "write": 1}, *script]})
+            steps = json.loads((self.folder / "out/story.json").read_text())["steps"]
+            claims = {each["claim"]["is"]: each["claim"] for step in steps for each in step}
+            self.assertEqual(claims["dropped"]["how"], "file_gone", change)
+            self.assertEqual(claims["acknowledged"]["recorded_by"], [])
+
+    def test_a_crash_can_wait_for_one_kind_of_change(self):
+        """Each change is synced on its own, so the crash comes after the one that it waits for."""
+        change = "; os.sync(); ".join(["f = new('a')", "os.write(f, b'xy')", "os.ftruncate(f, 1)",
+                                       "os.rename('a', 'b')", "os.remove('b')", "new('c')", "0"])
+        files_after = {"create": ["", None], "write": ["xy", None], "truncate": ["x", None],
+                       "rename": [None, "x"], "remove": [None, None]}
+        read_all = "json.dumps([read('a'), read('b'), read('c')])"
+        for kind, files in files_after.items():
+            crash = {"nodes": 1, "of": kind, "keep": 9, "down": "1s"}
+            # The write is never answered, so the run is inconclusive.
+            found = self.outcomes(change, read_all, [{"at": "0s", "crash_at_write": crash}],
+                                  seeds=1, code=2)
+            self.assertEqual(found, {json.dumps([*files, None])}, kind)
 
     def test_an_append_is_lost_or_kept_or_keeps_only_its_size(self):
         self.assertEqual(self.outcomes(EMPTY + "os.write(f, b'ab')"), {"", "ab", "\0\0"})
@@ -70,9 +99,9 @@ class Crashes(Case):
         self.play({"duration": "10s", "nodes": {"server": server}}, 1, workload={"script": script},
                   faults=[POWER_LOSS | {"at": f"{at}s"} for at in range(1, 9)])
         story = (self.folder / "out/violation.md").read_text().replace("\\", "")
-        self.assertRegex(story, r"(?m)^- n1 .* 7 .* fsync")
+        self.assertRegex(story, r"(?s)s: n1 got write 7\b.*file_write.*fsync")
         for second in 4, 7, 8:  # the last ones may have done the harm, if the first was a kill
-            self.assertRegex(story, rf"(?m)^- n1 \D*{second}\.000 s")
+            self.assertRegex(story, rf"At {second}\.000 s: n1 crashed")
         self.assertNotIn("host_synced", story)
 
     def test_a_renamed_folder_takes_its_files_along(self):
@@ -130,7 +159,7 @@ while ctypes.memset(page, 120, 1) and c.fsync(f): pass"""
                   verb="sweep", options="--seeds 1..4 --shrink 0s", faults=[POWER_LOSS],
                   workload={"script": [{"at": "500ms", "write": 1}, {"at": "8s", "read": 0}]})
         story, = self.folder.glob("out/failures/*/violation.md")
-        self.assertRegex(story.read_text(), r"(?m)^- n1 \D*1\.000 s.* a\.db")
+        self.assertRegex(story.read_text(), r"At 1\.000 s: n1 .* a\.db")
 
     def test_corruption_flips_a_bit(self):
         rot = {"nodes": 1, "on_recovery": "undetected", "bounded": False}
