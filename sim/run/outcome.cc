@@ -9,6 +9,21 @@
 namespace ballast {
 namespace {
 
+// Two groups of real servers may have the same name, but each has goals of its own.
+std::uint64_t times_reached(const AlgorithmInfo& algorithm, std::size_t goal,
+                            const Scenario& scenario, const World& world) {
+  std::uint64_t count = 0;
+  std::uint32_t first_node = 1;
+  for (const NodeGroup& group : scenario.groups) {
+    for (std::uint32_t i = 0; i < group.count && group.algorithm == &algorithm; ++i) {
+      const auto& reached = world.machine({first_node + i}).goals_reached;
+      if (!reached.empty()) count += reached[goal];
+    }
+    first_node += group.count;
+  }
+  return count;
+}
+
 std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world) {
   std::vector<GoalTally> all;
   std::vector<const AlgorithmInfo*> seen;
@@ -35,11 +50,7 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
                       options.can_reach(goal) && !lacks_operation,
                       demanded,
                       info.if_idle};
-      for (std::uint32_t node = 1, last = scenario.server_count(); node <= last; ++node) {
-        const auto& reached = world.machine({node}).goals_reached;
-        const bool runs_algorithm = world.process({node}).algorithm() == group.algorithm->name;
-        if (runs_algorithm && !reached.empty()) tally.count += reached[goal];
-      }
+      tally.count = times_reached(*group.algorithm, goal, scenario, world);
       all.push_back(tally);
     }
   }

@@ -492,7 +492,7 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
     }
   }
   for (const char* key :
-       {"log", "report", "ended", "stopped", "last_words", "refused", "real_change"}) {
+       {"log", "goals", "report", "ended", "stopped", "last_words", "refused", "real_change"}) {
     if (node.is_hosted) object.take(key);
   }
   object.finish();

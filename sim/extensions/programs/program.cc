@@ -89,6 +89,7 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
       Blob(hello.name + (find_algorithm(hello.name) == nullptr ? "" : " (program)")).bytes();
   info.summary = hello.summary;
   info.operations = hello.operations;
+  info.goals = hello.goals;
   info.timers = timers;
   info.config.defaults = Settings(program);
   info.config.read = read_options;
@@ -110,7 +111,6 @@ Traits Settings::traits() const {
           .non_voters_stand = hello.non_voters_stand,
           .removes_duplicates = hello.removes_duplicates,
           .uses_tcp = program->server() != nullptr,
-          .takes_commands = std::ranges::count(hello.operations, Operation::administer) > 0,
           .term_field = hello.term_field};
 }
 

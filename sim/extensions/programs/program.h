@@ -46,6 +46,7 @@ struct Hello {
   bool tolerates_disruptive_servers = false;
   bool non_voters_stand = false;
   std::string term_field{Traits{}.term_field};
+  std::vector<GoalInfo> goals;  // Only a real server has these; see ServerSpec::coverage.
 };
 
 // An event and the program's answer.

@@ -112,6 +112,7 @@ class ServerChannel final : public Channel {
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
     watch_port();
     incarnation_->write_members(w.end_array().key("log").raw(log));
+    if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));
     const ReadySpec& ready = spec_.ready;
     if (!seen_.is_ready && (seen_.has_ready_line || !ready.log.pattern))
       seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
@@ -141,6 +142,11 @@ class ServerChannel final : public Channel {
     bool is_notable = spec_.highlight.search(line).has_value();
     if (is_notable) note_use(unmatched("highlight"));
     seen_.has_ready_line = seen_.has_ready_line || spec_.ready.log.search(line);
+    for (std::uint32_t goal = 0; goal < spec_.coverage.members.size(); ++goal) {
+      if (!spec_.coverage.members[goal].value.search(line)) continue;
+      reached_goals_.push_back(goal);
+      is_notable = true;
+    }
     for (const auto& [role, regex, at] : spec_.roles.members) {
       const auto groups = regex.search(line);
       if (!groups) continue;
@@ -177,6 +183,7 @@ class ServerChannel final : public Channel {
     bool has_listened = false, has_ended = false;
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
+  std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   std::string answer_;
 };
 

@@ -120,6 +120,25 @@ bool check_facts(const ServerSpec& spec, Reader& r) {
   return good;
 }
 
+bool check_coverage(const ServerSpec& spec, Reader& r) {
+  const Reader::Level level = r.enter("coverage");
+  bool good = true;
+  for (const auto& [name, regex, at] : spec.coverage.members) {
+    if (!is_plain_name(name)) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{} has the goal {}; expected a name such as \"snapshot_sent\"",
+                               r.path(), in_quotes(name)));
+    } else if (regex.source.empty()) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{}.{} needs the pattern of a log line", r.path(), name));
+    }
+  }
+  if (spec.coverage.members.size() <= max_goals) return good;
+  return r.error(ErrorCode::too_large, spec.coverage.members[max_goals].at,
+                 formatted("{} has {} goals; a group can have {}", r.path(),
+                           spec.coverage.members.size(), max_goals));
+}
+
 }  // namespace
 
 bool read(const Value& v, Regex& out, Reader& r, const Limits&) {
@@ -170,6 +189,7 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   ServerSpec spec;
   bool good = read(given, spec, r);
   good = check_facts(spec, r) && good;
+  good = check_coverage(spec, r) && good;
   if (!history::parse_consistency(spec.consistency)) {
     const Reader::Level level = r.enter("consistency");
     good = r.wrong(get(given, "consistency"), "a model of `ballast list consistency`");
@@ -243,6 +263,8 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   if (!hello.linearizable) hello.consistency = spec.consistency;
   for (const auto& [name, values, at] : spec.vary.members)
     hello.vary.push_back({name, parsed(to_json(values)).children});
+  for (const auto& goal : spec.coverage.members)
+    hello.goals.push_back({Blob(goal.key).bytes(), ""});
   if (!spec.client) return hello;
   if (!spec.client->program.empty())
     hello.operations = Program::of(client_launch(launch, *spec.client)).hello().operations;

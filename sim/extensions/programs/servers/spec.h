@@ -165,6 +165,7 @@ struct ServerSpec {
   Named<Regex> roles;
   Named<Regex> facts;
   Regex highlight;
+  Named<Regex> coverage;
   std::optional<ClientSpec> client;
   Duration max_timeout{2'000'000'000};
   std::string consistency = "linearizable";
@@ -197,6 +198,9 @@ struct ServerSpec {
             "for each field."),
       field("highlight", &ServerSpec::highlight,
             "For a server: the pattern of further log lines that a story should quote."),
+      field("coverage", &ServerSpec::coverage,
+            "For a server: up to 64 coverage goals by name, each with the pattern of the log line "
+            "that reaches it. A sweep lists the goals that no run has reached."),
       field("client", &ServerSpec::client, "For a server: how the workload's requests reach it."),
       field("max_timeout", &ServerSpec::max_timeout,
             "For a server: its longest timeout for a silent peer. Random faults scale with it.")

@@ -157,6 +157,16 @@ class Logs(ServerCase):
         note, = notes_in(self.summary(), "unused_files_or_patterns")
         self.assertCountEqual(re.findall(names, note["message"]), always)
 
+    def test_a_sweep_counts_the_goals_of_each_group_on_their_own(self):
+        scenario = store(coverage={"started": "starting empty", "compacted": "compacting"})
+        scenario["nodes"]["other"] = server("print('compacting')", coverage={"idle": "never"})
+        scenario["workload"] = {"target": "s"}
+        self.sweep(scenario, 2, (0, 2), options="--profile none", duration="500ms")
+        self.assertEqual({each["goal"]: each["runs"] for each in self.summary()["coverage"]},
+                         {"started": 2, "compacted": 0, "idle": 0})
+        self.play_error(store(coverage={"no pattern": ""}), "wrong_value", "coverage")
+        self.play_error(store(coverage={f"g{i}": "x" for i in range(65)}), "too_large", "64")
+
     def test_a_story_shows_the_body_of_an_answer_with_long_headers(self):
         answer = r"'200 OK\r\nx: ' + 'x' * 600 + '\r\n\r\n' + values.get(key, '0 was lost')"
         self.play(store(answer), 1, workload=SCRIPT, faults=RESTART)
@@ -170,7 +180,7 @@ class Logs(ServerCase):
 
     def test_the_story_quotes_the_log(self):
         scenario = store(highlight="empty") | {"workload": SCRIPT, "faults": RESTART}
-        logged = r"n1 \D*0\.510 s: starting empty"
+        logged = r"0\.510 s: n1 \D*starting empty"
         self.assertRegex(self.play(scenario, 1), f"{ANSWER_TO_THE_WRITE}.*{logged}")
         trace = (self.folder / "out/trace.jsonl").read_text()
         self.assertIn('"what":"logged","line":"PUT /0=7"', trace)
