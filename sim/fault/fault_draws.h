@@ -13,13 +13,16 @@ namespace ballast {
 
 // Numbers the random streams that generate faults. Changing a number gives each seed other faults.
 struct NemesisStream {
-  // This stream decides whether a run gets the fault family `event_driven`, `combined` or neither.
+  // This stream decides whether a run gets the fault family `event_driven`.
   static constexpr std::uint64_t special_family = ~std::uint64_t{0};
-  // This stream chooses the fault families of a run that gets neither.
+  // This stream chooses the fault families of a run that does not.
   static constexpr std::uint64_t ordinary_families = 0;
   static constexpr std::uint64_t of(Family family) {
     return static_cast<std::uint64_t>(family) + 1;
   }
+  // This stream chooses the episodes of a run and their times. Each episode has a stream too.
+  static constexpr std::uint64_t episodes = 1000;
+  static constexpr std::uint64_t of_episode(std::uint64_t number) { return episodes + 1 + number; }
 };
 
 struct TargetOdds {
@@ -56,10 +59,8 @@ struct OperatorOdds {
 class FaultDraws {
  protected:
   FaultDraws(const Profile& profile, const NemesisContext& context, std::uint64_t seed,
-             Family family)
-      : profile_(profile),
-        context_(context),
-        random_(seed, Purpose::nemesis, NemesisStream::of(family)) {}
+             std::uint64_t stream)
+      : profile_(profile), context_(context), random_(seed, Purpose::nemesis, stream) {}
 
   bool chance(Ratio probability) { return probability.happens(random_.next()); }
   // Decides between two symmetric cases, such as the directions of a link.
@@ -72,6 +73,15 @@ class FaultDraws {
     const std::uint64_t shortest = Ratio{range.min, 100}.of(timeout) + 1;
     const std::uint64_t longest = std::max(shortest, Ratio{range.max, 100}.of(timeout));
     return {static_cast<std::int64_t>(log_uniform(random_, shortest, longest))};
+  }
+  // The added nanosecond keeps the lower bound positive, as a log-uniform draw requires.
+  Duration draw_time_between(Duration shortest, Duration longest) {
+    return log_uniform_time(random_, shortest + Duration{1}, longest + Duration{1});
+  }
+  // A trip is the usual time for one exchange of messages between the nodes.
+  Duration time_of_trips(Ratio count) const { return scale_time(context_.trip_time, count); }
+  Duration draw(TripRange range) {
+    return draw_time_between(time_of_trips(range.min), time_of_trips(range.max));
   }
   // Draws a uniform time from 0 to `longest`.
   Duration draw_time_up_to(Duration longest) {
@@ -153,10 +163,8 @@ class FaultDraws {
   Stream random_;
 };
 
-// These draw the schedules of the families `event_driven` and `combined`.
+// Draws the schedule of the family `event_driven`.
 std::vector<Fault> event_driven_faults(const Profile& profile, const NemesisContext& context,
                                        std::uint64_t seed);
-std::vector<Fault> combined_faults(const Profile& profile, const NemesisContext& context,
-                                   std::uint64_t seed);
 
 }  // namespace ballast

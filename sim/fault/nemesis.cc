@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/fault/episodes/episodes.h"
 #include "sim/fault/fault_draws.h"
 #include "sim/fault/nemesis_odds.h"
 
@@ -14,7 +15,7 @@ class FamilyGenerator : FaultDraws {
  public:
   FamilyGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed,
                   Family family)
-      : FaultDraws(profile, context, seed, family),
+      : FaultDraws(profile, context, seed, NemesisStream::of(family)),
         mean_gap_(draw_mean(profile.interval)),
         mean_duration_(draw_mean(profile.duration)),
         process_kill_random_(seed, Purpose::refusal, static_cast<std::uint64_t>(family)),
@@ -464,8 +465,7 @@ FaultAction FamilyGenerator::draw_action(Family family) {
       }
       return draw_link_fault(family);
     case Family::event_driven:
-    case Family::combined:
-      break;  // These have generators of their own.
+      break;  // This family has a generator of its own.
   }
   return Restart{};
 }
@@ -476,22 +476,34 @@ std::string TimeoutMultiples::problem() const {
   return max < min ? "max must not be less than min" : "";
 }
 
+std::string Profile::problem() const {
+  const bool fits = dense_share.numerator <= dense_share.denominator &&
+                    !(Ratio{dense_share.denominator - dense_share.numerator,
+                            dense_share.denominator} < episode_share);
+  if (!fits) return "dense_share and episode_share must not add up to more than 1";
+  if (episode_share.is_zero() || allows_episodes(*this)) return {};
+  return "episode_share needs a family that one of the episodes uses: partition for failover and "
+         "leader_changes, pause for late_wakeup, crash for recovery, or torn for rare_write";
+}
+
+std::vector<Family> extra_family(const Profile& profile, Stream& random) {
+  std::vector<Family> families = profile.families;
+  std::erase(families, Family::triggered);
+  std::erase(families, Family::event_driven);
+  if (families.empty() || !SwarmOdds::extra_family.happens(random.next())) return {};
+  return {families[random.below(families.size())]};
+}
+
 std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed) {
   Stream random(seed, Purpose::nemesis, NemesisStream::ordinary_families);
   std::vector<Family> families = profile.families;
   // Triggered faults are enabled independently of the other families.
   const bool has_triggered = std::erase(families, Family::triggered) > 0;
   const bool has_event_driven = std::erase(families, Family::event_driven) > 0;
-  const bool has_combined = std::erase(families, Family::combined) > 0;
   Stream special_random(seed, Purpose::nemesis, NemesisStream::special_family);
-  const bool event_driven =
-      profile.event_driven_share.happens(special_random.next()) && has_event_driven;
-  const bool combined = profile.combined_share.happens(special_random.next()) && has_combined;
-  if (event_driven || combined) {
-    std::vector<Family> chosen;
-    if (!families.empty() && SwarmOdds::extra_family.happens(special_random.next()))
-      chosen = {families[special_random.below(families.size())]};
-    chosen.push_back(event_driven ? Family::event_driven : Family::combined);
+  if (profile.event_driven_share.happens(special_random.next()) && has_event_driven) {
+    std::vector<Family> chosen = extra_family(profile, special_random);
+    chosen.push_back(Family::event_driven);
     std::stable_sort(chosen.begin(), chosen.end());
     return chosen;
   }
@@ -514,15 +526,19 @@ std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed)
 
 std::vector<Fault> draw_fault_schedule(const Profile& profile, const NemesisContext& context,
                                        std::uint64_t seed) {
+  return faults_of_families(enabled_families(profile, seed), profile, context, seed);
+}
+
+std::vector<Fault> faults_of_families(const std::vector<Family>& families, const Profile& profile,
+                                      const NemesisContext& context, std::uint64_t seed) {
   std::vector<Fault> all;
-  for (const Family family : enabled_families(profile, seed)) {
+  for (const Family family : families) {
     const bool for_clients = family == Family::load || family == Family::client;
     if (for_clients && context.clients == 0) continue;
     if (family == Family::operator_ && !context.takes_commands) continue;
     std::vector<Fault> faults =
-        family == Family::event_driven ? event_driven_faults(profile, context, seed)
-        : family == Family::combined
-            ? combined_faults(profile, context, seed)
+        family == Family::event_driven
+            ? event_driven_faults(profile, context, seed)
             : FamilyGenerator(profile, context, seed, family).schedule(family);
     all.insert(all.end(), std::make_move_iterator(faults.begin()),
                std::make_move_iterator(faults.end()));

@@ -20,20 +20,23 @@ struct NemesisContext {
   std::uint32_t clients = 0;
   // Most times are drawn as multiples of this, so that one profile fits fast and slow algorithms.
   Duration inactivity_timeout{1'000'000'000};
+  Duration trip_time{1'000'000};    // One exchange of messages usually takes this long.
   Duration duration;                // Faults begin within this time.
   bool targets_all_groups = false;  // Faults also hit the servers outside the first group.
 
   std::vector<NodeId> endpoints;  // These servers, of any group, have Ability::gray_failures.
   // The remaining fields describe the first group's algorithm.
   std::vector<std::string> timers;  // The nemesis may fire the timers with these names early.
-  bool is_diskless = false;         // It has no disk, so crashes must leave a majority with state.
-  bool may_count_ticks = false;     // It is a program, which may need many ticks to time out.
-  bool has_threads = false;         // It is a program in which a fault can stall one thread.
-  bool takes_commands = false;      // An operator may move its leader and change its members.
+  // These are the kinds of writes, for CrashAtWrite::of, other than the most frequent one.
+  std::vector<std::string> rare_writes;
+  bool is_diskless = false;      // It has no disk, so crashes must leave a majority with state.
+  bool may_count_ticks = false;  // It is a program, which may need many ticks to time out.
+  bool has_threads = false;      // It is a program in which a fault can stall one thread.
+  bool takes_commands = false;   // An operator may move its leader and change its members.
 };
 
 // Returns the families that this seed enables, sorted. A seed enables either each family with the
-// profile's `family_probability`, or one to three families, or `event_driven` or `combined` with at
+// profile's `family_probability`, or one to three families, or `event_driven` with at
 // most one other. In the first two cases it may add `triggered`.
 std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed);
 
@@ -42,12 +45,19 @@ std::vector<Family> enabled_families(const Profile& profile, std::uint64_t seed)
 std::vector<Fault> draw_fault_schedule(const Profile& profile, const NemesisContext& context,
                                        std::uint64_t seed);
 
-// Says where, when and how fast the faults of a dense run strike. Such a run forces elections and
+// Returns the same for the given families, whichever the seed enables.
+std::vector<Fault> faults_of_families(const std::vector<Family>& families, const Profile& profile,
+                                      const NemesisContext& context, std::uint64_t seed);
+
+// Event-driven faults and episodes need a system that works between them, so their runs get at most
+// one ordinary family. Returns that family, or none.
+std::vector<Family> extra_family(const Profile& profile, Stream& random);
+
+// Says where and when the faults of a dense run strike. Such a run forces elections and
 // cuts links in quick rounds of a few message delays each.
 struct DenseRunParams {
   std::vector<NodeId> nodes;
   Time start;
-  Duration trip_time;  // One exchange of messages between the nodes usually takes this long.
 };
 struct DenseSchedule {
   std::vector<Fault> faults;

@@ -10,12 +10,6 @@
 namespace ballast {
 namespace {
 
-// A log-uniform range of times, in multiples of the usual time for one exchange of messages.
-struct TripRange {
-  Ratio min;
-  Ratio max;
-};
-
 struct RoundOdds {
   // A run has rounds of forced elections and link faults, or else crashes nodes at one disk write
   // after another. A single node has no links to cut, so it usually gets the crashes.
@@ -129,7 +123,7 @@ class DenseGenerator : FaultDraws {
  public:
   DenseGenerator(const Profile& profile, const NemesisContext& context,
                  const DenseRunParams& params, std::uint64_t seed)
-      : FaultDraws(profile, context, seed, Family::leadership),
+      : FaultDraws(profile, context, seed, NemesisStream::of(Family::leadership)),
         params_(params),
         planned_until_(params.start) {}
 
@@ -180,7 +174,7 @@ class DenseGenerator : FaultDraws {
       const Duration length =
           rounds_are_terms_
               ? draw_time_between(time_of_trips(TermOdds::min_trips),
-                                  params_.trip_time * max_term_trips_)
+                                  context_.trip_time * max_term_trips_)
               : draw_time_between(typical_round_length_ / spread, typical_round_length_ * spread);
       rounds_.push_back(
           {std::exchange(planned_until_, planned_until_ + length), length, candidate});
@@ -202,7 +196,7 @@ class DenseGenerator : FaultDraws {
     if (percent_chance(election_percent_)) force_election(start + Duration{1}, candidate);
     if (percent_chance(rival_candidate_percent_)) {
       const NodeId rival = any_node();
-      force_election(start + draw_time_up_to(params_.trip_time), rival);
+      force_election(start + draw_time_up_to(context_.trip_time), rival);
     }
     if (percent_chance(straggler_percent_)) add_stragglers(round);
   }
@@ -214,7 +208,7 @@ class DenseGenerator : FaultDraws {
     force_election(start + Duration{1}, candidate);
     const Time cut_at =
         start + draw_time_between(time_of_trips(TermOdds::min_trips_before_cut), length);
-    const Duration lasts = start + length - cut_at + draw_time_in_trips(TermOdds::cut_beyond_term);
+    const Duration lasts = start + length - cut_at + draw(TermOdds::cut_beyond_term);
     const NodeId peer = any_node();
     Nodes peers = random_peers(candidate, TermOdds::cuts_each_peer);
     const bool is_small = params_.nodes.size() <= TermOdds::max_small_group;
@@ -235,9 +229,9 @@ class DenseGenerator : FaultDraws {
       return;
     const Duration until_next_term = next_term->start - cut_at;
     add_late_messages(Selector::of({peer}), Selector::of({candidate}), cut_at,
-                      start + length + params_.trip_time - cut_at,
+                      start + length + context_.trip_time - cut_at,
                       Distribution::uniform(until_next_term, until_next_term + next_term->length +
-                                                                 params_.trip_time));
+                                                                 context_.trip_time));
   }
 
   void add_node_faults(const Round& round) {
@@ -260,7 +254,7 @@ class DenseGenerator : FaultDraws {
       add_fault(at, operator_command());
       if (chance(RoundFaultOdds::restart_after_command))
         add_restart(any_node(),
-                    at + params_.trip_time * RoundFaultOdds::trips_from_command_to_restart);
+                    at + context_.trip_time * RoundFaultOdds::trips_from_command_to_restart);
     }
   }
 
@@ -322,10 +316,10 @@ class DenseGenerator : FaultDraws {
     crash.nth = draw(WriteCrashOdds::first_write);
     for (std::uint64_t left = draw(WriteCrashOdds::crashes); left > 0; --left, ++crash.nth) {
       const Duration lasts =
-          params_.trip_time * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
+          context_.trip_time * static_cast<std::int64_t>(crash.nth + WriteCrashOdds::spare_trips);
       crash.keep = pick(WriteCrashOdds::kept_records);
       add_fault(planned_until_, crash, lasts);
-      planned_until_ += lasts + params_.trip_time;
+      planned_until_ += lasts + context_.trip_time;
       force_election(planned_until_, any_node());
     }
   }
@@ -335,7 +329,7 @@ class DenseGenerator : FaultDraws {
     if (chance(RoundFaultOdds::crash_keeps_prefix)) crash.unflushed = Unflushed::prefix;
     crash.refuse = context_.has_threads && crash.unflushed == Unflushed::lost &&
                    chance(RoundFaultOdds::kills_process_only);
-    add_fault(at, crash, draw_time_in_trips(RoundFaultOdds::downtime));
+    add_fault(at, crash, draw(RoundFaultOdds::downtime));
   }
 
   void force_election(Time at, NodeId node) {
@@ -360,15 +354,6 @@ class DenseGenerator : FaultDraws {
     }
     return peers;
   }
-  // The added nanosecond keeps the lower bound positive, as a log-uniform draw requires.
-  Duration draw_time_between(Duration shortest, Duration longest) {
-    return log_uniform_time(random_, shortest + Duration{1}, longest + Duration{1});
-  }
-  // A trip is the usual time for one exchange of messages between the nodes.
-  Duration time_of_trips(Ratio count) const { return scale_time(params_.trip_time, count); }
-  Duration draw_time_in_trips(TripRange range) {
-    return draw_time_between(time_of_trips(range.min), time_of_trips(range.max));
-  }
 
   const DenseRunParams& params_;
   Time planned_until_;
@@ -377,7 +362,7 @@ class DenseGenerator : FaultDraws {
 
   // The initialisers draw random numbers, so reordering them would give each seed other faults.
   const bool rounds_are_terms_ = chance(RoundOdds::rounds_are_terms);
-  const Duration typical_round_length_ = draw_time_in_trips(RoundOdds::typical_length);
+  const Duration typical_round_length_ = draw(RoundOdds::typical_length);
   const int max_term_trips_ = pick(TermOdds::max_trips);
   const std::uint64_t timer_repetitions_ =
       context_.may_count_ticks && chance(RoundOdds::repeats_timer)

@@ -71,7 +71,7 @@ struct EventFaultOdds {
 class EventDrivenGenerator : FaultDraws {
  public:
   EventDrivenGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed)
-      : FaultDraws(profile, context, seed, Family::event_driven) {}
+      : FaultDraws(profile, context, seed, NemesisStream::of(Family::event_driven)) {}
 
   std::vector<Fault> schedule() {
     const Duration gap =

@@ -1,6 +1,6 @@
 // The odds with which the nemesis chooses families, and draws the faults of the ordinary ones.
-// Event-driven, combined and dense faults have their odds beside their generators. See odds.h for
-// how to read and change them.
+// Event-driven faults, dense runs and episodes have their odds beside their generators. See odds.h
+// for how to read and change them.
 #pragma once
 
 #include <array>
@@ -13,8 +13,7 @@ namespace ballast {
 
 // Swarm testing: each run enables only some families of faults, which these odds help to choose.
 struct SwarmOdds {
-  // Event-driven and combined faults need a system that works between them, so their runs get at
-  // most one more family.
+  // A run with event-driven faults or episodes also gets one ordinary family.
   static constexpr Ratio extra_family{1, 3};
   // The profile's `few_families_share` of the other runs enables this many families.
   static constexpr UniformRange few_families_count{1, 3};

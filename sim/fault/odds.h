@@ -41,6 +41,12 @@ struct PercentOfTimeout {
   std::uint64_t max = 0;
 };
 
+// A log-uniform range of times, in multiples of the usual time for one exchange of messages.
+struct TripRange {
+  Ratio min;
+  Ratio max;
+};
+
 // REQUIRES 0 < min <= max.
 inline Duration log_uniform_time(Stream& random, Duration min, Duration max) {
   return {static_cast<std::int64_t>(

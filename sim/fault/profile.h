@@ -2,6 +2,7 @@
 // built-in ones are in sim/fault/profiles/.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -43,8 +44,6 @@ namespace ballast {
 //   triggered   faults on an uncommitted entry, two leaders at once, and so on
 //   operator    leadership transfers and changes of membership, if the algorithm takes them
 //   event_driven  faults of many kinds that begin and end at events, at the node of the event
-//   combined    a leader that is cut off or paused, with a clock fault, a quick restart, a slow
-//               link or late copies of messages at about the same time
 //   amnesia     disks that are lost, or go back in time
 //   lying_disk  disks that claim to have written
 //   corruption  messages and records that change unnoticed
@@ -71,19 +70,27 @@ enum class Family : std::uint8_t {
   triggered,
   operator_,
   event_driven,
-  combined,
   amnesia,
   lying_disk,
   corruption
 };
 constexpr auto enumerators(Family) {
-  return std::array<std::string_view, 26>{
-      "partition",    "one_way",  "partial",    "flapping",   "delay",     "loss",      "duplicate",
-      "reorder",      "clog",     "bandwidth",  "crash",      "torn",      "pause",     "slow",
-      "disk",         "clock",    "leadership", "load",       "client",    "triggered", "operator",
-      "event_driven", "combined", "amnesia",    "lying_disk", "corruption"};
+  return std::array<std::string_view, 25>{
+      "partition",    "one_way", "partial",    "flapping",  "delay",  "loss",      "duplicate",
+      "reorder",      "clog",    "bandwidth",  "crash",     "torn",   "pause",     "slow",
+      "disk",         "clock",   "leadership", "load",      "client", "triggered", "operator",
+      "event_driven", "amnesia", "lying_disk", "corruption"};
 }
 constexpr bool is_outside_model(Family family) { return family >= Family::amnesia; }
+
+// An episode is a short sequence of related faults; see episodes/episode.h.
+//   failover        the leader is cut off or paused, with a clock fault, a quick restart, a slow
+//                   link or late copies of messages at about the same time
+//   late_wakeup     a paused node wakes into the past: it gets its peers' old messages one by one
+//   recovery        a second fault while a node restarts, catches up, takes over or reconfigures
+//   leader_changes  cuts and pauses depose one leader after another, with writes under way
+//   rare_write      nodes crash at a rare kind of write, such as a rename or a snapshot
+BALLAST_ENUM(EpisodeKind, failover, late_wakeup, recovery, leader_changes, rare_write);
 
 // A range of times, in multiples of the algorithm's inactivity timeout.
 struct TimeoutMultiples {
@@ -103,12 +110,16 @@ struct Profile {
   std::string description;
   std::vector<Family> families;
   Ratio family_probability{1, 2};
-  // Each of the next seven is the share of runs with that style of faults or clients.
+  // These two are shares of a sweep's events. The other runs draw their faults from `families`.
+  Ratio dense_share{0, 1};  // These runs force elections in quick rounds.
+  Ratio episode_share{0, 1};
+  std::vector<EpisodeKind> episodes{EpisodeKind::failover, EpisodeKind::late_wakeup,
+                                    EpisodeKind::recovery, EpisodeKind::leader_changes,
+                                    EpisodeKind::rare_write};
+  // Each of the next five is the share of runs with that style of faults or clients.
   Ratio few_families_share{1, 4};
   Ratio triggered_share{1, 2};
   Ratio event_driven_share{1, 3};
-  Ratio combined_share{1, 3};
-  Ratio dense_share{0, 1};  // These runs force elections in quick rounds.
   Ratio write_once_share{0, 1};
   Ratio event_cap_share{0, 1};  // In these runs, faults stop after a number of events.
   TimeoutMultiples interval{{1, 1}, {20, 1}};  // Bounds the mean time between two faults.
@@ -126,6 +137,11 @@ struct Profile {
   Ratio all_down{1, 8};  // This share of the crashes may take down a majority.
   bool cuts_clients = true;
   std::uint32_t liveness = 200;  // A healed quorum may stall for this many inactivity timeouts.
+
+  bool has(Family family) const { return std::ranges::find(families, family) != families.end(); }
+  // Returns an error message, or an empty string if the shares fit together.
+  std::string problem() const;
+
   static constexpr std::string_view name = "profile";
   static constexpr std::string_view doc =
       "The kinds and the intensity of the random faults in each run of a sweep. Times are "
@@ -147,16 +163,24 @@ struct Profile {
             "election. Needs \"triggered\" in `families`."),
       field("event_driven_share", &Profile::event_driven_share,
             "The share of runs with the family \"event_driven\" and at most one other, if "
-            "`families` has it."),
-      field("combined_share", &Profile::combined_share,
-            "The share of the remaining runs with the family \"combined\" and at most one other, "
-            "if `families` has it."),
+            "`families` has it. Dense runs and runs of episodes do not count."),
+      field("episode_share", &Profile::episode_share,
+            "The share of the events that goes to runs of episodes. An episode is a short sequence "
+            "of related faults, timed by the nodes' own timeout and round trip. It uses only "
+            "faults of `families`.")
+          .formerly("combined_share"),
+      field("episodes", &Profile::episodes,
+            "The kinds of episodes: the leader's outage with a second fault (failover); a paused "
+            "node that then gets old messages at their original pace (late_wakeup); a fault "
+            "during a restart, a catch-up, a takeover or a change of members (recovery); several "
+            "leaders in a row (leader_changes); a crash at a rare kind of write (rare_write)."),
       field("dense_share", &Profile::dense_share,
-            "The share of runs that are small and dense, in place of `families`: few nodes, busy "
-            "clients, and rounds of a few message delays with forced elections, cut and clogged "
-            "links, quick restarts and an operator's commands. Applies to a store of up to nine "
-            "nodes, in a scenario that has no faults and could end early; see `short_run_share`. "
-            "Dense runs check only safety, so a scenario that names `liveness` gets none."),
+            "The share of the events that goes to small and dense runs, in place of `families`: "
+            "few nodes, busy clients, and rounds of a few message delays with forced elections, "
+            "cut and clogged links, quick restarts and an operator's commands. Applies to a store "
+            "of up to nine nodes, in a scenario that has no faults and could end early; see "
+            "`short_run_share`. If no timer can force an election, episodes get most of this "
+            "share. Dense runs check only safety, so a scenario that names `liveness` gets none."),
       field("write_once_share", &Profile::write_once_share,
             "The share of runs whose clients write each key once, or append to lists if the store "
             "has them, and in the end read all keys from every server. Applies as `dense_share` "

@@ -6,6 +6,7 @@
 
 #include "sim/check/linearizable.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/stores.h"
 
 namespace ballast {
 namespace {
@@ -37,9 +38,12 @@ class WorkloadValidator {
     for (const NodeGroup* group : serving) check_operations(*group);
     check_script(target);
     check_job_model();
-    if (scenario_.has_pinned_clients() && (workload_.write_once || workload_.final_reads))
+    // Of Maelstrom's workloads, only lin-kv has registers.
+    if (scenario_.has_pinned_clients() && (workload_.write_once || workload_.final_reads) &&
+        !scenario_.check.linearizable && !usual_linearizable(scenario_))
       wrong(ErrorCode::unsupported,
-            "the clients of this protocol have no write_once and no final_reads; remove them");
+            "write_once and final_reads need the workload lin-kv and the check linearizable; "
+            "remove them");
     if (const std::optional<FinalReads>& reads = workload_.final_reads) {
       for (const NodeGroup* group : serving)
         check_served("workload.final_reads", Operation::read, *group);

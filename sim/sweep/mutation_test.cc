@@ -145,7 +145,7 @@ std::optional<Profile> ablated_profile(std::string_view name) {
        }},
       {"no-triggered", [](Profile& p) { p.triggered_share = {0, 1}; }},
       {"no-event-driven", [](Profile& p) { std::erase(p.families, Family::event_driven); }},
-      {"no-combined", [](Profile& p) { std::erase(p.families, Family::combined); }},
+      {"no-episodes", [](Profile& p) { p.episode_share = {}; }},
       {"no-dense", [](Profile& p) { p.dense_share = {}; }},
       {"no-write-once", [](Profile& p) { p.write_once_share = {}; }},
       {"no-event-cap", [](Profile& p) { p.event_cap_share = {}; }},

@@ -51,6 +51,22 @@ std::optional<Note> options_not_varied(const Scenario& scenario, const Profile& 
                       "file");
 }
 
+// Changes of membership must not pass for tested if no run asks for one. An algorithm with coverage
+// goals needs no note, because the sweep lists the goals that it has missed.
+void add_notes_on_commands(const Scenario& scenario, const Profile& profile,
+                           std::vector<Note>& notes) {
+  const std::string_view why = why_no_commands(scenario);
+  if (why.empty() || !profile.has(Family::operator_)) return;
+  for (const NodeGroup& group : scenario.groups) {
+    if (!group.takes_commands() || !group.algorithm->goals.empty()) continue;
+    notes.push_back(setting_note(
+        "no_operator_commands", "nodes." + group.name,
+        formatted("serves administer, but the sweep sends it no operator's commands, because {}; "
+                  "add the fault \"administer\" to the scenario, and sweep with --profile default",
+                  why)));
+  }
+}
+
 }  // namespace
 
 bool SweepPlan::has_random_faults() const {
@@ -75,6 +91,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   if (const std::optional<Note> note =
           profile ? options_not_varied(scenario, *profile) : std::nullopt)
     cell.notes.push_back(*note);
+  if (profile) add_notes_on_commands(scenario, *profile, cell.notes);
   cell.has_own_faults = !scenario.faults.empty();
   if (profile) cell.decided_line = decided_line_of(scenario);
   if (profile) cell.profile = to_json(*profile);

@@ -7,6 +7,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/mean.h"
 #include "sim/base/sentence.h"
+#include "sim/fault/episodes/episodes.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
@@ -289,13 +290,35 @@ void add_quiet_period(Scenario& scenario, std::size_t first_random_fault) {
   scenario.duration += quiet_period;
 }
 
-NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& first) {
+// A short baseline misses the rarest writes, so the kinds that need no knowledge of the node are
+// always among them.
+std::vector<std::string> rare_writes_of(const NodeGroup& group, const Baseline& baseline) {
+  if (!group.algorithm->writes) return {};
+  std::vector<std::string> kinds = baseline.rare_writes;
+  const auto add = [&](std::string_view kind) {
+    if (std::ranges::count(kinds, kind) == 0) kinds.emplace_back(kind);
+  };
+  if (group.abilities.has(Ability::visible_steps)) add(WriteKinds::replace);
+  if (!group.abilities.has(Ability::threads)) return kinds;
+  for (const std::string_view kind :
+       {WriteKinds::create, WriteKinds::rename, WriteKinds::remove, WriteKinds::truncate})
+    add(kind);
+  return kinds;
+}
+
+NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& first,
+                                  const Baseline& baseline) {
   NemesisContext context;
   context.members = first.count;
   context.servers = scenario.server_count();
   context.clients = scenario.client_count();
   context.inactivity_timeout = inactivity_timeout_of(scenario);
+  // round_trip() estimates a slow exchange, and a request takes about two exchanges, so both are
+  // halved. The measured latency matters for code that replicates only with its heartbeats.
+  context.trip_time =
+      std::max({round_trip(scenario) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
   context.duration = scenario.length();
+  context.rare_writes = rare_writes_of(first, baseline);
   context.is_diskless =
       first.algorithm->forgets || std::ranges::any_of(scenario.groups, [&](const NodeGroup& each) {
         return each.algorithm->forgets && is_called(scenario, each);
@@ -311,11 +334,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
   context.timers.assign(first.algorithm->timers.begin(), first.algorithm->timers.end());
   context.may_count_ticks = !first.abilities.has(Ability::timeout_timers);
   context.has_threads = first.abilities.has(Ability::threads);
-  // Only a lone group gets commands, because other groups may rely on its members or send commands
-  // themselves. A command names the voters in a bit mask, which limits their number.
-  constexpr std::uint32_t voter_mask_bits = 64;
-  context.takes_commands =
-      first.takes_commands() && scenario.groups.size() == 1 && first.count < voter_mask_bits;
+  context.takes_commands = first.takes_commands() && why_no_commands(scenario).empty();
   return context;
 }
 
@@ -332,8 +351,7 @@ void add_faults_for_final_reads(Scenario& scenario, const Profile& profile, std:
   const FinalReads& reads = *scenario.workload->final_reads;
   const std::vector<NodeId> nodes = scenario.node_groups()[store].nodes;
   const auto add = [&](Family family, Time at, FaultAction action) {
-    if (std::ranges::count(profile.families, family) == 0 || at > Time{} + scenario.duration)
-      return;
+    if (!profile.has(family) || at > Time{} + scenario.duration) return;
     Fault& fault = scenario.faults.emplace_back();
     fault.at = at;
     fault.optional = true;
@@ -388,20 +406,19 @@ void write_keys_once(Scenario& scenario, const Profile& profile, const Baseline&
 // Requests must reach leaders that last for only one round, so the clients retry quickly in a
 // closed loop. If the scenario fixes their retries, one lost request would block a session for the
 // whole run. Such clients get an open loop.
-void speed_up_clients(Scenario& scenario, const DenseRunParams& params, Duration latency,
+void speed_up_clients(Scenario& scenario, Time start, Duration trip_time, Duration latency,
                       Stream& random) {
   Workload& workload = *scenario.workload;
-  workload.start = params.start - Time{};
+  workload.start = start - Time{};
   if (!asks_until_answered(workload) || workload.retry_after != Workload{}.retry_after) {
-    workload.arrivals =
-        Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), params.trip_time}};
+    workload.arrivals = Poisson{Rate{DenseRunOdds::requests_per_trip.draw(random), trip_time}};
     return;
   }
-  const Duration usual_latency = std::max(params.trip_time, latency);
+  const Duration usual_latency = std::max(trip_time, latency);
   const Duration retry_delay = log_uniform_time(
       random, usual_latency, usual_latency * DenseRunOdds::max_latencies_before_retry);
   workload.retry_after = std::min(*workload.retry_after, retry_delay);
-  const Duration think = scale_time(params.trip_time, DenseRunOdds::think_time_in_trips);
+  const Duration think = scale_time(trip_time, DenseRunOdds::think_time_in_trips);
   const auto sessions = static_cast<std::uint32_t>(DenseRunOdds::sessions.draw(random));
   workload.arrivals = Closed{.think = Distribution::constant(think), .total = sessions};
 }
@@ -427,37 +444,36 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
     set_unless_pinned(scenario, "nodes." + store.name + ".count", store.count,
                       baseline.min_store_nodes);
   if (!profile.vary_options.is_zero()) vary_options(scenario, random);
-  DenseRunParams params{
-      scenario.node_groups()[*baseline.store_group].nodes, Time{} + scenario.workload->start, {}};
+  DenseRunParams params{scenario.node_groups()[*baseline.store_group].nodes,
+                        Time{} + scenario.workload->start};
   if (DenseRunOdds::waits_for_first_answer.happens(random.next()))
     params.start = baseline.first_answer_at;
-  // round_trip() estimates a slow exchange, and a request takes about two exchanges, so both are
-  // halved. The measured latency matters for code that replicates only with its heartbeats.
-  params.trip_time =
-      std::max({round_trip(scenario) / 2, baseline.median_latency / 2, DenseRunOdds::min_trip});
-  if (baseline.ignores_forced_elections) {
-    params.trip_time = std::max(params.trip_time, store.traits().inactivity_timeout /
-                                                      DenseRunOdds::trips_per_election_timeout);
-  }
-  speed_up_clients(scenario, params, baseline.median_latency, random);
-  DenseSchedule drawn =
-      dense_faults(profile, nemesis_context_of(scenario, store), params, scenario.seed);
+  const NemesisContext context = nemesis_context_of(scenario, store, baseline);
+  const Duration trip_time = context.trip_time;
+  // Such a store must elect its leader first, which under another seed may take a timeout longer.
+  if (baseline.ignores_forced_elections)
+    params.start = baseline.first_answer_at + inactivity_timeout_of(scenario);
+  speed_up_clients(scenario, params.start, trip_time, baseline.median_latency, random);
+  if (baseline.ignores_forced_elections)
+    params.start += trip_time * DenseRunOdds::head_start_without_elections;
+  DenseSchedule drawn = dense_faults(profile, context, params, scenario.seed);
   scenario.duration = drawn.end - Time{};
   add_faults(scenario, std::move(drawn.faults), random);
   end_faults(scenario, 0);
-  scenario.duration += params.trip_time * DenseRunOdds::trips_after_last_election;
+  scenario.duration += trip_time * DenseRunOdds::trips_after_last_election;
   if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) &&
       profile.write_once_share.happens(random.next())) {
     const Duration read_time_per_server =
         scale_time(scenario.duration, DenseRunOdds::turn_share_of_run) / scenario.client_count() +
-        params.trip_time * DenseRunOdds::extra_trips_per_turn;
+        trip_time * DenseRunOdds::extra_trips_per_turn;
     write_keys_once(scenario, profile, baseline, read_time_per_server, random);
   }
 }
 
 // Returns the schedule of the nemesis, shifted for servers that start slowly; see StartupOdds.
-std::vector<Fault> wide_faults(const Scenario& scenario, const Profile& profile) {
-  NemesisContext context = nemesis_context_of(scenario, scenario.groups.front());
+std::vector<Fault> family_faults(const Scenario& scenario, const Profile& profile,
+                                 const Baseline& baseline) {
+  NemesisContext context = nemesis_context_of(scenario, scenario.groups.front(), baseline);
   if (scenario.all_have(Ability::instant_start) || !scenario.workload ||
       scenario.workload->start >= context.duration)
     return draw_fault_schedule(profile, context, scenario.seed);
@@ -467,7 +483,7 @@ std::vector<Fault> wide_faults(const Scenario& scenario, const Profile& profile)
   context.duration -= fault_offset;
   std::vector<Fault> faults = draw_fault_schedule(profile, context, scenario.seed);
   for (Fault& fault : faults) fault.at += fault_offset;
-  if (is_early && std::ranges::count(profile.families, Family::crash) > 0) {
+  if (is_early && profile.has(Family::crash)) {
     const Duration mean_flush_time = mean_of(scenario.disk_of(scenario.groups.front()).flush);
     const std::uint64_t window_ns =
         static_cast<std::uint64_t>(mean_flush_time.ns) * StartupOdds::crash_window_syncs +
@@ -483,9 +499,80 @@ std::vector<Fault> wide_faults(const Scenario& scenario, const Profile& profile)
   return faults;
 }
 
-// A wide run is any run that is not dense. It spreads the profile's families over its duration.
+// Whether a run may take any time that its faults need, longer or shorter than the scenario says.
+bool has_free_length(const Scenario& scenario) {
+  return may_be_shortened(scenario) && scenario.faults.empty() && !scenario.until &&
+         !scenario.workload->final_reads && !scenario.is_pinned("duration");
+}
+
+// Without a baseline, the first election is taken to be over after a timeout.
+Time start_of_service(const Scenario& scenario, const Baseline& baseline) {
+  if (baseline.events > 0) return baseline.first_answer_at;
+  const Duration workload_start = scenario.workload ? scenario.workload->start : Duration{};
+  return Time{} + std::max(workload_start, inactivity_timeout_of(scenario));
+}
+
+Duration max_length_with_episodes(const Scenario& scenario) {
+  if (!has_free_length(scenario)) return scenario.length();
+  return std::min(scenario.duration, max_estimated_wait) * EpisodeRunOdds::max_length_in_durations;
+}
+
+// A run that ends before its first episode would hold without a test.
+bool has_room_for_episodes(const Scenario& scenario, const Baseline& baseline) {
+  return max_length_with_episodes(scenario) - (start_of_service(scenario, baseline) - Time{}) >=
+         inactivity_timeout_of(scenario) * EpisodeRunOdds::min_room_in_timeouts;
+}
+
+// Returns the faults of a run of episodes. If `free_length` is set, the run then ends after the
+// last one, but lasts at most that long.
+std::vector<Fault> episode_faults(Scenario& scenario, const Profile& profile,
+                                  const Baseline& baseline, std::optional<Duration> free_length) {
+  Stream random = swarm_stream(scenario.seed, SwarmStream::episodes);
+  NemesisContext context = nemesis_context_of(scenario, scenario.groups.front(), baseline);
+  const Duration timeout = context.inactivity_timeout;
+  const Time start = start_of_service(scenario, baseline) +
+                     Duration{static_cast<std::int64_t>(random.below(timeout.ns + 1))};
+  if (free_length) {
+    const auto timeouts =
+        static_cast<std::int64_t>(EpisodeRunOdds::length_in_timeouts.draw(random));
+    context.duration = std::min(start - Time{} + timeout * timeouts, *free_length);
+  }
+  EpisodeSchedule drawn = draw_episodes(profile, context, start, scenario.seed);
+  if (free_length) {
+    const Duration rest = scale_time(timeout, EpisodeRunOdds::timeouts_after_last_episode);
+    scenario.duration = std::min(drawn.end - Time{} + rest, *free_length);
+    context.duration = scenario.duration;
+  }
+  // Episodes do not wait for a server's start, and so their company must not come earlier.
+  const Duration offset = scenario.all_have(Ability::instant_start) ? Duration{} : start - Time{};
+  context.duration -= std::min(offset, context.duration);
+  for (Fault& fault :
+       faults_of_families(extra_family(profile, random), profile, context, scenario.seed)) {
+    fault.at += offset;
+    drawn.faults.push_back(std::move(fault));
+  }
+  std::erase_if(drawn.faults,
+                [&](const Fault& fault) { return fault.at >= Time{} + scenario.length(); });
+  return std::move(drawn.faults);
+}
+
+// Whether all episodes of this run hunt stale reads, which need keys that are read all the time.
+bool hunts_stale_reads(const Scenario& scenario, const Profile& profile, const Baseline& baseline) {
+  const NemesisContext context = nemesis_context_of(scenario, scenario.groups.front(), baseline);
+  return std::ranges::all_of(
+      enabled_episodes(profile, context, scenario.seed), [](EpisodeKind kind) {
+        return kind == EpisodeKind::failover || kind == EpisodeKind::late_wakeup;
+      });
+}
+
+// A wide run is any run that is not dense. It keeps the scenario's nodes and the pace of its
+// clients, and spreads episodes or the profile's families over its duration.
 void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& baseline,
-                   Stream& run_kind_random) {
+                   RunStyle style, Stream& run_kind_random) {
+  const bool is_episodic = style == RunStyle::episodes;
+  // This comes first, because the variations below may add faults.
+  std::optional<Duration> free_length;
+  if (has_free_length(scenario)) free_length = max_length_with_episodes(scenario);
   const std::uint64_t seed = scenario.seed;
   const auto full_duration_ns = static_cast<std::uint64_t>(scenario.duration.ns);
   Stream random = swarm_stream(seed, SwarmStream::network_and_options);
@@ -496,29 +583,92 @@ void draw_wide_run(Scenario& scenario, const Profile& profile, const Baseline& b
   Stream cpu_random = swarm_stream(seed, SwarmStream::cpu);
   if (profile.cpu_share.happens(cpu_random.next())) vary_cpu(scenario, cpu_random);
   Stream length_random = swarm_stream(seed, SwarmStream::run_length);
-  if (profile.short_run_share.happens(length_random.next()) && may_be_shortened(scenario))
+  if (profile.short_run_share.happens(length_random.next()) && may_be_shortened(scenario) &&
+      !is_episodic)
     shorten_run(scenario, length_random);
   Stream clients_random = swarm_stream(seed, SwarmStream::clients);
   if (profile.no_timeout_share.happens(clients_random.next())) disable_client_timeout(scenario);
   if (profile.vary_clients.happens(clients_random.next())) vary_clients(scenario, clients_random);
   Stream delivery_random = swarm_stream(seed, SwarmStream::delivery);
+  std::vector<Fault> faults = is_episodic ? episode_faults(scenario, profile, baseline, free_length)
+                                          : family_faults(scenario, profile, baseline);
   if (profile.asynchronous_share.happens(delivery_random.next())) add_heavy_tailed_delays(scenario);
-  add_faults(scenario, wide_faults(scenario, profile), delivery_random);
+  add_faults(scenario, std::move(faults), delivery_random);
   const Ratio kept_share{static_cast<std::uint64_t>(scenario.duration.ns), full_duration_ns};
-  // The family `combined` hunts stale reads, which need keys that are read all the time.
-  const bool is_combined =
-      std::ranges::count(enabled_families(profile, seed), Family::combined) > 0;
-  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) && !is_combined &&
-      kept_share.of(baseline.requests) <= WriteOnceOdds::max_requests &&
+  // The final reads of a server get a timeout for each so many requests that the run expects.
+  const std::uint64_t timeouts_to_read =
+      1 + kept_share.of(baseline.requests) / WriteOnceOdds::requests_per_timeout;
+  if (baseline.supports_fresh_keys && pins_allow_fresh_keys(scenario) &&
+      !(is_episodic && hunts_stale_reads(scenario, profile, baseline)) &&
+      timeouts_to_read <= (is_episodic ? WriteOnceOdds::max_timeouts_after_episodes : 1) &&
       profile.write_once_share.happens(run_kind_random.next())) {
-    write_keys_once(scenario, profile, baseline, inactivity_timeout_of(scenario), run_kind_random);
+    write_keys_once(scenario, profile, baseline,
+                    inactivity_timeout_of(scenario) * static_cast<std::int64_t>(timeouts_to_read),
+                    run_kind_random);
   } else if (baseline.events > 0 &&
              first_pinned(scenario, {"duration", "budget.duration_events"}).empty() &&
              profile.event_cap_share.happens(run_kind_random.next())) {
+    const std::uint64_t usual_events = std::max(baseline.events, kept_share.of(baseline.events));
     const std::uint64_t cap =
-        RunLengthLimits::event_cap_factor * baseline.events + RunLengthLimits::event_cap_allowance;
+        RunLengthLimits::event_cap_factor * usual_events + RunLengthLimits::event_cap_allowance;
     scenario.budget.duration_events = scenario.budget.duration_events.value_or(cap);
   }
+}
+
+Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& baseline,
+                  RunStyle style, std::uint64_t seed) {
+  Stream random = swarm_stream(seed, SwarmStream::run_kind);
+  scenario.seed = seed;
+  scenario.has_random_faults = true;
+  style == RunStyle::dense ? draw_dense_run(scenario, profile, baseline, random)
+                           : draw_wide_run(scenario, profile, baseline, style, random);
+  return scenario;
+}
+
+// Estimates the mean number of events in a run of this style. REQUIRES a baseline.
+std::uint64_t events_per_run(const Scenario& original, const Profile& profile,
+                             const Baseline& baseline, RunStyle style) {
+  const bool is_dense = style == RunStyle::dense;
+  const std::uint64_t runs = is_dense ? RunCostSamples::dense_runs : RunCostSamples::drawn_runs;
+  std::uint64_t events = 0;
+  for (std::uint64_t seed = 1; seed <= runs; ++seed) {
+    Scenario drawn = draw_run(original, profile, baseline, style, seed);
+    if (is_dense) {
+      drawn.budget.events = std::min(drawn.budget.events, RunCostSamples::max_events_of_dense_run);
+      events += run(drawn, {.check = false, .follows_open_requests = false}).counters.events;
+    } else {
+      const Ratio length{static_cast<std::uint64_t>(drawn.length().ns),
+                         static_cast<std::uint64_t>(original.length().ns) + 1};
+      events += length.of(baseline.events) * RunCostSamples::fault_factor;
+    }
+  }
+  return events / runs;
+}
+
+// The share of dense runs that a scenario cannot use goes to episodes, which need nothing from the
+// nodes. What episodes cannot use goes to the families.
+RunMix estimate_run_mix(const Scenario& scenario, const Profile& profile,
+                        const Baseline& baseline) {
+  constexpr std::uint64_t whole = RunMix::all_events;
+  const std::uint64_t offered = profile.dense_share.of(whole);
+  const bool may_be_dense = baseline.store_group && !scenario.check.liveness &&
+                            scenario.all_have(Ability::instant_start) &&
+                            pinned_against_dense_runs(scenario).empty();
+  const std::uint64_t dense = !may_be_dense ? 0
+                              : baseline.ignores_forced_elections
+                                  ? DenseRunOdds::kept_share_without_elections.of(offered)
+                                  : offered;
+  const bool may_have_episodes =
+      !profile.episode_share.is_zero() && has_room_for_episodes(scenario, baseline) &&
+      has_episodes(profile, nemesis_context_of(scenario, scenario.groups.front(), baseline));
+  const std::uint64_t episodes =
+      may_have_episodes ? profile.episode_share.of(whole) + offered - dense : 0;
+  const auto style_with = [&](RunStyle style, std::uint64_t share) -> RunMix::Style {
+    const bool cost_matters = share > 0 && share < whole && baseline.events > 0;
+    return {share, cost_matters ? events_per_run(scenario, profile, baseline, style) : 1};
+  };
+  return RunMix({style_with(RunStyle::families, whole - episodes - dense),
+                 style_with(RunStyle::episodes, episodes), style_with(RunStyle::dense, dense)});
 }
 
 }  // namespace
@@ -562,30 +712,35 @@ bool adds_liveness(const Profile& profile, const Scenario& scenario) {
          !scenario.check.excepts(Liveness::name) && !pins_liveness;
 }
 
+std::string_view why_no_commands(const Scenario& scenario) {
+  if (scenario.groups.size() > 1) return "other groups may rely on its members";
+  // A command names the voters in a bit mask.
+  constexpr std::uint32_t voter_mask_bits = 64;
+  if (scenario.groups.front().count >= voter_mask_bits) return "it has more than 63 nodes";
+  return {};
+}
+
 std::string_view pinned_against_dense_runs(const Scenario& scenario) {
   return first_pinned(scenario, {"duration", "workload.start", "workload.arrivals", "workload.load",
                                  "workload.retry_after"});
 }
 
+RunStyle style_of_run(const Scenario& original, const Profile& profile, std::uint64_t seed,
+                      const BaselineRuns& baseline_runs) {
+  Stream random = swarm_stream(seed, SwarmStream::style);
+  return baseline_runs.mix(original, profile, estimate_run_mix).draw(random);
+}
+
 Scenario with_random_faults(const Scenario& original, const Profile& profile, std::uint64_t seed,
                             const BaselineRuns& baseline_runs) {
-  Scenario scenario = original;
-  scenario.seed = seed;
-  scenario.has_random_faults = true;
-  const Baseline& baseline = baseline_runs.of(original, profile);
-  Stream run_kind_random = swarm_stream(seed, SwarmStream::run_kind);
-  const bool is_dense = profile.dense_share.happens(run_kind_random.next()) &&
-                        baseline.store_group && !scenario.check.liveness &&
-                        scenario.all_have(Ability::instant_start) &&
-                        pinned_against_dense_runs(scenario).empty();
-  is_dense ? draw_dense_run(scenario, profile, baseline, run_kind_random)
-           : draw_wide_run(scenario, profile, baseline, run_kind_random);
+  const RunStyle style = style_of_run(original, profile, seed, baseline_runs);
+  Scenario scenario = draw_run(original, profile, baseline_runs.of(original, profile), style, seed);
   if (!scenario.workload && profile.liveness > 0 &&
       scenario.groups.front().algorithm->operations.empty()) {
     add_quiet_period(scenario, original.faults.size());
   }
   // With the busy clients of a dense run, the wait for a stuck system would cost a thousand runs.
-  if (!is_dense && adds_liveness(profile, scenario)) {
+  if (style != RunStyle::dense && adds_liveness(profile, scenario)) {
     scenario.check.liveness = Liveness{};
     scenario.check.liveness->timeout_multiple = profile.liveness;
     scenario.check.liveness->optional = scenario.until || scenario.workload->is_finite();

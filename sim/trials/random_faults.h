@@ -24,11 +24,16 @@ std::optional<Profile> find_profile(std::string_view name);
 //
 // Random faults need not end. So a scenario with clients gets a liveness check that first heals a
 // quorum (the core), in place of one that waits for the scheduled ends. Dense runs get no liveness
-// check. Real servers get no dense runs, because nothing can force their elections.
+// check. Real servers get episodes in place of dense runs, because nothing can force their
+// elections.
 //
 // For many seeds of one scenario, pass the same `baseline_runs`, or each call repeats those runs.
 Scenario with_random_faults(const Scenario& original, const Profile& profile, std::uint64_t seed,
                             const BaselineRuns& baseline_runs = {});
+
+// Returns the style of the run that with_random_faults() draws for this seed.
+RunStyle style_of_run(const Scenario& original, const Profile& profile, std::uint64_t seed,
+                      const BaselineRuns& baseline_runs);
 
 // Makes the faults from index `first` onwards end within the scenario's duration. Skips instant
 // faults and those with a repeated trigger.
@@ -36,6 +41,10 @@ void end_faults(Scenario& scenario, std::size_t first);
 
 // Whether with_random_faults() adds its liveness check to the runs that are not dense.
 bool adds_liveness(const Profile& profile, const Scenario& scenario);
+
+// Returns why a group of this scenario gets no operator's commands even if it takes them, or an
+// empty string.
+std::string_view why_no_commands(const Scenario& scenario);
 
 // Returns a pinned setting that every dense run would change, or an empty string.
 std::string_view pinned_against_dense_runs(const Scenario& scenario);

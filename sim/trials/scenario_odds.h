@@ -18,9 +18,11 @@ enum class SwarmStream : std::uint64_t {
   run_length = 2,
   clients = 3,
   cpu = 4,
-  // Decides on a dense run with all its variations, on keys written once, and on the event cap.
+  // Decides on all variations of a dense run, on keys written once, and on the event cap.
   run_kind = 5,
   server_startup = 6,
+  episodes = 7,
+  style = 8,
 };
 
 // Random latencies stay far below the timeouts, or no algorithm could make progress.
@@ -94,9 +96,11 @@ struct RunLengthLimits {
 // These shape the runs whose clients overwrite nothing, and in the end read all keys from each
 // server in turn.
 struct WriteOnceOdds {
-  // The final reads visit every key, and must fit into their time. So a wide run qualifies only if
-  // it expects at most this many requests.
-  static constexpr std::uint64_t max_requests = 200;
+  // The final reads visit every key, and must fit into their time. Each server gets a timeout for
+  // this many requests of the run, and a run qualifies only if one timeout is enough. Episodes may
+  // take more, because they find four times as many lost writes with these clients.
+  static constexpr std::uint64_t requests_per_timeout = 200;
+  static constexpr std::uint64_t max_timeouts_after_episodes = 4;
   // The clients of a store with lists usually append, but may write new keys instead.
   static constexpr Ratio ignores_lists{1, 4};
   // The final reads check the writes, so few reads are needed before them.
@@ -108,7 +112,7 @@ struct WriteOnceOdds {
 };
 
 // A dense run is short, and packs many elections into that time.
-// A trip is the usual time of one exchange between the nodes; see DenseRunParams.
+// A trip is the usual time of one exchange between the nodes; see NemesisContext::trip_time.
 struct DenseRunOdds {
   // Most runs shrink the store to Baseline::min_store_nodes, where fewer faults must coincide.
   static constexpr Ratio keeps_node_count{1, 3};
@@ -116,9 +120,12 @@ struct DenseRunOdds {
   static constexpr Ratio waits_for_first_answer{1, 4};
   // Rounds need a length even if the network and the disks take no time.
   static constexpr Duration min_trip = 10_us;
-  // If elections cannot be forced, a trip is at least the longest election timeout divided by this.
-  // A term of a few trips can then depose its leader, and the end of the run has several timeouts.
-  static constexpr std::int64_t trips_per_election_timeout = 4;
+  // If elections cannot be forced, dense runs keep this fraction of their events, for quick cuts
+  // and restarts under one leader. Episodes get the rest.
+  static constexpr Ratio kept_share_without_elections{1, 4};
+  // Such a run is too short to replace a leader that it has lost. So its clients begin this many
+  // trips before the faults, which then have some acknowledged writes to endanger.
+  static constexpr std::int64_t head_start_without_elections = 20;
   // Clients in an open loop send at this rate.
   static constexpr UniformRange requests_per_trip{1, 2};
   // Clients in a closed loop hardly think, and retry after one to two usual latencies.
@@ -131,6 +138,31 @@ struct DenseRunOdds {
   // run, divided by the number of clients, plus some trips for its election.
   static constexpr Ratio turn_share_of_run{1, 2};
   static constexpr std::int64_t extra_trips_per_turn = 10;
+};
+
+// A run of episodes has a length of its own, if the scenario allows that.
+struct EpisodeRunOdds {
+  // The last episode begins within this many timeouts. The start of the nodes and the first
+  // election are paid once for each run, so a run has room for several episodes.
+  static constexpr LogRange length_in_timeouts{3, 12};
+  // Long timeouts must not make a run of a busy scenario many times as expensive as the user chose.
+  static constexpr std::int64_t max_length_in_durations = 4;
+  // A scenario gets episodes only if it has this much time after its first answer.
+  static constexpr std::int64_t min_room_in_timeouts = 3;
+  // The clients get this long to see the state after the last episode.
+  static constexpr Ratio timeouts_after_last_episode{1, 1};
+};
+
+// These say how the cost of a style of runs is estimated; see run_mix.h.
+struct RunCostSamples {
+  // The cost of other runs follows from the baseline and their length, which only needs drawing.
+  static constexpr std::uint64_t drawn_runs = 16;
+  // Faults add retries, elections and the wait for liveness. For the Raft and the Paxos of
+  // tests/bench/nodes, that multiplies the events by 2.7 and by 4.
+  static constexpr std::uint64_t fault_factor = 3;
+  // A dense run has other clients than the baseline, but is cheap enough to be tried.
+  static constexpr std::uint64_t dense_runs = 4;
+  static constexpr std::uint64_t max_events_of_dense_run = 20'000;
 };
 
 // Real servers need time to start, and the faults usually wait for them. But first starts have bugs

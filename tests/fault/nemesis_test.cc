@@ -72,7 +72,6 @@ TEST_CASE("a seed always draws the same schedule, and another seed another") {
 TEST_CASE("in each run whole families are off, and each is on in some") {
   Profile profile = *find_profile("default");
   std::erase(profile.families, Family::event_driven);
-  std::erase(profile.families, Family::combined);
   std::map<Family, int> on;
   std::size_t fewest = 99;
   std::size_t most = 0;
@@ -96,19 +95,17 @@ TEST_CASE("in each run whole families are off, and each is on in some") {
   }
 }
 
-TEST_CASE("event-driven and combined faults have a third of the runs each, and little company") {
+TEST_CASE("event-driven faults have their share of the schedules, and little company") {
   const Profile profile = *find_profile("default");
-  std::map<Family, int> on;
+  int schedules = 0;
   for (std::uint64_t seed = 1; seed <= 900; ++seed) {
     const std::vector<Family> families = enabled_families(profile, seed);
-    if (families.empty() || families.back() < Family::event_driven) continue;
-    ++on[families.back()];
+    if (families.empty() || families.back() != Family::event_driven) continue;
+    ++schedules;
     CHECK(families.size() <= 2);
   }
-  for (const Family family : {Family::event_driven, Family::combined}) {
-    CHECK(on[family] > 240);  // expected: 300, with a standard deviation of 14
-    CHECK(on[family] < 360);
-  }
+  CHECK(schedules > 390);  // 450 are expected, with a standard deviation of 15.
+  CHECK(schedules < 510);
 }
 
 TEST_CASE("the operator and bursts of timers come only where the algorithm needs them") {

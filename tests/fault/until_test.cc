@@ -111,11 +111,11 @@ TEST_CASE("an until that cannot work is refused") {
   check_golden("fault/until_errors", table.text());
 }
 
-TEST_CASE("event-driven and combined faults replay as an ordinary scenario" * needs({"epaxos"})) {
+TEST_CASE("event-driven faults and episodes replay as an ordinary scenario" * needs({"epaxos"})) {
   Profile profile = *find_profile("default");
-  profile.families = {Family::event_driven, Family::combined};
-  profile.event_driven_share = {1, 2};
-  profile.combined_share = {1, 1};
+  profile.event_driven_share = {1, 1};
+  profile.episode_share = {1, 2};
+  profile.dense_share = {};
   for (const std::string algorithm : {"raft", "epaxos"}) {
     std::size_t ended_by_event = 0;
     for (std::uint64_t seed = 1; seed <= 12; ++seed) {

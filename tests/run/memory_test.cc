@@ -67,9 +67,10 @@ TEST_CASE("random crashes preserve a majority only for algorithms without a disk
           needs({"viewstamped_replication"})) {
   for (const std::string& algorithm : {without_disk, std::string("raft")}) {
     std::size_t crashes = 0;
+    const BaselineRuns baseline_runs;
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-      const Scenario s =
-          with_random_faults(crashing("", algorithm), *find_profile("default"), seed);
+      const Scenario s = with_random_faults(crashing("", algorithm), *find_profile("default"), seed,
+                                            baseline_runs);
       for (const Fault& fault : s.faults) {
         const auto* crash = fault.action.get_if<Crash>();
         if (crash == nullptr) continue;

@@ -65,8 +65,9 @@ Scenario store_and_front(bool proxy) {
 int random_faults_of_front(const Scenario& scenario) {
   const Profile profile = *find_profile("default");
   int count = 0;
+  const BaselineRuns baseline_runs;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    for (Fault& fault : with_random_faults(scenario, profile, seed).faults) {
+    for (Fault& fault : with_random_faults(scenario, profile, seed, baseline_runs).faults) {
       for_each_selector(fault.action,
                         [&](Selector& nodes) { count += nodes == Selector::of({NodeId{2}}); });
     }

@@ -87,8 +87,9 @@ TEST_CASE("random faults destroy no disk of a group that needs every node" *
     const Scenario scenario = shipped(file);
     const Profile profile = *find_profile("default");
     std::size_t count = 0;
+    const BaselineRuns baseline_runs;
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-      for (const Fault& fault : with_random_faults(scenario, profile, seed).faults) {
+      for (const Fault& fault : with_random_faults(scenario, profile, seed, baseline_runs).faults) {
         count += fault.action.is<BitRot>();
       }
     }

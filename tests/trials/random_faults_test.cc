@@ -7,6 +7,7 @@
 #include <string>
 
 #include "sim/run/run.h"
+#include "sim/scenario/cross_validation.h"
 #include "sim/scenario/json.h"
 #include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
@@ -29,7 +30,8 @@ const std::string with_clients =
 // Collects the durations that the seeds draw, with all other variation disabled.
 std::set<std::int64_t> drawn_lengths(const Scenario& base, Ratio shorter = {1, 1}) {
   Profile profile = *find_profile("default");
-  profile.vary_options = profile.network = profile.dense_share = profile.write_once_share = {0, 1};
+  profile.vary_options = profile.network = profile.write_once_share = {0, 1};
+  profile.dense_share = profile.episode_share = {0, 1};
   profile.short_run_share = shorter;
   std::set<std::int64_t> all;
   const BaselineRuns baseline_runs;
@@ -48,8 +50,9 @@ TEST_CASE("random variation of the longest durations does not overflow") {
   Scenario s = swept(R"(, "network": { "latency": { "uniform": "9223372036854775807ns" } },
     "workload": { "arrivals": { "poisson": "20/s" } })");
   CHECK(inactivity_timeout_of(s) < 1'000'000'000_s);
+  const BaselineRuns baseline_runs;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    const Scenario drawn = with_random_faults(s, profile, seed);
+    const Scenario drawn = with_random_faults(s, profile, seed, baseline_runs);
     CHECK(inactivity_timeout_of(drawn) > Duration{});
     CHECK(inactivity_timeout_of(drawn) < 100'000'000_s);
     for (const Fault& fault : drawn.faults) CHECK(fault.at >= Time{});
@@ -63,8 +66,9 @@ TEST_CASE("random delays stay below the clients' timeout" * needs({"epaxos"})) {
     "workload": { "clients": 3, "arrivals": { "poisson": "20/s" }, "timeout": "100ms" } })");
   const Profile profile = *find_profile("default");
   std::set<std::int64_t> longest;
+  const BaselineRuns baseline_runs;
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
-    const Scenario drawn = with_random_faults(impatient, profile, seed);
+    const Scenario drawn = with_random_faults(impatient, profile, seed, baseline_runs);
     longest.insert(drawn.network.latency.at(~std::uint64_t{0}).ns);
   }
   CHECK(*longest.rbegin() <= (5_ms).ns);
@@ -102,6 +106,31 @@ TEST_CASE("a shortened run still covers the scenario's own faults and its client
   CHECK(*drawn_lengths(late).begin() >= (4'600_ms).ns);
 }
 
+TEST_CASE("episodes fit their run to the timeout, within four times the scenario's duration") {
+  Profile profile = *find_profile("default");
+  profile.vary_options = profile.dense_share = profile.write_once_share = {0, 1};
+  profile.episode_share = {1, 1};
+  for (const Duration duration : {1_s, 100_s}) {
+    Scenario base = swept(with_clients);
+    base.duration = duration;
+    const BaselineRuns baseline_runs;
+    for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+      Scenario drawn = with_random_faults(base, profile, seed, baseline_runs);
+      CHECK(drawn.duration > inactivity_timeout_of(base) * 3);
+      CHECK(drawn.duration <= std::min(duration * 4, inactivity_timeout_of(base) * 30));
+      CHECK(is_valid(drawn));
+    }
+  }
+}
+
+TEST_CASE("a scenario that would end before its first episode gets other faults") {
+  Scenario base = swept("");
+  base.duration = inactivity_timeout_of(base) * 2;
+  const BaselineRuns baseline_runs;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed)
+    CHECK(style_of_run(base, *find_profile("default"), seed, baseline_runs) == RunStyle::families);
+}
+
 TEST_CASE("a run is not shortened if its duration matters") {
   CHECK(drawn_lengths(swept("")) == as_the_scenario_says);  // without clients
   CHECK(drawn_lengths(swept(with_clients + R"(, "check": [ "quorum_liveness" ])")) ==
@@ -122,8 +151,10 @@ TEST_CASE("random crashes reach a store behind a balancer, but not its independe
       "back": { "count": 3, "algorithm": ")" +
                                         algorithm + R"(" } } })");
     bool found = false;
+    const BaselineRuns baseline_runs;
     for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-      for (const Fault& fault : with_random_faults(base, *find_profile("default"), seed).faults) {
+      for (const Fault& fault :
+           with_random_faults(base, *find_profile("default"), seed, baseline_runs).faults) {
         const auto* crash = fault.action.get_if<Crash>();
         if (crash == nullptr) continue;
         for (const Selector::Part& part : crash->nodes.parts)
@@ -139,7 +170,7 @@ TEST_CASE("random crashes reach a store behind a balancer, but not its independe
 TEST_CASE("even the shortest run has a liveness phase, unless it is dense") {
   Profile profile = *find_profile("default");
   profile.short_run_share = {1, 1};
-  profile.dense_share = {0, 1};
+  profile.dense_share = profile.episode_share = {0, 1};
   std::uint64_t brief = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     CAPTURE(seed);

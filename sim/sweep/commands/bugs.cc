@@ -310,7 +310,7 @@ CommandSpec bugs_spec() {
       "  no-swarm         every run uses all families of faults, not a random subset\n"
       "  no-triggered     faults fire at random times only, never on an event such as a vote\n"
       "  no-event-driven  no run has the bursts of faults that begin and end at events\n"
-      "  no-combined      no run pairs the outage of a leader with a second fault\n"
+      "  no-episodes      no run has episodes, which are short sequences of related faults\n"
       "  no-dense         no run is small and dense, with an election every few message delays\n"
       "  no-write-once    no run writes each key once and reads all keys in the end\n"
       "  no-event-cap     faults go on however many events they cause\n"

@@ -278,13 +278,15 @@ TEST_CASE("under random faults, cached files are linearizable and watched files 
   Profile profile = *find_profile("default");
   std::erase(profile.families, Family::clock);
   std::erase(profile.families, Family::pause);  // some pauses stop the clock
+  // The budget ends the rare run in which bursts of load bury the cell under retries.
   const auto first_broken = [&](const std::string& cache, std::uint64_t seeds) {
-    const Scenario scenario =
-        load(text, "cache",
-             {"nodes.cell.config.cache=" + cache, R"(check=[{"linearizable": "register"}])"});
+    const Scenario scenario = load(text, "cache",
+                                   {"nodes.cell.config.cache=" + cache, "budget.events=50000",
+                                    R"(check=[{"linearizable": "register"}])"});
     std::string property;
+    const BaselineRuns baseline_runs;
     for (std::uint64_t seed = 1; seed <= seeds && property.empty(); ++seed) {
-      property = broken(run(with_random_faults(scenario, profile, seed)));
+      property = broken(run(with_random_faults(scenario, profile, seed, baseline_runs)));
     }
     return property;
   };

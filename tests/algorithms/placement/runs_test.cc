@@ -96,9 +96,11 @@ TEST_CASE("whichever node of the directory is lost, the others repair the shards
 
 TEST_CASE("a directory with standbys violates no check under random faults") {
   const Scenario scenario = shipped("directory_failover", {});
+  const BaselineRuns baseline_runs;
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     CAPTURE(seed);
-    CHECK(run(with_random_faults(scenario, *find_profile("default"), seed)).violations.empty());
+    CHECK(run(with_random_faults(scenario, *find_profile("default"), seed, baseline_runs))
+              .violations.empty());
   }
 }
 

@@ -246,10 +246,12 @@ TEST_CASE("all schemes are safe and live under random faults") {
     const Scenario scenario = shipped(
         "primary_backup",
         {"faults=[]", "disk.flush=1ms", replica + option, replica + "semi_sync_timeout=null"});
+    const BaselineRuns baseline_runs;
     for (std::uint64_t seed = 1; seed <= tries(40); ++seed) {
       CAPTURE(option);
       CAPTURE(seed);
-      CHECK(run(with_random_faults(scenario, profile, seed)).verdict != Verdict::violated);
+      CHECK(run(with_random_faults(scenario, profile, seed, baseline_runs)).verdict !=
+            Verdict::violated);
     }
   }
 }
@@ -264,11 +266,12 @@ TEST_CASE("the rules of Patroni, Redis and Kafka are safe and live under random 
         shipped("in_sync_replicas",
                 {moves, replica + "acks=leader", replica + "flush_interval=200ms"}),
         shipped("in_sync_replicas", {moves})}) {
+    const BaselineRuns baseline_runs;
     for (std::uint64_t seed = 1; seed <= tries(15); ++seed) {
       CAPTURE(scenario.name);
       CAPTURE(seed);
-      CHECK(run(with_random_faults(scenario, *find_profile("default"), seed)).verdict !=
-            Verdict::violated);
+      CHECK(run(with_random_faults(scenario, *find_profile("default"), seed, baseline_runs))
+                .verdict != Verdict::violated);
     }
   }
 }

@@ -70,6 +70,11 @@ class Witnesses(simulator.Case):
         shrunk, = self.folder.glob("out/failures/*/shrunk.repro.json")
         self.assertLessEqual(len(json.loads(shrunk.read_text())["scenario"]["faults"]), 8)
 
+    def test_a_node_that_lists_administer_gets_commands(self):
+        """Only a change of the voters exposes this mistake."""
+        self.play(load("bugs.json")["scenarios"]["changing_paxos"], 1, verb="sweep",
+                  options="--seeds 1..5000 --fail-fast --shrink 0s --set bug=counts_non_voters")
+
     def test_plain_scenarios_of_the_programs_hold(self):
         for name in PROGRAMS:
             with self.subTest(name):

@@ -1,22 +1,15 @@
-// The family `combined`: a leader is replaced without knowing it, while a second fault undermines
+// The episode `failover`: a leader is replaced without knowing it, while a second fault undermines
 // the promises, such as leases and votes, that should protect its successor. Leases and failovers
 // survive each fault alone.
 #include <algorithm>
 
-#include "sim/fault/fault_draws.h"
+#include "sim/fault/episodes/episode.h"
 
 namespace ballast {
 namespace {
 
-// An episode is one outage of a victim, with further faults at about the same time.
-struct EpisodeOdds {
-  // A long run spreads its episodes out, so that its schedule stays short.
-  static constexpr std::int64_t max_per_run = 12;
-  // The first episode leaves some time to elect a leader. It begins after a fixed wait and a
-  // uniform one, both in timeouts.
-  static constexpr Ratio first_wait{1, 2};
-  static constexpr Ratio max_extra_first_wait{2, 1};
-  static constexpr PercentOfTimeout gap_between_episodes{1, 100};
+// A failover is one outage of a victim, with further faults at about the same time.
+struct FailoverOdds {
   // With this probability, the outage hits a server chosen as for other faults, and else the
   // leader.
   static constexpr Ratio any_victim{1, 4};
@@ -28,7 +21,6 @@ struct EpisodeOdds {
   static constexpr PercentOfTimeout early_timer_gap{1, 50};
   // More requests make it likelier that one meets the short time in which two nodes lead.
   static constexpr Ratio load_burst{1, 2};
-  static constexpr LogRange load_factor{2, 10};
   static constexpr std::int64_t max_load_burst_timeouts = 2;
 };
 
@@ -43,8 +35,6 @@ struct OutageOdds {
   // The outage begins directly after an event, such as the check of a lease.
   static constexpr Ratio begins_at_event{1, 2};
   static constexpr LogRange nth_event{1, 30};
-  // A partition leaves the victim in the largest minority, or else alone.
-  static constexpr Ratio with_minority{1, 2};
   // Clients usually reach both sides, and so can see the old and the new leader disagree.
   static constexpr Ratio splits_clients{1, 4};
 };
@@ -101,47 +91,26 @@ struct LeaseClockOdds {
   static constexpr PercentOfTimeout jump{50, 2'000};
 };
 
-// Generates outages of a leader, each combined with further faults that disturb the failover.
-class CombinedGenerator : FaultDraws {
+class FailoverEpisode : Episode {
  public:
-  CombinedGenerator(const Profile& profile, const NemesisContext& context, std::uint64_t seed)
-      : FaultDraws(profile, context, seed, Family::combined) {}
+  using Episode::Episode;
 
-  std::vector<Fault> schedule() {
-    const Duration timeout = context_.inactivity_timeout;
-    const Time end = Time{} + context_.duration;
-    Time at = Time{} + scale_time(timeout, EpisodeOdds::first_wait) +
-              draw_time_up_to(scale_time(timeout, EpisodeOdds::max_extra_first_wait));
-    while (at < end) {
-      const Duration lasts = draw(OutageOdds::length);
-      const Selector victim =
-          chance(EpisodeOdds::any_victim) ? draw_server() : Selector::of(Role::leader);
-      add_outage(victim, at, lasts);
-      for (std::uint64_t more = draw(EpisodeOdds::second_fault_count); more > 0; --more)
-        add_second_fault(victim, at, lasts);
-      if (!chance(EpisodeOdds::election_by_timeout)) add_early_election(at);
-      if (context_.clients > 0 && chance(EpisodeOdds::load_burst)) {
-        RateChange burst;
-        burst.factor = {draw(EpisodeOdds::load_factor), 1};
-        add_fault(at, burst, std::min(lasts, timeout * EpisodeOdds::max_load_burst_timeouts));
-      }
-      at += std::max(lasts, context_.duration / EpisodeOdds::max_per_run) +
-            draw(EpisodeOdds::gap_between_episodes);
+  EpisodeSchedule generate() {
+    const Duration lasts = draw(OutageOdds::length);
+    const Selector victim =
+        chance(FailoverOdds::any_victim) ? draw_server() : Selector::of(Role::leader);
+    add_outage(victim, start_, lasts);
+    for (std::uint64_t more = draw(FailoverOdds::second_fault_count); more > 0; --more)
+      add_second_fault(victim, start_, lasts);
+    if (!chance(FailoverOdds::election_by_timeout)) add_early_election(start_);
+    if (chance(FailoverOdds::load_burst)) {
+      add_load_burst(start_, std::min(lasts, context_.inactivity_timeout *
+                                                 FailoverOdds::max_load_burst_timeouts));
     }
-    std::erase_if(faults_, [&](const Fault& fault) { return fault.at >= end; });
-    return std::move(faults_);
+    return finish(start_ + lasts);
   }
 
  private:
-  Fault& add_fault(Time at, FaultAction action, Duration lasts) {
-    Fault& fault = faults_.emplace_back();
-    fault.at = std::max(at, Time{});
-    fault.optional = true;
-    if (has_duration(action)) fault.lasts = lasts;
-    fault.action = std::move(action);
-    return fault;
-  }
-
   void add_outage(const Selector& victim, Time at, Duration lasts) {
     Fault& fault = add_fault(at, draw_outage_action(victim), lasts);
     if (chance(OutageOdds::begins_at_event))
@@ -159,20 +128,14 @@ class CombinedGenerator : FaultDraws {
         return coin_flip() ? Cut{victim, all_servers()} : Cut{all_servers(), victim};
       case Kind::cut_to_follower:
         return Cut{victim, Selector::of(Role::follower)};
-      case Kind::clog: {  // The victim's last messages arrive after those of its successor.
-        LinkClog clog;
-        clog.from = victim;
-        clog.to = all_servers();
-        return clog;
-      }
+      case Kind::clog:  // The victim's last messages arrive after those of its successor.
+        return on_links<LinkClog>(victim, all_servers());
       case Kind::partition:
         break;
     }
-    const bool with_minority = minority_has_several_servers() && chance(OutageOdds::with_minority);
-    return Split{.sizes = with_minority ? Sizes::minority : Sizes::one,
-                 .with = victim,
-                 .nodes = all_servers(),
-                 .clients = chance(OutageOdds::splits_clients)};
+    Split split = split_off(victim);
+    split.clients = chance(OutageOdds::splits_clients) && profile_.cuts_clients;
+    return split;
   }
 
   // Here and below, `lasts` is the length of the victim's outage.
@@ -240,11 +203,11 @@ class CombinedGenerator : FaultDraws {
   // An election timeout usually outlasts the lease, and so hides a node that fails to honour it.
   // When a follower's timer fires early, only the lease itself prevents a second leader.
   void add_early_election(Time at) {
-    for (std::uint64_t count = draw(EpisodeOdds::early_timer_count); count > 0; --count) {
-      at += draw(EpisodeOdds::early_timer_gap);
+    for (std::uint64_t count = draw(FailoverOdds::early_timer_count); count > 0; --count) {
+      at += draw(FailoverOdds::early_timer_gap);
       FireTimer fire = early_timer(Selector::of(Role::follower));
       fire.timer.clear();
-      add_fault(at, fire, {});
+      add_fault(at, fire);
     }
   }
 
@@ -261,18 +224,13 @@ class CombinedGenerator : FaultDraws {
       add_fault(at - lasts, ClockDrift{nodes, on_victim ? -ppm : ppm}, lasts * 2);
     } else {
       const Duration by = draw(LeaseClockOdds::jump);
-      add_fault(at, ClockJump{nodes, on_victim ? -by : by}, {});
+      add_fault(at, ClockJump{nodes, on_victim ? -by : by});
     }
   }
-
-  std::vector<Fault> faults_;
 };
 
 }  // namespace
 
-std::vector<Fault> combined_faults(const Profile& profile, const NemesisContext& context,
-                                   std::uint64_t seed) {
-  return CombinedGenerator(profile, context, seed).schedule();
-}
+EpisodeSchedule draw_failover(const EpisodeSlot& slot) { return FailoverEpisode(slot).generate(); }
 
 }  // namespace ballast

@@ -1,0 +1,66 @@
+#include "sim/fault/episodes/episode.h"
+
+#include "sim/base/sentence.h"
+
+namespace ballast {
+namespace {
+
+struct SharedEpisodeOdds {
+  static constexpr LogRange load_factor{2, 10};
+  // A node that is cut off stays in the largest minority, or else alone.
+  static constexpr Ratio keeps_minority{1, 2};
+};
+
+}  // namespace
+
+Fault& Episode::add_fault(Time at, FaultAction action, Duration lasts) {
+  Fault& fault = faults_.emplace_back();
+  fault.at = std::max(at, Time{});
+  fault.optional = true;
+  if (has_duration(action)) fault.lasts = std::max(lasts, Duration{1});
+  fault.action = std::move(action);
+  return fault;
+}
+
+Fault& Episode::add_fault_at_event(Time at, Selector nodes, std::uint64_t nth, FaultAction action,
+                                   Duration lasts) {
+  Fault& fault = add_fault(at, std::move(action), lasts);
+  fault.when = When{TriggerEvent::any, {}, std::move(nodes), nth};
+  return fault;
+}
+
+Fault& Episode::add_dependent_fault(std::size_t first, Duration delay, FaultAction action,
+                                    Duration lasts) {
+  const std::string id = faults_[first].id = formatted("episode_{}_{}", number_ + 1, first + 1);
+  // The trigger ignores this time. It lets a caller see whether the fault fits into the run.
+  Fault& fault = add_fault(faults_[first].at + delay, std::move(action), lasts);
+  fault.after = After{id, FaultBoundary::start};
+  fault.delay = delay;
+  return fault;
+}
+
+void Episode::add_load_burst(Time at, Duration lasts) {
+  if (context_.clients == 0) return;
+  RateChange burst;
+  burst.factor = {draw(SharedEpisodeOdds::load_factor), 1};
+  add_fault(at, burst, lasts);
+}
+
+Selector Episode::leader_or_member() {
+  return context_.clients > 0 ? Selector::of(Role::leader) : Selector::of({any_member()});
+}
+
+Split Episode::split_off(const Selector& node) {
+  const bool keeps_minority =
+      minority_has_several_servers() && chance(SharedEpisodeOdds::keeps_minority);
+  return {
+      .sizes = keeps_minority ? Sizes::minority : Sizes::one, .with = node, .nodes = all_servers()};
+}
+
+LinkDelay Episode::slow_links(Selector from, Selector to, const Distribution& delay) {
+  auto slow = on_links<LinkDelay>(std::move(from), std::move(to));
+  slow.add = delay;
+  return slow;
+}
+
+}  // namespace ballast
