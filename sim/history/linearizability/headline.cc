@@ -68,14 +68,7 @@ class AnomalySearch {
     const Word value = seen_by(op_);
     const bool initial = value == history_.initial_of(all_);
     Ops writers = others([&](const Op& each) { return leaves(each) && left_by(each) == value; });
-    if (writers.empty() && !initial) {
-      const std::vector<Word> failed = who_.failed(op_.object);
-      return std::count(failed.begin(), failed.end(), value) > 0
-                 ? named(ObjectAnomaly::aborted_read,
-                         outcome_text(op_) + ", whose write had failed", {})
-                 : named(ObjectAnomaly::garbage_read,
-                         outcome_text(op_) + ", which no write has stored", {});
-    }
+    if (writers.empty() && !initial) return with_unwritten_value(value);
     std::erase_if(writers, [&](const Op* each) { return precedes(op_, *each); });
     // Every write of the value has taken effect when `settled` returns.
     const Op* settled = nullptr;
@@ -116,6 +109,22 @@ class AnomalySearch {
                    {writers[0], settled, &over});
     }
     return after_missing(missed);
+  }
+
+  // No operation that may have taken effect on this object has stored the value.
+  Headline with_unwritten_value(Word value) const {
+    if (std::ranges::count(who_.failed(op_.object), value) > 0)
+      return named(ObjectAnomaly::aborted_read, outcome_text(op_) + ", whose write had failed", {});
+    const Ops refused = others([&](const Op& each) {
+      return each.action == Action::cas && rules_out(each) && each.argument == value;
+    });
+    if (!refused.empty()) {
+      return named(ObjectAnomaly::aborted_read, outcome_text(op_) + ", whose cas had been refused",
+                   {refused.front()});
+    }
+    const char* where = history_.objects.size() > 1 ? " under this key" : "";
+    return named(ObjectAnomaly::garbage_read,
+                 outcome_text(op_) + ", which no write has stored" + where, {});
   }
 
   static bool refuses(const Op& op, Word value) {

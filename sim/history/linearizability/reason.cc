@@ -138,7 +138,11 @@ class Reason {
     }
     const bool initial = read.result == first_;
     if (before.empty() && !initial) {
-      if (all.empty()) return name(read) + " returned what nobody wrote";
+      // A write that failed is no part of the history, and one to another key is none of this
+      // object.
+      if (all.empty())
+        return name(read) +
+               " returned a value that no successful or pending write gave this object";
       return name(read) + " was over before " + name(*all.front()) +
              ", the first write of this value, began";
     }
@@ -152,14 +156,15 @@ class Reason {
       const RecordedOperation& other = history_.operations[index];
       if (!overwrites(other, read.result) || other.returned > read.called) continue;
       if (last != nullptr && other.called < last->returned) continue;
-      const std::string held =
-          last == nullptr
-              ? std::string(first_ == nil ? "no operation had emptied the object"
-                                          : "no operation had restored the initial value")
-              : name(*last) + " was the last write of this value";
-      return name(read) + " returned " + value(read.result) + ", but " + held + ", and " +
-             name(other) + " came after that and had completed before the read began at " +
-             when(read.invoked);
+      const std::string completed = " had completed before the read began at " + when(read.invoked);
+      if (last == nullptr) {
+        return name(read) + " misses " + name(other) + ", which" + completed +
+               (first_ == nil ? ", and which nothing had deleted"
+                              : "; nothing had restored the initial value");
+      }
+      return name(read) + " returned " + value(read.result) + ", but " + name(*last) +
+             " was the last write of this value, and " + name(other) + " came after that and" +
+             completed;
     }
     return "";
   }
