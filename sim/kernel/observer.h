@@ -100,6 +100,7 @@ struct Occurrence {
   const BrokenRule* broken_rule = nullptr;   // assertion_failed
   bool is_kill = false;                      // crashed: Only the process was killed.
   bool is_exit = false;                      // crashed: The process ended without a kill.
+  bool replaces_journal = false;             // persisted: A record replaces all earlier ones.
   bool is_notable = false;                   // logged: see LogLine
   Duration step;                             // clock_set
   const LinkSet* links = nullptr;            // cut, healed; imposed, lifted: of links

@@ -385,6 +385,7 @@ void World::write(Machine& node, NodeId id, EventId step) {
     if (watched(OccurrenceKind::persisted)) {
       Occurrence seen = occurrence(OccurrenceKind::persisted, id, step);
       seen.records = effects_.records;
+      seen.replaces_journal = effects_.replacing > 0;
       show(seen);
     }
     if (!node.conditions.empty() && crash_if_write_fails(node, id, step)) return;

@@ -34,7 +34,8 @@ Sentence LivelockDetector::describe_activity() const {
                     events_per_sample_, counted(state_changes_, "state"),
                     with_commas(visits_by_state_.size()), is_livelock() ? ": a livelock" : "");
   }
-  if (state_changes_ <= 1) return "no node changed its state meanwhile: they are stuck";
+  // A program need not show its state at all, so this does not prove that the nodes are stuck.
+  if (state_changes_ <= 1) return "no node showed a change of its state meanwhile";
   if (is_livelock()) {
     return "meanwhile the nodes went through " + with_commas(visits_by_state_.size()) + " states " +
            with_commas(state_changes_) +

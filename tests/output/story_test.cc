@@ -77,18 +77,25 @@ TEST_CASE("every planted mistake in reach tells a story of clashing facts, in or
     CHECK(std::any_of(rows.begin(), rows.end(), [](const StoryRow& r) { return r.is_witness; }));
     CHECK(std::is_sorted(rows.begin(), rows.end(),
                          [](const StoryRow& a, const StoryRow& b) { return a.event < b.event; }));
-    CHECK_FALSE(told.story.causes.empty());
+    CHECK_FALSE(told.story.steps.empty());
     CHECK_FALSE(told.story.final_states.empty());
-    CHECK(in_short(told.story).size() <= 10);
+    CHECK(told.story.steps.size() <= 11);  // Faults may lie around each of five other steps.
   }
 }
 
 TEST_CASE("a stale read: which node answered, at which index, and what the leader knew") {
   const Told told = tell(shipped("bugs/raft_read_without_quorum.json"));
   REQUIRE(told.story.property == "linearizable");
-  REQUIRE(told.story.causes.size() == 5);  // the way of the missed write comes first
-  const std::string& answer = told.story.causes[3].text;
-  const std::string& leader = told.story.causes.back().text;
+  const auto words_of = [&](std::string_view claim) {
+    for (const StoryStep& step : told.story.steps) {
+      for (const StepSentence& each : step) {
+        if (tree_of(each.claim).find("is")->text == claim)
+          return each.line.text + " " + each.detail;
+      }
+    }
+    return std::string();
+  };
+  const std::string answer = words_of("answered"), leader = words_of("elected");
   CHECK(has_tokens(answer, {"role leader", "applied_index"}));
   CHECK(has_tokens(leader, {"commit_index"}));
   // The leader is not the node that answered.

@@ -79,7 +79,7 @@ std::string stall_story_of(const Scenario& scenario) {
 std::string stall_causes_of(const Scenario& scenario) {
   const Story story = story_of(scenario).value();
   std::string text;
-  for (const StoryLine& cause : story.causes) text += cause.text + "\n";
+  for (const StoryLine& cause : story.diagnosis) text += cause.text + "\n";
   return text;
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("stall: leaders that slow disks unseat do not shrink into lossy links"
   check_keeps_first_fault(s);
   CHECK(diagnosis_of(s) == blocked_by(Obstacle::disk));
   // The later sentences depend on which messages the seed loses.
-  check_golden("run/stall_of_leaders", story_of(s).value().causes.at(0).text);
+  check_golden("run/stall_of_leaders", story_of(s).value().diagnosis.at(0).text);
 }
 
 TEST_CASE("stall: the story says what is broken, since when, and what a request waits for" *

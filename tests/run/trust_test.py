@@ -153,7 +153,7 @@ class Duplicates(Case):
         sentence = self.require_violation("linearizable", "c1", "write 1",
                                           code="duplicate_execution")["sentence"]
         story = said.partition(sentence)[2]
-        self.assertRegex(story, r"n1 [^.]*c1 [^.]*0\.011 s.*n1 [^.]*c1 [^.]*0\.261 s.*retry_after")
+        self.assertRegex(story, r"0\.011 s: n1 received.*lost.*0\.261 s: n1 received.*retry_after")
         copy = {"from": "c1", "to": 1, "message": "Request", "copy": "300ms"}
         self.play(RETRIED, 1, "network.duplicate", nodes={"s": register()},
                   network={"messages": [copy]})
@@ -396,14 +396,14 @@ class Costs(Case):
                    "nodes": {"server": {**RAFT, "count": 5,
                                         "config": {"bug": "conflict_hint_is_match"}}},
                    "workload": {"clients": 2, "arrivals": {"poisson": "20/s"}, "keys": 2}}, 1,
-                  "liveness", verb="sweep", options="--seeds 1135..1135 --shrink 0s --trace none")
+                  "liveness", verb="sweep", options="--seeds 180..180 --shrink 0s --trace none")
         self.assertLess(self.summary()["events"], 1_000_000)
 
     @pytest.mark.long
     def test_a_storm_of_messages_ends(self):
         swim = {"count": 4, "algorithm": "swim", "config": {"bug": "never_refutes"}}
         self.play({"duration": "120s", "nodes": {"member": swim}}, 2,
-                  verb="sweep", options="--seeds 7..7")
+                  verb="sweep", options="--seeds 8..8")
         require_values(notes_in(self.summary()), "inconclusive_runs", reason="message_storm")
         self.assertLess(self.summary()["events"], 4_000_000)
 

@@ -25,15 +25,15 @@ namespace {
 namespace fs = std::filesystem;
 
 // The names that a run or a sweep writes. A directory with any other name belongs to the user.
-constexpr std::array<std::string_view, 29> known_files{
-    "compare.csv",   "curve.csv",   earlier_folder,  "elections.csv",
-    "endpoints.csv", "failures",    "grid.csv",      "history.jsonl",
-    "junit.xml",     "latency.csv", "manifest.json", "metrics.csv",
-    "part.json",     "plots",       "program.log",   "queue.csv",
-    "report.html",   "repro.json",  "runs.csv",      "scenario.resolved.json",
-    "shrunk.html",   "shrunk.json", "shrunk.md",     "shrunk.repro.json",
-    "summary.json",  "summary.md",  "tiers.csv",     "trace.jsonl",
-    "violation.md"};
+constexpr std::array<std::string_view, 30> known_files{
+    "compare.csv",   "curve.csv",    earlier_folder,  "elections.csv",
+    "endpoints.csv", "failures",     "grid.csv",      "history.jsonl",
+    "junit.xml",     "latency.csv",  "manifest.json", "metrics.csv",
+    "part.json",     "plots",        "program.log",   "queue.csv",
+    "report.html",   "repro.json",   "runs.csv",      "scenario.resolved.json",
+    "shrunk.html",   "shrunk.json",  "shrunk.md",     "shrunk.repro.json",
+    "story.json",    "summary.json", "summary.md",    "tiers.csv",
+    "trace.jsonl",   "violation.md"};
 
 OutputError cannot_create(const std::string& path, std::string_view why) {
   return {ErrorCode::cannot_create, path + ": cannot create the results: " + std::string(why)};
@@ -497,8 +497,10 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   directory.write(prefix + "summary.json", result.summary);
   if (result.outcome.verdict == Verdict::violated) {
     if (!result.diverged) result.story = teller->tell(result.outcome);
-    if (result.story)
+    if (result.story) {
       directory.write(prefix + "violation.md", violation_md(scenario, *result.story));
+      directory.write(prefix + "story.json", to_json(*result.story) + "\n");
+    }
     directory.write(prefix + "repro.json", repro_json(scenario, result.outcome));
   }
   if (!wanted.page) return result;

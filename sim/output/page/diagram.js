@@ -420,7 +420,7 @@ export class Diagram {
       if (y === undefined || x < pen.left || x > pen.right) continue;
       const colour = clashes ? "bad" : decides ? "good" : "ink";
       const title = (clashes || !node) && text.length <= MAX_PIN_TITLE_LETTERS
-        ? `${number}  ${text.replace(/^fault: /, "")}` : number;
+        ? `${number}  ${text.replace(`${node} `, "")}` : number;
       const place = (label) => (node ? NODE_PIN_OFFSETS : FAULT_PIN_OFFSETS).find((by) =>
         y + by > AXIS_HEIGHT && y + by < pen.height - 7 &&
         pen.label(label, x, y + by, "paper", colour));

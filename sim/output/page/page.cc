@@ -13,36 +13,6 @@
 namespace ballast {
 namespace {
 
-void write_story_lines(JsonWriter& w, std::string_view key, const std::vector<StoryLine>& lines) {
-  w.key(key).begin_array();
-  for (const StoryLine& line : lines) {
-    w.begin_object().member("text", line.text).member("time", line.at.ns);
-    w.member("event", line.event.value).member("property", line.property);
-    w.member("summary", line.summary).end_object();
-  }
-  w.end_array();
-}
-
-void write_story(JsonWriter& w, const Story& story) {
-  w.begin_object().member("property", story.property).member("summary", story.summary);
-  w.member("source", story.source).member("sentence", story.sentence).member("time", story.at.ns);
-  w.member("event", story.event.value).member("left_out", story.rows_left_out);
-  w.member("entry", story.disputed_entry).member("explanation", story.explanation);
-  write_story_lines(w, "before", story.earlier_violations);
-  write_story_lines(w, "causes", story.causes);
-  write_story_lines(w, "losses", story.crashes);
-  w.key("rows").begin_array();
-  for (const StoryRow& row : story.rows) {
-    w.begin_object()
-        .member("text", row.what)
-        .member("detail", row.detail)
-        .member("time", row.at.ns);
-    w.member("event", row.event.value).member("node", row.node).member("kind", row.kind);
-    w.member("clashes", row.is_witness).member("named", row.is_named_operation).end_object();
-  }
-  w.end_array().end_object();
-}
-
 // Counts the records of a trace up to an event or, without an event, up to a time.
 class RecordCounter final : public Observer {
  public:
@@ -133,7 +103,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
     w.member("to", std::min(each.to, outcome.ended).ns).end_object();
   }
   w.end_array().key("request_times").raw(recording.request_times_json());
-  if (story != nullptr) write_story(w.key("story"), *story);
+  if (story != nullptr) write_json(w.key("story"), *story);
   page.records = recording.packed().write(w.key("trace"), Names(scenario));
   w.end_object();
   return page;

@@ -5,7 +5,6 @@ import { commas, counted, duration, inWords, rowsOf, seconds, shellQuoted, short
   from "./text.js";
 
 const mainClause = ({ node, text }) => `${node} ${text}`.trim();
-const rowSentence = (row) => mainClause(row) + row.detail;
 
 function omissions(view) {
   const { summary, contents, recorded, nodes } = view.run;
@@ -93,8 +92,11 @@ export function scenesPanel(view) {
   const { story, trace, hasLogs } = view.run;
   if (view.opening.scenes.length === 0 || view.divergence) return [];
   const withLogs = hasLogs && story?.entry > 0;
-  const replicas = view.run.replicasWith(trace.node[view.opening.scenes.at(-1).record]);
-  const sentence = (row) => element("span", element("b", shortened(mainClause(row), 300)),
+  const lastStep = view.opening.scenes.findLast((scene) => !scene.isFault);
+  const replicas = view.run.replicasWith(trace.node[lastStep?.record]);
+  const sentence = (scene, row) => element("span",
+    row.time > scene.time && element("span.muted", `${seconds(row.time, 3)}: `),
+    element(scene.isFault ? "span" : "b", shortened(mainClause(row), 300)),
     element("span.muted", shortened(row.detail, 300)));
   const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
   const classes = ({ clashes, decides, explanation }) => ["scene", clashes && "clashes",
@@ -102,13 +104,13 @@ export function scenesPanel(view) {
   const card = (scene) => button(classes(scene), () => view.visit(scene),
     element("span", element("b.number", scene.number), seconds(scene.time, 3),
       scene.clashes && element("b.bad", " · in conflict")),
-    withLogs && view.run.periodAt(scene.time) &&
+    withLogs && !scene.isFault && view.run.periodAt(scene.time) &&
       logsTable(view, replicas, cursorOf(trace, scene), story.entry - 2, 4),
-    scene.main.map(sentence), scene.explanation && element("span", scene.explanation),
-    withLogs && remark(entryRemark(view.run, scene)),
-    story?.before.filter((line) => line.event === scene.event)
-      .map((line) => element("span.bad", element("b", "Already a violation: "), line.summary)),
-    scene.then.map((row) => element("span.muted", `Then ${shortened(rowSentence(row), 200)}.`)));
+    scene.main.map((row) => sentence(scene, row)),
+    scene.explanation && element("span", scene.explanation),
+    withLogs && !scene.isFault && remark(entryRemark(view.run, scene)),
+    story?.before.filter((line) => !scene.isFault && line.event === scene.event)
+      .map((line) => element("span.bad", element("b", "Already a violation: "), line.summary)));
   return [withLogs && element("p.muted", "Each row is a node's copy of the log. A term is one " +
     "leader's time in office; a box shows the term that wrote the entry. ✓ means committed: the " +
     "entry must never change."),
@@ -213,9 +215,7 @@ export function storyPanel(view) {
     rows.length > 0 && [element("h2", title), table("rows", heads, rows)];
   const lines = (list) => list.map((line) => [link(line), line.text]);
   return story && [description && [element("h2", "The scenario"), element("p", description)],
-    section("How it came about", [],
-      lines([...story.causes, ...story.losses, { ...story, text: `${story.sentence}.` }]
-        .sort((a, b) => a.time - b.time))),
+    section("The stall", [], lines(story.diagnosis)),
     section("Earlier violations of other properties", [], lines(story.before)),
     section("Timeline", ["time", "node", "what"], story.rows.map((row) =>
       [link(row), row.node, element(row.clashes ? "b.bad" : "span", row.text + row.detail)])),

@@ -1,14 +1,6 @@
 // Chooses the scenes that tell a run, the records to draw strongly, and the opening moment.
 import { padded } from "./axis.js";
 import { stepsOf } from "./steps.js";
-import { duration, inWords, rowsOf } from "./text.js";
-
-const MAX_SCENES = 5;
-const SCENE_WEIGHTS = new Map(Object.entries({
-  truncated: 65, elected: 60, crashed: 50, paused: 50, damaged: 50, fault: 45, booted: 40,
-  invoked: 10, returned: 10, received: 5, fired: 5,
-}));
-const isFaultRow = (row) => ["crashed", "paused", "fault"].includes(row.kind);
 
 // Returns the record of a row of the story, or -1.
 function recordOfRow({ trace, story }, row) {
@@ -19,73 +11,29 @@ function recordOfRow({ trace, story }, row) {
   return records.find((i) => trace.fields(i).index === story.entry) ?? records.at(-1) ?? -1;
 }
 
-// "read → 0, answered by n1", and the state of n1 at that time.
-function operationWords(run, operation) {
-  const { trace } = run;
-  const answer = run.answerTo(operation);
-  const took = duration(operation.to - operation.from);
-  if (answer < 0) return { text: run.nameOf(operation), detail: `: ${operation.outcome}, ${took}` };
-  const { id, name } = trace.nodes[trace.node[answer]];
-  const shown = trace.state(answer) ?? trace.lastStep(id, answer)?.after;
-  const state = [...rowsOf(shown)].map(([key, value]) => `${key} ${inWords(value, trace.nodes)}`)
-    .filter((field) => field.length <= 40).slice(0, 6).join(", ");
-  return { text: `${run.nameOf(operation)}, answered by ${name}`,
-    detail: ` after ${took}${state && `. ${name} had ${state}`}` };
-}
-
-// The first node to do something matters more than those that follow it. Each version of a
-// disputed log entry matters almost as much as the clash.
-function weighedRows(run) {
-  const told = new Set();
+// Adds to each row of the timeline its record. An answer that conflicts also gets its operation.
+function locatedRows(run) {
   return run.story.rows.map((row) => {
     const record = recordOfRow(run, row);
-    const disputed = row.kind === "appended" && record >= 0 &&
-      run.trace.fields(record).index === run.story.entry;
-    let weight = disputed ? 70 : SCENE_WEIGHTS.get(row.kind) ?? 30;
-    if (told.has(row.text + row.detail) && !isFaultRow(row)) weight = Math.min(weight, 10);
-    told.add(row.text + row.detail);
-    if (row.named && row.kind === "returned") weight = 80;
-    if (row.clashes) weight = 100;
-    const operation = row.kind === "returned" &&
+    const operation = row.kind === "returned" && row.clashes &&
       run.operations[run.trace.node[record]]?.items.find((each) => each.end === record);
-    const words = {};
-    if (operation) {
-      Object.assign(words, operationWords(run, operation), row.clashes && { operation });
-    } else if (disputed && !row.clashes) {
-      // The story also gives the entry's digest, which matters only in a clash.
-      const { index, term } = run.trace.fields(record);
-      words.text = `appended entry ${index} of term ${term}`;
-    }
-    return { ...row, ...words, time: Number(row.time), record, disputed, weight };
+    return { ...row, time: Number(row.time), record, operation };
   });
 }
 
-// If only a few messages were lost, as in a shrunk run, they are likely to matter.
-function lossRows({ trace, story, summary }) {
-  if (summary.messages.dropped.lost > 4) return [];
-  return [...trace.select(({ what, outcome }) => what === "dropped" && outcome === "lost")]
-    .filter((record) => trace.time[record] <= story.time)
-    .map((record) => ({ record, time: trace.time[record], event: trace.event[record], weight: 51,
-      node: trace.nameAt(record), detail: "",
-      text: `sent ${trace.kindOf(record).name} to ${trace.nodes[trace.peer[record]].name}, ` +
-        "and the network lost it" }));
-}
-
-// A scene is one event with its main rows, and the faults that follow it before the next scene.
-function chooseScenes(rows) {
-  const scenes = [];
-  const most = MAX_SCENES + Math.max(0, rows.filter((row) => row.operation).length - 1);
-  const least = rows.some((row) => row.operation) ? 0 : 3;
-  for (const row of [...rows].reverse().sort((a, b) => b.weight - a.weight)) {
-    if (scenes.length >= most || (row.weight <= 10 && scenes.length >= least)) break;
-    if (!scenes.some((scene) => scene.event === row.event)) scenes.push(row);
-  }
-  return scenes.sort((a, b) => a.event - b.event).map((scene, i) => {
-    const main = rows.filter((row) => row === scene ||
-      (row.event === scene.event && row.weight > 50));
-    const then = rows.filter((row) => isFaultRow(row) && row !== scene &&
-      row.event >= scene.event && row.event < scenes[i + 1]?.event);
-    return { ...scene, number: i + 1, main: main.slice(-3), then: then.slice(0, 2) };
+// A scene is a numbered step of the story. It takes its place from its first sentence, or from the
+// one that conflicts.
+function storyScenes(run) {
+  return run.story.steps.map((sentences, i) => {
+    const main = sentences.map((each) => ({ ...each, time: Number(each.time) }));
+    const lead = main.find((each) => each.clashes) ?? main[0];
+    const isFault = ["fault", "untold_faults", "scripted_message", "crashed", "restarted"]
+      .includes(lead.claim.is);
+    // A sentence names its node itself.
+    const asRow = (each) =>
+      ({ ...each, node: "", record: recordOfRow(run, each), detail: ` ${each.detail}` });
+    return { ...lead, number: i + 1, record: recordOfRow(run, lead), isFault,
+      main: main.map(asRow) };
   });
 }
 
@@ -96,7 +44,7 @@ function heldOpening(run) {
   const { trace } = run;
   const steps = stepsOf(run);
   const scenes = steps.map((step) => (
-    { ...step, main: [{ ...step, detail: "" }], then: [], explanation: step.detail }));
+    { ...step, main: [{ ...step, detail: "" }], explanation: step.detail }));
   const strong = [...new Set(steps.flatMap((step) => step.causes))];
   const [from, to] = [trace.time[trace.sending[steps[0]?.record]] ?? steps[0]?.time,
     steps.at(-1)?.time];
@@ -111,14 +59,14 @@ function heldOpening(run) {
 export function opening(run) {
   const { story, trace } = run;
   if (!story) return heldOpening(run);
-  const rows = [...weighedRows(run), ...lossRows(run)];
-  const scenes = chooseScenes(rows);
+  const rows = locatedRows(run);
+  const scenes = storyScenes(run);
   const causes = (row) => trace.chain(row.record, row.clashes ? 7 : 3);
   const end = Number(story.time);
   const clashing = rows.filter((row) => row.clashes);
   const start = Math.min(end, ...(clashing.length > 0
     ? clashing.map((row) => row.operation?.from ?? trace.time[causes(row).at(-1)] ?? row.time)
-    : [...rows, ...story.causes].map((place) => place.time)));
+    : [...rows, ...scenes, ...story.diagnosis].map((place) => Number(place.time))));
   // A scene far back would squeeze the clash into a corner.
   const frames = clashing.filter((row) => row.operation);
   const near = scenes.filter((scene) => scene.node || frames.length > 0).map((scene) => scene.time)
@@ -127,8 +75,7 @@ export function opening(run) {
   const attempts = ({ operation }) => run.pathOf(operation).filter((record) =>
     trace.kindOf(record).what === "received" &&
     trace.peer[record] === trace.node[operation.record]);
-  const told = rows.filter((row) => row.clashes || row.disputed ||
-    scenes.some((scene) => scene.event === row.event));
+  const told = [...clashing, ...scenes.filter((scene) => scene.record >= 0)];
   const range = padded(Math.min(start, ...near, ...calls), end);
   return {
     scenes,

@@ -105,6 +105,7 @@ void append_trace_details(std::string& out, const Occurrence& seen, const World&
       if (seen.timer_key != 0) append(out, ",\"key\":", seen.timer_key);
       return;
     case OccurrenceKind::persisted:
+      if (seen.replaces_journal) out += ",\"replaces\":true";
       return append_records(out, world, seen.node, seen.records);
     case OccurrenceKind::assertion_failed:
       JsonWriter(out += ",\"code\":").value(seen.broken_rule->rule.code);

@@ -111,6 +111,7 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   record.records = seen.records;
   record.is_kill = seen.is_kill;
   record.is_exit = seen.is_exit;
+  record.replaces_journal = seen.replaces_journal;
   record.is_notable = seen.is_notable;
   if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
   if (seen.fact != nullptr) {

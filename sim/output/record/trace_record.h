@@ -33,6 +33,7 @@ struct TraceRecord {
   std::string json;           // the fields of the message
   bool is_kill = false;
   bool is_exit = false;
+  bool replaces_journal = false;
   bool is_notable = false;
 
   // These cost more, so only the recorders that need them set them.

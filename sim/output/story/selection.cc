@@ -4,10 +4,12 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <tuple>
 
 #include "sim/base/sort.h"
 #include "sim/check/checks.h"
 #include "sim/kernel/stream.h"
+#include "sim/output/story/fault_selection.h"
 #include "sim/output/story/story.h"
 #include "sim/output/story/subjects.h"
 #include "sim/output/story/trail.h"
@@ -15,8 +17,7 @@
 namespace ballast {
 namespace {
 
-// A chain of causes goes back by one step for each of these levels. A longer chain would explain
-// more, but it has to fit into one sentence.
+// The timeline follows the causes of a witness back by one step for each of these levels.
 constexpr std::array relevance_by_hop{Relevance::direct_cause, Relevance::cause_one_message_back,
                                       Relevance::cause_two_messages_back};
 
@@ -24,6 +25,8 @@ constexpr std::array relevance_by_hop{Relevance::direct_cause, Relevance::cause_
 // summary that can be read at a glance.
 constexpr std::size_t max_crash_statements = 4;
 constexpr std::ptrdiff_t max_quotes = 5;
+// Milestones, such as elections, fill the story up to this many statements that are no faults.
+constexpr std::size_t min_statements = 5;
 constexpr std::size_t max_earlier_violations = 3;
 
 // Injected faults take their rows first. The limit leaves most of the timeline to the nodes.
@@ -60,7 +63,8 @@ class StorySelector {
     if (!subjects_.entries.empty()) selection_.disputed_entry = *subjects_.entries.begin();
     select_earlier_violations();
     for (const TraceRecord* witness : witnesses_) {
-      selection_.causes.push_back({witness, follow_causes(*witness)});
+      selection_.statements.push_back(
+          {witness, Statement::Happened{follow_causes(*witness)}, /*is_witness=*/true});
     }
     if (outcome_.stall) {
       add_stall();
@@ -74,14 +78,17 @@ class StorySelector {
     const Time story_start =
         candidate_rows_.empty() ? violation_.at : log_[candidate_rows_.begin()->first].at;
     select_node_faults(story_start);
-    if (selection_.servers_are_opaque && !outcome_.stall) {
-      // The quotes from the logs and the crashes between them are told as one sequence.
-      std::ranges::move(std::exchange(selection_.crashes, {}),
-                        std::back_inserter(selection_.causes));
-      sort_causes();
-    }
     select_injected_faults(story_start);
     select_rows();
+    add_milestones();
+    add_fault_statements();
+    // Within an instant, a fault comes after the event whose number it bears. So does the fate of a
+    // message that this event has sent.
+    std::ranges::stable_sort(selection_.statements, {}, [](const Statement& each) {
+      const bool follows_event = each.record == nullptr ||
+                                 std::holds_alternative<Statement::ScriptedMessage>(each.content);
+      return std::tuple(each.at().ns, each.event().value, follows_event);
+    });
     selection_.involved_nodes = subjects_.nodes;
     return std::move(selection_);
   }
@@ -91,10 +98,6 @@ class StorySelector {
   void add_candidate_row(const TraceRecord* logged, Relevance relevance) {
     Relevance& known = candidate_rows_.try_emplace(logged->number, relevance).first->second;
     known = std::max(known, relevance);
-  }
-
-  void sort_causes() {
-    sort_by(selection_.causes, [](const Statement& cause) { return cause.record->event.value; });
   }
 
   // Finds the facts in the witness events that the property depends on. Among several in one event,
@@ -137,7 +140,7 @@ class StorySelector {
   // A stall has no conflicting facts, and involves every server.
   void add_stall() {
     selection_.stall = select_stall(*outcome_.stall, violation_.at, log_, names_);
-    selection_.causes.clear();
+    selection_.statements.clear();
     if (violation_.at == outcome_.ended) selection_.event = violation_.event;
     for (const StallSelection::Row& row : selection_.stall->rows) {
       add_candidate_row(row.event, row.relevance);
@@ -165,24 +168,22 @@ class StorySelector {
   }
 
   // Walks back from the step of a witness, each time to the step that sent the triggering message.
-  Statement::CausalChain follow_causes(const TraceRecord& witness) {
-    Statement::CausalChain chain;
-    EventId step = is_step_witness(witness) ? witness.event : witness.cause;
-    conflicting_steps_.push_back(step);
-    for (std::size_t hop = 0; hop < relevance_by_hop.size(); ++hop) {
+  // Returns the trigger of the first of these steps, or null if it has left the log.
+  const TraceRecord* follow_causes(const TraceRecord& witness) {
+    const EventId first_step = is_step_witness(witness) ? witness.event : witness.cause;
+    conflicting_steps_.push_back(first_step);
+    EventId step = first_step;
+    for (const Relevance relevance : relevance_by_hop) {
       const TraceRecord* trigger = log_.start_of(step);
       if (trigger == nullptr) break;
-      add_candidate_row(trigger, relevance_by_hop[hop]);
-      if (hop == 0) rows_with_state_.insert(trigger->number);
-      chain.hops.push_back({trigger});
+      add_candidate_row(trigger, relevance);
+      if (step == first_step) rows_with_state_.insert(trigger->number);
       if (trigger->what != OccurrenceKind::received) break;
       const TraceRecord* sending = log_.sending(trigger->message);
-      const bool is_last_hop = hop + 1 == relevance_by_hop.size();
-      if (sending == nullptr || is_last_hop || is_reply_to_server(*trigger)) break;
-      chain.hops.back().sending = sending;
+      if (sending == nullptr || is_reply_to_server(*trigger)) break;
       step = sending->cause;
     }
-    return chain;
+    return log_.start_of(first_step);
   }
 
   // Whether a server has got the answer to a call of its own, as a lock service does from its
@@ -236,7 +237,7 @@ class StorySelector {
     const auto include = [&](const TraceRecord* record) {
       if (record != nullptr) first = std::min(first, record->at);
     };
-    for (const Statement& cause : selection_.causes) include(cause.record);
+    for (const Statement& statement : selection_.statements) include(statement.record);
     if (const std::optional<StallSelection>& stall = selection_.stall) {
       include(stall->oldest_request);
       include(stall->dropped_most_often);
@@ -298,8 +299,8 @@ class StorySelector {
     std::ranges::stable_sort(quotes, {}, &TraceRecord::is_notable);
     quotes.erase(quotes.begin(), quotes.end() - std::min(std::ssize(quotes), max_quotes));
     std::ranges::stable_sort(quotes, {}, &TraceRecord::number);
-    selection_.quote_count = quotes.size();
-    for (const TraceRecord* each : quotes) selection_.causes.push_back({each, Statement::Logged{}});
+    for (const TraceRecord* each : quotes)
+      selection_.statements.push_back({each, Statement::Logged{}});
   }
 
   // Whether the violation is a history that is not linearizable.
@@ -312,14 +313,27 @@ class StorySelector {
       if (arrival == nullptr) continue;
       add_candidate_row(arrival, Relevance::witness);
       const bool is_first = event == outcome_.duplicate_arrivals.front();
-      selection_.causes.push_back({arrival, Statement::DeliveredTwice{.is_first = is_first}});
+      selection_.statements.push_back(
+          {arrival, Statement::DeliveredTwice{.is_first = is_first}, /*is_witness=*/true});
     }
+  }
+
+  // A client may get several answers at one instant. The one that the verdict names counts.
+  const TraceRecord* violating_return() const {
+    const TraceRecord* last = log_.returned(violation_.node, violation_.at);
+    if (last == nullptr || is_named_operation(*last)) return last;
+    for (const TraceRecord& logged : log_.all()) {
+      if (logged.at == last->at && logged.node == last->node && logged.fact &&
+          logged.fact->is<Returned>() && is_named_operation(logged))
+        return &logged;
+    }
+    return last;
   }
 
   // For a verdict on the history, finds which nodes answered the operations that conflict.
   void select_answers() {
     if (!violation_.witnesses.empty() || !names_.is_client(violation_.node)) return;
-    const TraceRecord* last = log_.returned(violation_.node, violation_.at);
+    const TraceRecord* last = violating_return();
     for (const TraceRecord& logged : log_.all()) {
       if (logged.at > violation_.at) break;
       const bool named = logged.fact && logged.fact->is<Returned>() && is_named_operation(logged);
@@ -337,13 +351,17 @@ class StorySelector {
     if (outcome_.anomalous_update && outcome_.duplicate_arrivals.empty())
       trail_ = follow_update(scenario_, log_, *outcome_.anomalous_update, answer);
     selection_.followed_update = trail_.update;
-    std::vector<Statement>& causes = selection_.causes;
+    std::vector<Statement>& statements = selection_.statements;
     // The trail has a fuller statement about the acknowledgement.
-    std::erase_if(causes, [&](const Statement& cause) {
-      return cause.record->event == trail_.acknowledgement && cause.record->event != answer.event;
-    });
-    causes.insert(causes.end() - 1, trail_.statements.begin(), trail_.statements.end());
-    sort_causes();
+    const bool was_witness =
+        0 < std::erase_if(statements, [&](const Statement& each) {
+          return each.event() == trail_.acknowledgement && each.event() != answer.event;
+        });
+    for (Statement& each : trail_.statements) {
+      each.is_witness =
+          was_witness && std::holds_alternative<Statement::UpdateAcknowledged>(each.content);
+    }
+    statements.insert(statements.end() - 1, trail_.statements.begin(), trail_.statements.end());
   }
 
   // An HTTP answer may end with its connection. Its bytes have then come in an earlier segment.
@@ -379,7 +397,8 @@ class StorySelector {
     }
     subjects_.nodes.insert(answer->node);
     conflicting_steps_.push_back(answer->cause);
-    selection_.causes.push_back({answer, Statement::Answered{request}});
+    selection_.statements.push_back(
+        {answer, Statement::Answered{&end.fact->get<Returned>()}, /*is_witness=*/true});
     return answer;
   }
 
@@ -393,13 +412,13 @@ class StorySelector {
     }
     if (elected == nullptr) return;
     const std::uint64_t term = tenure->term.round;
-    Statement::LeaderAtAnswer leader{.term = term, .gave_the_answer = elected->node == answer.node};
-    if (!leader.gave_the_answer) {
+    Statement::LeaderAtAnswer leader{term};
+    if (elected->node != answer.node) {
       add_candidate_row(elected, Relevance::direct_cause);
       subjects_.nodes.insert(elected->node);
       leader.last_state = log_.shown_before(answer, elected->node);
     }
-    selection_.causes.push_back({elected, leader});
+    selection_.statements.push_back({elected, leader});
   }
 
   // Nominates the facts that share a subject with the violation. A truncation, a snapshot or a
@@ -497,17 +516,13 @@ class StorySelector {
           &logged, &logged == trail_.crash ? Relevance::direct_cause : Relevance::involved_fault);
       add_crash_statement(logged);
     }
-    // The trail speaks of this crash, however many have followed it.
-    if (const TraceRecord* crash = trail_.crash; crash != nullptr && !selection_.crashes.empty() &&
-                                                 crash->at < selection_.crashes.front().record->at)
-      selection_.crashes.insert(selection_.crashes.begin(), Statement{crash, Statement::Crashed{}});
   }
 
   // Takes any fault or restart of an involved node, but only crashes and restarts get a statement.
   void add_crash_statement(const TraceRecord& logged) {
-    std::vector<Statement>& crashes = selection_.crashes;
+    std::vector<Statement>& crashes = involved_crashes_;
     if (logged.what == OccurrenceKind::crashed) {
-      crashes.push_back({&logged, Statement::Crashed{}});
+      crashes.push_back(crash_statement(logged, log_, violation_.at));
     } else if (logged.what == OccurrenceKind::booted && !selection_.servers_are_opaque) {
       const TraceRecord* before =
           selection_.shows_steps ? log_.shown_before(logged, logged.node) : nullptr;
@@ -518,6 +533,51 @@ class StorySelector {
     // the violation matter most.
     const bool keeps_last = selection_.shows_steps || selection_.servers_are_opaque;
     crashes.erase(keeps_last ? crashes.begin() : crashes.end() - 1);
+  }
+
+  // Tells all faults, or else the crashes of the nodes involved. Only those nodes' restarts are
+  // told, because their states matter.
+  void add_fault_statements() {
+    std::vector<Statement> faults = select_faults(scenario_, log_, outcome_, violation_.at);
+    for (const Statement& each : involved_crashes_) {
+      if (std::ranges::count(faults, each.record, &Statement::record) == 0) faults.push_back(each);
+    }
+    const auto tells_crash = [&](const Statement& each) { return each.record == trail_.crash; };
+    if (trail_.crash != nullptr && std::ranges::none_of(faults, tells_crash))
+      faults.push_back(crash_statement(*trail_.crash, log_, violation_.at));
+    // What a crash did to an update is told after the crash.
+    selection_.statements.insert(selection_.statements.begin(), faults.begin(), faults.end());
+  }
+
+  // Says how much a row of the timeline adds to the steps; 0 if it adds nothing. Each version of a
+  // disputed entry matters most, but only the first node to append it.
+  int milestone_rank(const TraceRecord& row, std::set<std::string>& told) const {
+    if (!row.fact || !told.insert(names_.words(*row.fact)).second) return 0;
+    const auto* appended = row.fact->get_if<Appended>();
+    if (appended != nullptr && appended->index.value == selection_.disputed_entry) return 3;
+    if (row.fact->is<Truncated>()) return 2;
+    const Relevance relevance = candidate_rows_.at(row.number);
+    return row.fact->is<Elected>() || (outcome_.stall && relevance >= Relevance::last_progress);
+  }
+
+  // The witnesses alone say what clashes, but not how the nodes got there.
+  void add_milestones() {
+    std::vector<Statement>& statements = selection_.statements;
+    std::set<std::string> told;
+    std::vector<std::pair<int, std::uint64_t>> ranked;
+    for (const StorySelection::Row& row : selection_.rows) {
+      const int rank = milestone_rank(*row.record, told);
+      if (rank > 0) ranked.emplace_back(rank, row.record->number);
+    }
+    std::stable_sort(ranked.begin(), ranked.end(), std::greater<>());
+    for (const auto& [rank, number] : ranked) {
+      if (statements.size() >= min_statements) break;
+      const TraceRecord& row = log_[number];
+      if (std::ranges::count(statements, row.event, &Statement::event) > 0) continue;
+      // The message that made a node truncate its log usually explains that.
+      const TraceRecord* trigger = row.fact->is<Truncated>() ? log_.start_of(row.cause) : nullptr;
+      statements.push_back({&row, Statement::Happened{trigger}});
+    }
   }
 
   // Selects the last faults that had not ended when the story starts, or for a wrong answer the
@@ -574,6 +634,8 @@ class StorySelector {
   std::vector<EventId> conflicting_steps_;
   // The path through the servers of the update that a wrong answer has missed.
   Trail trail_;
+  // These tell some crashes and restarts of the nodes involved.
+  std::vector<Statement> involved_crashes_;
 
   // The keys of these three are positions in the log. select_rows() turns them into rows.
   std::map<std::uint64_t, Relevance> candidate_rows_;

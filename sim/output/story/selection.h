@@ -35,9 +35,8 @@ struct StorySelection {
   std::set<NodeId> involved_nodes;
   std::vector<const Violation*> earlier_violations;
   std::optional<StallSelection> stall;
-  std::vector<Statement> causes;
-  std::vector<Statement> crashes;
-  std::size_t quote_count = 0;
+  // These become the numbered steps. They are in the order of the run.
+  std::vector<Statement> statements;
   // The statements of a trail are about this update. It is null if there is no trail.
   const Invoked* followed_update = nullptr;
 

@@ -39,6 +39,22 @@ struct StoryLine {
   std::string summary = {};
 };
 
+// A sentence in one of a story's numbered steps.
+struct StepSentence {
+  StoryLine line;
+  // Further sentences, such as the node's state. The terminal leaves them out.
+  std::string detail = {};
+  // These three mean the same as in StoryRow.
+  std::string node = {};
+  std::string kind = "fault";
+  bool is_witness = false;
+  // States what the sentence says, as a JSON object; see claims.h.
+  std::string claim = {};
+};
+
+// A step is what one event did, or else the faults between two such events. It is never empty.
+using StoryStep = std::vector<StepSentence>;
+
 // The explanation of one violation, in sentences and a timeline that are ready to print.
 struct Story {
   // These give the violated property's name, its meaning in one sentence, and where it is stated.
@@ -53,15 +69,14 @@ struct Story {
   // The event is 0 if the violation was found in the history of the whole run.
   EventId event;
   std::vector<StoryLine> earlier_violations;
-  // Tells how each of the conflicting facts came about.
-  std::vector<StoryLine> causes;
-  // Tells what the involved nodes lost in crashes, and with which state they restarted.
-  std::vector<StoryLine> crashes;
+  // For a stall: what the nodes were doing while no request was answered, and why.
+  std::vector<StoryLine> diagnosis;
+  // Tells how the violation came about, oldest first. The terminal, violation.md and the page all
+  // show these steps under the same numbers.
+  std::vector<StoryStep> steps;
   std::vector<std::string> final_states;
   // The rows form the timeline, oldest first.
   std::vector<StoryRow> rows;
-  // Counts those of the `causes` that quote the log of a real server.
-  std::size_t quote_count = 0;
   std::uint64_t rows_left_out = 0;
   // Holds the first log index or slot in dispute, or 0 if there is none.
   std::uint64_t disputed_entry = 0;
@@ -94,8 +109,10 @@ std::optional<Story> story_of(const Scenario& scenario);
 // Returns the text of violation.md. `more` is Markdown, and goes before the first section.
 std::string violation_md(const Scenario& scenario, const Story& story, std::string_view more = {});
 
-// Returns the first sentences of the story, for a terminal. Each quote from a log raises the limit
-// by one line.
-std::vector<std::string> in_short(const Story& story, std::size_t max_lines = 10);
+// Returns the violation and its numbered steps as lines for a terminal.
+std::vector<std::string> in_short(const Story& story);
+
+// Writes the story as the JSON object that story.json and the page hold.
+void write_json(JsonWriter& w, const Story& story);
 
 }  // namespace ballast

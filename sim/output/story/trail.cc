@@ -3,137 +3,80 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/output/story/holdings.h"
 #include "sim/output/text/json_text.h"
-#include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
 
-bool begins_step(const TraceRecord& logged) {
-  return logged.what == OccurrenceKind::received || logged.what == OccurrenceKind::fired ||
-         logged.what == OccurrenceKind::booted;
-}
-
-// Returns the log positions of the messages and disk records that hold the update's value.
-// To find them without knowing their encoding, a rerun writes another value, say 5 for 4.
-// Whatever differs between the two logs holds the value. Returns nothing if the value changes the
-// course of the run.
-std::set<std::uint64_t> find_records_with_value(const Invoked& update, Scenario scenario,
-                                                const EventLog& log, const TraceRecord& last) {
-  // A value of as many digits leaves all sizes as they are.
-  const std::int64_t other_value = update.value % 10 == 9 ? update.value - 1 : update.value + 1;
-  scenario.workload->substitution = {update.key, update.value, other_value};
-  scenario.check.linearizable.reset();
-  scenario.until = last.at - Time{} + Duration{1};
-  const std::unique_ptr<ProgramLog> discarded_output = programs().listen(scenario);
-  EventLog rerun_log(scenario);
-  run(scenario, {.recorder = &rerun_log});
-  if (rerun_log.all().front().number > log.all().front().number ||
-      rerun_log.all().back().number < last.number)
-    return {};
-  std::set<std::uint64_t> found;
-  for (std::uint64_t i = log.all().front().number; i <= last.number; ++i) {
-    if (rerun_log[i].what != log[i].what || rerun_log[i].node != log[i].node ||
-        rerun_log[i].at != log[i].at)
-      return {};
-    if (rerun_log[i].json != log[i].json) found.insert(i);
-  }
-  return found;
-}
-
 // Follows one update through the servers, to explain why a later answer does not reflect it.
 class UpdateTracer {
  public:
-  UpdateTracer(const Scenario& scenario, const EventLog& log, const Invoked& update,
-               const TraceRecord& answer)
+  UpdateTracer(const Scenario& scenario, const EventLog& log, const Holdings& holdings,
+               const Invoked& update, const TraceRecord& answer)
       : log_(log),
         names_(scenario),
+        holdings_(holdings),
         update_(update),
         wrong_answer_(answer),
-        answering_server_(answer.node),
-        records_with_value_(find_records_with_value(update, scenario, log, answer)) {}
+        reader_(answer.node) {
+    for (std::uint64_t i = log.all().front().number; i < answer.number; ++i) {
+      const TraceRecord& entry = log[i];
+      if (!names_.is_client(entry.node) && holdings.holds(entry)) servers_.insert(entry.node);
+    }
+  }
 
   Trail follow() {
     trail_.update = &update_;
-    for (const std::uint64_t number : records_with_value_) add_evidence(log_[number]);
     find_acknowledgement();
-    if (evidence_by_server_.empty()) return {};
-    evidence_by_server_.contains(answering_server_) ? explain_lost_update()
-                                                    : explain_undelivered_update();
+    if (servers_.empty()) return {};
+    const Holding reader = holdings_.of(reader_, wrong_answer_);
+    const bool reader_had_update = reader.arrival != nullptr || acknowledging_server_ == reader_;
+    reader_had_update ? explain_lost_update(reader) : explain_undelivered_update();
+    if (!reader.loss) find_loss_at_other_server();
     find_last_peer_message();
     return std::move(trail_);
   }
 
  private:
-  // The signs that a server had the update.
-  struct UpdateEvidence {
-    const TraceRecord* arrival = nullptr;
-    const TraceRecord* first_write = nullptr;
-    const TraceRecord* last_record_with_value = nullptr;
-  };
-
-  // A request alone is no evidence, because the server may turn it away.
-  void add_evidence(const TraceRecord& record) {
-    if (record.name == Request::name && begins_step(record))
-      latest_requests_[record.node] = &record;
-    if (names_.is_client(record.node) || (record.name == Request::name)) return;
-    if (record.what == OccurrenceKind::dropped) return;
-    if (record.what == OccurrenceKind::crashed) {
-      if (std::exchange(has_crash_statement_, true)) return;
-      return add_statement(record, Statement::UpdateNotDurable{});
-    }
-    const TraceRecord* step = begins_step(record) ? &record : log_.start_of(record.cause);
-    if (step == nullptr) return;
-    UpdateEvidence& evidence = evidence_by_server_[record.node];
-    // A server may queue a request and act on it in a later step. The update still arrived with
-    // the request.
-    const bool was_queued =
-        !records_with_value_.contains(step->number) && latest_requests_.contains(record.node);
-    if (evidence.arrival == nullptr)
-      add_to_timeline(evidence.arrival = was_queued ? latest_requests_[record.node] : step);
-    if (record.what == OccurrenceKind::persisted && evidence.first_write == nullptr) {
-      evidence.first_write = &record;
-      add_to_timeline(step);
-    }
-    if (record.number < wrong_answer_.number) evidence.last_record_with_value = &record;
-  }
-
   void find_acknowledgement() {
+    // A proxy passes on the answer of a server behind it, so the first one counts.
     const TraceRecord* ack = first_after(log_.all().front(), [&](const TraceRecord& each) {
-      return each.what == OccurrenceKind::sent && each.name == Answer::name &&
-             each.request == update_.request && each.response.outcome == Outcome::ok;
+      return each.what == OccurrenceKind::sent && each.request == update_.request &&
+             !is_request(each, names_) && each.response.outcome == Outcome::ok;
     });
     const TraceRecord* step = ack == nullptr ? nullptr : log_.start_of(ack->cause);
-    if (step == nullptr || records_with_value_.empty()) return;
-    if (step->request == update_.request)
-      evidence_by_server_.try_emplace(ack->node, UpdateEvidence{step, nullptr, ack});
-    std::vector<NodeId> reached, written;
-    for (const auto& [node, evidence] : evidence_by_server_) {
-      if (evidence.arrival->number < ack->number) reached.push_back(node);
-      if (evidence.first_write != nullptr && evidence.first_write->number < ack->number)
-        written.push_back(node);
+    if (step == nullptr) return;
+    acknowledgement_ = ack;
+    acknowledging_server_ = ack->node;
+    servers_.insert(ack->node);
+    Statement::UpdateAcknowledged acknowledged{{}, std::vector<NodeId>{}};
+    for (const NodeId server : servers_) {
+      const Holding holding = holdings_.of(server, *ack);
+      if (holding.arrival != nullptr || server == ack->node) acknowledged.reached.push_back(server);
+      if (!holding.has_record) acknowledged.recorded_by.reset();
+      if (acknowledged.recorded_by && *holding.has_record)
+        acknowledged.recorded_by->push_back(server);
+      if (holding.arrival != nullptr) add_to_timeline(holding.arrival);
     }
-    if (reached.empty()) reached = {ack->node};
     add_to_timeline(step);
     trail_.acknowledgement = ack->event;
-    add_statement(*ack, Statement::UpdateAcknowledged{
-                            .trigger = step, .reached = reached, .written_by = written});
+    add_statement(*ack, std::move(acknowledged));
   }
 
   // The update never reached the server that answered.
   void explain_undelivered_update() {
-    if (const auto asked = latest_requests_.find(answering_server_);
-        asked != latest_requests_.end() && !names_.is_client(asked->second->peer)) {
-      const TraceRecord& arrival = *asked->second;
-      add_to_timeline(&arrival);
-      return add_statement(arrival, Statement::UpdateIgnored{});
+    const TraceRecord *sent = nullptr, *forwarded = nullptr;
+    for (std::uint64_t i = log_.all().front().number; i < wrong_answer_.number; ++i) {
+      const TraceRecord& each = log_[i];
+      if (!holdings_.holds(each) || names_.is_client(each.node) || names_.is_client(each.peer))
+        continue;
+      if (each.what == OccurrenceKind::sent && each.peer == reader_) sent = &each;
+      if (each.what == OccurrenceKind::received && each.node == reader_) forwarded = &each;
     }
-    const TraceRecord* sent = nullptr;
-    for (const std::uint64_t number : records_with_value_) {
-      const TraceRecord& each = log_[number];
-      if (each.what == OccurrenceKind::sent && each.peer == answering_server_ &&
-          !names_.is_client(each.node))
-        sent = &each;
+    if (forwarded != nullptr) {
+      add_to_timeline(forwarded);
+      return add_statement(*forwarded, Statement::UpdateIgnored{});
     }
     if (sent == nullptr) return add_statement(wrong_answer_, Statement::UpdateNeverSent{});
     const TraceRecord* drop = first_after(*sent, [&](const TraceRecord& each) {
@@ -143,21 +86,44 @@ class UpdateTracer {
   }
 
   // The server that answered has had the update.
-  void explain_lost_update() {
-    const UpdateEvidence& evidence = evidence_by_server_[answering_server_];
-    if (evidence.last_record_with_value == nullptr) return;
-    const TraceRecord* crash =
-        first_after(*evidence.last_record_with_value, [&](const TraceRecord& each) {
-          return each.what == OccurrenceKind::crashed && each.node == answering_server_;
-        });
-    const TraceRecord* gone_after = nullptr;
-    if (!records_with_value_.contains(wrong_answer_.number)) {
-      trail_.crash = crash;
-      gone_after = crash == nullptr ? evidence.last_record_with_value : crash;
+  void explain_lost_update(const Holding& reader) {
+    if (reader.arrival == nullptr) return;
+    add_to_timeline(reader.arrival);
+    // The acknowledgement already says that its server had the update. But if a crash may have
+    // undone a write to a file, it matters how that was written and synced.
+    if (acknowledging_server_ != reader_ || (reader.first_write != nullptr && !reader.has_record))
+      add_statement(*reader.arrival, Statement::UpdateReceived{reader.first_write});
+    // An answer may be wrong because it does hold the update, as after a second execution.
+    if (holdings_.holds(wrong_answer_)) return;
+    if (reader.loss) return add_loss(*reader.loss);
+    // The statement above already says that the reader wrote no record.
+    if (acknowledging_server_ != reader_ && reader.first_write == nullptr) return;
+    // An acknowledgement is a sign of the update too, although it does not show the value.
+    const bool acknowledged_last =
+        acknowledging_server_ == reader_ && acknowledgement_->number > reader.last_sign->number;
+    add_statement(wrong_answer_,
+                  Statement::UpdateKept{reader.has_record,
+                                        acknowledged_last ? acknowledgement_ : reader.last_sign});
+  }
+
+  // The reader may lack the update because the server that should have passed it on has lost it.
+  // The first such loss stands for all.
+  void find_loss_at_other_server() {
+    std::optional<UpdateLoss> first;
+    for (const NodeId server : servers_) {
+      const std::optional<UpdateLoss> loss = holdings_.of(server, wrong_answer_).loss;
+      if (loss && (!first || loss->record->number < first->record->number)) first = loss;
     }
-    add_statement(*evidence.arrival, Statement::UpdateReceived{.reader = answering_server_,
-                                                               .write = evidence.first_write,
-                                                               .gone_after = gone_after});
+    if (first && !holdings_.holds(wrong_answer_)) add_loss(*first);
+  }
+
+  void add_loss(const UpdateLoss& loss) {
+    if (loss.kind == LossKind::crash) {
+      trail_.crash = loss.record;
+    } else {
+      add_to_timeline(loss.record);
+    }
+    add_statement(*loss.record, Statement::UpdateDropped{loss});
   }
 
   // Finds the last message from another server that caused a state transition of the reader. If
@@ -166,8 +132,8 @@ class UpdateTracer {
     const TraceRecord* peer_message = nullptr;
     for (const TraceRecord& each : log_.all()) {
       if (each.event > wrong_answer_.cause) break;
-      if (each.what != OccurrenceKind::received || each.node != answering_server_ ||
-          each.peer == answering_server_ || names_.is_client(each.peer))
+      if (each.what != OccurrenceKind::received || each.node != reader_ || each.peer == reader_ ||
+          names_.is_client(each.peer))
         continue;
       const bool triggered_answer = each.event == wrong_answer_.cause && peer_message == nullptr;
       if (triggered_answer || state_change(each.state, each.state_after, names_).is_turn)
@@ -179,12 +145,18 @@ class UpdateTracer {
     if (step == nullptr) return;
     add_to_timeline(step);
     add_to_timeline(peer_message);
-    const auto evidence = evidence_by_server_.find(sent->node);
-    const bool had_update =
-        evidence != evidence_by_server_.end() && evidence->second.arrival->number <= step->number;
-    add_statement(*peer_message,
-                  Statement::LastPeerMessage{
-                      .sending = sent, .sender_trigger = step, .sender_had_update = had_update});
+    // The statement about a loss already names the message.
+    const auto is_told = [&](const Statement& each) { return each.record == peer_message; };
+    if (std::ranges::any_of(trail_.statements, is_told)) return;
+    Statement::LastPeerMessage statement{sent, {}};
+    const auto had_update = [&](NodeId server, const TraceRecord& end) {
+      return holdings_.of(server, end).arrival != nullptr;
+    };
+    const bool sender_has_lost_it = holdings_.of(sent->node, *sent).loss.has_value();
+    if (!sender_has_lost_it &&
+        std::ranges::any_of(servers_, [&](NodeId each) { return had_update(each, *peer_message); }))
+      statement.sender_had_update = holdings_.holds(*sent) || had_update(sent->node, *sent);
+    add_statement(*peer_message, statement);
   }
 
   // Returns the first wanted record between `start` and the answer, or null.
@@ -201,13 +173,13 @@ class UpdateTracer {
 
   const EventLog& log_;
   Names names_;
+  const Holdings& holdings_;
   const Invoked& update_;
   const TraceRecord& wrong_answer_;
-  NodeId answering_server_;
-  std::set<std::uint64_t> records_with_value_;
-  std::map<NodeId, const TraceRecord*> latest_requests_;
-  std::map<NodeId, UpdateEvidence> evidence_by_server_;
-  bool has_crash_statement_ = false;
+  NodeId reader_;
+  const TraceRecord* acknowledgement_ = nullptr;
+  NodeId acknowledging_server_;
+  std::set<NodeId> servers_;  // The update has passed through these.
   Trail trail_;
 };
 
@@ -217,9 +189,11 @@ Trail follow_update(const Scenario& scenario, const EventLog& log, RequestId upd
                     const TraceRecord& answer) {
   for (const TraceRecord& logged : log.all()) {
     const Invoked* begun = logged.fact ? logged.fact->get_if<Invoked>() : nullptr;
-    if (begun != nullptr && begun->request == update && begun->value > 0 &&
-        scenario.dialect() == nullptr)
-      return UpdateTracer(scenario, log, *begun, answer).follow();
+    if (begun == nullptr || begun->request != update) continue;
+    // The bytes of a real server show neither its requests nor its steps.
+    if (begun->value <= 0 || !scenario.all_have(Ability::visible_steps)) break;
+    const std::optional<Holdings> holdings = Holdings::find(*begun, scenario, log, answer);
+    if (holdings) return UpdateTracer(scenario, log, *holdings, *begun, answer).follow();
   }
   return {};
 }

@@ -20,7 +20,7 @@ struct Trail {
   std::vector<const TraceRecord*> steps;
   // The event is 0 if no statement tells of the update's acknowledgement.
   EventId acknowledgement;
-  // After this crash, the answering server showed no sign of the update any more. It may be null.
+  // A server lost the update in this crash. It may be null.
   const TraceRecord* crash = nullptr;
 };
 

@@ -24,9 +24,10 @@ std::string fault_text(const Fault& fault, const Scenario& scenario) {
   };
   if (const auto* crash = fault.action.get_if<CrashAtWrite>()) {
     return formatted(
-        "crash {}{} during its {} disk write after {}{}",
+        "crash {}{} during its {} disk write{} after {}{}",
         options_text(CrashAtWrite{crash->nodes}, scenario), duration_suffix(crash->down),
-        ordinal(crash->nth), to_brief_text(fault.at),
+        ordinal(crash->nth), crash->of.empty() ? "" : " of the kind " + in_quotes(crash->of),
+        to_brief_text(fault.at),
         crash->keep == 0 ? "" : ", which saves up to " + counted(crash->keep, "record"));
   }
   const std::string options = options_text(fault.action, scenario);
@@ -125,6 +126,7 @@ ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_ste
       outcome.violations.empty() ? std::nullopt : std::optional(story_builder.tell(outcome));
   if (story)
     files.story = violation_md(shrunk.scenario, *story, smallest_schedule_md(shrunk, path_stem));
+  if (story) files.story_json = to_json(*story) + "\n";
   if (story) files.in_short = in_short(*story);
   const Story* story_or_null = story ? &*story : nullptr;
   files.page = recording.trace().left_out() > 0
@@ -141,6 +143,7 @@ std::vector<std::string> record_shrunk(const ShrinkResult& shrunk, const PageRun
   directory.write(prefix + "shrunk.json", files.scenario);
   directory.write(prefix + "shrunk.repro.json", files.repro);
   directory.write(prefix + "violation.md", files.story);
+  directory.write(prefix + "story.json", files.story_json);
   directory.write(prefix + "report.html", run_page({&full_run, &files.page}, invocation()));
   return files.in_short;
 }

@@ -15,6 +15,7 @@ struct ShrunkFiles {
   std::string repro;
   // `ballast shrink` writes the story to shrunk.md, and record_shrunk() to violation.md.
   std::string story;
+  std::string story_json;
   std::string id;  // See failure_id().
   // A terminal shows these lines instead of the whole story.
   std::vector<std::string> in_short;

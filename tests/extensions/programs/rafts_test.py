@@ -89,8 +89,8 @@ class Rafts(simulator.Case):
             self.assertTrue(re.search(sign, traces), sign)
 
     def test_libraft_under_random_faults(self):
-        # Seed 3 meets a bug of the library: libraft_promoted_refuses_vote.
-        self.check_adapter(LIBRAFT, ("2", "4", "8"),
+        # Seeds 1 and 2 meet bugs of the library.
+        self.check_adapter(LIBRAFT, ("3", "5", "8"),
                            "--set", 'check=[{"except":"never_commit_entry_prev_terms"}]')
 
     def test_etcd_under_random_faults(self):

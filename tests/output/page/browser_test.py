@@ -76,6 +76,7 @@ class PageCase(commands.Case):
         return self.js(f"""(() => {{
           const {{ ends: [a, b] }} = views[0].diagram.pen.hits
             .findLast(hit => {RECORD}(hit.run.trace, hit.record).includes('{text}'));
+          document.querySelector('canvas').scrollIntoView({{ block: 'nearest' }});
           const box = document.querySelector('canvas').getBoundingClientRect();
           return [box.x + (a[0] + b[0]) / 2, box.y + (a[1] + b[1]) / 2]; }})()""")
 
@@ -143,8 +144,7 @@ class Pages(PageCase):
             self.key(key)
             self.assertIn(focus, self.focus(), key)
             self.assertEqual(len(self.texts(".checks .bad")), violated, key)
-        earliest = self.js("document.querySelector('.story .link').textContent")
-        self.assertEqual(earliest, self.js(self.story_link("n1", "crashed") + ".textContent"))
+        self.assertEqual(self.js(self.story_link("n1", "crashed") + ".textContent"), "0.150000 s")
         self.js(self.story_link("n1", "committed") + ".focus()")
         self.key("Enter")
         self.assertIn("n1 committed", self.focus())
@@ -232,9 +232,9 @@ class Pages(PageCase):
         self.write("copies.py", copies.node())
         self.show(self.write("s.json", json.dumps(copies.SCENARIO)), "--allow-programs", code=1)
         self.require_headline("linearizable", r"c2\D+0\D+n2", code="stale_read")
-        write, read = self.texts(".scene.clashes > span:nth-child(2) b")
-        self.assertRegex(write, r"^c1 write 7\D+n1$")
-        self.assertRegex(read, r"^c2 read\D+0\D+n2$")
+        write, *_, read = self.texts(".scene.clashes > span:not(:first-child) b")
+        self.assertRegex(write, r"^n1\D+write 7")
+        self.assertRegex(read, r"^n2\D+c2\D+0\D+0")
         self.assertEqual(len(self.texts(".checks .bad")), 1)
         self.assertLess(self.js("views[0].range.from"), 100e6)
         self.assertEqual(

@@ -91,7 +91,8 @@ test("roles and logs from facts agree with the states of Raft", () => {
 });
 
 test("the scenes of Figure 8 follow the two versions of the entry", () => {
-  const { scenes, range, cursor } = opening(figure8);
+  const { range, cursor } = opening(figure8);
+  const scenes = opening(figure8).scenes.filter((scene) => !scene.isFault);
   // A remark has the entry's index, how many of all logs hold it, and who has a different one.
   const remark = (scene) => entryRemark(figure8, scene).text.match(/n?\d+/g).join(" ");
   assert.deepEqual(scenes.map((s) => [s.node, s.kind, s.clashes, remark(s)]), [
@@ -161,7 +162,7 @@ test("a step says only what happened", () => {
   assert.match(told("faults/crash_at_write").data.join(), /crashed/);
   const loss = told("bugs/raft_vote_not_persisted", "--set",
     'network.messages=[{"from":3,"to":1,"nth":1,"message":"VoteReply","lost":true}]');
-  const lost = loss.data.indexOf("n3 dropped VoteReply n1");
+  const lost = loss.data.indexOf("n3 sent VoteReply n1");
   assert.ok(lost >= 0, loss.data.join());
   checkGolden("output/page/faults", [...stops.texts, loss.texts[lost]]);
 });
@@ -183,8 +184,9 @@ test("faults become bands, also before the last records", () => {
 test("a capped page keeps a stale read from the middle of the run", () => {
   const run = record("bugs/raft_read_without_quorum", "--until", "3s", "--trace-cap", "300");
   assert.ok(run.periodAt(run.story.time) && run.periodAt(run.firedFaults[0].time));
-  const { text, detail } = opening(run).scenes.at(-1);
-  assert.match(text + detail, /^read → \d+\D+n\d\D+\d/);
+  const answer = opening(run).scenes.at(-1);
+  assert.ok(answer.clashes && answer.record >= 0);
+  assert.equal(run.trace.nameAt(answer.record), "n1");
 });
 
 test("no operation and no queue reaches across a gap in the records", () => {

@@ -1,0 +1,73 @@
+#include "sim/output/story/fault_selection.h"
+
+#include <algorithm>
+
+namespace ballast {
+namespace {
+
+// Returns the sending of the message that the scenario means, or null if the log lacks it.
+const TraceRecord* find_scripted_message(const MessageSpec& fate, const EventLog& log, Time until) {
+  // The messages are counted from the start of the run.
+  if (log.all().front().number > 0) return nullptr;
+  std::uint64_t count = 0;
+  for (const TraceRecord& entry : log.all()) {
+    if (entry.at > until) break;
+    if (entry.what == OccurrenceKind::sent && entry.name == fate.message &&
+        entry.node == fate.from.parts.front().node && entry.peer == fate.to.parts.front().node &&
+        ++count == fate.nth)
+      return &entry;
+  }
+  return nullptr;
+}
+
+// Whether the statement about some crash already tells this fault.
+bool is_told_as_crash(const Fault& fault, const std::vector<Statement>& crashes) {
+  const auto* crash = fault.action.get_if<Crash>();
+  return crash != nullptr && std::ranges::any_of(crashes, [&](const Statement& each) {
+           return each.record->at == fault.at &&
+                  std::ranges::count(crash->nodes.parts, each.record->node, &Selector::Part::node) >
+                      0;
+         });
+}
+
+}  // namespace
+
+Statement crash_statement(const TraceRecord& crash, const EventLog& log, Time until) {
+  for (std::uint64_t i = crash.number; i <= log.all().back().number && log[i].at <= until; ++i) {
+    if (log[i].what == OccurrenceKind::booted && log[i].node == crash.node)
+      return {&crash, Statement::Crashed{&log[i]}};
+  }
+  return {&crash, Statement::Crashed{nullptr}};
+}
+
+std::vector<Statement> select_faults(const Scenario& scenario, const EventLog& log,
+                                     const RunOutcome& outcome, Time until) {
+  std::vector<const Fault*> injected;
+  for (const FaultRecord& each : outcome.faults) {
+    if (each.fired && each.fault.at <= until) injected.push_back(&each.fault);
+  }
+  if (injected.size() > max_told_faults)
+    return {{nullptr, Statement::UntoldFaults{injected.front(), injected.size()}}};
+
+  // One fault may crash many nodes, or one node many times. It then speaks for the later crashes.
+  std::vector<Statement> crashes;
+  for (const TraceRecord& entry : log.all()) {
+    if (entry.at > until || crashes.size() == max_told_faults) break;
+    if (entry.what == OccurrenceKind::crashed)
+      crashes.push_back(crash_statement(entry, log, until));
+  }
+  std::vector<Statement> statements;
+  for (const Fault* fault : injected) {
+    if (crashes.size() == max_told_faults || !is_told_as_crash(*fault, crashes))
+      statements.push_back({nullptr, Statement::Injected{fault}});
+  }
+  std::ranges::move(crashes, std::back_inserter(statements));
+  if (scenario.network.messages.size() > max_told_faults) return statements;
+  for (const MessageSpec& fate : scenario.network.messages) {
+    if (const TraceRecord* sending = find_scripted_message(fate, log, until))
+      statements.push_back({sending, Statement::ScriptedMessage{&fate}});
+  }
+  return statements;
+}
+
+}  // namespace ballast

@@ -1,0 +1,72 @@
+"""A story shows the step in which a server gave up a write, and names the faults."""
+import json
+import pathlib
+import re
+import shlex
+import sys
+
+import pytest
+
+import simulator
+
+pytestmark = pytest.mark.needs("programs")
+
+SOURCE = pathlib.Path(__file__).resolve().with_name("forgetful_store.py")
+
+
+class LostWrites(simulator.Case):
+    def claims(self, loses, answers_after="5ms", **more):
+        """Returns the claims of the story by their kind, each with the time of its sentence."""
+        group = {"program": shlex.join([sys.executable, "-S", str(SOURCE)]),
+                 "config": {"loses": loses, "answers_after": answers_after}}
+        script = [{"at": "0s", "write": 7}, {"at": "200ms", "read": 0}]
+        self.output = self.play({"duration": "1s", "nodes": {"server": group}, **more}, 1,
+                                network={"latency": "1ms"}, workload={"script": script})
+        self.steps = json.loads((self.folder / "out/story.json").read_text())["steps"]
+        return {each["claim"]["is"]: each["claim"] | {"time": each["time"]}
+                for step in self.steps for each in step}
+
+    def test_each_way_to_drop_a_write_is_shown_at_its_step(self):
+        for how in "replaced", "overwritten", "superseded", "state":
+            with self.subTest(how):
+                claims = self.claims(how)
+                self.assertEqual((claims["dropped"]["how"], claims["dropped"]["time"]),
+                                 (how, 11_000_000))
+                self.assertEqual(claims["acknowledged"]["recorded_by"],
+                                 [] if how == "state" else ["n1"])
+                self.assertIn('"compact"', self.output)
+
+    def test_a_record_that_is_gone_at_the_acknowledgement_does_not_count(self):
+        for how in "replaced", "overwritten":
+            claims = self.claims(how, answers_after="20ms")
+            self.assertEqual(claims["acknowledged"]["recorded_by"], [])
+
+    def test_a_record_for_another_position_drops_nothing(self):
+        claims = self.claims("other_slot")
+        self.assertNotIn("dropped", claims)
+        self.assertTrue(claims["kept"]["has_record"])
+
+    def test_a_field_that_is_no_position_overwrites_nothing(self):
+        claims = self.claims("same_sender", answers_after="20ms")
+        self.assertEqual(claims["acknowledged"]["recorded_by"], ["n1"])
+
+    def test_a_crash_can_wait_for_a_replacing_record(self):
+        crash = {"nodes": 1, "of": "replace", "down": "1ms"}
+        claims = self.claims("replaced", faults=[{"at": "0s", "crash_at_write": crash}])
+        self.assertEqual(claims["crashed"]["time"], 11_000_000)
+        # The crash has undone the replacement, so the journal has the write again.
+        self.assertTrue(claims["kept"]["has_record"])
+
+    def test_the_terminal_and_the_file_number_the_same_steps_with_every_fault(self):
+        faults = [{"at": "50ms", "pause": 1, "for": "5ms"},
+                  {"at": "60ms", "isolate": 1, "for": "5ms"},
+                  {"at": "70ms", "clock_jump": {"nodes": 1, "by": "1s"}},
+                  {"at": "500ms", "pause": 1, "for": "5ms"}]
+        self.claims("replaced", faults=faults)
+        told = [each["claim"]["fault"] for step in self.steps for each in step
+                if each["claim"]["is"] == "fault"]
+        self.assertEqual(told, ["pause", "isolate", "clock_jump"])
+        file = " ".join((self.folder / "out/violation.md").read_text().replace("\\", "").split())
+        for number, step in enumerate(self.steps, 1):
+            for text in self.output, file:
+                self.assertRegex(text, rf"{number}\. \w+ [\d.]+ s: {re.escape(step[0]['text'])}")
