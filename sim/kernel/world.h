@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -164,6 +165,10 @@ class World {
   // The node of the last event, if it had one.
   NodeId last_node() const { return last_node_; }
   const Counters& counters() const { return counters_; }
+  // Whether a condition that waited for this kind of write has crashed a node.
+  bool has_crashed_at_write_of(const std::string& kind) const {
+    return crashed_write_kinds_.contains(kind);
+  }
   std::uint64_t fingerprint() const { return fingerprint_.value(); }
   std::uint64_t seed() const { return seed_; }
 
@@ -311,6 +316,7 @@ class World {
   Effects effects_;  // The current step collects its effects here.
   Fingerprint fingerprint_;
   Counters counters_;
+  std::set<std::string> crashed_write_kinds_;
   std::uint64_t bytes_journalled_ = 0;
   ClonePtr<RequestInterceptor> interceptor_;
   AttachedObserver attached_;

@@ -66,7 +66,7 @@ void conclude(const Scenario& scenario, const World& world, bool checked, RunOut
     outcome.servers_up += world.is_up({node});
   }
   outcome.goals = count_goals(scenario, world);
-  detect_vacuous_run(scenario, checked, outcome);
+  detect_vacuous_run(scenario, world, checked, outcome);
   std::vector<Note> setting_notes = notes_of(scenario);
   outcome.notes.insert(outcome.notes.begin(), std::make_move_iterator(setting_notes.begin()),
                        std::make_move_iterator(setting_notes.end()));

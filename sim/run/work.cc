@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/text.h"
+#include "sim/kernel/world.h"
 #include "sim/run/elections.h"
 #include "sim/scenario/stores.h"
 
@@ -45,11 +46,11 @@ void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
 }
 
 // Being armed is enough for a fault to count as fired, which would hide a misspelled kind of write.
-void require_awaited_writes(const Scenario& scenario, RunOutcome& outcome) {
-  if (outcome.counters.node_faults.crashes_on_write > 0) return;
+void require_awaited_writes(const Scenario& scenario, const World& world, RunOutcome& outcome) {
   for (const FaultRecord& each : outcome.faults) {
     const auto* crash = each.fault.action.get_if<CrashAtWrite>();
     if (crash == nullptr || crash->of.empty() || !each.fired || each.fault.optional) continue;
+    if (world.has_crashed_at_write_of(crash->of)) continue;
     Note reason("fault_never_fired",
                 formatted("the fault \"{}\" due at {} never fired: too few steps wrote {}",
                           CrashAtWrite::name, each.fault.at, in_quotes(crash->of)));
@@ -209,9 +210,10 @@ void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
 
 }  // namespace
 
-void detect_vacuous_run(const Scenario& scenario, bool checked, RunOutcome& outcome) {
+void detect_vacuous_run(const Scenario& scenario, const World& world, bool checked,
+                        RunOutcome& outcome) {
   require_faults_fired(scenario, outcome);
-  require_awaited_writes(scenario, outcome);
+  require_awaited_writes(scenario, world, outcome);
   if (outcome.statistics && !outcome.statistics->converged) {
     outcome.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
   }

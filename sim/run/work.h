@@ -7,6 +7,7 @@ namespace ballast {
 
 // Adds the reasons why a run is inconclusive without a violation: unfired faults, no leader, no
 // operations. `checked` says whether the checks were enabled.
-void detect_vacuous_run(const Scenario& scenario, bool checked, RunOutcome& outcome);
+void detect_vacuous_run(const Scenario& scenario, const World& world, bool checked,
+                        RunOutcome& outcome);
 
 }  // namespace ballast

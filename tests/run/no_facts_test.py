@@ -100,10 +100,14 @@ class Workloads(simulator.Case):
         require_reason(self.summary(), "ended_before_faults")
 
     def test_a_crash_that_waits_for_an_unknown_kind_of_write_is_inconclusive(self):
-        for kind, code in ("Put", 0), ("put", 2):
-            crash = {"nodes": 1, "of": kind, "down": "1ms"}
-            self.play(store(), code, faults=[{"at": "0s", "crash_at_write": crash}])
-        require_reason(self.summary(), "fault_never_fired", fault="crash_at_write")
+        def crashes_at(*kinds):
+            return [{"at": "0s", "crash_at_write": {"nodes": 1, "of": kind, "down": "1ms"}}
+                    for kind in kinds]
+
+        self.play(store(), 0, faults=crashes_at("Put"))
+        for kinds in ["put"], ["Put", "put"]:
+            self.play(store(), 2, faults=crashes_at(*kinds))
+            require_reason(self.summary(), "fault_never_fired", fault="crash_at_write")
 
     def test_a_sweep_says_that_it_sends_no_commands_beside_other_groups(self):
         scenario = store(hello={"operations": ["read", "write", "administer"]})
