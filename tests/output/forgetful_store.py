@@ -6,7 +6,8 @@ LOSSES = {"replaced": {"type": "Saved", "body": {"value": 0}, "replaces": True},
           "overwritten": {"type": "Saved", "body": {"slot": 1, "value": 0}},
           "superseded": {"type": "Saved", "body": {"value": 0}},
           "other_slot": {"type": "Saved", "body": {"slot": 2, "value": 0}},
-          "same_sender": {"type": "Saved", "body": {"from": 1, "value": 0}}}
+          "same_sender": {"type": "Saved", "body": {"from": 1, "value": 0}},
+          "other_key": {"type": "Saved", "body": {"key": 2, "value": 0}}}
 
 options = json.loads(input())["options"]
 loses = options["loses"]

@@ -12,18 +12,19 @@ import simulator
 pytestmark = pytest.mark.needs("programs")
 
 SOURCE = pathlib.Path(__file__).resolve().with_name("forgetful_store.py")
+READ = {"at": "200ms", "read": 0}
 
 
 class LostWrites(simulator.Case):
-    def claims(self, loses, answers_after="5ms", **more):
-        """Returns the claims of the story by their kind, each with the time of its sentence."""
+    def claims(self, loses, answers_after="5ms", reads=(READ,), **more):
+        """Returns the claims of the story by their kind, each with its time and its event."""
         group = {"program": shlex.join([sys.executable, "-S", str(SOURCE)]),
                  "config": {"loses": loses, "answers_after": answers_after}}
-        script = [{"at": "0s", "write": 7}, {"at": "200ms", "read": 0}]
+        script = [{"at": "0s", "write": 7}, *reads]
         self.output = self.play({"duration": "1s", "nodes": {"server": group}, **more}, 1,
                                 network={"latency": "1ms"}, workload={"script": script})
         self.steps = json.loads((self.folder / "out/story.json").read_text())["steps"]
-        return {each["claim"]["is"]: each["claim"] | {"time": each["time"]}
+        return {each["claim"]["is"]: each["claim"] | {"time": each["time"], "event": each["event"]}
                 for step in self.steps for each in step}
 
     def test_each_way_to_drop_a_write_is_shown_at_its_step(self):
@@ -42,9 +43,22 @@ class LostWrites(simulator.Case):
             self.assertEqual(claims["acknowledged"]["recorded_by"], [])
 
     def test_a_record_for_another_position_drops_nothing(self):
-        claims = self.claims("other_slot")
-        self.assertNotIn("dropped", claims)
-        self.assertTrue(claims["kept"]["has_record"])
+        for how in "other_slot", "other_key":
+            claims = self.claims(how)
+            self.assertNotIn("dropped", claims)
+            self.assertTrue(claims["kept"]["has_record"])
+
+    def test_an_acknowledgement_is_a_sign_of_the_write(self):
+        claims = self.claims("other_slot", answers_after="20ms")
+        self.assertEqual(claims["kept"]["last_sign"], claims["acknowledged"]["event"])
+
+    def test_of_two_answers_at_one_instant_the_wrong_one_is_told(self):
+        right_read = {"at": "200ms", "read": 1}
+        for reads in [READ, right_read], [right_read, READ]:
+            claims = self.claims("replaced", reads=reads)
+            # Concurrent requests of a client get the sessions 0 and 1.
+            self.assertEqual(claims["answered"]["request"]["session"], reads.index(READ))
+            self.assertIn("dropped", claims)
 
     def test_a_field_that_is_no_position_overwrites_nothing(self):
         claims = self.claims("same_sender", answers_after="20ms")

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sim/output/story/fault_wording.h"
 #include "sim/output/story/subjects.h"
 #include "sim/output/text/json_text.h"
 #include "tests/support/errors.h"
@@ -12,6 +13,7 @@
 #include "tests/support/recorded.h"
 
 using namespace ballast;
+using namespace ballast::literals;
 
 namespace {
 
@@ -257,4 +259,20 @@ TEST_CASE("a sentence gives a duration in seconds if it would take many digits o
   CHECK(Sentence("{}", Duration{1'323'096'210}).text() == "1.32309621 s");
   CHECK(Sentence("{}", Duration{4'000'000}).text() == "4ms");
   CHECK(Sentence("{}", Duration{999}).text() == "999ns");
+}
+
+// The check heals only some nodes, so the story must not say when such a fault ended.
+TEST_CASE("a fault that outlasts the start of the liveness check is told only up to that start") {
+  const Scenario scenario = scenario_of(small_raft);
+  const Time liveness_start = Time{} + 5_s;
+  Fault pause;
+  pause.at = Time{} + 3_s;
+  pause.action = Pause{Selector::of({NodeId{1}})};
+  std::string text;
+  const std::optional<Duration> lengths[] = {2_s, 2_s + 1_ns, std::nullopt};
+  for (const auto lasts : lengths) {
+    pause.lasts = lasts;
+    text += fault_sentence(pause, scenario, liveness_start) + "\n";
+  }
+  check_golden("output/faults_until_liveness", text + fault_sentence(pause, scenario, {}));
 }

@@ -84,9 +84,7 @@ class Run:
         """Returns the sentence's records of these kinds. There must be one."""
         found = [each for each in self.trace if each["what"] in kinds and
                  (each["event"], each["node"]) == (sentence["event"], sentence["node"])]
-        # If a step costs CPU time, it writes later than it begins.
-        assert found and (found[0]["time"] == sentence["time"] or
-                          found[0]["time"] > sentence["time"] and kinds == ("persisted",))
+        assert found and found[0]["time"] == sentence["time"]
         return found
 
     def before(self, record, node, *kinds):
