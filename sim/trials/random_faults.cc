@@ -236,7 +236,8 @@ void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& 
   if (!profile.vary_options.is_zero()) vary_options(scenario, random);
   DenseRunParams params{scenario.node_groups()[*baseline.store_group].nodes,
                         Time{} + scenario.workload->start};
-  if (DenseRunOdds::waits_for_first_answer.happens(random.next()))
+  // A forced election makes one group ready at once, but not a system of several.
+  if (DenseRunOdds::waits_for_first_answer.happens(random.next()) || has_connected_groups(scenario))
     params.start = baseline.first_answer_at;
   const NemesisContext context = nemesis_context_of(scenario, store, baseline);
   const Duration trip_time = context.trip_time;
@@ -415,24 +416,43 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   return scenario;
 }
 
-// Estimates the mean number of events in a run of this style. REQUIRES a baseline.
+// Returns the events of the run, at its own pace, in the duration of the original scenario.
+std::uint64_t extrapolated_events(Scenario drawn, const Scenario& original) {
+  drawn.budget.events = std::min(drawn.budget.events, RunCostSamples::max_events_of_dense_run);
+  const RunOutcome outcome = run(drawn, {.check = false, .follows_open_requests = false});
+  const Ratio extrapolation{static_cast<std::uint64_t>(original.length().ns),
+                            static_cast<std::uint64_t>(outcome.ended.ns) + 1};
+  return extrapolation.of(outcome.counters.events);
+}
+
+// Estimates the events that a run of this style would have in the scenario's own duration. A dense
+// run has other clients than the baseline, but is cheap enough to be tried. One storm of retries
+// would dominate the mean of so few runs, so the median counts.
+std::uint64_t events_in_full_duration(const Scenario& original, const Profile& profile,
+                                      const Baseline& baseline, RunStyle style) {
+  if (style != RunStyle::dense) return baseline.events * RunCostSamples::fault_factor;
+  std::vector<std::uint64_t> events;
+  for (std::uint64_t seed = 1; seed <= RunCostSamples::dense_runs; ++seed) {
+    events.push_back(
+        extrapolated_events(draw_run(original, profile, baseline, style, seed), original));
+  }
+  std::ranges::stable_sort(events);
+  return events[events.size() / 2];
+}
+
+// Estimates the mean number of events in a run of this style, from its pace and its mean length.
+// REQUIRES a baseline.
 std::uint64_t events_per_run(const Scenario& original, const Profile& profile,
                              const Baseline& baseline, RunStyle style) {
-  const bool is_dense = style == RunStyle::dense;
-  const std::uint64_t runs = is_dense ? RunCostSamples::dense_runs : RunCostSamples::drawn_runs;
+  const std::uint64_t pace = events_in_full_duration(original, profile, baseline, style);
   std::uint64_t events = 0;
-  for (std::uint64_t seed = 1; seed <= runs; ++seed) {
-    Scenario drawn = draw_run(original, profile, baseline, style, seed);
-    if (is_dense) {
-      drawn.budget.events = std::min(drawn.budget.events, RunCostSamples::max_events_of_dense_run);
-      events += run(drawn, {.check = false, .follows_open_requests = false}).counters.events;
-    } else {
-      const Ratio length{static_cast<std::uint64_t>(drawn.length().ns),
-                         static_cast<std::uint64_t>(original.length().ns) + 1};
-      events += length.of(baseline.events) * RunCostSamples::fault_factor;
-    }
+  for (std::uint64_t seed = 1; seed <= RunCostSamples::drawn_runs; ++seed) {
+    const Scenario drawn = draw_run(original, profile, baseline, style, seed);
+    const Ratio length{static_cast<std::uint64_t>(drawn.length().ns),
+                       static_cast<std::uint64_t>(original.length().ns) + 1};
+    events += length.of(pace);
   }
-  return events / runs;
+  return events / RunCostSamples::drawn_runs;
 }
 
 // The share of dense runs that a scenario cannot use goes to episodes, which need nothing from the

@@ -155,13 +155,13 @@ struct EpisodeRunOdds {
 
 // These say how the cost of a style of runs is estimated; see run_mix.h.
 struct RunCostSamples {
-  // The cost of other runs follows from the baseline and their length, which only needs drawing.
+  // The mean length of a style's runs is that of so many, which only need to be drawn.
   static constexpr std::uint64_t drawn_runs = 16;
-  // Faults add retries, elections and the wait for liveness. For the Raft and the Paxos of
-  // tests/bench/nodes, that multiplies the events by 2.7 and by 4.
+  // A wide run has the pace of the baseline, but faults add retries, elections and the wait for
+  // liveness. For Ballast's logs and the nodes of tests/bench/nodes, the factor is 2 to 8.
   static constexpr std::uint64_t fault_factor = 3;
-  // A dense run has other clients than the baseline, but is cheap enough to be tried.
-  static constexpr std::uint64_t dense_runs = 4;
+  // The pace of dense runs is measured on so many. The number is odd, so that they have a median.
+  static constexpr std::uint64_t dense_runs = 5;
   static constexpr std::uint64_t max_events_of_dense_run = 20'000;
 };
 

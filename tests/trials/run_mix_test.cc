@@ -60,11 +60,15 @@ TEST_CASE("a style with cheaper runs gets more seeds, up to a limit") {
   CHECK(shares_of_seeds(RunMix({{{0, 1}, {RunMix::all_events, 9}, {0, 1}}}))[1] > 0.9999);
 }
 
-TEST_CASE("dense runs get more seeds than the families, whose runs are longer" * needs({"raft"})) {
+TEST_CASE("each style gets between half and twice its third of the events" * needs({"raft"})) {
   const auto [families, episodes, dense] = sweep_by_style(R"({ "count": 5, "algorithm": "raft" })");
-  REQUIRE(dense.events / dense.runs < families.events / families.runs / 2);
-  CHECK(dense.runs > families.runs * 3 / 2);
-  CHECK(episodes.runs > 0);
+  // Equal shares of the seeds could not pass.
+  REQUIRE(dense.events / dense.runs < families.events / families.runs / 4);
+  const double all_events = families.events + episodes.events + dense.events;
+  for (const StyleTally& style : {families, episodes, dense}) {
+    CHECK(style.events / all_events > 1.0 / 6);
+    CHECK(style.events / all_events < 2.0 / 3);
+  }
 }
 
 TEST_CASE("episodes get most events of the dense runs if no timer can force an election" *
