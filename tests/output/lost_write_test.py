@@ -27,6 +27,10 @@ class LostWrites(simulator.Case):
         return {each["claim"]["is"]: each["claim"] | {"time": each["time"], "event": each["event"]}
                 for step in self.steps for each in step}
 
+    def told_faults(self):
+        return [each["claim"]["fault"] for step in self.steps for each in step
+                if each["claim"]["is"] == "fault"]
+
     def test_each_way_to_drop_a_write_is_shown_at_its_step(self):
         for how in "replaced", "overwritten", "superseded", "state":
             with self.subTest(how):
@@ -71,15 +75,22 @@ class LostWrites(simulator.Case):
         # The crash has undone the replacement, so the journal has the write again.
         self.assertTrue(claims["kept"]["has_record"])
 
+    def test_of_many_faults_those_in_force_during_the_conflict_are_told(self):
+        early = [{"at": "0s", "clock_jump": {"nodes": 1, "by": "1ms"}}] * 16
+        late = [{"at": "0s", "clock_drift": {"nodes": 1, "ppm": 10}},
+                {"at": "50ms", "latency": {"from": 1, "to": 1, "add": "1s"}, "for": "5ms"},
+                {"at": "50ms", "pause": 1, "for": "5ms"}]
+        claims = self.claims("replaced", faults=early + late)
+        self.assertEqual(claims["untold_faults"]["count"], 19)
+        self.assertEqual(self.told_faults(), ["clock_drift", "pause"])
+
     def test_the_terminal_and_the_file_number_the_same_steps_with_every_fault(self):
         faults = [{"at": "50ms", "pause": 1, "for": "5ms"},
                   {"at": "60ms", "isolate": 1, "for": "5ms"},
                   {"at": "70ms", "clock_jump": {"nodes": 1, "by": "1s"}},
                   {"at": "500ms", "pause": 1, "for": "5ms"}]
         self.claims("replaced", faults=faults)
-        told = [each["claim"]["fault"] for step in self.steps for each in step
-                if each["claim"]["is"] == "fault"]
-        self.assertEqual(told, ["pause", "isolate", "clock_jump"])
+        self.assertEqual(self.told_faults(), ["pause", "isolate", "clock_jump"])
         file = " ".join((self.folder / "out/violation.md").read_text().replace("\\", "").split())
         for number, step in enumerate(self.steps, 1):
             for text in self.output, file:

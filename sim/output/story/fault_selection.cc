@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/fault/act.h"
+
 namespace ballast {
 namespace {
 
@@ -30,6 +32,31 @@ bool is_told_as_crash(const Fault& fault, const std::vector<Statement>& crashes)
          });
 }
 
+// A node's messages to itself use no link. An episode may still draw a delay for them, because it
+// does not know in advance which node will be its victim.
+bool delays_no_link(const Fault& fault) {
+  const auto* delay = fault.action.get_if<LinkDelay>();
+  return delay != nullptr && delay->from && delay->from == delay->to &&
+         nodes_of(*delay->from).size() == 1;
+}
+
+// Crashes are left out, because the story tells those of the nodes involved in any case.
+std::vector<Statement> select_last_faults(const std::vector<const Fault*>& injected, Time since) {
+  std::vector<Statement> statements;
+  for (const Fault* fault : injected) {
+    const Time end = fault->lasts                  ? saturating_add(fault->at, *fault->lasts)
+                     : has_duration(fault->action) ? Time::max()
+                                                   : fault->at;
+    if (end >= since && !fault->action.is<Crash>() && !delays_no_link(*fault))
+      statements.push_back({nullptr, Statement::Injected{fault}});
+  }
+  if (statements.size() > max_told_of_many_faults)
+    statements.erase(statements.begin(), statements.end() - max_told_of_many_faults);
+  statements.insert(statements.begin(),
+                    {nullptr, Statement::UntoldFaults{injected.front(), injected.size()}});
+  return statements;
+}
+
 }  // namespace
 
 Statement crash_statement(const TraceRecord& crash, const EventLog& log, Time until) {
@@ -41,13 +68,13 @@ Statement crash_statement(const TraceRecord& crash, const EventLog& log, Time un
 }
 
 std::vector<Statement> select_faults(const Scenario& scenario, const EventLog& log,
-                                     const RunOutcome& outcome, Time until) {
+                                     const RunOutcome& outcome, Time conflict_start, Time until) {
   std::vector<const Fault*> injected;
   for (const FaultRecord& each : outcome.faults) {
     if (each.fired && each.fault.at <= until) injected.push_back(&each.fault);
   }
-  if (injected.size() > max_told_faults)
-    return {{nullptr, Statement::UntoldFaults{injected.front(), injected.size()}}};
+  if (injected.size() > max_told_faults) return select_last_faults(injected, conflict_start);
+  std::erase_if(injected, [](const Fault* fault) { return delays_no_link(*fault); });
 
   // One fault may crash many nodes, or one node many times. It then speaks for the later crashes.
   std::vector<Statement> crashes;

@@ -535,10 +535,15 @@ class StorySelector {
     crashes.erase(keeps_last ? crashes.begin() : crashes.end() - 1);
   }
 
-  // Tells all faults, or else the crashes of the nodes involved. Only those nodes' restarts are
-  // told, because their states matter.
+  // Tells the faults, and in any case the crashes of the nodes involved. Only those nodes' restarts
+  // are told, because their states matter.
   void add_fault_statements() {
-    std::vector<Statement> faults = select_faults(scenario_, log_, outcome_, violation_.at);
+    Time conflict_start = violation_.at;
+    for (const Statement& each : selection_.statements) {
+      if (each.is_witness) conflict_start = std::min(conflict_start, each.at());
+    }
+    std::vector<Statement> faults =
+        select_faults(scenario_, log_, outcome_, conflict_start, violation_.at);
     for (const Statement& each : involved_crashes_) {
       if (std::ranges::count(faults, each.record, &Statement::record) == 0) faults.push_back(each);
     }

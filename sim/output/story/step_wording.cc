@@ -88,7 +88,7 @@ class StatementWriter {
   }
 
   StepWords operator()(const Statement::UntoldFaults& untold) const {
-    return {formatted("The first of {} faults began. Shrinking finds those that matter.",
+    return {formatted("The first of {} faults began. Only a few near the end are told here.",
                       with_commas(untold.count))};
   }
 
