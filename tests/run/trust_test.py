@@ -1,4 +1,5 @@
 """A pass, an accusation and a kept test can each be trusted."""
+import csv
 import json
 import pathlib
 import re
@@ -396,8 +397,11 @@ class Costs(Case):
                    "nodes": {"server": {**RAFT, "count": 5,
                                         "config": {"bug": "conflict_hint_is_match"}}},
                    "workload": {"clients": 2, "arrivals": {"poisson": "20/s"}, "keys": 2}}, 1,
-                  "liveness", verb="sweep", options="--seeds 180..180 --shrink 0s --trace none")
-        self.assertLess(self.summary()["events"], 1_000_000)
+                  "liveness", verb="sweep", options="--seeds 1..400 --shrink 0s --trace none")
+        # About one run in fifty gets stuck.
+        runs = csv.DictReader((self.folder / "out/runs.csv").read_text().splitlines())
+        stuck = [int(run["events"]) for run in runs if run["property"] == "liveness"]
+        self.assertLess(max(stuck), 1_000_000)
 
     @pytest.mark.long
     def test_a_storm_of_messages_ends(self):

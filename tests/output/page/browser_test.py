@@ -145,7 +145,8 @@ class Pages(PageCase):
             self.assertIn(focus, self.focus(), key)
             self.assertEqual(len(self.texts(".checks .bad")), violated, key)
         self.assertEqual(self.js(self.story_link("n1", "crashed") + ".textContent"), "0.150000 s")
-        times = [float(text.split()[0]) for text in self.texts(".story .link")]
+        times = [float(text.split()[0]) for text in self.texts(".story [data-head=time] .link")]
+        self.assertGreater(len(times), 10)
         self.assertEqual(times, sorted(times))
         self.js(self.story_link("n1", "committed") + ".focus()")
         self.key("Enter")
