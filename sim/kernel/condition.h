@@ -60,6 +60,7 @@ struct CrashOnWrite {
   std::optional<std::uint64_t> keep;
   std::optional<Duration> down;  // until it restarts by itself
   std::string of = {};           // If set, only steps with this kind of write count.
+  std::uint64_t counted = 0;     // So many steps have counted so far.
 };
 
 // Each step waits for a service time, one step after the other. The CPU's costs and the work on

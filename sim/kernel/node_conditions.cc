@@ -76,7 +76,7 @@ bool NodeConditions::refuses_write(NodeFaultCounts& counts) {
   bool refuses = holds<condition::FullDisk>();
   for (Imposed& each : imposed_) {
     auto* const error = std::get_if<condition::CrashOnWrite>(&each.what);
-    if (error != nullptr && !error->keep && error->nth > 0 && --error->nth == 0) refuses = true;
+    if (error != nullptr && !error->keep && ++error->counted == error->nth) refuses = true;
   }
   counts.writes_failed += refuses;
   return refuses;
@@ -88,8 +88,8 @@ std::optional<condition::CrashOnWrite> NodeConditions::crash_at_write(const Proc
   for (Imposed& each : imposed_) {
     auto* const crash = std::get_if<condition::CrashOnWrite>(&each.what);
     if (crash == nullptr || (!crash->keep && process.handles_write_errors())) continue;
-    if (crash->nth == 0 || (!crash->of.empty() && !has_written(crash->of, process, step))) continue;
-    if (--crash->nth == 0) return *crash;
+    if (!crash->of.empty() && !has_written(crash->of, process, step)) continue;
+    if (++crash->counted == crash->nth) return *crash;
   }
   return std::nullopt;
 }

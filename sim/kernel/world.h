@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "sim/base/clone_ptr.h"
@@ -165,9 +166,9 @@ class World {
   // The node of the last event, if it had one.
   NodeId last_node() const { return last_node_; }
   const Counters& counters() const { return counters_; }
-  // Whether a condition that waited for this kind of write has crashed a node.
-  bool has_crashed_at_write_of(const std::string& kind) const {
-    return crashed_write_kinds_.contains(kind);
+  // Whether a condition::CrashOnWrite with these two members has crashed the node.
+  bool has_crashed_at_write(NodeId node, std::uint64_t nth, const std::string& of) const {
+    return crashes_at_writes_.contains({node, nth, of});
   }
   std::uint64_t fingerprint() const { return fingerprint_.value(); }
   std::uint64_t seed() const { return seed_; }
@@ -316,7 +317,7 @@ class World {
   Effects effects_;  // The current step collects its effects here.
   Fingerprint fingerprint_;
   Counters counters_;
-  std::set<std::string> crashed_write_kinds_;
+  std::set<std::tuple<NodeId, std::uint64_t, std::string>> crashes_at_writes_;
   std::uint64_t bytes_journalled_ = 0;
   ClonePtr<RequestInterceptor> interceptor_;
   AttachedObserver attached_;

@@ -1,6 +1,7 @@
 #include "sim/run/work.h"
 
 #include <algorithm>
+#include <set>
 
 #include "sim/base/text.h"
 #include "sim/kernel/world.h"
@@ -45,14 +46,28 @@ void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
   mark_inconclusive(scenario, {"ended_before_faults", text + "its first fault"}, outcome);
 }
 
+bool has_struck(const FaultRecord& firing, const World& world) {
+  const auto* crash = firing.fault.action.get_if<CrashAtWrite>();
+  return firing.fired && crash != nullptr &&
+         std::ranges::any_of(crash->nodes.parts, [&](const Selector::Part& part) {
+           return world.has_crashed_at_write(part.node, crash->nth, crash->of);
+         });
+}
+
 // Being armed is enough for a fault to count as fired, which would hide a misspelled kind of write.
+// Of a repeated fault, one firing must strike.
 void require_awaited_writes(const Scenario& scenario, const World& world, RunOutcome& outcome) {
+  std::set<std::size_t> settled;  // These index the schedule.
+  for (const FaultRecord& each : outcome.faults) {
+    if (has_struck(each, world)) settled.insert(each.schedule_index);
+  }
   for (const FaultRecord& each : outcome.faults) {
     const auto* crash = each.fault.action.get_if<CrashAtWrite>();
     if (crash == nullptr || crash->of.empty() || !each.fired || each.fault.optional) continue;
-    if (world.has_crashed_at_write_of(crash->of)) continue;
+    if (!settled.insert(each.schedule_index).second) continue;
     Note reason("fault_never_fired",
-                formatted("the fault \"{}\" due at {} never fired: too few steps wrote {}",
+                formatted("the fault \"{}\" due at {} never fired: it still waited for a write of "
+                          "the kind {}",
                           CrashAtWrite::name, each.fault.at, in_quotes(crash->of)));
     reason.with("fault", CrashAtWrite::name).with("at", each.fault.at).with("suppressed", false);
     mark_inconclusive(scenario, std::move(reason), outcome);

@@ -108,6 +108,9 @@ class Workloads(simulator.Case):
         for kinds in ["put"], ["Put", "put"]:
             self.play(store(), 2, faults=crashes_at(*kinds))
             require_reason(self.summary(), "fault_never_fired", fault="crash_at_write")
+        first, much_later = crashes_at("Put", "Put")
+        much_later["crash_at_write"]["nth"] = 100_000
+        self.play(store(), 2, faults=[first, much_later])
 
     def test_a_sweep_says_that_it_sends_no_commands_beside_other_groups(self):
         scenario = store(hello={"operations": ["read", "write", "administer"]})
