@@ -16,12 +16,13 @@ READ = {"at": "200ms", "read": 0}
 
 
 class LostWrites(simulator.Case):
-    def claims(self, loses, answers_after="5ms", reads=(READ,), **more):
+    def claims(self, loses, answers_after="5ms", reads=(READ,), front=None, **more):
         """Returns the claims of the story by their kind, each with its time and its event."""
         group = {"program": shlex.join([sys.executable, "-S", str(SOURCE)]),
                  "config": {"loses": loses, "answers_after": answers_after}}
         script = [{"at": "0s", "write": 7}, *reads]
-        self.output = self.play({"duration": "1s", "nodes": {"server": group}, **more}, 1,
+        nodes = ({"front": front} if front else {}) | {"server": group}
+        self.output = self.play({"duration": "1s", "nodes": nodes, **more}, 1,
                                 network={"latency": "1ms"}, workload={"script": script})
         self.steps = json.loads((self.folder / "out/story.json").read_text())["steps"]
         return {each["claim"]["is"]: each["claim"] | {"time": each["time"], "event": each["event"]}
@@ -74,6 +75,30 @@ class LostWrites(simulator.Case):
         self.assertEqual(claims["crashed"]["time"], 11_000_000)
         # The crash has undone the replacement, so the journal has the write again.
         self.assertTrue(claims["kept"]["has_record"])
+
+    def test_a_record_that_a_crash_has_undone_supersedes_nothing(self):
+        crash = {"nodes": 1, "nth": 2, "down": "1ms"}
+        claims = self.claims("superseded", faults=[{"at": "0s", "crash_at_write": crash}])
+        self.assertNotIn("dropped", claims)
+        self.assertTrue(claims["kept"]["has_record"])
+
+    def test_no_record_is_claimed_after_damage_to_the_disk(self):
+        rot = {"nodes": 1, "bounded": False, "on_recovery": "truncate", "records": [0]}
+        for faults in ([{"at": "50ms", "wipe": {"nodes": 1, "bounded": False}, "for": "5ms"}],
+                       [{"at": "50ms", "bit_rot": rot}, {"at": "60ms", "crash": 1, "for": "5ms"}]):
+            self.assertNotIn("has_record", self.claims("other_slot", faults=faults)["kept"])
+
+    def test_a_pause_is_told_with_the_crash_that_ends_or_prevents_it(self):
+        pause = {"at": "50ms", "pause": 1, "for": "20ms"}
+        for crash_at, node in ("30ms", None), ("45ms", "n1"), ("60ms", "n1"), ("80ms", None):
+            crash = {"at": crash_at, "crash": 1, "for": "10ms"}
+            claims = self.claims("replaced", faults=[pause, crash])
+            self.assertEqual(claims["fault"].get("crashed_node"), node, crash_at)
+
+    def test_a_proxy_is_not_said_to_have_missed_the_write_that_it_forwarded(self):
+        claims = self.claims("replaced", front={"algorithm": "balancer", "members": ["server"]})
+        self.assertEqual(claims["acknowledged"]["reached"], ["n2"])
+        self.assertNotIn("sender_had_update", claims["acted_on_message"])
 
     def test_of_many_faults_those_in_force_during_the_conflict_are_told(self):
         early = [{"at": "0s", "clock_jump": {"nodes": 1, "by": "1ms"}}] * 16

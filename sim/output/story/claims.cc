@@ -30,6 +30,7 @@ class ClaimWriter {
 
   void operator()(const Statement::Injected& injected) {
     is("fault").member("fault", name_of(injected.fault->action));
+    if (injected.crashed_node) w_.member("crashed_node", names_.of(injected.crashed_node));
   }
   void operator()(const Statement::UntoldFaults& untold) {
     is("untold_faults").member("count", untold.count);

@@ -1,5 +1,7 @@
 #include "sim/output/story/fault_wording.h"
 
+#include <array>
+
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -27,6 +29,12 @@ class FaultWords {
   }
   std::string operator()(const Pause& pause) const {
     return of(pause.nodes) + (pause.nodes.parts.size() == 1 ? " was paused" : " were paused");
+  }
+  std::string operator()(const CrashAtWrite& crash) const {
+    return formatted(
+        "{} {} {} write{}", of(crash.nodes),
+        crash.nodes.parts.size() == 1 ? "was set to crash at its" : "were set to crash at their",
+        ordinal(crash.nth), crash.of.empty() ? "" : " of the kind " + in_quotes(crash.of));
   }
   std::string operator()(const LinkClog& clog) const { return messages(clog) + " were held back"; }
   std::string operator()(const LinkDelay& delay) const {
@@ -81,6 +89,13 @@ class FaultWords {
 
 }  // namespace
 
+std::string ordinal(std::uint64_t n) {
+  constexpr std::array words{"first", "second", "third", "fourth", "fifth"};
+  constexpr std::array endings{"th", "st", "nd", "rd"};
+  if (n <= words.size()) return words[n - 1];
+  return std::to_string(n) + endings[n % 10 > 3 || n / 10 % 10 == 1 ? 0 : n % 10];
+}
+
 std::string fault_sentence(const Fault& fault, const Scenario& scenario,
                            std::optional<Time> liveness_start) {
   const std::string what = fault.action.visit(FaultWords(scenario));
@@ -90,6 +105,12 @@ std::string fault_sentence(const Fault& fault, const Scenario& scenario,
                      to_brief_text(*liveness_start));
   if (fault.lasts) return formatted("{} for {}.", what, rounded(*fault.lasts));
   return what + (has_duration(fault.action) ? " from then on." : ".");
+}
+
+std::string spoiled_pause_sentence(const Fault& pause, NodeId crashed_node, const Names& names) {
+  return formatted("A pause of {} was due{}, but a crash of {} ended or prevented it there.",
+                   names.of(Sentence("{}", nodes_of(pause.action.get_if<Pause>()->nodes))),
+                   pause.lasts ? " to last " + rounded(*pause.lasts) : "", names.of(crashed_node));
 }
 
 }  // namespace ballast

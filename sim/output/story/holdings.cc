@@ -127,6 +127,7 @@ class HoldingTracker {
 
   void see(const TraceRecord& entry) {
     if (entry.what == OccurrenceKind::crashed) return crash(entry);
+    if (entry.what == OccurrenceKind::damaged) is_journal_unknown_ = true;
     if (entry.what == OccurrenceKind::persisted) return write(entry);
     if (entry.fact) return hear(entry);
     if (entry.what != OccurrenceKind::sent && !begins_step(entry)) return;
@@ -140,7 +141,7 @@ class HoldingTracker {
   }
 
   Holding finish() {
-    if (!has_crashed_with_files_) holding_.has_record = !held_.empty();
+    if (!is_journal_unknown_) holding_.has_record = !held_.empty();
     if (!holding_.loss && superseding_write_ != nullptr &&
         superseding_write_->number > holding_.last_sign->number)
       holding_.loss = loss_in_step(LossKind::superseded, *superseding_write_);
@@ -202,7 +203,7 @@ class HoldingTracker {
     if (!holdings_.holds(entry)) return;
     if (holding_.first_write == nullptr) holding_.first_write = &entry;
     superseding_write_ = nullptr;
-    has_crashed_with_files_ = false;
+    is_journal_unknown_ = false;
     holding_.loss.reset();
     note_sign(entry);
   }
@@ -235,8 +236,10 @@ class HoldingTracker {
     for (const auto& held : held_) {
       if (overwrites(record, *held))
         position = held->position + " " + text_of(record, held->position);
-      if (superseding_write_ == nullptr && may_supersede(record, *held))
+      if (superseding_write_ == nullptr && may_supersede(record, *held)) {
         superseding_write_ = &entry;
+        records_with_superseding_ = held_before_record_.size();
+      }
     }
     std::erase_if(held_, [&](const auto& held) { return overwrites(record, *held); });
     return position;
@@ -262,12 +265,13 @@ class HoldingTracker {
     const std::size_t lost = std::min<std::size_t>(entry.records, held_before_record_.size());
     if (lost > 0) held_ = held_before_record_[held_before_record_.size() - lost];
     held_before_record_.resize(held_before_record_.size() - lost);
+    if (held_before_record_.size() < records_with_superseding_) superseding_write_ = nullptr;
     if (!held_.empty()) {
       holding_.loss.reset();
     } else if (had_record || (is_in_memory_ && !holding_.loss)) {
       holding_.loss = {.kind = LossKind::crash, .record = &entry, .had_record = had_record};
     }
-    has_crashed_with_files_ = has_files_;
+    is_journal_unknown_ = is_journal_unknown_ || has_files_;
     is_in_memory_ = false;
   }
 
@@ -284,14 +288,15 @@ class HoldingTracker {
   bool is_register_;
   Holding holding_;
   HeldRecords held_;
-  std::vector<HeldRecords>
-      held_before_record_;  // It has an element for each record of the journal.
+  // It has an element for each record of the journal.
+  std::vector<HeldRecords> held_before_record_;
   std::optional<std::uint64_t> log_index_;
   const TraceRecord* latest_request_ = nullptr;
   const TraceRecord* superseding_write_ = nullptr;
+  std::size_t records_with_superseding_ = 0;  // The journal had this size after that record.
   bool is_in_memory_ = false;
   bool has_files_ = false;
-  bool has_crashed_with_files_ = false;
+  bool is_journal_unknown_ = false;
 };
 
 }  // namespace

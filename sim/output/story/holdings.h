@@ -41,7 +41,7 @@ struct Holding {
   const TraceRecord* first_write = nullptr;
   const TraceRecord* last_sign = nullptr;
   // It is empty if the server has files and has crashed, because the log does not say which of
-  // their unsynced changes have survived.
+  // their unsynced changes have survived. It is also empty after damage to the disk.
   std::optional<bool> has_record;
   std::optional<UpdateLoss> loss;  // It is empty if the server got the update again afterwards.
 };

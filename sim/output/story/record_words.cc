@@ -38,10 +38,20 @@ std::string RecordWords::loss(const TraceRecord& crash) const {
   if (!crash.name.empty())
     return formatted("{}{}", crash.name.substr(0, end),
                      end == std::string::npos ? "" : "; and more, which the trace lists");
-  if (crash.records == 0) return "lost no record";
+  if (crash.records == 0)
+    return is_followed_by_damage(crash) ? "had its disk damaged" : "lost no record";
   return formatted("lost {}{} not durable yet: {}", with_commas(crash.records),
                    crash.records == 1 ? " record that was" : " records that were",
                    records_text(crash.json, names_));
+}
+
+// A fault that wipes a disk, or rolls it back, does so at the instant of its crash.
+bool RecordWords::is_followed_by_damage(const TraceRecord& crash) const {
+  for (std::uint64_t i = crash.number + 1; i <= log_.all().back().number && log_[i].at == crash.at;
+       ++i) {
+    if (log_[i].what == OccurrenceKind::damaged && log_[i].node == crash.node) return true;
+  }
+  return false;
 }
 
 std::string RecordWords::state(const char* prefix, const std::string& json) const {

@@ -32,6 +32,7 @@ class RecordWords {
 
  private:
   std::string fact(const Fact& fact) const;
+  bool is_followed_by_damage(const TraceRecord& crash) const;
 
   const Scenario& scenario_;
   Names names_;

@@ -40,6 +40,8 @@ struct Statement {
 
   struct Injected {
     const Fault* fault;  // It has its actual time and nodes.
+    // A pause does not outlast a crash. If one of its nodes was down meanwhile, this is the first.
+    NodeId crashed_node = {};
   };
   // A run has too many faults to tell them all.
   struct UntoldFaults {

@@ -1,5 +1,7 @@
 #include "sim/output/story/step_wording.h"
 
+#include <algorithm>
+
 #include "sim/base/escape.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -81,6 +83,8 @@ class StatementWriter {
 
   StepWords operator()(const Statement::Injected& injected) const {
     const Scenario& scenario = words_.scenario();
+    if (injected.crashed_node)
+      return {spoiled_pause_sentence(*injected.fault, injected.crashed_node, names_)};
     std::optional<Time> liveness_start = outcome_.healed_at;
     if (scenario.check.heals(Heal::all) && outcome_.ended > Time{} + scenario.length())
       liveness_start = Time{} + scenario.length();
@@ -122,7 +126,9 @@ class StatementWriter {
   }
 
   StepWords operator()(const Statement::UpdateAcknowledged& update) const {
-    Sentence text("{} acknowledged {}. It had reached {}{}", record_->node, update_text(),
+    const bool has_proxy = std::ranges::any_of(words_.scenario().groups, &NodeGroup::forwards);
+    Sentence text("{} acknowledged {}. {} had reached {}{}", record_->node, update_text(),
+                  has_proxy ? "Behind the proxy, it" : "It",
                   update.reached.size() == 1 ? "only " : "", update.reached);
     if (update.recorded_by == update.reached) {
       text += ", which had a record of it";

@@ -156,7 +156,17 @@ class UpdateTracer {
     if (!sender_has_lost_it &&
         std::ranges::any_of(servers_, [&](NodeId each) { return had_update(each, *peer_message); }))
       statement.sender_had_update = holdings_.holds(*sent) || had_update(sent->node, *sent);
+    // A proxy has had the request in its hands, although it has not taken the update up.
+    if (statement.sender_had_update == false && has_seen_update(sent->node, *sent))
+      statement.sender_had_update.reset();
     add_statement(*peer_message, statement);
+  }
+
+  bool has_seen_update(NodeId server, const TraceRecord& end) const {
+    const TraceRecord* first = first_after(log_.all().front(), [&](const TraceRecord& each) {
+      return each.node == server && holdings_.holds(each);
+    });
+    return first != nullptr && first->number < end.number;
   }
 
   // Returns the first wanted record between `start` and the answer, or null.

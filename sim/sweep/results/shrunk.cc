@@ -3,6 +3,7 @@
 #include "sim/base/escape.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
+#include "sim/output/story/fault_wording.h"
 #include "sim/output/story/story.h"
 #include "sim/output/text/json_text.h"
 #include "sim/output/text/names.h"
@@ -10,13 +11,6 @@
 
 namespace ballast {
 namespace {
-
-std::string ordinal(std::uint64_t n) {
-  constexpr std::array words{"first", "second", "third", "fourth", "fifth"};
-  constexpr std::array endings{"th", "st", "nd", "rd"};
-  if (n <= words.size()) return words[n - 1];
-  return std::to_string(n) + endings[n % 10 > 3 || n / 10 % 10 == 1 ? 0 : n % 10];
-}
 
 std::string fault_text(const Fault& fault, const Scenario& scenario) {
   const auto duration_suffix = [&](std::optional<Duration> time) {

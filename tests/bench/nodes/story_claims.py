@@ -52,6 +52,12 @@ def overwrites(kind, new, old, update):
     return any(name in old and new[name] == old[name] for name in ("slot", "key"))
 
 
+def has_effect(fault):
+    """A node's messages to itself use no link, and so cannot be delayed."""
+    delay = fault.get("latency", {})
+    return not (isinstance(delay.get("from"), int) and delay["from"] == delay.get("to"))
+
+
 class Run:
     """Each method that is named after a kind of claim asserts that such a claim is true."""
 
@@ -155,6 +161,9 @@ class Run:
 
     def fault(self, sentence, claim):
         assert (claim["fault"], sentence["time"]) in self.fired_faults()
+        if "crashed_node" in claim:
+            assert any(each["what"] == "crashed" and each["node"] == claim["crashed_node"]
+                       for each in self.trace)
 
     def untold_faults(self, sentence, claim):
         assert claim["count"] == len(self.fired_faults())
@@ -251,9 +260,10 @@ class Run:
 
     # --- The story as a whole
 
-    def fired_faults(self):
+    def fired_faults(self, counts=lambda fault: True):
         """Returns the kind and the time of each fault up to the violation."""
-        faults = [each["fault"] for each in self.summary["faults"] if each["fired"]]
+        faults = [each["fault"] for each in self.summary["faults"]
+                  if each["fired"] and counts(each["fault"])]
         fired = [(next(key for key in each if key not in ("id", "at")), nanoseconds(each["at"]))
                  for each in faults]
         return [each for each in fired if each[1] <= self.story["time"]]
@@ -263,7 +273,7 @@ class Run:
         told = {(each["claim"].get("fault", "crash"), each["time"]) for each in self.sentences
                 if each["claim"]["is"] in ("fault", "crashed")}
         if not any(each["claim"]["is"] == "untold_faults" for each in self.sentences):
-            assert set(self.fired_faults()) <= told, self.fired_faults()
+            assert set(self.fired_faults(has_effect)) <= told, self.fired_faults()
 
     def check_headline(self):
         """Only a value that no client has asked to store under that key counts as unwritten."""
