@@ -166,9 +166,12 @@ class World {
   // The node of the last event, if it had one.
   NodeId last_node() const { return last_node_; }
   const Counters& counters() const { return counters_; }
-  // Whether a condition::CrashOnWrite with these two members has crashed the node.
-  bool has_crashed_at_write(NodeId node, std::uint64_t nth, const std::string& of) const {
-    return crashes_at_writes_.contains({node, nth, of});
+  // Whether a condition::CrashOnWrite with this `nth` and `of` has crashed the node between these
+  // times, both included.
+  bool has_crashed_at_write(NodeId node, std::uint64_t nth, const std::string& of, Time from,
+                            Time until) const {
+    return crashes_at_writes_.lower_bound({node, nth, of, from}) !=
+           crashes_at_writes_.upper_bound({node, nth, of, until});
   }
   std::uint64_t fingerprint() const { return fingerprint_.value(); }
   std::uint64_t seed() const { return seed_; }
@@ -317,7 +320,7 @@ class World {
   Effects effects_;  // The current step collects its effects here.
   Fingerprint fingerprint_;
   Counters counters_;
-  std::set<std::tuple<NodeId, std::uint64_t, std::string>> crashes_at_writes_;
+  std::set<std::tuple<NodeId, std::uint64_t, std::string, Time>> crashes_at_writes_;
   std::uint64_t bytes_journalled_ = 0;
   ClonePtr<RequestInterceptor> interceptor_;
   AttachedObserver attached_;

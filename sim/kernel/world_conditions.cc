@@ -121,7 +121,7 @@ bool World::crash_if_write_fails(Machine& node, NodeId id, EventId step) {
     const std::uint64_t before = node.disk.written() - effects_.records;
     kept = before + std::min(effects_.records, *fault->keep);
     ++counters_.node_faults.crashes_on_write;
-    crashes_at_writes_.emplace(id, fault->nth, fault->of);
+    crashes_at_writes_.emplace(id, fault->nth, fault->of, now());
   } else {
     ++counters_.node_faults.writes_failed;
   }

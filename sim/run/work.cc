@@ -47,11 +47,13 @@ void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
 }
 
 bool has_struck(const FaultRecord& firing, const World& world) {
-  const auto* crash = firing.fault.action.get_if<CrashAtWrite>();
-  return firing.fired && crash != nullptr &&
-         std::ranges::any_of(crash->nodes.parts, [&](const Selector::Part& part) {
-           return world.has_crashed_at_write(part.node, crash->nth, crash->of);
-         });
+  const Fault& fault = firing.fault;
+  const auto* crash = fault.action.get_if<CrashAtWrite>();
+  if (!firing.fired || crash == nullptr) return false;
+  const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
+  return std::ranges::any_of(crash->nodes.parts, [&](const Selector::Part& part) {
+    return world.has_crashed_at_write(part.node, crash->nth, crash->of, fault.at, end);
+  });
 }
 
 // Being armed is enough for a fault to count as fired, which would hide a misspelled kind of write.

@@ -111,6 +111,10 @@ class Workloads(simulator.Case):
         first, much_later = crashes_at("Put", "Put")
         much_later["crash_at_write"]["nth"] = 100_000
         self.play(store(), 2, faults=[first, much_later])
+        # The same fault at another time needs a crash of its own. No request arrives in 1 ns.
+        for at in "0s", "300ms":
+            self.play(store(), 2, faults=[first | {"at": at, "for": "1ns"}, first | {"at": "1ms"}])
+            require_reason(self.summary(), "fault_never_fired", fault="crash_at_write")
 
     def test_a_sweep_says_that_it_sends_no_commands_beside_other_groups(self):
         scenario = store(hello={"operations": ["read", "write", "administer"]})
