@@ -271,7 +271,7 @@ BY_HAND = {
     "faults.when.of faults.until.of network.messages.message":
         choice("AppendEntries", "Prepare", "Request"),
     "faults.fire_timer.timer": choice("election"),
-    "faults.crash_at_write.of": choice("entry", "vote"),
+    "faults.crash_at_write.of": choice("Append", "TermAndVote", "replace"),
     "faults.partition.groups faults.links_only.keep": lambda d, *_: d.parts(d.dice.randint(2, 3)),
     "faults.flap.between": lambda d, *_: d.parts(2),
     "faults.clock_drift.ppm": choice(-500_000, -1000, 100, 50_000, 1_000_000),
