@@ -1,5 +1,7 @@
 #include "sim/kernel/messaging.h"
 
+#include "sim/kernel/udp.h"
+
 namespace ballast {
 
 std::uint64_t message_bytes(const Pools& pools, const std::vector<Machine>& machines,
@@ -64,6 +66,11 @@ void Messaging::corrupt(const EventContext& context, NodeId from, Outgoing& outg
 void Messaging::refuse_datagram(const EventContext& context, NodeId sender, NodeId killed,
                                 PayloadRef payload) {
   if (payload.type == Pools::answer_type) return;
+  if (const auto* datagram = payload_as<UdpDatagram>(context.pools, payload)) {
+    if (const std::optional<UdpDatagram> refusal = datagram->refusal())
+      send_errors(context, killed, {outgoing_datagram(context.pools, sender, *refusal)});
+    return;
+  }
   if (sender == killed || context.pools.connection_error(payload) != nullptr) return;
   if (!context.machine(sender).process->handles_connection_errors()) return;
   ConnectionError error = error_about(context.pools, payload);

@@ -140,7 +140,7 @@ template <class LendContext>
   const std::uint64_t content = pool.digest(outgoing.payload.slot);
   context.fingerprint.fold(outgoing.to.value);
   context.fingerprint.fold(content);
-  if (tcp_.joins(from, outgoing.to))
+  if (tcp_.joins(from, outgoing.to) && outgoing.connection != connectionless)
     return write_to_tcp(out_of_line(lend_context), from, outgoing, message, step, state);
   const Time leaves = has_nics_ ? pass_nic(context, from, outgoing, message) : context.now();
   // The fast path builds no Delivery, so it serves neither overrides nor observers.

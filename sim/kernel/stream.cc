@@ -45,6 +45,21 @@ bool is_text(std::string_view bytes) {
       bytes, [](char c) { return (c >= ' ' && c <= '~') || c == '\n' || c == '\r' || c == '\t'; });
 }
 
+void write_packet(JsonWriter& w, Port port, const std::string& bytes) {
+  constexpr std::size_t longest = 500;
+  w.member("port", std::uint32_t{port});
+  if (bytes.empty()) return;
+  w.member("length", bytes.size());
+  if (is_text(bytes)) w.member("text", with_body_first(bytes).substr(0, longest));
+}
+
+bool flip_one_bit(std::string& bytes, std::uint64_t word) {
+  if (bytes.empty()) return false;
+  char& byte = bytes[scale(mix(word), bytes.size())];
+  byte = static_cast<char>(byte ^ 1 << word % 8);
+  return true;
+}
+
 template <>
 std::string_view Pool<StreamSegment>::message_name(std::uint32_t slot) const {
   return name_of((*this)[slot].kind);
@@ -52,21 +67,14 @@ std::string_view Pool<StreamSegment>::message_name(std::uint32_t slot) const {
 
 template <>
 void Pool<StreamSegment>::write_members(std::uint32_t slot, JsonWriter& w) const {
-  constexpr std::size_t longest = 500;
-  const StreamSegment& segment = (*this)[slot];
-  w.member("port", std::uint32_t{segment.port});
-  if (segment.bytes.empty()) return;
-  w.member("length", segment.bytes.size());
-  if (is_text(segment.bytes)) w.member("text", with_body_first(segment.bytes).substr(0, longest));
+  write_packet(w, (*this)[slot].port, (*this)[slot].bytes);
 }
 
 template <>
 std::optional<std::uint32_t> Pool<StreamSegment>::put_damaged(std::uint32_t slot,
                                                               std::uint64_t word) {
   StreamSegment copy = (*this)[slot];
-  if (copy.bytes.empty()) return {};
-  char& byte = copy.bytes[scale(mix(word), copy.bytes.size())];
-  byte = static_cast<char>(byte ^ 1 << word % 8);
+  if (!flip_one_bit(copy.bytes, word)) return {};
   return put(std::move(copy));
 }
 

@@ -48,8 +48,12 @@ struct StreamSegment {
 
 // Whether the bytes are printable ASCII and white space.
 bool is_text(std::string_view bytes);
+// Writes what a trace shows of a packet: the port, the length and the beginning of a text.
+void write_packet(JsonWriter& w, Port port, const std::string& bytes);
+// Flips the bit that the random word picks. Returns false if there are no bytes.
+bool flip_one_bit(std::string& bytes, std::uint64_t word);
 
-// A trace shows the kind as the name, and then the port, the length and the beginning of a text.
+// A trace shows the kind of a segment as its name.
 template <>
 std::string_view Pool<StreamSegment>::message_name(std::uint32_t slot) const;
 template <>

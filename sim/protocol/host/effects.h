@@ -22,6 +22,9 @@ template <class F>
 }
 inline void append(std::vector<Fact>& facts, const Fact& fact) { facts.emplace_back(fact); }
 
+// In place of a connection, this sends a message as a datagram even where the link carries TCP.
+inline constexpr ConnectionId connectionless{UINT32_MAX};
+
 struct Outgoing {
   NodeId to;
   PayloadRef payload;

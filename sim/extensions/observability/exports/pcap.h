@@ -1,12 +1,12 @@
-// Writes the connections of real servers as a capture for Wireshark or tcpdump
+// Writes the TCP and UDP traffic of real servers as a capture for Wireshark or tcpdump
 // (draft-ietf-opsawg-pcap). Each write is a packet at the time at which its process gets it. Lost
-// packets and plain acknowledgements are left out.
+// packets, ICMP and plain acknowledgements are left out.
 #pragma once
 
 #include <map>
 #include <string>
 
-#include "sim/kernel/stream.h"
+#include "sim/kernel/udp.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -32,6 +32,11 @@ class Pcap final : public Recorder {
   };
   void add(Time at, SocketAddress from, SocketAddress to, unsigned flags,
            std::string_view bytes = {});
+  void add_datagram(Time at, const UdpDatagram& datagram);
+  enum class Protocol : std::uint8_t { tcp = 6, udp = 17 };
+  // `content` is the header of the protocol, with zero for its checksum, and then the data.
+  void add_ip_packet(Time at, SocketAddress from, SocketAddress to, Protocol protocol,
+                     std::string content);
 
   Time from_, until_;
   std::map<std::pair<SocketAddress, SocketAddress>, Direction> directions_;
