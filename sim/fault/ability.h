@@ -17,7 +17,7 @@ enum class Ability : std::uint8_t {
   threads,    // The nodes run threads, of which a single one can stall.
   commands,   // The nodes take an operator's commands.
   tcp,        // Some link of the network carries TCP.
-  datagrams,  // Some link carries datagrams, which can arrive twice.
+  datagrams,  // Some link carries datagrams, or the nodes use UDP. A datagram can arrive twice.
   routes,     // The network is no full mesh, so its routes can change.
   // The nodes can state which entries of a replicated log they have, so that a rolling restart can
   // wait until one has caught up.

@@ -60,7 +60,7 @@ bool Scenario::has(const NodeGroup& group, Ability ability) const {
     case Ability::tcp:
       return network.uses(Transport::tcp);
     case Ability::datagrams:
-      return network.uses(Transport::datagram);
+      return network.uses(Transport::datagram) || group.abilities.has(ability);
     case Ability::routes:
       return !std::holds_alternative<FullMesh>(network.topology);
     default:

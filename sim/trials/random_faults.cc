@@ -34,12 +34,13 @@ std::string_view first_pinned(const Scenario& scenario,
 
 // TCP absorbs duplicates and reordering, so such a fault resets a connection on its links instead.
 // A network with both transports gets both kinds.
-void adapt_to_tcp(Fault& fault, const NetworkSpec& network, Stream& random) {
+void adapt_to_tcp(Fault& fault, const Scenario& scenario, Stream& random) {
   const OnLinks* links = fault.action.get_if<LinkDuplicate>();
   if (links == nullptr) links = fault.action.get_if<LinkReplay>();
   if (links == nullptr) links = fault.action.get_if<LinkReorder>();
   if (links == nullptr) return;
-  if (network.uses(Transport::datagram) && NetworkOdds::keeps_datagram_fault.happens(random.next()))
+  if (scenario.any_has(Ability::datagrams) &&
+      NetworkOdds::keeps_datagram_fault.happens(random.next()))
     return;
   const bool resets_all = NetworkOdds::resets_all_connections.happens(random.next());
   fault.action = ResetConnection{*links, resets_all};
@@ -220,7 +221,7 @@ void add_faults(Scenario& scenario, std::vector<Fault> drawn, Stream& random) {
   for (Fault& fault : drawn) {
     if (fault.action.is<DoubleSubmit>() && scenario.workload->has_retries_off()) continue;
     if (fault.action.is<FireTimer>() && !scenario.all_have(Ability::named_timers)) continue;
-    if (scenario.network.uses(Transport::tcp)) adapt_to_tcp(fault, scenario.network, random);
+    if (scenario.network.uses(Transport::tcp)) adapt_to_tcp(fault, scenario, random);
     if (!destroys_quorum(fault, scenario, has_operator))
       scenario.faults.push_back(std::move(fault));
   }

@@ -153,7 +153,7 @@ void vary_network(Scenario& scenario, Stream& random) {
     fault.action = lossy;
     scenario.faults.push_back(std::move(fault));
   }
-  if (!scenario.network.uses(Transport::datagram)) return;
+  if (!scenario.any_has(Ability::datagrams)) return;
   if (scenario.network.duplicate.is_zero()) {
     set_unless_pinned(scenario, "network.duplicate", scenario.network.duplicate,
                       Ratio{duplicate, 1000}.reduced());

@@ -33,6 +33,8 @@ std::string_view ask_channel(Channel& channel, std::string_view event,
 template <class Traffic>
 std::uint64_t bytes_of_traffic(const Traffic& traffic) {
   constexpr std::uint64_t header_bytes = 100;
+  if (const auto* udp = std::get_if<PeerDatagram>(&traffic))
+    return header_bytes + udp->datagram.bytes.size();
   const auto* data = std::get_if<LinkSegment>(&traffic);
   return header_bytes + (data != nullptr ? data->segment.bytes.size() : 0);
 }

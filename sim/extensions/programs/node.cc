@@ -167,6 +167,7 @@ class ProgramNode final : public Process {
     }
     report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
     report.executed.insert(report_.executed.begin(), report_.executed.end());
+    report.uses_udp |= report_.uses_udp;
   }
 
   void crash(std::uint64_t durable) override {
@@ -330,6 +331,7 @@ class ProgramNode final : public Process {
                                get(each, "message").text);
     }
     for (const Value& each : get(report, "executed").children) report_.executed.insert(each.text);
+    report_.uses_udp |= get(report, "uses_udp").truth;
     report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }
 

@@ -1,5 +1,5 @@
 // What the nodes of a group have done with their configuration and with the machine's files. Only
-// programs under the host have something to report. No event depends on a report.
+// programs under the host have something to report. No event of a run depends on its report.
 #pragma once
 
 #include <map>
@@ -16,6 +16,8 @@ struct ProgramReport {
   std::map<std::string, bool> is_used;
   std::set<Note> warnings;
   std::set<std::string> executed;  // the real paths of the programs and scripts that have run
+  // If this is set after the first start, sweeps also duplicate and reorder datagrams.
+  bool uses_udp = false;
 };
 
 }  // namespace ballast

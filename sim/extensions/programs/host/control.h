@@ -43,7 +43,8 @@ enum {
   // The node asks whether it may see a file of the machine, and gives its path and its real path.
   control_look = -18,
   control_real_change = -19,  // The node tries to change the machine's file with this path.
-  control_warning = -20       // A note's message and its code take the place of the two paths.
+  control_warning = -20,      // A note's message and its code take the place of the two paths.
+  control_socket_file = -21   // The empty file with the inode `number` stands for a unix socket.
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.
@@ -54,23 +55,34 @@ enum Look {
 };
 
 // These further values of `what` are calls on the socket `number`. Each answer has the `result` of
-// the system call. An address is the IPv4 address * 65536 + the port.
+// the system call. An address travels as the bytes of its struct sockaddr, which follow the
+// question or the answer. If an address in a question is a path, `at` is the number of the file
+// there.
 enum {
-  socket_open = -100,        // `size` is 1 for a unix socket. The result is the socket's number.
-  socket_bind = -101,        // `at` is the local address.
-  socket_listen = -102,      // `size` is the backlog.
-  socket_accept = -103,      // The result is the new socket's number, and `address` is its peer.
-  socket_connect = -104,     // `at` is the peer's address. The call never waits.
-  socket_send = -105,        // The bytes to send follow the question.
-  socket_receive = -106,     // The answer ends with at most `size` bytes. `at` is 1 for a peek.
+  // `size` is the family, `at` is SOCK_STREAM or SOCK_DGRAM, and `number` is the caller's process
+  // id. The result is the socket's number.
+  socket_open = -100,
+  socket_bind = -101,     // The local address follows.
+  socket_listen = -102,   // `size` is the backlog.
+  socket_accept = -103,   // The result is the new socket's number. The answer has its peer.
+  socket_connect = -104,  // The peer's address follows. The call never waits.
+  socket_send = -105,     // The bytes to send follow the question.
+  // The answer ends with at most `size` bytes of a stream, or with a whole datagram. `at` is 1 for
+  // a peek.
+  socket_receive = -106,
   socket_unread = -107,      // The result is the number of unread bytes, as for FIONREAD.
   socket_shutdown = -108,    // `size` is SHUT_RD, SHUT_WR or SHUT_RDWR.
   socket_close = -109,       // No process has a descriptor of the socket any more.
-  socket_address = -110,     // The answer has the local `address`, or the peer's if `size` is 1.
+  socket_address = -110,     // The answer has the local address, or the peer's if `size` is 1.
   socket_set_option = -111,  // `at` is the level * 65536 + the name, and `size` is the value.
-  socket_get_option = -112
+  socket_get_option = -112,
+  socket_send_datagram = -113,  // An address of `size` bytes follows, and then the datagram.
+  // `at` is a request of netdevice(7). A struct ifreq follows the question, and ends the answer.
+  socket_interface = -114
 };
 enum { max_sockets = 8192, max_transfer = 65536 };
+// A packet has room for an address and a control message beside the data.
+enum { max_attachment = max_transfer + 256 };
 
 // A question costs two context switches. So the host defers a call on a socket if it knows the
 // result, and sends the call along with its next question. The bytes of a send follow their call.
@@ -117,7 +129,8 @@ struct ControlAnswer {
   long long is_terminated;  // This is set once the node has been sent SIGTERM.
   long long used;           // The files that have a name take this many bytes of disk_size.
   long long result;
-  long long address;
+  // The bytes that end an answer begin with an address and a control message of these sizes.
+  long long address_size, control_size;
   // These answer control_stat, whose `result` is the number of the file, or 0; see FileAttributes.
   long long mode, modified, changed;
   // This many SocketReadiness follow each answer, in the order of the sockets' numbers.

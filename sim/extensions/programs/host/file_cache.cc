@@ -322,6 +322,11 @@ void FileCache::note_mode(std::int64_t inode, std::uint32_t mode) {
   }
 }
 
+void FileCache::note_socket(std::int64_t inode) {
+  if (FileAttributes* attributes = attributes_of(inode))
+    attributes->mode = S_IFSOCK | (attributes->mode & ALLPERMS);
+}
+
 void FileCache::note_opening(const std::string& path) {
   if (unopened_.empty()) return;
   if (const auto first = unopened_.extract(number_of(inode_at(folder_ + path))))

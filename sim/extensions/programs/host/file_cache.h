@@ -54,6 +54,7 @@ class FileCache {
   void note_name(const std::string& added, const std::string& removed, std::uint32_t mode);
   void note_copy(const std::string& path, std::uint32_t mode);
   void note_mode(std::int64_t inode, std::uint32_t mode);
+  void note_socket(std::int64_t inode);
   void note_modification_time(std::int64_t inode, std::int64_t nanoseconds);
   void note_opening(const std::string& path);
 

@@ -114,8 +114,13 @@ void HostedIncarnation::write_effects(JsonWriter& effects) {
 }
 
 void HostedIncarnation::write_members(JsonWriter& answer) {
-  if (report_.is_used.empty() && report_.warnings.empty() && report_.executed.empty()) return;
-  answer.key("report").begin_object().key("used").begin_array();
+  report_.uses_udp = sockets_.uses_udp() && !std::exchange(has_reported_udp_, true);
+  if (report_.is_used.empty() && report_.warnings.empty() && report_.executed.empty() &&
+      !report_.uses_udp)
+    return;
+  answer.key("report").begin_object();
+  if (report_.uses_udp) answer.member("uses_udp", true);
+  answer.key("used").begin_array();
   for (const auto& [words, is_used] : report_.is_used) answer.value(utf8(words));
   answer.end_array().key("warnings").begin_array();
   for (const Note& warning : report_.warnings) write_json(answer, warning);

@@ -69,6 +69,7 @@ class HostedIncarnation {
   Time wall_, monotonic_;
   bool wakes_ = false;
   bool is_stopping_ = false;
+  bool has_reported_udp_ = false;
   bool is_thawing_ =
       false;  // more input comes at this instant, and the program gets it all at once
   bool is_stalled_ = false;

@@ -21,7 +21,9 @@ struct AddressBook {
   };
   std::uint32_t servers = 0;
   std::vector<Alias> aliases;
-  BALLAST_DESCRIBE(AddressBook, servers, aliases);
+  // The nodes with these numbers run no program under the host, and so have no UDP.
+  std::vector<NodeId> without_udp;
+  BALLAST_DESCRIBE(AddressBook, servers, aliases, without_udp);
 
   // The address from which the node connects: its first alias for all ports, if it has one.
   std::uint32_t ip_of(NodeId node) const;

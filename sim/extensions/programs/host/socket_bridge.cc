@@ -19,10 +19,13 @@ void send_segment(StepContext& context, NodeId peer, ConnectionId over, StreamSe
 
 bool SocketBridge::takes(const Pools& pools, PayloadRef payload) {
   return payload_as<StreamSegment>(pools, payload) != nullptr ||
-         payload_as<SocketEvent>(pools, payload) != nullptr;
+         payload_as<SocketEvent>(pools, payload) != nullptr ||
+         payload_as<UdpDatagram>(pools, payload) != nullptr;
 }
 
 SocketInput SocketBridge::input_of(NodeId from, PayloadRef payload, const StepContext& context) {
+  if (const auto* datagram = payload_as<UdpDatagram>(*context.pools, payload))
+    return PeerDatagram{from, *datagram};
   const auto own = links_.find(context.connection);
   const Link link = own != links_.end() ? own->second : Link{2} * context.connection.value;
   if (const auto* event = payload_as<SocketEvent>(*context.pools, payload)) {
@@ -40,6 +43,10 @@ void SocketBridge::carry_out(SocketOrder order, StepContext& context) {
     return context.sockets->listen(context.self, listen->port, listen->room);
   if (const auto* set = std::get_if<TimeoutsOrder>(&order))
     return context.sockets->set_timeouts(context.self, connection_of(set->link), set->timeouts);
+  if (auto* sent = std::get_if<PeerDatagram>(&order)) {
+    return context.effects->ahead.push_back(
+        outgoing_datagram(*context.pools, sent->peer, std::move(sent->datagram)));
+  }
   auto& [link, peer, segment] = std::get<LinkSegment>(order);
   if (segment.kind == SegmentKind::Connect)
     links_[connections_[link] = context.sockets->dial(context.self, peer, segment.port)] = link;

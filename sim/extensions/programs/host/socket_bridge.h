@@ -1,5 +1,5 @@
-// Joins the sockets of a hosted program to the kernel's TCP. An incarnation must be repeatable from
-// its events, so the program's side (socket_table.h) only takes inputs and gives orders.
+// Joins the sockets of a hosted program to the kernel's network. An incarnation must be repeatable
+// from its events, so the program's side (socket_table.h) only takes inputs and gives orders.
 #pragma once
 
 #include <map>

@@ -11,6 +11,7 @@
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/host/interfaces.h"
 #include "sim/protocol/host/effects.h"
 
 namespace ballast::external {
@@ -20,11 +21,11 @@ constexpr long long option_key(int level, int name) { return level * 65536LL + n
 
 // Linux's defaults, from tcp(7) and ip-sysctl.rst.
 constexpr std::pair<long long, long long> default_options[] = {
-    {option_key(SOL_SOCKET, SO_TYPE), SOCK_STREAM}, {option_key(SOL_SOCKET, SO_DOMAIN), AF_INET},
-    {option_key(SOL_SOCKET, SO_SNDBUF), 87'040},    {option_key(SOL_SOCKET, SO_RCVBUF), 131'072},
-    {option_key(SOL_TCP, TCP_MAXSEG), 1448},        {option_key(SOL_TCP, TCP_KEEPIDLE), 7200},
-    {option_key(SOL_TCP, TCP_KEEPINTVL), 75},       {option_key(SOL_TCP, TCP_KEEPCNT), 9}};
+    {option_key(SOL_SOCKET, SO_SNDBUF), 87'040}, {option_key(SOL_SOCKET, SO_RCVBUF), 131'072},
+    {option_key(SOL_TCP, TCP_MAXSEG), 1448},     {option_key(SOL_TCP, TCP_KEEPIDLE), 7200},
+    {option_key(SOL_TCP, TCP_KEEPINTVL), 75},    {option_key(SOL_TCP, TCP_KEEPCNT), 9}};
 constexpr std::uint32_t first_ephemeral_port = 32'768, ephemeral_ports = 28'232;
+constexpr long long datagram_buffer_size = 212'992;  // This is net.core.rmem_default and rmem_max.
 constexpr long long max_backlog = 4096;
 constexpr std::uint64_t writes_per_split = 16;
 
@@ -32,11 +33,31 @@ constexpr std::uint64_t writes_per_split = 16;
 
 long long SocketTable::Socket::option(int level, int name) const {
   const long long key = option_key(level, name);
-  if (const auto set = options.find(key); set != options.end()) return set->second;
+  const auto set = options.find(key);
+  if (has_datagrams && level == SOL_SOCKET && (name == SO_RCVBUF || name == SO_SNDBUF)) {
+    // Linux doubles the size that a program asks for, to make room for its own bookkeeping.
+    return set == options.end() ? datagram_buffer_size
+                                : 2 * std::min(set->second, datagram_buffer_size);
+  }
+  if (set != options.end()) return set->second;
   for (const auto& [each, value] : default_options) {
     if (each == key) return value;
   }
   return 0;
+}
+
+bool SocketTable::Socket::is_internet() const { return family == AF_INET || family == AF_INET6; }
+
+bool SocketTable::Socket::takes_ipv4() const {
+  return family == AF_INET || (family == AF_INET6 && option(SOL_IPV6, IPV6_V6ONLY) == 0);
+}
+
+std::string SocketTable::Socket::local_sockaddr() const {
+  return sockaddr_of(family, {0, local, local_name, netlink_port});
+}
+
+std::string SocketTable::Socket::remote_sockaddr() const {
+  return sockaddr_of(family, {0, remote, remote_name});
 }
 
 // --- The program's calls -------------------------------------------------------------------------
@@ -54,22 +75,23 @@ SocketTable::Socket& SocketTable::open() {
 std::string SocketTable::serve(const ControlQuestion& question, std::string_view bytes,
                                ControlAnswer& answer) {
   const auto number = static_cast<std::size_t>(question.number);
-  std::string out;
+  Message out;
   if (question.what == socket_open) {
     Socket& socket = open();
-    socket.is_unix = question.size != 0;
+    socket.family = static_cast<int>(question.size);
+    socket.has_datagrams = question.at != SOCK_STREAM;
+    socket.process = question.number;
+    update(socket, false);
     answer.result = static_cast<long long>(socket.number);
   } else if (number >= sockets_.size() || sockets_[number].state == State::unused) {
     answer.result = -EBADF;
   } else {
-    SocketAddress address{static_cast<std::uint32_t>(question.at >> 16),
-                          static_cast<Port>(question.at)};
-    answer.result = question.what == socket_send ? write(sockets_[number], bytes)
-                                                 : call(sockets_[number], question, out, address);
-    answer.address = address.ip * 65536LL + address.port;
+    answer.result = call(sockets_[number], question, bytes, out);
     update(sockets_[number], question.what == socket_shutdown);
   }
-  return out;
+  answer.address_size = std::ssize(out.address);
+  answer.control_size = std::ssize(out.control);
+  return out.address + out.control + out.bytes;
 }
 
 void SocketTable::serve_deferred(std::string_view calls) {
@@ -98,11 +120,11 @@ std::string SocketTable::take_preview(ControlAnswer& answer) {
   return {socket.unread.begin(), socket.unread.end()};
 }
 
-long long SocketTable::call(Socket& socket, const ControlQuestion& question, std::string& bytes,
-                            SocketAddress& address) {
+long long SocketTable::call(Socket& socket, const ControlQuestion& question, std::string_view given,
+                            Message& out) {
   switch (question.what) {
     case socket_bind:
-      return bind(socket, address);
+      return bind_to_name(socket, read_socket_name(socket.family, given, question.at));
     case socket_listen:
       return listen(socket, question.size);
     case socket_accept: {
@@ -110,14 +132,26 @@ long long SocketTable::call(Socket& socket, const ControlQuestion& question, std
       const Socket& accepted = sockets_[socket.queue.front()];
       socket.queue.pop_front();
       changed_ports_.insert(socket.local.port);
-      address = accepted.remote;
+      out.address = accepted.remote_sockaddr();
       return static_cast<long long>(accepted.number);
     }
     case socket_connect:
-      return connect(socket, address);
+      if (socket.has_datagrams && unpacked<sa_family_t>(given) == AF_UNSPEC) {
+        dissolve_association(socket);
+        return 0;
+      }
+      return connect_to_name(socket, read_socket_name(socket.family, given, question.at));
+    case socket_send:
+      return write(socket, given);
+    case socket_send_datagram: {
+      const std::string_view address = given.substr(0, static_cast<std::size_t>(question.size));
+      return send_datagram(socket, address, question.at, given.substr(address.size()));
+    }
     case socket_receive:
-      return read(socket, question.size, question.at != 0, bytes);
+      if (socket.has_datagrams) return read_datagram(socket, question.at != 0, out);
+      return read(socket, question.size, question.at != 0, out.bytes);
     case socket_unread:
+      if (!socket.datagrams.empty()) return std::ssize(socket.datagrams.front().bytes);
       return std::ssize(socket.unread);
     case socket_shutdown:
       return shutdown(socket, question.size);
@@ -125,7 +159,7 @@ long long SocketTable::call(Socket& socket, const ControlQuestion& question, std
       close(socket, !socket.unread.empty() || socket.option(SOL_SOCKET, SO_LINGER) != 0);
       return 0;
     case socket_address:
-      address = question.size == 0 ? socket.local : socket.remote;
+      out.address = question.size == 0 ? socket.local_sockaddr() : socket.remote_sockaddr();
       return question.size == 0 || socket.state == State::connected ? 0 : -ENOTCONN;
     case socket_set_option:
       socket.options[question.at & option_key(255, 255)] =
@@ -134,6 +168,9 @@ long long SocketTable::call(Socket& socket, const ControlQuestion& question, std
       return 0;
     case socket_get_option:
       return get_option(socket, question.at);
+    case socket_interface:
+      out.bytes = given;
+      return answer_interface_ioctl(interfaces_of(self_, addresses_), question.at, out.bytes);
     default:
       return -EINVAL;
   }
@@ -143,28 +180,66 @@ long long SocketTable::get_option(Socket& socket, long long key) {
   const auto level = static_cast<int>(key >> 16);
   if (key == option_key(SOL_SOCKET, SO_ERROR)) return std::exchange(socket.error, 0);
   if (key == option_key(SOL_SOCKET, SO_ACCEPTCONN)) return socket.state == State::listening;
-  if (key == option_key(SOL_TCP, TCP_INFO) || (level != SOL_SOCKET && level != SOL_TCP))
-    return -ENOPROTOOPT;
+  if (key == option_key(SOL_SOCKET, SO_DOMAIN)) return socket.family;
+  if (key == option_key(SOL_SOCKET, SO_TYPE))
+    return socket.has_datagrams ? SOCK_DGRAM : SOCK_STREAM;
+  if (key == option_key(SOL_SOCKET, SO_PROTOCOL) && socket.is_internet())
+    return socket.has_datagrams ? IPPROTO_UDP : IPPROTO_TCP;
+  if (key == option_key(SOL_SOCKET, SO_PEERCRED)) return socket.remote_process;
+  const bool is_known = level == SOL_SOCKET || level == SOL_TCP || socket.options.contains(key) ||
+                        key == option_key(SOL_IPV6, IPV6_V6ONLY) ||
+                        key == option_key(SOL_IP, IP_TOS);
+  if (!is_known || key == option_key(SOL_TCP, TCP_INFO)) return -ENOPROTOOPT;
   return socket.option(level, static_cast<int>(key & 65535));
 }
 
 bool SocketTable::is_taken(const Socket& socket, SocketAddress address) const {
-  return address.port != 0 && std::ranges::any_of(sockets_, [&](const Socket& other) {
-           return &other != &socket && other.state == State::listening &&
-                  other.local.port == address.port &&
-                  (other.local.ip == address.ip || other.local.ip == 0 || address.ip == 0) &&
-                  other.option(SOL_SOCKET, SO_REUSEPORT) *
-                          socket.option(SOL_SOCKET, SO_REUSEPORT) ==
-                      0;
-         });
+  const auto conflicts = [&](const Socket& other) {
+    if (&other == &socket || other.local.port != address.port ||
+        other.has_datagrams != socket.has_datagrams)
+      return false;
+    const auto both_have = [&](int name) {
+      return other.option(SOL_SOCKET, name) != 0 && socket.option(SOL_SOCKET, name) != 0;
+    };
+    if (both_have(SO_REUSEPORT)) return false;
+    if (socket.has_datagrams ? both_have(SO_REUSEADDR) : other.state != State::listening)
+      return false;
+    if (!socket.takes_ipv4() || !other.takes_ipv4())
+      return other.family == socket.family && other.local.ip == address.ip;
+    return other.local.ip == address.ip || other.local.ip == 0 || address.ip == 0;
+  };
+  return address.port != 0 && std::ranges::any_of(sockets_, conflicts);
+}
+
+int SocketTable::bind_to_name(Socket& socket, const SocketName& name) {
+  if (name.error != 0) return -name.error;
+  if (socket.family == AF_NETLINK) {
+    socket.netlink_port =
+        name.netlink_port != 0 ? name.netlink_port : static_cast<std::uint32_t>(socket.process);
+    return 0;
+  }
+  if (socket.family == AF_UNIX) {
+    if (!socket.local_name.path.empty()) return -EINVAL;
+    if (unix_socket_at(name.unix_name) != nullptr) return -EADDRINUSE;
+    socket.local_name = name.unix_name;
+    // For an empty name, Linux picks an abstract one with five hexadecimal digits.
+    if (name.unix_name.path.empty())
+      socket.local_name.path = '\0' + to_hex(mix(++draws_)).substr(0, 5);
+    return 0;
+  }
+  if (name.internet.ip != 0 && !socket.takes_ipv4()) return -EINVAL;
+  if (const int error = bind(socket, name.internet)) return error;
+  socket.chosen = name.internet;
+  uses_udp_ |= socket.has_datagrams && socket.chosen.port != 0 && !socket.chosen.is_loopback();
+  return 0;
 }
 
 int SocketTable::bind(Socket& socket, SocketAddress address) {
   if (socket.state != State::fresh || socket.local.port != 0) return -EINVAL;
   if (address.ip != 0 && !address.is_loopback() && address.ip != addresses_.ip_of(self_) &&
       addresses_.node_at(address) != self_) {
-    warnings_ += formatted("{}{} is no address of {}; \"hosts\" can make it one\n",
-                           host_warning_prefix, to_text(SocketAddress{address.ip}), to_text(self_));
+    warn_once(formatted("{} is no address of {}; \"hosts\" can make it one",
+                        to_text(SocketAddress{address.ip}), to_text(self_)));
     return -EADDRNOTAVAIL;
   }
   if (is_taken(socket, address)) return -EADDRINUSE;
@@ -177,12 +252,46 @@ int SocketTable::bind(Socket& socket, SocketAddress address) {
 }
 
 int SocketTable::listen(Socket& socket, long long backlog) {
+  if (socket.has_datagrams) return -EOPNOTSUPP;
   if (socket.state > State::listening) return -EINVAL;
+  if (!socket.is_internet() && socket.local_name.path.empty()) return -EINVAL;
   if (is_taken(socket, socket.local)) return -EADDRINUSE;
-  if (!socket.is_unix) bind(socket, {});
+  if (socket.is_internet()) bind(socket, {});
   socket.state = State::listening;
   socket.backlog = static_cast<std::size_t>(std::clamp(backlog, 0LL, max_backlog)) + 1;
   changed_ports_.insert(socket.local.port);
+  return 0;
+}
+
+int SocketTable::connect_to_name(Socket& socket, const SocketName& name) {
+  if (name.error != 0) return -name.error;
+  if (socket.family == AF_NETLINK) return name.netlink_port == 0 ? 0 : -EPERM;
+  if (socket.family == AF_UNIX) return connect_unix(socket, name.unix_name);
+  if (socket.family == AF_INET6 && name.internet.ip == 0) return -EADDRNOTAVAIL;  // It means ::1.
+  if (!socket.takes_ipv4()) return -ENETUNREACH;
+  return socket.has_datagrams ? associate(socket, name.internet) : connect(socket, name.internet);
+}
+
+// A unix socket needs no handshake.
+int SocketTable::connect_unix(Socket& socket, const UnixName& name) {
+  Socket* const other = unix_socket_at(name);
+  if (other == nullptr) return -ECONNREFUSED;
+  if (other->has_datagrams != socket.has_datagrams) return -EPROTOTYPE;
+  if (!socket.has_datagrams) {
+    if (other->state != State::listening) return -ECONNREFUSED;
+    if (socket.state != State::fresh) return -EISCONN;
+    socket.link = -(2 * dialled_++ + 1);
+    socket.remote_process = other->process;
+    by_link_[socket.link] = socket.number;
+    take_connection(other, socket.link ^ 1, self_, {});
+    Socket& accepted = sockets_[other->queue.back()];
+    accepted.local_name = other->local_name;
+    accepted.remote_name = socket.local_name;
+    accepted.remote_process = socket.process;
+  }
+  socket.remote_name = other->local_name;
+  socket.state = State::connected;
+  update(socket, true);
   return 0;
 }
 
@@ -193,14 +302,8 @@ int SocketTable::connect(Socket& socket, SocketAddress address) {
   if (socket.state != State::fresh) return std::exchange(socket.owes_result, false) ? 0 : -EISCONN;
   if (address.port == 0) return -ECONNREFUSED;
   if (address.ip == 0) address.ip = INADDR_LOOPBACK;
-  socket.peer = addresses_.node_at(address);
-  if (!socket.peer && address.is_loopback()) socket.peer = self_;
-  if (!socket.peer) {
-    if (unknown_addresses_.insert(address.ip).second)
-      warnings_ += formatted("{}no node has the address {}; \"hosts\" can name one\n",
-                             host_warning_prefix, to_text(SocketAddress{address.ip}));
-    return -ENETUNREACH;
-  }
+  socket.peer = route_to(address);
+  if (!socket.peer) return -ENETUNREACH;
   const bool is_local = socket.peer == self_;
   bind(socket, {});
   if (socket.local.ip == 0) socket.local.ip = is_local ? address.ip : addresses_.ip_of(self_);
@@ -257,8 +360,10 @@ int SocketTable::shutdown(Socket& socket, long long how) {
     socket.state = State::fresh;
     return 0;
   }
+  // Linux wakes the readers of an unconnected UDP socket, although the call fails.
+  if (socket.state == State::connected || socket.has_datagrams)
+    socket.is_read_shut |= how != SHUT_WR;
   if (socket.state != State::connected) return -ENOTCONN;
-  socket.is_read_shut |= how != SHUT_WR;
   if (how != SHUT_RD && !std::exchange(socket.is_write_shut, true))
     send(socket, SegmentKind::Shutdown);
   return 0;
@@ -272,14 +377,15 @@ void SocketTable::close(Socket& socket, bool resets) {
   socket = {socket.number};
 }
 
-// As tcp_poll() in Linux.
+// As tcp_poll() and datagram_poll() in Linux.
 void SocketTable::update(const Socket& socket, bool is_edge) {
   constexpr int in = POLLIN | POLLRDNORM, out = POLLOUT | POLLWRNORM;
   int events = socket.error != 0 ? POLLERR : 0;
-  if (!socket.unread.empty() || !socket.queue.empty()) events |= in;
+  if (!socket.unread.empty() || !socket.queue.empty() || !socket.datagrams.empty()) events |= in;
   if (socket.is_read_shut) events |= in | POLLRDHUP;
-  if (socket.state == State::fresh || (socket.is_read_shut && socket.is_write_shut))
-    events |= out | POLLHUP;
+  if (socket.has_datagrams) events |= out;
+  const bool lacks_connection = socket.state == State::fresh && !socket.has_datagrams;
+  if (lacks_connection || (socket.is_read_shut && socket.is_write_shut)) events |= out | POLLHUP;
   if (socket.state == State::connected &&
       (socket.in_flight < window_size || socket.link == 0 || socket.is_write_shut))
     events |= out;
@@ -293,7 +399,7 @@ void SocketTable::update(const Socket& socket, bool is_edge) {
 // --- The network ---------------------------------------------------------------------------------
 
 bool SocketTable::is_public(const Socket& socket) const {
-  return socket.state == State::listening && !socket.is_unix &&
+  return socket.state == State::listening && socket.takes_ipv4() &&
          (!socket.local.is_loopback() || addresses_.node_at(socket.local) == self_);
 }
 
@@ -307,7 +413,7 @@ bool SocketTable::listens_on(Port port) const {
 SocketTable::Socket* SocketTable::listener_for(const StreamSegment& opening, bool is_local) {
   std::vector<Socket*> fitting;
   for (Socket& each : sockets_) {
-    if (each.local.port == opening.port &&
+    if (each.local.port == opening.port && each.takes_ipv4() &&
         (is_local ? each.state == State::listening : is_public(each)))
       fitting.push_back(&each);
   }
@@ -319,8 +425,30 @@ SocketTable::Socket* SocketTable::listener_for(const StreamSegment& opening, boo
   return fitting.empty() ? nullptr : fitting[mix(opening.from.port) % fitting.size()];
 }
 
-void SocketTable::take_connection(Link link, NodeId peer, const StreamSegment& opening) {
-  Socket* listener = listener_for(opening, link < 0);
+SocketTable::Socket* SocketTable::unix_socket_at(const UnixName& name) {
+  // An accepted socket has the name of its listener, but the name does not lead to it.
+  const auto found = std::ranges::find_if(sockets_, [&](const Socket& each) {
+    return name.leads_to(each.local_name) && (each.has_datagrams || each.state <= State::listening);
+  });
+  return found == sockets_.end() ? nullptr : &*found;
+}
+
+NodeId SocketTable::route_to(SocketAddress address) {
+  if (const NodeId node = addresses_.node_at(address)) return node;
+  if (address.is_loopback() || address.ip == addresses_.ip_of(self_)) return self_;
+  warn_once(formatted("no node has the address {}; \"hosts\" can name one",
+                      to_text(SocketAddress{address.ip})));
+  return {};
+}
+
+void SocketTable::warn_once(const std::string& sentence) {
+  if (given_warnings_.insert(sentence).second)
+    warnings_ += formatted("{}{}\n", host_warning_prefix, sentence);
+}
+
+// Without a listener, the connection is reset.
+void SocketTable::take_connection(Socket* listener, Link link, NodeId peer,
+                                  const StreamSegment& opening) {
   Socket& socket = open();
   socket = {.number = socket.number,
             .state = State::connected,
@@ -331,6 +459,7 @@ void SocketTable::take_connection(Link link, NodeId peer, const StreamSegment& o
             .port = opening.port};
   if (listener == nullptr) return close(socket, true);
   by_link_[link] = socket.number;
+  socket.family = listener->family;
   socket.options = listener->options;
   changed_timeouts_.insert(socket.number);
   listener->queue.push_back(socket.number);
@@ -339,7 +468,8 @@ void SocketTable::take_connection(Link link, NodeId peer, const StreamSegment& o
 }
 
 void SocketTable::receive(Link link, NodeId peer, const StreamSegment& segment) {
-  if (segment.kind == SegmentKind::Connect) return take_connection(link, peer, segment);
+  if (segment.kind == SegmentKind::Connect)
+    return take_connection(listener_for(segment, link < 0), link, peer, segment);
   if (!by_link_.contains(link)) return;
   Socket& socket = sockets_[by_link_[link]];
   if (segment.kind == SegmentKind::Reset)
@@ -356,6 +486,7 @@ void SocketTable::receive(Link link, NodeId peer, const StreamSegment& segment) 
 void SocketTable::end(Socket& socket, int error) {
   by_link_.erase(std::exchange(socket.link, 0));
   socket.is_read_shut = true;
+  socket.is_write_shut |= socket.family == AF_UNIX;  // It knows at once that its peer is gone.
   socket.error = error;
   if (error != 0) {
     socket.state = State::ended;
@@ -365,9 +496,12 @@ void SocketTable::end(Socket& socket, int error) {
 }
 
 bool SocketTable::hear(const SocketInput& input) {
-  const Link link = std::visit([](const auto& each) { return each.link; }, input);
+  if (const auto* udp = std::get_if<PeerDatagram>(&input))
+    return receive_udp(udp->peer, udp->datagram);
+  const auto* arrived = std::get_if<LinkSegment>(&input);
+  const Link link = arrived != nullptr ? arrived->link : std::get<LinkChange>(input).link;
   const bool was_known = by_link_.contains(link);
-  if (const auto* arrived = std::get_if<LinkSegment>(&input)) {
+  if (arrived != nullptr) {
     receive(link, arrived->peer, arrived->segment);
   } else if (was_known) {
     constexpr int errors[] = {0, 0, ECONNREFUSED, ECONNRESET, ETIMEDOUT};

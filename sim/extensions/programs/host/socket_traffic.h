@@ -1,4 +1,4 @@
-// What passes between the sockets of a hosted program and the kernel's TCP. Only the simulator
+// What passes between the sockets of a hosted program and the network. Only the simulator
 // reads these values, so they travel beside the JSON lines of the protocol, and not within them.
 #pragma once
 
@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/kernel/stream.h"
+#include "sim/kernel/udp.h"
 #include "sim/protocol/host/sockets.h"
 
 namespace ballast::external {
@@ -20,6 +20,12 @@ struct LinkSegment {
   NodeId peer;
   StreamSegment segment;
   BALLAST_DESCRIBE(LinkSegment, link, peer, segment);
+};
+
+struct PeerDatagram {
+  NodeId peer;
+  UdpDatagram datagram;
+  BALLAST_DESCRIBE(PeerDatagram, peer, datagram);
 };
 
 struct LinkChange {
@@ -41,9 +47,9 @@ struct TimeoutsOrder {
 };
 
 // This is the content of the event `socket`.
-using SocketInput = std::variant<LinkSegment, LinkChange>;
+using SocketInput = std::variant<LinkSegment, LinkChange, PeerDatagram>;
 // These are the effects of a step on the network.
-using SocketOrder = std::variant<LinkSegment, ListenOrder, TimeoutsOrder>;
+using SocketOrder = std::variant<LinkSegment, ListenOrder, TimeoutsOrder, PeerDatagram>;
 using SocketOrders = std::vector<SocketOrder>;
 
 }  // namespace ballast::external

@@ -242,6 +242,8 @@ void Stepper::serve_files(const ControlQuestion& question) {
       return serve_stat(question.number);
     case control_chmod:
       return files_.note_mode(question.number, mode);
+    case control_socket_file:
+      return files_.note_socket(question.number);
     case control_utime:
       return files_.note_modification_time(question.number, question.at);
     case control_opened:

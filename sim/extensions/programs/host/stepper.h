@@ -71,7 +71,7 @@ class Stepper {
   std::int64_t busy_lines_ = 0;
   long long counted_since_ = 0;
   long long logged_at_ = 0;
-  std::string buffer_ = std::string(std::size_t{max_deferred_bytes} + max_transfer, '\0');
+  std::string buffer_ = std::string(std::size_t{max_deferred_bytes} + max_attachment, '\0');
   std::string_view attached_;  // the bytes after the last question
   std::string input_;
   std::string output_;

@@ -111,8 +111,8 @@ class FirstStart final : public Observer {
     const NodeGroup& group = group_of(node);
     if (!reported_.insert(group.name).second) return;
     why += logs_[node].keep(formatted("{}-{}.log", folder_name(scenario_.name), world_.name(node)));
-    if (lower(why).find("address family not supported") != std::string::npos)
-      why += "; the simulated network has no IPv6, so remove such addresses";
+    if (why.find("::1") != std::string::npos)
+      why += "; a node has no IPv6 address, so use 127.0.0.1 or [::] in place of ::1";
     const std::set<Note> warnings = report_of(group.name).warnings;
     for (const Note& note : program_notes({warnings.begin(), warnings.end()}, {}))
       why += "; " + note.message;
@@ -144,8 +144,10 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
   const std::optional<Duration> ready = start.run();
   if (!ready) return std::nullopt;
   for (NodeGroup& group : scenario.groups) {
-    if (group.program)
-      group.program->digest += digest_of_files(start.report_of(group.name).executed);
+    if (!group.program) continue;
+    const ProgramReport report = start.report_of(group.name);
+    group.program->digest += digest_of_files(report.executed);
+    if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }
   constexpr Duration unit{100'000'000};
   return unit * (ready->ns / unit.ns + 1);

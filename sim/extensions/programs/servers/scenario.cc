@@ -79,7 +79,8 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
   if (spec != nullptr) {
     check_templates(scenario, group, problems);
     if (scenario.network.uses(Transport::datagram))
-      problems.emplace_back(" is a real server, so all links need the transport tcp");
+      problems.emplace_back(
+          " is a real server, so all links need the transport tcp, beside which UDP works too");
     if (&group == &scenario.groups.front() && group.count > 1 && spec->roles.members.empty() &&
         spec->facts.find("elected") == nullptr && strikes_by_role(scenario))
       problems.emplace_back(R"( needs "roles", as in {"leader": "became leader"}, )"

@@ -96,7 +96,12 @@ Site::Site(const Peers& peers) {
   for (const PeerGroup& group : peers.groups) {
     groups_[std::string(group.name)] = group.nodes;
     addresses_.servers += static_cast<std::uint32_t>(group.nodes.size());
-    for (const NodeId node : group.nodes) names_.emplace_back(to_text(node), node);
+    const Settings* settings = settings_of(*group.config);
+    const bool has_udp = settings != nullptr && settings->program->launch().threads;
+    for (const NodeId node : group.nodes) {
+      names_.emplace_back(to_text(node), node);
+      if (!has_udp) addresses_.without_udp.push_back(node);
+    }
   }
   for (const PeerGroup& group : peers.groups) {
     const ServerSpec* spec = server_in(*group.config);

@@ -47,11 +47,12 @@ Entrance entrance_of(std::string_view text, const Imported& imported) {
                        imported.product + "` shows how to write any other case"};
 }
 
-// The simulated network has no IPv6, and a proxy that cannot listen does not start.
+// A node has no IPv6 address but the wildcard, and a proxy that cannot listen does not start.
 bool listens_on_ipv6(std::string_view line) {
   const Words words = split(line, " \t");
   return words.size() > 1 && is_among(words[0], "listen bind") &&
-         std::ranges::count(words[1], ':') > 1 && words[1].find(',') == std::string::npos &&
+         std::ranges::count(words[1], ':') > 1 && !words[1].starts_with("[::]") &&
+         !words[1].starts_with(":::") && words[1].find(',') == std::string::npos &&
          std::ranges::count(line, ';') < 2;
 }
 

@@ -28,8 +28,7 @@ static long number_of(const struct stat* status) {
 static bool take_own_attributes(struct stat* status, long inode) {
   enum { first_own_inode = 1 << 24 };  // This lies above the counts of number_of().
   ask_about((struct ControlQuestion){.what = control_stat, .number = inode}, "", "");
-  if (simulator.result == 0 || (simulator.mode & S_IFMT) != (status->st_mode & S_IFMT))
-    return false;
+  if (simulator.result == 0 || S_ISDIR(simulator.mode) != S_ISDIR(status->st_mode)) return false;
   status->st_ino = first_own_inode + simulator.result;
   status->st_dev = 1;
   status->st_mode = simulator.mode;

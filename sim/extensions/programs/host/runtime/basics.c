@@ -40,6 +40,12 @@ bool starts_with(const char* text, const char* start) {
   return *start == 0;
 }
 
+size_t total_of(const struct iovec* parts, int count) {
+  size_t total = 0;
+  for (int i = 0; i < count; ++i) total += parts[i].iov_len;
+  return total;
+}
+
 int parse_number(const char* text) {
   if (*text == 0 || length_of(text) > 9) return -1;
   int number = 0;

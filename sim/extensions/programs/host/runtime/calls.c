@@ -104,7 +104,7 @@ static const Call calls[512] = {
     QUIET(socket), QUIET(bind), QUIET(listen), SWITCHES(accept), SWITCHES(accept4),
     SWITCHES(connect), PASSES(socketpair), SWITCHES(recvfrom), SWITCHES(recvmsg), SWITCHES(sendto),
     SWITCHES(sendmsg), QUIET(sendfile), QUIET(shutdown), QUIET(getsockname), QUIET(getpeername),
-    QUIET(getsockopt), QUIET(setsockopt),
+    QUIET(getsockopt), QUIET(setsockopt), SWITCHES(sendmmsg), SWITCHES(recvmmsg),
 
     // Files (paths.c, files.c, listing.c, space.c).
     QUIET(open), QUIET(openat), QUIET(creat), QUIET(memfd_create), ANSWERS(openat2, -ENOSYS),

@@ -142,6 +142,8 @@ long do_ioctl(int descriptor, unsigned request, long argument) {
     *(int*)argument = (int)ask_socket(descriptor, socket_unread, 0, 0);
     return 0;
   }
+  if (request >= SIOCGIFNAME && request <= SIOCGIFTXQLEN && kind_of(descriptor) == simulated_socket)
+    return ask_about_interface(descriptor, request, (void*)argument);
   const bool is_known =
       request == FIONBIO || request == FIONREAD || request == FIOCLEX || request == FIONCLEX;
   return is_known ? KERNEL(ioctl, descriptor, request, argument) : -ENOTTY;
@@ -158,9 +160,13 @@ bool blocks(int descriptor, int flags) {
   return (flags & MSG_DONTWAIT) == 0 && (KERNEL(fcntl, descriptor, F_GETFL) & O_NONBLOCK) == 0;
 }
 
-// Runs the current call, which reads a stream, or waits until the stream has something.
-static long read_stream(int descriptor, const struct iovec* parts, int count, int flags) {
-  if (kind_of(descriptor) == simulated_socket) return read_socket(descriptor, parts, count, flags);
+static struct msghdr message_of(const struct iovec* parts, int count) {
+  return (struct msghdr){.msg_iov = (struct iovec*)parts, .msg_iovlen = count};
+}
+
+// Runs the current call, which may be any that reads a stream, or waits until there is something.
+long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
+  if (kind_of(descriptor) == simulated_socket) return read_socket(descriptor, message, flags);
   if (KERNEL(poll, (&(struct pollfd){descriptor, POLLIN, 0}), 1, 0) != 0) {
     current->idle_polls = 0;
     return change_descriptor();
@@ -190,9 +196,9 @@ static long write_pipe(int descriptor, const struct iovec* parts, int count, int
   return current->written == total ? (long)total : poll_for(never, 0);
 }
 
-static long write_stream(int descriptor, const struct iovec* parts, int count, int flags) {
-  if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, parts, count, flags);
-  const long result = write_pipe(descriptor, parts, count, flags);
+static long write_stream(int descriptor, const struct msghdr* message, int flags) {
+  if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, message, flags);
+  const long result = write_pipe(descriptor, message->msg_iov, message->msg_iovlen, flags);
   if (result == -EPIPE && (flags & MSG_NOSIGNAL) == 0) send_signal(current, SIGPIPE);
   return result;
 }
@@ -202,7 +208,8 @@ long do_pread64(int descriptor, char* bytes, size_t size) {
 }
 
 long do_readv(int descriptor, const struct iovec* parts, int count) {
-  if (kind_of(descriptor) <= simulated_socket) return read_stream(descriptor, parts, count, 0);
+  struct msghdr message = message_of(parts, count);
+  if (kind_of(descriptor) <= simulated_socket) return do_recvmsg(descriptor, &message, 0);
   return do_pread64(descriptor, count > 0 ? parts->iov_base : NULL, count > 0 ? parts->iov_len : 0);
 }
 
@@ -212,36 +219,45 @@ long do_read(int descriptor, char* bytes, size_t size) {
 
 long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
                  socklen_t* peer_size) {
-  if (kind_of(descriptor) == simulated_socket && peer_size != NULL) *peer_size = 0;
-  return read_stream(descriptor, &(struct iovec){bytes, size}, 1, flags);
-}
-long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
-  if (kind_of(descriptor) == simulated_socket)
-    message->msg_controllen = message->msg_namelen = message->msg_flags = 0;
-  return read_stream(descriptor, message->msg_iov, (int)message->msg_iovlen, flags);
+  struct msghdr message = message_of(&(struct iovec){bytes, size}, 1);
+  message.msg_name = peer;
+  if (peer != NULL) message.msg_namelen = *peer_size;
+  const long result = do_recvmsg(descriptor, &message, flags);
+  if (kind_of(descriptor) == simulated_socket && peer != NULL && result >= 0)
+    *peer_size = message.msg_namelen;
+  return result;
 }
 
-// With an address, a pair of datagram sockets could reach a real one.
-long do_sendto(int descriptor, char* bytes, size_t size, int flags, const void* peer) {
-  if (simulator.is_server && kind_of(descriptor) == output)
-    return write_syslog(&(struct iovec){bytes, size}, 1, peer);
-  if (peer != NULL && kind_of(descriptor) != simulated_socket) return -EISCONN;
-  return write_stream(descriptor, &(struct iovec){bytes, size}, 1, flags);
+long do_sendto(int descriptor, char* bytes, size_t size, int flags, void* peer,
+               socklen_t peer_size) {
+  struct msghdr message = message_of(&(struct iovec){bytes, size}, 1);
+  message.msg_name = peer;
+  if (peer != NULL) message.msg_namelen = peer_size;
+  return do_sendmsg(descriptor, &message, flags);
 }
-long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
-  if (simulator.is_server && kind_of(descriptor) == output)
-    return write_syslog(message->msg_iov, (int)message->msg_iovlen, message->msg_name);
-  if (message->msg_namelen != 0 && kind_of(descriptor) != simulated_socket) return -EISCONN;
-  const struct cmsghdr* const rights = CMSG_FIRSTHDR(message);
-  for (size_t i = 0; rights != NULL && CMSG_LEN(i * sizeof(int)) < rights->cmsg_len; ++i) {
+
+// Only the kernel can pass descriptors, and only those that it serves itself.
+static void check_passed_descriptors(int descriptor, const struct cmsghdr* rights) {
+  if (rights == NULL || rights->cmsg_level != SOL_SOCKET || rights->cmsg_type != SCM_RIGHTS) return;
+  if (kind_of(descriptor) == simulated_socket)
+    refuse("it passes a descriptor over a named unix socket", "");
+  for (size_t i = 0; CMSG_LEN(i * sizeof(int)) < rights->cmsg_len; ++i) {
     if (kind_of(((const int*)CMSG_DATA(rights))[i]) == simulated_socket)
-      refuse("it passes a TCP socket to another process", "");
+      refuse("it passes a TCP, UDP or named unix socket to another process", "");
   }
-  return write_stream(descriptor, message->msg_iov, (int)message->msg_iovlen, flags);
+}
+
+long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
+  if (simulator.is_server && kind_of(descriptor) == output) return write_syslog(message);
+  // With an address, a pair of datagram sockets could reach a real one.
+  if (message->msg_namelen != 0 && kind_of(descriptor) != simulated_socket) return -EISCONN;
+  check_passed_descriptors(descriptor, CMSG_FIRSTHDR(message));
+  return write_stream(descriptor, message, flags);
 }
 
 long do_writev(int descriptor, const struct iovec* parts, int count) {
-  if (kind_of(descriptor) <= simulated_socket) return write_stream(descriptor, parts, count, 0);
+  const struct msghdr message = message_of(parts, count);
+  if (kind_of(descriptor) <= simulated_socket) return write_stream(descriptor, &message, 0);
   if (kind_of(descriptor) != output) return do_pwritev(descriptor, parts, count, -1);
   long written = 0;
   for (int i = 0; i < count; ++i) written += write_output(parts[i].iov_base, parts[i].iov_len);

@@ -23,10 +23,6 @@ void note_opening(const Path* path) {
     ask_about((struct ControlQuestion){.what = control_opened}, path->guest.chars, "");
 }
 
-static void warn(const char* code, const char* sentence) {
-  ask_about((struct ControlQuestion){.what = control_warning}, sentence, code);
-}
-
 long refuse_special_file(void) {
   warn(
       "special_file_refused",

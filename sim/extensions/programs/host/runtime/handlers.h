@@ -125,7 +125,8 @@ long do_readv(int descriptor, const struct iovec* parts, int count);
 long do_recvfrom(int descriptor, char* bytes, size_t size, int flags, void* peer,
                  socklen_t* peer_size);
 long do_recvmsg(int descriptor, struct msghdr* message, int flags);
-long do_sendto(int descriptor, char* bytes, size_t size, int flags, const void* peer);
+long do_sendto(int descriptor, char* bytes, size_t size, int flags, void* peer,
+               socklen_t peer_size);
 long do_sendmsg(int descriptor, const struct msghdr* message, int flags);
 long do_pwrite64(int descriptor, char* bytes, size_t size, long offset);
 long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset);
@@ -154,6 +155,8 @@ long do_getsockname(int descriptor, void* address, socklen_t* size);
 long do_getpeername(int descriptor, void* address, socklen_t* size);
 long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size);
 long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* size);
+long do_sendmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int flags);
+long do_recvmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int flags);
 long do_sendfile(int descriptor, int file, off_t* offset, size_t size);
 
 // epoll.c

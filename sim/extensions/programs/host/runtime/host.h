@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -38,6 +39,8 @@ void* memset(void* to, int byte, size_t size);
 size_t length_of(const char* text);
 int compare(const char* a, const char* b);
 bool starts_with(const char* text, const char* start);
+static inline size_t least_of(size_t a, size_t b) { return a < b ? a : b; }
+size_t total_of(const struct iovec* parts, int count);
 // Returns -1 unless the text is one to nine digits.
 int parse_number(const char* text);
 
@@ -66,6 +69,8 @@ const char* bytes_of_answer(void);
 bool defer(struct DeferredCall call, struct iovec bytes);
 void flush_deferred_calls(void);
 void tell(long long what, long long number, const char* text);
+// Adds a note with this code to the run.
+void warn(const char* code, const char* sentence);
 // Ends the run with "Ballast cannot simulate this program: " and both texts.
 _Noreturn void refuse(const char* what, const char* detail);
 // The guest's standard output is gathered until the next question.
@@ -147,7 +152,8 @@ static const Nanoseconds longest_turn = 1000000;
 // The memory that all processes of a server have in common. The simulator has no access to it.
 typedef struct __attribute__((aligned(page_size))) {
   // The rest of the simulator's last answer.
-  struct SocketReadiness readiness[max_sockets + max_transfer / sizeof(struct SocketReadiness) + 1];
+  struct SocketReadiness
+      readiness[max_sockets + max_attachment / sizeof(struct SocketReadiness) + 1];
   char deferred[max_deferred_bytes];
   size_t deferred_size;
   int holders[max_sockets];  // the descriptors of each socket
@@ -256,7 +262,7 @@ typedef struct {
   Kind kind;
   bool syncs;  // O_SYNC
   int number;  // of a socket or an epoll
-  bool is_unix;
+  bool has_datagrams;
   long inode;               // of a private file or folder; 0 for anything else
   Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
   char path[max_path];      // of a directory
@@ -333,9 +339,12 @@ void hold_socket(int descriptor);
 void release_socket(int descriptor);
 struct SocketReadiness readiness_of(int descriptor);
 long ask_socket(int descriptor, long what, long size, long at);
-long read_socket(int descriptor, const struct iovec* parts, int count, int flags);
-long write_socket(int descriptor, const struct iovec* parts, int count, int flags);
-long write_syslog(const struct iovec* parts, int count, const void* peer);
+// These two are recvmsg() and sendmsg() for a simulated socket.
+long read_socket(int descriptor, struct msghdr* message, int flags);
+long write_socket(int descriptor, const struct msghdr* message, int flags);
+long write_syslog(const struct msghdr* message);
+// Serves an ioctl of netdevice(7), with a struct ifconf or a struct ifreq.
+long ask_about_interface(int descriptor, unsigned request, void* argument);
 // Like epoll_wait() without waiting.
 long ready_events(int epoll, void* events, int most);
 // Takes a descriptor of any kind that is being closed.

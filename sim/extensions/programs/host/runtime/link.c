@@ -77,6 +77,10 @@ void tell(long long what, long long number, const char* text) {
   ask(question);
 }
 
+void warn(const char* code, const char* sentence) {
+  ask_about((struct ControlQuestion){.what = control_warning}, sentence, code);
+}
+
 void refuse(const char* what, const char* detail) {
   Text text = {0};
   append(&text, what);

@@ -159,9 +159,10 @@ void on_timeout(int signal, siginfo_t* info, ucontext_t* context) { report_spin(
 // Ends a wait with the bytes so far or with EINTR, or lets the call begin again after the handler.
 static void interrupt(Thread* thread, int signal) {
   enum { size_of_syscall_instruction = 2 };
-  static const long restarted[] = {SYS_read,   SYS_readv,  SYS_recvfrom, SYS_recvmsg, SYS_write,
-                                   SYS_writev, SYS_sendto, SYS_sendmsg,  SYS_accept,  SYS_accept4,
-                                   SYS_wait4,  SYS_waitid, SYS_flock,    SYS_fcntl,   SYS_futex};
+  static const long restarted[] = {
+      SYS_read,   SYS_readv,   SYS_recvfrom, SYS_recvmsg,  SYS_write,   SYS_writev,
+      SYS_sendto, SYS_sendmsg, SYS_accept,   SYS_accept4,  SYS_wait4,   SYS_waitid,
+      SYS_flock,  SYS_fcntl,   SYS_futex,    SYS_recvmmsg, SYS_sendmmsg};
   bool can_restart = false;
   for (int i = 0; i < COUNT(restarted); ++i)
     can_restart |= thread->call == restarted[i] && thread->deadline == never;

@@ -1,14 +1,15 @@
 // The calls on sockets. The simulator holds their state (socket_table.h); this file converts
 // arguments and makes threads wait. An eventfd stands in for each socket, and keeps its number and
 // flags.
+#include <linux/netlink.h>
+#include <net/if.h>
 #include <netinet/in.h>
+#include <sys/ioctl.h>
 #include <sys/un.h>
 
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 static char outgoing[max_transfer];
-
-static size_t least(size_t a, size_t b) { return a < b ? a : b; }
 
 struct SocketReadiness readiness_of(int descriptor) {
   return shared.readiness[descriptors[descriptor].number];
@@ -17,7 +18,7 @@ struct SocketReadiness readiness_of(int descriptor) {
 // Answers a read from the preview in the simulator's last answer.
 static const char* read_preview(int number, long size, bool peeks) {
   const char* const bytes = bytes_of_answer() + simulator.preview_begin;
-  simulator.result = least(size, simulator.preview_end - simulator.preview_begin);
+  simulator.result = least_of(size, simulator.preview_end - simulator.preview_begin);
   if (!peeks) simulator.preview_begin += simulator.result;
   if (simulator.preview_begin == simulator.preview_end)
     shared.readiness[number].events &= ~(POLLIN | POLLRDNORM);
@@ -51,6 +52,10 @@ long ask_socket(int descriptor, long what, long size, long at) {
   return simulator.result;
 }
 
+static bool is_datagram_socket(int descriptor) {
+  return kind_of(descriptor) == simulated_socket && descriptors[descriptor].has_datagrams;
+}
+
 static bool is_ready(int descriptor, int event) {
   return readiness_of(descriptor).events & (event | POLLERR | POLLHUP);
 }
@@ -74,29 +79,38 @@ void release_socket(int descriptor) {
 }
 
 // Gives the socket of the simulator's last answer a descriptor.
-static long adopt_socket(int flags, bool is_unix) {
+static long adopt_socket(int flags, bool has_datagrams) {
   const int number = (int)simulator.result;
   if (number < 0) return number;
   const long descriptor =
       adopt(KERNEL(eventfd2, 0, flags & (SOCK_NONBLOCK | SOCK_CLOEXEC)), simulated_socket);
   if (descriptor < 0) refuse("it has too many open files and sockets", "");
   descriptors[descriptor].number = number;
-  descriptors[descriptor].is_unix = is_unix;
+  descriptors[descriptor].has_datagrams = has_datagrams;
   hold_socket((int)descriptor);
   return descriptor;
 }
 
-// A server may listen on a unix socket for its operator, but nobody can connect to one.
-// A unix socket for datagrams leads to syslog, which is the node's log.
+static long check_socket_kind(int family, int type, int protocol) {
+  if (family == AF_NETLINK) {
+    if (type != SOCK_RAW && type != SOCK_DGRAM) return -ESOCKTNOSUPPORT;
+    return protocol == NETLINK_ROUTE ? 0 : -EPROTONOSUPPORT;
+  }
+  if (family != AF_INET && family != AF_INET6 && family != AF_UNIX) return -EAFNOSUPPORT;
+  if (type == SOCK_RAW) return -EPERM;
+  if (type != SOCK_STREAM && type != SOCK_DGRAM) return -ESOCKTNOSUPPORT;
+  const int usual = family == AF_UNIX ? PF_UNIX : type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
+  return protocol == 0 || protocol == usual ? 0 : -EPROTONOSUPPORT;
+}
+
 long do_socket(int family, int type, int protocol) {
-  if (simulator.host_name[0] == 0 || (family != AF_INET && family != AF_UNIX)) return -EAFNOSUPPORT;
+  if (simulator.host_name[0] == 0) return -EAFNOSUPPORT;
   const int flags = type & (SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (simulator.is_server && family == AF_UNIX && type - flags == SOCK_DGRAM)
-    return adopt(KERNEL(eventfd2, 0, flags), output);
-  if (type - flags != SOCK_STREAM || (protocol != 0 && protocol != IPPROTO_TCP))
-    return -EPROTONOSUPPORT;
-  exchange(0, socket_open, family == AF_UNIX, 0);
-  return adopt_socket(flags, family == AF_UNIX);
+  const long error = check_socket_kind(family, type - flags, protocol);
+  if (error != 0) return error;
+  const bool has_datagrams = type - flags != SOCK_STREAM;
+  exchange(guest_pid, socket_open, family, has_datagrams ? SOCK_DGRAM : SOCK_STREAM);
+  return adopt_socket(flags, has_datagrams);
 }
 
 long do_shutdown(int descriptor, int how) {
@@ -106,32 +120,50 @@ long do_shutdown(int descriptor, int how) {
 
 // --- Addresses and connections -------------------------------------------------------------------
 
-static long ask_with_address(int descriptor, long what, const struct sockaddr* given,
-                             socklen_t size) {
-  const struct sockaddr_in* const address = (const void*)given;
-  if (size < sizeof *address) return -EINVAL;
-  if (given->sa_family != AF_INET) return -EAFNOSUPPORT;
-  return ask_socket(descriptor, what, 0,
-                    (long)__builtin_bswap32(address->sin_addr.s_addr) << 16 |
-                        __builtin_bswap16(address->sin_port));
+// Returns the path in the address of a unix socket, and an empty text for any other address.
+static Text path_in(const struct sockaddr* address, socklen_t size) {
+  Text path = {0};
+  if (size > sizeof(sa_family_t) && size <= sizeof(struct sockaddr_un) &&
+      address->sa_family == AF_UNIX)
+    memcpy(path.chars, ((const struct sockaddr_un*)address)->sun_path, size - sizeof(sa_family_t));
+  path.size = length_of(path.chars);
+  return path;
+}
+
+// Syslog is a part of the node's log.
+static bool is_syslog(const struct sockaddr* address, socklen_t size) {
+  return simulator.is_server && compare(path_in(address, size).chars, "/dev/log") == 0;
+}
+
+// The first `data_size` bytes of `outgoing` follow the address.
+static long ask_with_address(int descriptor, long what, const struct sockaddr* address,
+                             socklen_t size, size_t data_size) {
+  if (kind_of(descriptor) != simulated_socket) return -ENOTSOCK;
+  if (size > sizeof(struct sockaddr_storage)) return -EINVAL;
+  const Text path = path_in(address, size);
+  struct stat file = {0};
+  const long error = path.size > 0 ? do_stat(path.chars, &file) : 0;
+  if (error != 0) return error;
+  ask_with(
+      (struct ControlQuestion){
+          .what = what, .number = descriptors[descriptor].number, .size = size, .at = file.st_ino},
+      (struct iovec){(void*)address, size}, (struct iovec){outgoing, data_size});
+  // A send that must wait has changed nothing. Otherwise it would be tried again without an end.
+  if (simulator.result != -EAGAIN) has_changed = has_made_call = true;
+  return simulator.result;
 }
 
 // Stores the address of the simulator's last answer.
-static void store_address(int descriptor, void* out, socklen_t* size) {
+static void store_address(void* out, socklen_t* size) {
   if (out == NULL) return;
-  const bool is_unix = descriptors[descriptor].is_unix;
-  const struct sockaddr_in address = {
-      .sin_family = is_unix ? AF_UNIX : AF_INET,
-      .sin_port = __builtin_bswap16((uint16_t)simulator.address),
-      .sin_addr = {__builtin_bswap32((uint32_t)(simulator.address >> 16))}};
-  memcpy(out, &address, least(*size, sizeof address));
-  *size = is_unix ? sizeof address.sin_family : sizeof address;
+  memcpy(out, bytes_of_answer(), least_of(*size, simulator.address_size));
+  *size = simulator.address_size;
 }
 
 static long get_address(int descriptor, bool of_peer, void* out, socklen_t* size) {
   if (kind_of(descriptor) != simulated_socket) return pass_to_kernel();
   const long error = ask_socket(descriptor, socket_address, of_peer, 0);
-  if (error == 0) store_address(descriptor, out, size);
+  if (error == 0) store_address(out, size);
   return error;
 }
 
@@ -144,12 +176,16 @@ long do_getpeername(int descriptor, void* address, socklen_t* size) {
 
 // An empty file stands for the name of a unix socket.
 long do_bind(int descriptor, const struct sockaddr* address, socklen_t size) {
-  if (address->sa_family != AF_UNIX)
-    return ask_with_address(descriptor, socket_bind, address, size);
-  const long file =
-      do_open(((const struct sockaddr_un*)address)->sun_path, O_WRONLY | O_CREAT | O_EXCL, 0777);
-  if (file == -EEXIST) return -EADDRINUSE;
-  return file < 0 ? file : do_close((int)file);
+  const Text path = path_in(address, size);
+  if (path.size > 0) {
+    const int file = (int)do_open(path.chars, O_WRONLY | O_CREAT | O_EXCL, 0777);
+    if (file < 0) return file == -EEXIST ? -EADDRINUSE : file;
+    note_change(file, (struct ControlQuestion){.what = control_socket_file});
+    do_close(file);
+  }
+  const long error = ask_with_address(descriptor, socket_bind, address, size, 0);
+  if (error != 0 && path.size > 0) do_unlink(path.chars);
+  return error;
 }
 
 long do_listen(int descriptor, int backlog) {
@@ -158,8 +194,9 @@ long do_listen(int descriptor, int backlog) {
 
 long do_accept4(int listener, void* peer, socklen_t* size, int flags) {
   if (kind_of(listener) != simulated_socket) return -ENOTSOCK;
+  if (descriptors[listener].has_datagrams) return -EOPNOTSUPP;
   if (!is_ready(listener, POLLIN)) return await_socket(listener, POLLIN, 0, -EAGAIN);
-  if (ask_socket(listener, socket_accept, 0, 0) >= 0) store_address(listener, peer, size);
+  if (ask_socket(listener, socket_accept, 0, 0) >= 0) store_address(peer, size);
   return adopt_socket(flags, false);
 }
 
@@ -167,28 +204,47 @@ long do_accept(int listener, void* peer, socklen_t* size) {
   return do_accept4(listener, peer, size, 0);
 }
 
-static bool is_syslog(const void* address) {
-  return compare(((const struct sockaddr_un*)address)->sun_path, "/dev/log") == 0;
-}
-
-long write_syslog(const struct iovec* parts, int count, const void* peer) {
-  if (peer != NULL && !is_syslog(peer)) return -ENOENT;
+long write_syslog(const struct msghdr* message) {
   long written = 0;
-  for (int i = 0; i < count; ++i) written += write_output(parts[i].iov_base, parts[i].iov_len);
+  for (size_t i = 0; i < message->msg_iovlen; ++i)
+    written += write_output(message->msg_iov[i].iov_base, message->msg_iov[i].iov_len);
   write_output("\n", 1);
   return written;
 }
 
 // As in Linux, the call after the handshake gives its result.
 long do_connect(int descriptor, const struct sockaddr* address, socklen_t size) {
-  if (address->sa_family == AF_UNIX)
-    return kind_of(descriptor) == output && is_syslog(address) ? 0 : -ENOENT;
+  if (is_syslog(address, size) && kind_of(descriptor) == simulated_socket) {
+    if (!descriptors[descriptor].has_datagrams) return -EPROTOTYPE;
+    adopt(descriptor, output);
+    return 0;
+  }
   if (current->state != polling) {
-    const long result = ask_with_address(descriptor, socket_connect, address, size);
+    const long result = ask_with_address(descriptor, socket_connect, address, size, 0);
     if (result != -EINPROGRESS || !blocks(descriptor, 0)) return result;
   }
   if (!is_ready(descriptor, POLLOUT)) return await_socket(descriptor, POLLOUT, 0, -EINPROGRESS);
-  return ask_with_address(descriptor, socket_connect, address, size);
+  return ask_with_address(descriptor, socket_connect, address, size, 0);
+}
+
+long ask_about_interface(int descriptor, unsigned request, void* argument) {
+  const struct iovec given = {argument, request == SIOCGIFCONF ? 0 : sizeof(struct ifreq)};
+  const char* const bytes = ask_with(
+      (struct ControlQuestion){
+          .what = socket_interface, .number = descriptors[descriptor].number, .at = request},
+      given, (struct iovec){0});
+  if (simulator.result < 0) return simulator.result;
+  struct ifconf* const list = argument;
+  if (request != SIOCGIFCONF) {
+    memcpy(argument, bytes, given.iov_len);
+  } else if (list->ifc_buf == NULL) {
+    list->ifc_len = (int)simulator.result;
+  } else {
+    list->ifc_len =
+        least_of(list->ifc_len - list->ifc_len % sizeof(struct ifreq), simulator.result);
+    memcpy(list->ifc_buf, bytes, list->ifc_len);
+  }
+  return 0;
 }
 
 // --- Options -------------------------------------------------------------------------------------
@@ -201,6 +257,10 @@ static Nanoseconds* timeout_of(int descriptor, int level, int name) {
 // Of SO_LINGER, the simulator hears only whether a close resets the connection.
 long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size) {
   if (kind_of(descriptor) != simulated_socket) return pass_to_kernel();
+  // The options of UDP would join or split datagrams, and those of netlink would filter answers.
+  if (level == IPPROTO_UDP || level == SOL_NETLINK) return -ENOPROTOOPT;
+  if (level == SOL_IP && size == 1)
+    return do_setsockopt(descriptor, level, name, &(int){*(const uint8_t*)value}, sizeof(int));
   Nanoseconds* const timeout = timeout_of(descriptor, level, name);
   const bool lingers = level == SOL_SOCKET && name == SO_LINGER;
   if (size < (timeout != NULL ? sizeof(struct timeval)
@@ -215,32 +275,33 @@ long do_setsockopt(int descriptor, int level, int name, const int* value, sockle
 }
 
 long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* size) {
-  if (level == SOL_SOCKET && name == SO_PEERCRED) return -ENOPROTOOPT;  // has the real ids
-  if (kind_of(descriptor) != simulated_socket) return pass_to_kernel();
+  const bool wants_peer = level == SOL_SOCKET && name == SO_PEERCRED;
+  // For a pair of sockets, the kernel would tell the real ids.
+  if (kind_of(descriptor) != simulated_socket) return wants_peer ? -ENOPROTOOPT : pass_to_kernel();
   const Nanoseconds* const timeout = timeout_of(descriptor, level, name);
   if (timeout != NULL) {
     const struct timeval span = timeval_of(*timeout);
-    memcpy(value, &span, *size = least(*size, sizeof span));
+    memcpy(value, &span, *size = least_of(*size, sizeof span));
     return 0;
   }
   const int result = (int)ask_socket(descriptor, socket_get_option, 0, (long)level << 16 | name);
   if (result < 0) return result;
-  memcpy(value, &result, *size = least(*size, sizeof result));
+  if (wants_peer) {
+    const struct ucred peer = {result, guest_user, guest_user};
+    memcpy(value, &peer, *size = least_of(*size, sizeof peer));
+  } else {
+    memcpy(value, &result, *size = least_of(*size, sizeof result));
+  }
   return 0;
 }
 
 // --- Reading and writing. Thread::written counts the bytes of a call that is tried again. --------
 
-static size_t total_of(const struct iovec* parts, int count) {
-  size_t total = 0;
-  for (int i = 0; i < count; ++i) total += parts[i].iov_len;
-  return total;
-}
-
 // Copies from `bytes` to the rest of the parts, or the other way.
 static void copy_parts(const struct iovec* part, char* bytes, size_t size, bool gathers) {
   for (size_t skipped = current->written; size > 0; ++part) {
-    const size_t from = least(skipped, part->iov_len), length = least(size, part->iov_len - from);
+    const size_t from = least_of(skipped, part->iov_len),
+                 length = least_of(size, part->iov_len - from);
     char* const own = (char*)part->iov_base + from;
     memcpy(gathers ? bytes : own, gathers ? own : bytes, length);
     skipped -= from;
@@ -252,15 +313,14 @@ static void copy_parts(const struct iovec* part, char* bytes, size_t size, bool 
 static long done_or(long result) { return current->written > 0 ? (long)current->written : result; }
 
 // A short result promises an empty buffer, on which edge-triggered programs rely.
-long read_socket(int descriptor, const struct iovec* parts, int count, int flags) {
-  if (flags & (MSG_ERRQUEUE | MSG_OOB)) return -EAGAIN;
+static long read_bytes(int descriptor, const struct iovec* parts, int count, int flags) {
   const size_t total = total_of(parts, count);
   while (current->written < total) {
     if (!is_ready(descriptor, POLLIN))
       return await_socket(descriptor, POLLIN, flags, done_or(-EAGAIN));
     const char* const bytes =
         exchange(descriptors[descriptor].number, socket_receive,
-                 least(total - current->written, max_transfer), (flags & MSG_PEEK) != 0);
+                 least_of(total - current->written, max_transfer), (flags & MSG_PEEK) != 0);
     const long got = simulator.result;
     if (got <= 0) return done_or(got);
     if ((flags & MSG_TRUNC) == 0) copy_parts(parts, (char*)bytes, got, false);
@@ -272,13 +332,36 @@ long read_socket(int descriptor, const struct iovec* parts, int count, int flags
   return done_or(0);
 }
 
+static long read_datagram(int descriptor, struct msghdr* message, int flags) {
+  if (!is_ready(descriptor, POLLIN)) return await_socket(descriptor, POLLIN, flags, -EAGAIN);
+  const long size = ask_socket(descriptor, socket_receive, 0, (flags & MSG_PEEK) != 0);
+  if (size < 0) return size;
+  current->idle_polls = 0;
+  store_address(message->msg_name, &message->msg_namelen);
+  char* const control = (char*)bytes_of_answer() + simulator.address_size;
+  const bool control_fits = message->msg_controllen >= (size_t)simulator.control_size;
+  message->msg_controllen = control_fits ? simulator.control_size : 0;
+  memcpy(message->msg_control, control, message->msg_controllen);
+  const long kept = least_of(size, total_of(message->msg_iov, message->msg_iovlen));
+  copy_parts(message->msg_iov, control + simulator.control_size, kept, false);
+  message->msg_flags = (kept < size ? MSG_TRUNC : 0) | (control_fits ? 0 : MSG_CTRUNC);
+  return flags & MSG_TRUNC ? size : kept;
+}
+
+long read_socket(int descriptor, struct msghdr* message, int flags) {
+  if (flags & (MSG_ERRQUEUE | MSG_OOB)) return -EAGAIN;
+  if (descriptors[descriptor].has_datagrams) return read_datagram(descriptor, message, flags);
+  message->msg_controllen = message->msg_namelen = message->msg_flags = 0;
+  return read_bytes(descriptor, message->msg_iov, message->msg_iovlen, flags);
+}
+
 // Sends from the parts or, if there are none, from a file.
 static long send_all(int descriptor, const struct iovec* parts, int file, long offset, size_t total,
                      int flags) {
   while (current->written < total) {
     if (!is_ready(descriptor, POLLOUT))
       return await_socket(descriptor, POLLOUT, flags, done_or(-EAGAIN));
-    long size = least(total - current->written, max_transfer);
+    long size = least_of(total - current->written, max_transfer);
     if (parts != NULL) copy_parts(parts, outgoing, size, true);
     if (parts == NULL) size = KERNEL(pread64, file, outgoing, size, offset + current->written);
     if (size > 0) size = ask_socket(descriptor, socket_send, size, 0);
@@ -289,13 +372,48 @@ static long send_all(int descriptor, const struct iovec* parts, int file, long o
   return done_or(0);
 }
 
-long write_socket(int descriptor, const struct iovec* parts, int count, int flags) {
-  return send_all(descriptor, parts, -1, 0, total_of(parts, count), flags);
+long write_socket(int descriptor, const struct msghdr* message, int flags) {
+  const size_t size = total_of(message->msg_iov, message->msg_iovlen);
+  if (!is_datagram_socket(descriptor))
+    return send_all(descriptor, message->msg_iov, -1, 0, size, flags);
+  const socklen_t name_size = message->msg_name == NULL ? 0 : message->msg_namelen;
+  if (is_syslog(message->msg_name, name_size)) return write_syslog(message);
+  if (size > max_transfer) return -EMSGSIZE;
+  if (flags & MSG_MORE) refuse("it builds a datagram with MSG_MORE", "");
+  copy_parts(message->msg_iov, outgoing, size, true);
+  const long sent =
+      ask_with_address(descriptor, socket_send_datagram, message->msg_name, name_size, size);
+  return sent == -EAGAIN ? await_socket(descriptor, POLLOUT, flags, sent) : sent;
+}
+
+// Both calls wait only for their first datagram, and so may handle fewer than they were given.
+long do_sendmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int flags) {
+  if (!is_datagram_socket(descriptor))
+    refuse("it uses sendmmsg on a stream or a pair of sockets", "");
+  for (unsigned done = 0; done < count; ++done, flags |= MSG_DONTWAIT) {
+    // A later send would consume the error, which the next call must report.
+    if (done > 0 && is_ready(descriptor, POLLERR)) return done;
+    const long size = do_sendmsg(descriptor, &messages[done].msg_hdr, flags);
+    if (size < 0) return done > 0 ? done : size;
+    messages[done].msg_len = size;
+  }
+  return count;
+}
+
+long do_recvmmsg(int descriptor, struct mmsghdr* messages, unsigned count, int flags) {
+  if (!is_datagram_socket(descriptor))
+    refuse("it uses recvmmsg on a stream or a pair of sockets", "");
+  for (unsigned done = 0; done < count; ++done, flags |= MSG_DONTWAIT) {
+    const long size = read_socket(descriptor, &messages[done].msg_hdr, flags);
+    if (size < 0) return done > 0 ? done : size;
+    messages[done].msg_len = size;
+  }
+  return count;
 }
 
 // Between two files, libraries fall back to read and write.
 long do_sendfile(int descriptor, int file, off_t* offset, size_t size) {
-  if (kind_of(descriptor) != simulated_socket) return -ENOSYS;
+  if (kind_of(descriptor) != simulated_socket || is_datagram_socket(descriptor)) return -ENOSYS;
   const long from = offset != NULL ? *offset : KERNEL(lseek, file, 0, SEEK_CUR);
   const long sent = send_all(descriptor, NULL, file, from, size, 0);
   if (sent > 0 && offset != NULL) *offset += sent;
