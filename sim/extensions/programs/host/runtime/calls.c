@@ -71,7 +71,7 @@ static const Call calls[512] = {
     // Signals within the guest (signals.c).
     QUIET(rt_sigaction), QUIET(rt_sigprocmask), QUIET(rt_sigreturn), QUIET(sigaltstack),
     SWITCHES(kill), SWITCHES(tkill), SWITCHES(tgkill), SWITCHES(pause), SWITCHES(rt_sigsuspend),
-    SWITCHES(rt_sigtimedwait),
+    SWITCHES(rt_sigtimedwait), QUIET(rt_sigpending), QUIET(signalfd), QUIET(signalfd4),
 
     // Memory (memory.c). Whether a page is resident depends on the machine.
     QUIET(mmap), QUIET(mremap), QUIET(brk), PASSES(munmap), QUIET(mprotect), PASSES(madvise),

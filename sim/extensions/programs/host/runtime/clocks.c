@@ -111,6 +111,7 @@ typedef struct {
   clockid_t clock;
   int signal;  // 0 for none
   int thread;  // 0 for the process
+  long value;  // The signal carries this sigval.
   Nanoseconds due, interval;
 } Timer;
 
@@ -124,7 +125,8 @@ Nanoseconds ring_timers(void) {
     if (timer->is_set && timer->due <= now) {
       timer->is_set = timer->interval > 0;
       timer->due = deadline_after(timer->interval);
-      do_tgkill(guest_pid, timer->thread, timer->signal);
+      const SignalCause cause = {timer == timers ? SI_KERNEL : SI_TIMER, 0, timer->value};
+      signal_thread(timer->thread, timer->signal, cause);
     }
     if (timer->is_set && timer->due < earliest) earliest = timer->due;
   }
@@ -172,6 +174,7 @@ long do_timer_create(clockid_t clock, const struct sigevent* event, int* id) {
   if (event != NULL) timer->signal = event->sigev_notify == SIGEV_NONE ? 0 : event->sigev_signo;
   if (event != NULL && event->sigev_notify == SIGEV_THREAD_ID)
     timer->thread = event->_sigev_un._tid;
+  timer->value = event != NULL ? (long)event->sigev_value.sival_ptr : place;
   *id = place;
   return 0;
 }

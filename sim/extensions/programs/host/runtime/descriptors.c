@@ -47,6 +47,15 @@ long adopt(long descriptor, Kind kind) {
 
 // --- Making and closing --------------------------------------------------------------------------
 
+long open_stand_in(Kind kind, int flags) {
+  if (flags & ~(O_NONBLOCK | O_CLOEXEC)) return -EINVAL;
+  return adopt(KERNEL(eventfd2, 0, flags), kind);
+}
+
+bool has_stand_in(int descriptor) {
+  return kind_of(descriptor) > stream && kind_of(descriptor) <= simulated_socket;
+}
+
 static long adopt_copy(int original, long copy) {
   if (copy < 0 || copy == original || !is_valid(original)) return copy;
   copy = adopt(copy, stream);
@@ -164,9 +173,16 @@ static struct msghdr message_of(const struct iovec* parts, int count) {
   return (struct msghdr){.msg_iov = (struct iovec*)parts, .msg_iovlen = count};
 }
 
+static long read_queue(int descriptor, struct iovec room) {
+  const long size = read_signals(descriptor, room);
+  return size == -EAGAIN && blocks(descriptor, 0) ? poll_for(never, 0) : size;
+}
+
 // Runs the current call, which may be any that reads a stream, or waits until there is something.
 long do_recvmsg(int descriptor, struct msghdr* message, int flags) {
   if (kind_of(descriptor) == simulated_socket) return read_socket(descriptor, message, flags);
+  if (has_stand_in(descriptor))
+    return message->msg_iovlen == 0 ? 0 : read_queue(descriptor, *message->msg_iov);
   if (KERNEL(poll, (&(struct pollfd){descriptor, POLLIN, 0}), 1, 0) != 0) {
     current->idle_polls = 0;
     return change_descriptor();
@@ -198,6 +214,7 @@ static long write_pipe(int descriptor, const struct iovec* parts, int count, int
 
 static long write_stream(int descriptor, const struct msghdr* message, int flags) {
   if (kind_of(descriptor) == simulated_socket) return write_socket(descriptor, message, flags);
+  if (has_stand_in(descriptor)) return -EINVAL;
   const long result = write_pipe(descriptor, message->msg_iov, message->msg_iovlen, flags);
   if (result == -EPIPE && (flags & MSG_NOSIGNAL) == 0) send_signal(current, SIGPIPE);
   return result;
@@ -242,8 +259,8 @@ static void check_passed_descriptors(int descriptor, const struct cmsghdr* right
   if (kind_of(descriptor) == simulated_socket)
     refuse("it passes a descriptor over a named unix socket", "");
   for (size_t i = 0; CMSG_LEN(i * sizeof(int)) < rights->cmsg_len; ++i) {
-    if (kind_of(((const int*)CMSG_DATA(rights))[i]) == simulated_socket)
-      refuse("it passes a TCP, UDP or named unix socket to another process", "");
+    if (has_stand_in(((const int*)CMSG_DATA(rights))[i]))
+      refuse("it passes a TCP socket or another simulated descriptor to another process", "");
   }
 }
 
@@ -280,12 +297,17 @@ static long unless_empty(long ready, Nanoseconds timeout) {
   return ready;
 }
 
-// The kernel sees only the stand-in of a socket.
+struct SocketReadiness readiness_of(int descriptor) {
+  if (kind_of(descriptor) == signal_queue) return readiness_of_signals(descriptor);
+  return shared.readiness[descriptors[descriptor].number];
+}
+
+// This corrects what the kernel says about stand-ins.
 static long ready_descriptors(struct pollfd* wanted, long count) {
   long ready = KERNEL(poll, wanted, count, 0);
   for (struct pollfd* each = wanted; ready >= 0 && each < wanted + count; ++each) {
     refuse_nested_epoll(each->fd);
-    if (kind_of(each->fd) != simulated_socket) continue;
+    if (!has_stand_in(each->fd)) continue;
     ready -= each->revents != 0;
     each->revents = readiness_of(each->fd).events & (each->events | POLLERR | POLLHUP);
     ready += each->revents != 0;
@@ -330,7 +352,7 @@ static long select_within(int count, fd_set* given[3], Nanoseconds timeout) {
   static const int events[] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR};
   for (int each = 0; ready >= 0 && each < count; ++each) {
     if (given[0] != NULL && FD_ISSET(each, given[0])) refuse_nested_epoll(each);
-    for (int i = 0; i < COUNT(events) && kind_of(each) == simulated_socket; ++i) {
+    for (int i = 0; i < COUNT(events) && has_stand_in(each); ++i) {
       if (given[i] == NULL || !FD_ISSET(each, given[i])) continue;
       ready -= FD_ISSET(each, &sets[i]);
       readiness_of(each).events& events[i] ? FD_SET(each, &sets[i]) : FD_CLR(each, &sets[i]);

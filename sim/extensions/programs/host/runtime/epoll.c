@@ -1,4 +1,4 @@
-// Adds the simulated sockets to an epoll. The kernel keeps watching all other descriptors.
+// Adds the descriptors that have a stand-in to an epoll. The kernel keeps watching all others.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 typedef struct {
@@ -42,7 +42,7 @@ void refuse_nested_epoll(int descriptor) {
 
 long do_epoll_ctl(int epoll, int operation, int descriptor, const struct epoll_event* wanted) {
   refuse_nested_epoll(descriptor);
-  if (kind_of(descriptor) != simulated_socket) return change_descriptor();
+  if (!has_stand_in(descriptor)) return change_descriptor();
   const int number = number_of(epoll);
   if (number == 0) return -EINVAL;
   Watch* watch = watches;

@@ -39,7 +39,7 @@ long do_futex(int* futex, int operation, int value, const struct timespec* timeo
 long do_sched_yield(void);
 long do_gettid(void);
 long do_set_tid_address(int* cleared_at_exit);
-long do_prctl(int option, char* name);
+long do_prctl(int option, unsigned long argument);
 
 // processes.c
 long fork_guest(long flags, long stack, int* child_id);
@@ -84,6 +84,9 @@ long do_kill(int process, int signal);
 long do_rt_sigaction(int signal, const Action* wanted, Action* old);
 long do_rt_sigprocmask(int how, const uint64_t* signals, uint64_t* old);
 long do_sigaltstack(const stack_t* wanted, stack_t* old);
+long do_rt_sigpending(uint64_t* signals);
+long do_signalfd4(int descriptor, const uint64_t* signals, size_t size, int flags);
+long do_signalfd(int descriptor, const uint64_t* signals, size_t size);
 long do_pause(void);
 long do_rt_sigsuspend(const uint64_t* mask);
 long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout);

@@ -149,6 +149,13 @@ void describe_thread(const Thread* thread, Text* text);
 // A guest that stays busy for this long lets the rest of the world catch up.
 static const Nanoseconds longest_turn = 1000000;
 
+// What the siginfo_t of a pending signal will say about its cause.
+typedef struct {
+  int code;     // This is si_code, such as SI_USER.
+  int process;  // This process has sent the signal or, for SIGCHLD, has ended.
+  long value;   // This is the status for SIGCHLD, and the sigval of a timer.
+} SignalCause;
+
 // The memory that all processes of a server have in common. The simulator has no access to it.
 typedef struct __attribute__((aligned(page_size))) {
   // The rest of the simulator's last answer.
@@ -166,7 +173,9 @@ void await_turn(Nanoseconds deadline, long busy_calls);
 // Takes a status as wait() gives it. Returns if the caller must end the whole program with the
 // status that is returned.
 int end_process(int status);
-long signal_process(int id, int signal);
+long signal_process(int id, int signal, SignalCause cause);
+// Returns the place of the signal that this process gets when its parent ends; 0 stands for none.
+int* parent_death_signal(void);
 // Takes the id of a process group, 0 for the caller's, or 1 for all other processes.
 long signal_group(int group, int signal);
 // Lets the parent go on, if it waits in vfork.
@@ -202,8 +211,16 @@ void reset_handlers(void);
 bool wait_with_mask(const uint64_t* mask);
 // Ends this process with a status as wait() gives it.
 void die(int status);
-// A null thread stands for the process.
+// A null thread stands for the process. The first form names this process itself as the sender.
 void send_signal(Thread* thread, int signal);
+void send_signal_for(SignalCause cause, Thread* thread, int signal);
+// Takes the id of a thread of this process, or 0 for the process. The signal 0 only checks the id.
+long signal_thread(int id, int signal, SignalCause cause);
+// A new process has no pending signals.
+void forget_pending_signals(void);
+// Both take a signalfd. Reading returns -EAGAIN if there is no signal.
+struct SocketReadiness readiness_of_signals(int descriptor);
+long read_signals(int descriptor, struct iovec room);
 // Lets the current thread enter the handler of a pending signal.
 void deliver_pending(ucontext_t* context);
 void on_fault(int signal, siginfo_t* info, ucontext_t* context);
@@ -247,6 +264,8 @@ long load_program(const char* path, char** arguments, char** environment);
 
 typedef enum {
   stream,  // a pipe, an eventfd, an epoll or a pair of sockets
+  // An eventfd stands in for each of the next kinds, and keeps its number and flags.
+  signal_queue,  // This is a signalfd.
   simulated_socket,
   output,
   log_stream,
@@ -263,6 +282,7 @@ typedef struct {
   bool syncs;  // O_SYNC
   int number;  // of a socket or an epoll
   bool has_datagrams;
+  uint64_t signals;         // A signalfd reads these.
   long inode;               // of a private file or folder; 0 for anything else
   Nanoseconds timeouts[2];  // SO_RCVTIMEO and SO_SNDTIMEO
   char path[max_path];      // of a directory
@@ -273,6 +293,11 @@ extern int descriptor_count;  // the slots that were ever used
 // Notes the kind of a descriptor that the kernel has returned, and returns the same result.
 long adopt(long descriptor, Kind kind);
 Kind kind_of(int descriptor);
+// Makes a descriptor of a kind that has a stand-in. The flags are O_NONBLOCK and O_CLOEXEC.
+long open_stand_in(Kind kind, int flags);
+bool has_stand_in(int descriptor);
+// REQUIRES that the descriptor has a stand-in, whose own readiness means nothing.
+struct SocketReadiness readiness_of(int descriptor);
 // Whether the descriptor belongs to the host, and not to the guest; see control.h.
 bool is_hosts(int descriptor);
 void start_descriptors(void);
@@ -337,7 +362,6 @@ long stat_path(const Path* path, struct stat* status, int flags);
 // Counts a new descriptor of a socket, or the end of one. Both ignore other descriptors.
 void hold_socket(int descriptor);
 void release_socket(int descriptor);
-struct SocketReadiness readiness_of(int descriptor);
 long ask_socket(int descriptor, long what, long size, long at);
 // These two are recvmsg() and sendmsg() for a simulated socket.
 long read_socket(int descriptor, struct msghdr* message, int flags);

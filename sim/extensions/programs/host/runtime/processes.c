@@ -14,11 +14,13 @@ typedef struct {
   bool holds_parent;  // from vfork until it calls exec or ends
   bool is_alive;
   int status;
+  int parent_death_signal;
   int has_turn;  // a futex
   // While it waits for its turn:
   Nanoseconds deadline;
   bool watches;  // something other than time or a signal can wake one of its threads
   uint64_t signals;
+  SignalCause causes[NSIG];
   long long failed_from;  // see ControlAnswer
 } Process;
 
@@ -59,11 +61,10 @@ static Process* find_process(int id) {
 // Every process gets the signal, as under systemd, so it also reaches a server behind a script.
 static void terminate_family(void) {
   family.is_terminated = true;
-  if (family.forks == 0) return send_signal(NULL, SIGTERM);
+  const SignalCause from_init = {SI_USER, 1, 0};
+  if (family.forks == 0) return send_signal_for(from_init, NULL, SIGTERM);
   for (Process* each = first; each < first + family.count; ++each) {
-    if (!each->is_alive) continue;
-    each->signals |= (uint64_t)1 << (SIGTERM - 1);
-    each->deadline = now;
+    if (each->is_alive) signal_process(each->id, SIGTERM, from_init);
   }
 }
 
@@ -135,8 +136,10 @@ static void take_turn(void) {
   for (Process* each = first; each < first + family.count && !keeps_zombies(); ++each) {
     if (each->parent == guest_pid && !each->is_alive) *each = (Process){0};
   }
-  for (; self->signals != 0 && self->is_alive; self->signals &= self->signals - 1)
-    send_signal(NULL, __builtin_ctzll(self->signals) + 1);
+  for (; self->signals != 0 && self->is_alive; self->signals &= self->signals - 1) {
+    const int signal = __builtin_ctzll(self->signals) + 1;
+    send_signal_for(self->causes[signal], NULL, signal);
+  }
 }
 
 void await_turn(Nanoseconds deadline, long busy_calls) {
@@ -188,7 +191,7 @@ long fork_guest(long flags, long stack, int* child_id) {
   }
   start_machine(seed);
   current->id = guest_pid = self->id;
-  current->pending = 0;
+  forget_pending_signals();
   if (flags & CLONE_CHILD_SETTID) *child_id = guest_pid;
   if (stack != 0) current->registers[REG_RSP] = stack;
   forget_timers(/*keeps_alarm=*/false);
@@ -201,8 +204,15 @@ long do_fork(void) { return fork_guest(0, 0, NULL); }
 long do_vfork(void) { return fork_guest(CLONE_VFORK, 0, NULL); }
 
 void release_parent(void) {
-  if (self->holds_parent) signal_process(self->parent, 0);
+  if (self->holds_parent) signal_process(self->parent, 0, (SignalCause){0});
   self->holds_parent = false;
+}
+
+int* parent_death_signal(void) { return &self->parent_death_signal; }
+
+static SignalCause end_of(int child, int status) {
+  return WIFEXITED(status) ? (SignalCause){CLD_EXITED, child, WEXITSTATUS(status)}
+                           : (SignalCause){CLD_KILLED, child, WTERMSIG(status)};
 }
 
 // The simulator watches the first process. If that has only started a daemon, it stays, and ends as
@@ -214,10 +224,12 @@ int end_process(int status) {
   self->is_alive = false;
   self->status = first->status = status;
   for (Process* each = first; each < first + family.count; ++each) {
+    if (each->parent == guest_pid && each->parent_death_signal != 0)
+      do_kill(each->id, each->parent_death_signal);
     if (each->parent == guest_pid) each->parent = 0;
     if (each != first && !each->is_alive && each->parent == 0) each->id = 0;
   }
-  signal_process(self->parent, SIGCHLD);
+  signal_process(self->parent, SIGCHLD, end_of(guest_pid, status));
   wake_watchers();
   next_process() == NULL ? give_turn(first) : pass_turn(0);
   if (self != first) KERNEL(exit_group, 0);
@@ -240,10 +252,12 @@ long do_setpgid(int id, int group) {
   return 0;
 }
 
-long signal_process(int id, int signal) {
+long signal_process(int id, int signal, SignalCause cause) {
   Process* const process = find_process(id);
   if (id == 0 || process == NULL) return -ESRCH;
-  if (signal != 0) process->signals |= (uint64_t)1 << (signal - 1);
+  const uint64_t bit = signal == 0 ? 0 : (uint64_t)1 << (signal - 1);
+  if ((process->signals & bit) == 0) process->causes[signal] = cause;
+  process->signals |= bit;
   process->deadline = now;
   return 0;
 }
@@ -255,7 +269,7 @@ long signal_group(int group, int signal) {
   long result = -ESRCH;
   for (const Process* each = first; each < first + family.count; ++each) {
     if (each != self && each->is_alive && (each->group == group || group == all_others))
-      result = signal_process(each->id, signal);
+      result = do_kill(each->id, signal);
   }
   return self->group == group ? do_tgkill(guest_pid, 0, signal) : result;
 }
@@ -296,9 +310,10 @@ long do_waitid(int type, int id, siginfo_t* info, int options, struct rusage* us
   *info = (siginfo_t){0};
   if (child == 0) return 0;
   info->si_signo = SIGCHLD;
-  info->si_code = WIFEXITED(status) ? CLD_EXITED : CLD_KILLED;
-  info->si_pid = (int)child;
+  const SignalCause end = end_of((int)child, status);
+  info->si_code = end.code;
+  info->si_pid = end.process;
   info->si_uid = guest_user;
-  info->si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+  info->si_status = (int)end.value;
   return 0;
 }

@@ -2,7 +2,11 @@
 // the host's handlers, and the host builds the frames that the kernel would.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-static Action actions[65];
+static Action actions[NSIG];
+static SignalCause causes[NSIG];
+// These signals were sent to the process while all threads blocked them, so any may take them.
+static uint64_t pending_for_process;
+static unsigned short signals_sent;  // This counts the edges of a signalfd, and may wrap around.
 
 typedef struct {
   long restorer;
@@ -12,6 +16,9 @@ typedef struct {
 
 static uint64_t bit_of(int signal) { return (uint64_t)1 << (signal - 1); }
 static uint64_t* mask_in(ucontext_t* context) { return (uint64_t*)&context->uc_sigmask; }
+
+static uint64_t pending_signals(void) { return current->pending | pending_for_process; }
+void forget_pending_signals(void) { current->pending = pending_for_process = 0; }
 
 bool has_handler(int signal) { return actions[signal].handler > (long)SIG_IGN; }
 
@@ -97,12 +104,16 @@ long do_rt_sigreturn(void) {
 
 // Removes the lowest of these signals from those that are pending. Returns 0 if there is none.
 static int take_pending(uint64_t wanted, siginfo_t* info) {
-  if ((current->pending & wanted) == 0) return 0;
-  const int signal = __builtin_ctzll(current->pending & wanted) + 1;
-  current->pending &= ~bit_of(signal);
+  const uint64_t found = pending_signals() & wanted;
+  if (found == 0) return 0;
+  const int signal = __builtin_ctzll(found) + 1;
+  uint64_t* const pending =
+      current->pending & bit_of(signal) ? &current->pending : &pending_for_process;
+  *pending &= ~bit_of(signal);
   if (info == NULL) return signal;
-  *info = (siginfo_t){.si_signo = signal, .si_code = SI_TKILL};
-  info->si_pid = guest_pid;
+  *info = (siginfo_t){.si_signo = signal, .si_code = causes[signal].code};
+  info->si_pid = causes[signal].process;
+  info->si_ptr = (void*)causes[signal].value;  // This shares its place with si_status.
   info->si_uid = guest_user;
   return signal;
 }
@@ -191,12 +202,20 @@ static Thread* receiver_of(int signal) {
 }
 
 void send_signal(Thread* thread, int signal) {
+  send_signal_for((SignalCause){SI_USER, guest_pid, 0}, thread, signal);
+}
+
+void send_signal_for(SignalCause cause, Thread* thread, int signal) {
   if (signal == SIGSTOP) refuse("it stops a process with SIGSTOP", "");
-  if (thread == NULL) thread = receiver_of(signal);
+  const bool is_for_process = thread == NULL;
+  if (is_for_process) thread = receiver_of(signal);
   const bool is_blocked = thread->mask & bit_of(signal);
   if (!is_blocked && is_ignored(signal)) return;
   if (signal == SIGKILL || (!is_blocked && !has_handler(signal))) return die(signal);
-  thread->pending |= bit_of(signal);
+  uint64_t* const pending = is_for_process && is_blocked ? &pending_for_process : &thread->pending;
+  if ((*pending & bit_of(signal)) == 0) causes[signal] = cause;
+  *pending |= bit_of(signal);
+  ++signals_sent;
   has_changed = true;
   const bool is_uninterruptible = thread->state == on_disk || thread->state == on_vfork;
   if (is_blocked || thread->state == runnable || is_uninterruptible) return;
@@ -204,17 +223,23 @@ void send_signal(Thread* thread, int signal) {
   thread->state = runnable;
 }
 
-// The thread 0 stands for the process.
-long do_tgkill(int process, int id, int signal) {
+long signal_thread(int id, int signal, SignalCause cause) {
   if (signal < 0 || signal >= COUNT(actions)) return -EINVAL;
   Thread* thread = NULL;
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     if (each->state != unused && each->id == id) thread = each;
   }
-  if (process != guest_pid) return signal_process(process, signal);
   if (id != 0 && thread == NULL) return -ESRCH;
-  if (signal != 0) send_signal(thread, signal);
+  if (signal != 0) send_signal_for(cause, thread, signal);
   return 0;
+}
+
+// The thread 0 stands for the process.
+long do_tgkill(int process, int id, int signal) {
+  if (signal < 0 || signal >= COUNT(actions)) return -EINVAL;
+  const SignalCause cause = {id == 0 ? SI_USER : SI_TKILL, guest_pid, 0};
+  return process == guest_pid ? signal_thread(id, signal, cause)
+                              : signal_process(process, signal, cause);
 }
 
 long do_tkill(int id, int signal) { return do_tgkill(guest_pid, id, signal); }
@@ -254,6 +279,11 @@ long do_sigaltstack(const stack_t* wanted, stack_t* old) {
   return 0;
 }
 
+long do_rt_sigpending(uint64_t* signals) {
+  *signals = pending_signals() & current->mask;
+  return 0;
+}
+
 long do_pause(void) { return wait_until(sleeping, never, -EINTR); }
 
 bool wait_with_mask(const uint64_t* mask) {
@@ -261,7 +291,7 @@ bool wait_with_mask(const uint64_t* mask) {
   current->mask_before_suspend = current->mask;
   current->is_suspended = true;
   current->mask = *mask;
-  return (current->pending & ~*mask) == 0;
+  return (pending_signals() & ~*mask) == 0;
 }
 
 long do_rt_sigsuspend(const uint64_t* mask) { return wait_with_mask(mask) ? do_pause() : -EINTR; }
@@ -269,4 +299,43 @@ long do_rt_sigsuspend(const uint64_t* mask) { return wait_with_mask(mask) ? do_p
 long do_rt_sigtimedwait(const uint64_t* wanted, siginfo_t* info, const struct timespec* timeout) {
   const int signal = take_pending(*wanted, info);
   return signal != 0 ? signal : poll_for(span_of(timeout), -EAGAIN);
+}
+
+// --- signalfd ------------------------------------------------------------------------------------
+
+long do_signalfd4(int descriptor, const uint64_t* signals, size_t size, int flags) {
+  if (size != sizeof *signals || (descriptor != -1 && kind_of(descriptor) != signal_queue))
+    return -EINVAL;
+  if (descriptor == -1) descriptor = (int)open_stand_in(signal_queue, flags);
+  if (descriptor >= 0) descriptors[descriptor].signals = *signals;
+  has_changed = true;
+  return descriptor;
+}
+
+long do_signalfd(int descriptor, const uint64_t* signals, size_t size) {
+  return do_signalfd4(descriptor, signals, size, 0);
+}
+
+struct SocketReadiness readiness_of_signals(int descriptor) {
+  const bool has_signal = pending_signals() & descriptors[descriptor].signals;
+  return (struct SocketReadiness){.events = has_signal ? POLLIN : 0, .changes = signals_sent};
+}
+
+long read_signals(int descriptor, struct iovec room) {
+  struct signalfd_siginfo* const out = room.iov_base;
+  if (room.iov_len < sizeof *out) return -EINVAL;
+  size_t count = 0;
+  siginfo_t info;
+  while (count < room.iov_len / sizeof *out &&
+         take_pending(descriptors[descriptor].signals, &info) != 0) {
+    const bool is_timer = info.si_code == SI_TIMER;
+    out[count++] = (struct signalfd_siginfo){.ssi_signo = info.si_signo,
+                                             .ssi_code = info.si_code,
+                                             .ssi_pid = info.si_pid,
+                                             .ssi_uid = info.si_uid,
+                                             .ssi_status = is_timer ? 0 : info.si_status,
+                                             .ssi_int = is_timer ? info.si_int : 0,
+                                             .ssi_ptr = is_timer ? (uint64_t)info.si_ptr : 0};
+  }
+  return count == 0 ? -EAGAIN : (long)(count * sizeof *out);
 }

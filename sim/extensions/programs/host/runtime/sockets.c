@@ -1,6 +1,5 @@
 // The calls on sockets. The simulator holds their state (socket_table.h); this file converts
-// arguments and makes threads wait. An eventfd stands in for each socket, and keeps its number and
-// flags.
+// arguments and makes threads wait.
 #include <linux/netlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -10,10 +9,6 @@
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
 static char outgoing[max_transfer];
-
-struct SocketReadiness readiness_of(int descriptor) {
-  return shared.readiness[descriptors[descriptor].number];
-}
 
 // Answers a read from the preview in the simulator's last answer.
 static const char* read_preview(int number, long size, bool peeks) {
@@ -82,8 +77,7 @@ void release_socket(int descriptor) {
 static long adopt_socket(int flags, bool has_datagrams) {
   const int number = (int)simulator.result;
   if (number < 0) return number;
-  const long descriptor =
-      adopt(KERNEL(eventfd2, 0, flags & (SOCK_NONBLOCK | SOCK_CLOEXEC)), simulated_socket);
+  const long descriptor = open_stand_in(simulated_socket, flags & (SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (descriptor < 0) refuse("it has too many open files and sockets", "");
   descriptors[descriptor].number = number;
   descriptors[descriptor].has_datagrams = has_datagrams;

@@ -134,8 +134,14 @@ long do_set_tid_address(int* cleared_at_exit) {
   return current->id;
 }
 
-long do_prctl(int option, char* name) {
-  if (option == PR_GET_NAME) {
+long do_prctl(int option, unsigned long argument) {
+  char* const name = (char*)argument;
+  if (option == PR_SET_PDEATHSIG) {
+    if (argument >= NSIG) return -EINVAL;
+    *parent_death_signal() = (int)argument;
+  } else if (option == PR_GET_PDEATHSIG) {
+    *(int*)argument = *parent_death_signal();
+  } else if (option == PR_GET_NAME) {
     memcpy(name, current->name, sizeof current->name);
   } else if (option == PR_SET_NAME) {
     const size_t length = length_of(name);
