@@ -7,6 +7,8 @@
 enum { control_descriptor = 100, library_descriptor = 101, host_descriptor = 102 };
 // The host keeps a copy of standard output, because a daemon closes its own.
 enum { output_descriptor = 103 };
+// This file holds the segments of System V shared memory; see runtime/shared_memory.c.
+enum { segments_descriptor = 104 };
 
 // The host shows a program its working directory under this name, so that a run is the same in any
 // folder. The three folders above it stand for the real ones above.

@@ -77,6 +77,8 @@ static const Call calls[512] = {
     QUIET(mmap), QUIET(mremap), QUIET(brk), PASSES(munmap), QUIET(mprotect), PASSES(madvise),
     ANSWERS(mlock, 0), ANSWERS(munlock, 0), ANSWERS(mlockall, 0), ANSWERS(munlockall, 0),
     ANSWERS(mincore, -ENOSYS), ANSWERS(pkey_alloc, -ENOSYS), ANSWERS(get_mempolicy, -ENOSYS),
+    // System V shared memory (shared_memory.c).
+    QUIET(shmget), QUIET(shmat), QUIET(shmdt), QUIET(shmctl),
 
     // The machine, the user and chance (machine.c).
     BY(quiet, getrandom, fill_random), QUIET(getpid), QUIET(getppid), QUIET(getuid),

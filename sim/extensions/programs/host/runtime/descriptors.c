@@ -10,7 +10,7 @@ int descriptor_count;
 
 static bool is_valid(int descriptor) { return descriptor >= 0 && descriptor < max_descriptors; }
 bool is_hosts(int descriptor) {
-  return descriptor >= control_descriptor && descriptor <= output_descriptor;
+  return descriptor >= control_descriptor && descriptor <= segments_descriptor;
 }
 
 Kind kind_of(int descriptor) {

@@ -146,6 +146,7 @@ long do_execve(const char* name, char** arguments, char** environment) {
   close_on_exec();
   reset_handlers();
   forget_timers(/*keeps_alarm=*/true);
+  detach_segments();
   reset_memory();
   reset_threads();
   current->registers[REG_RIP] = load_command();
@@ -170,6 +171,7 @@ __attribute__((used)) void start_host(long* stack) {
   uint64_t seed = simulator.seed;
   start_machine(next_random(&seed));
   start_processes();
+  start_shared_memory();
   start_scheduler(next_random(&seed));
   start_paths(words[1]);
   const long error = prepare_command(words[2], words + 3, environment);

@@ -10,6 +10,8 @@
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/select.h>
+#include <sys/shm.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -97,6 +99,12 @@ long do_mmap(long address, long size, int rights, int flags, int file, long offs
 long do_mprotect(long address, long size, int rights);
 long do_mremap(long address, long old_size, long size, int flags, long target);
 long do_brk(long end);
+
+// shared_memory.c
+long do_shmget(key_t key, size_t size, int flags);
+long do_shmat(int id, long address, int flags);
+long do_shmdt(long address);
+long do_shmctl(int id, int command, struct shmid_ds* status);
 
 // machine.c
 long do_getpid(void);

@@ -168,6 +168,9 @@ typedef struct __attribute__((aligned(page_size))) {
 extern Shared shared;
 extern bool has_made_call;  // since this process got its turn
 void start_processes(void);
+// Makes an object the same in all processes of a server. REQUIRES that it fills whole pages and is
+// still zero, and that there has been no fork.
+void share_among_processes(void* object, size_t size);
 // Lets the other processes and the simulator go on, until this one has something to look at.
 void await_turn(Nanoseconds deadline, long busy_calls);
 // Takes a status as wait() gives it. Returns if the caller must end the whole program with the
@@ -242,6 +245,7 @@ void on_step(ucontext_t* context);
 
 enum { stack_size = 8 << 20 };
 #define STACK_TOP 0x7e7000000000
+static inline long whole_pages(long size) { return (size + page_size - 1) & -page_size; }
 // Returns an address range that nothing has used before.
 long reserve(long size);
 void start_memory(void);
@@ -259,6 +263,14 @@ enum { room_for_texts = 1 << 18, room_for_pointers = 1 << 15 };
 void start_loader(const void* auxiliary);
 // Maps the executable at a real path, and fills the stack. Returns the first instruction.
 long load_program(const char* path, char** arguments, char** environment);
+
+// --- shared_memory.c -----------------------------------------------------------------------------
+
+void start_shared_memory(void);
+// Counts the attachments of this process once more, for the child that it is about to make.
+void inherit_segments(void);
+// A process loses its attachments when it ends or calls exec.
+void detach_segments(void);
 
 // --- descriptors.c, paths.c and files.c ----------------------------------------------------------
 

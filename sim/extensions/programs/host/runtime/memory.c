@@ -11,8 +11,6 @@ static const long heap_size = 1L << 32;
 static long next_mapping = first_mapping;
 static long heap_end = heap_start;
 
-static long whole_pages(long size) { return (size + page_size - 1) & -page_size; }
-
 bool is_host_address(long address) {
   extern char __executable_start[];
   return address >> 32 == (long)__executable_start >> 32;
@@ -78,6 +76,7 @@ static void note_mappings_in(long address, long size) {
 }
 
 long do_mmap(long address, long size, int rights, int flags, int file, long offset) {
+  if (flags & MAP_HUGETLB) return -ENOMEM;  // Only some real machines have huge pages to give.
   const long start = place_mapping(address, size, rights, flags, file, offset);
   if (start < 0 || (flags & (MAP_SHARED | MAP_ANONYMOUS)) != MAP_SHARED ||
       kind_of(file) != private_file)

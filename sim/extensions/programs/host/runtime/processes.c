@@ -38,11 +38,15 @@ static struct __attribute__((aligned(page_size))) {
 static Process* const first = family.processes;
 static Process* self = family.processes;
 
-void start_processes(void) {
+void share_among_processes(void* object, size_t size) {
   const int rights = PROT_READ | PROT_WRITE, flags = MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED;
-  if (simulator.is_server && (KERNEL(mmap, &shared, sizeof shared, rights, flags, -1, 0) < 0 ||
-                              KERNEL(mmap, &family, sizeof family, rights, flags, -1, 0) < 0))
+  if (simulator.is_server && KERNEL(mmap, object, size, rights, flags, -1, 0) < 0)
     refuse("the host gets no shared memory", "");
+}
+
+void start_processes(void) {
+  share_among_processes(&shared, sizeof shared);
+  share_among_processes(&family, sizeof family);
   first[family.count++] =
       (Process){.id = guest_pid, .group = guest_pid, .session = guest_pid, .is_alive = true};
 }
@@ -179,6 +183,7 @@ long fork_guest(long flags, long stack, int* child_id) {
                      .is_alive = true,
                      .deadline = now};
   for (int each = 0; each < descriptor_count; ++each) hold_socket(each);
+  inherit_segments();
   flush_output();
   const uint64_t seed = draw_for_schedule();
   const long process = KERNEL(clone, CLONE_PARENT | SIGCHLD);
@@ -220,6 +225,7 @@ static SignalCause end_of(int child, int status) {
 int end_process(int status) {
   if (family.forks == 0 || (self == first && status != 0 && !family.is_terminated)) return status;
   do_close_range(0, ~0U, 0);  // The others must see the end of its pipes in their next turn.
+  detach_segments();
   release_parent();
   self->is_alive = false;
   self->status = first->status = status;
