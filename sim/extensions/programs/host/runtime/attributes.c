@@ -119,6 +119,7 @@ static long change_attribute(int descriptor, const char* name, struct ControlQue
   if (name == NULL) {
     if (KERNEL(fcntl, descriptor, F_GETFD) < 0) return -EBADF;
     change.number = inode_of(descriptor);
+    notify_of_file(descriptor, IN_ATTRIB);
   } else {
     Path path;
     const long error = resolve(descriptor, name, &path);
@@ -132,6 +133,7 @@ static long change_attribute(int descriptor, const char* name, struct ControlQue
     const bool allows_exec = change.what == control_chmod && (change.size & S_IXUSR);
     if (change.number == 0 && allows_exec && do_faccessat(descriptor, name, X_OK) != 0)
       return refuse_change(&path);
+    notify_of_path(&path, IN_ATTRIB);
   }
   if (change.number != 0) ask_about(change, "", "");
   return 0;

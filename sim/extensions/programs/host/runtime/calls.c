@@ -120,11 +120,12 @@ static const Call calls[512] = {
     SWITCHES(unlinkat), SWITCHES(rename), SWITCHES(renameat), SWITCHES(renameat2), QUIET(link),
     QUIET(linkat), BY(quiet, symlink, refuse_special_file), BY(quiet, mknod, refuse_special_file),
     BY(quiet, symlinkat, refuse_special_file), BY(quiet, mknodat, refuse_special_file),
-    BY(quiet, inotify_init, refuse_inotify), BY(quiet, inotify_init1, refuse_inotify),
     QUIET(truncate),
     QUIET(ftruncate), QUIET(fallocate), ANSWERS(fadvise64, 0), ANSWERS(readahead, 0),
     SWITCHES(fsync), BY(switches, fdatasync, do_fsync), SWITCHES(sync),
     BY(switches, syncfs, do_sync), SWITCHES(msync), ANSWERS(sync_file_range, 0),
+    // Watching files (inotify.c).
+    QUIET(inotify_init), QUIET(inotify_init1), QUIET(inotify_add_watch), QUIET(inotify_rm_watch),
     // Modes and times (attributes.c). Owners and extended attributes are not kept.
     QUIET(umask), QUIET(chmod), QUIET(fchmod), QUIET(fchmodat), BY(quiet, fchmodat2, do_fchmodat),
     QUIET(utime), QUIET(utimes), QUIET(utimensat), QUIET(chown), BY(quiet, lchown, do_chown),

@@ -26,6 +26,33 @@ void start_descriptors(void) {
   if (is_go) KERNEL(fcntl, 0, F_SETFL, O_NONBLOCK);
 }
 
+static int* new_holder_count(void) {
+  for (int* count = shared.holders; count < shared.holders + COUNT(shared.holders); ++count) {
+    if (*count == 0) return count;
+  }
+  refuse("it has too many open files and sockets", "");
+}
+
+void hold(int descriptor) {
+  if (is_valid(descriptor) && descriptors[descriptor].holders != NULL)
+    ++*descriptors[descriptor].holders;
+}
+
+// REQUIRES that the kernel has not yet closed the descriptor.
+static void release(int descriptor) {
+  int* const holders = descriptors[descriptor].holders;
+  descriptors[descriptor].holders = NULL;
+  if (holders == NULL || --*holders > 0) return;
+  if (kind_of(descriptor) == simulated_socket) {
+    ask_socket(descriptor, socket_close, 0, 0);
+  } else if (kind_of(descriptor) == change_queue) {
+    close_inotify(descriptor);
+  } else {
+    const bool is_read_only = (KERNEL(fcntl, descriptor, F_GETFL) & O_ACCMODE) == O_RDONLY;
+    notify_of_file(descriptor, is_read_only ? IN_CLOSE_NOWRITE : IN_CLOSE_WRITE);
+  }
+}
+
 long adopt(long descriptor, Kind kind) {
   if (descriptor < 0) return descriptor;
   if (descriptor >= max_descriptors) {
@@ -35,7 +62,10 @@ long adopt(long descriptor, Kind kind) {
   Descriptor* const known = &descriptors[descriptor];
   if (descriptor >= descriptor_count) descriptor_count = (int)descriptor + 1;
   stop_watching((int)descriptor);
-  release_socket((int)descriptor);
+  release((int)descriptor);
+  if (kind == simulated_socket || kind == change_queue || kind == private_file)
+    known->holders = new_holder_count();
+  hold((int)descriptor);
   known->kind = kind;
   known->number = 0;
   known->inode = 0;
@@ -60,7 +90,7 @@ static long adopt_copy(int original, long copy) {
   if (copy < 0 || copy == original || !is_valid(original)) return copy;
   copy = adopt(copy, stream);
   if (copy >= 0) descriptors[copy] = descriptors[original];
-  hold_socket((int)copy);
+  hold((int)copy);
   has_changed = true;
   return copy;
 }
@@ -70,6 +100,8 @@ long do_dup(int original) { return adopt_copy(original, KERNEL(dup, original)); 
 long do_dup3(int original, int copy, int flags) {
   if (is_hosts(copy)) return -EBUSY;
   flush_output();
+  if (original == copy || (flags & ~O_CLOEXEC)) return -EINVAL;
+  if (is_valid(copy) && KERNEL(fcntl, original, F_GETFD) >= 0) release(copy);
   return adopt_copy(original, KERNEL(dup3, original, copy, flags));
 }
 
@@ -151,6 +183,10 @@ long do_ioctl(int descriptor, unsigned request, long argument) {
     *(int*)argument = (int)ask_socket(descriptor, socket_unread, 0, 0);
     return 0;
   }
+  if (request == FIONREAD && kind_of(descriptor) == change_queue) {
+    *(int*)argument = size_of_changes(descriptor);
+    return 0;
+  }
   if (request >= SIOCGIFNAME && request <= SIOCGIFTXQLEN && kind_of(descriptor) == simulated_socket)
     return ask_about_interface(descriptor, request, (void*)argument);
   const bool is_known =
@@ -174,7 +210,8 @@ static struct msghdr message_of(const struct iovec* parts, int count) {
 }
 
 static long read_queue(int descriptor, struct iovec room) {
-  const long size = read_signals(descriptor, room);
+  const long size = kind_of(descriptor) == signal_queue ? read_signals(descriptor, room)
+                                                        : read_changes(descriptor, room);
   return size == -EAGAIN && blocks(descriptor, 0) ? poll_for(never, 0) : size;
 }
 
@@ -221,7 +258,10 @@ static long write_stream(int descriptor, const struct msghdr* message, int flags
 }
 
 long do_pread64(int descriptor, char* bytes, size_t size) {
-  return kind_of(descriptor) == entropy ? fill_random(bytes, size) : pass_to_kernel();
+  if (kind_of(descriptor) == entropy) return fill_random(bytes, size);
+  const long got = pass_to_kernel();
+  if (got > 0) notify_of_file(descriptor, IN_ACCESS);
+  return got;
 }
 
 long do_readv(int descriptor, const struct iovec* parts, int count) {
@@ -299,6 +339,7 @@ static long unless_empty(long ready, Nanoseconds timeout) {
 
 struct SocketReadiness readiness_of(int descriptor) {
   if (kind_of(descriptor) == signal_queue) return readiness_of_signals(descriptor);
+  if (kind_of(descriptor) == change_queue) return readiness_of_changes(descriptor);
   return shared.readiness[descriptors[descriptor].number];
 }
 

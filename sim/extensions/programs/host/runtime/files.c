@@ -16,6 +16,7 @@ static void note_new(const Path* path, int mode) {
   ask_about((struct ControlQuestion){.what = is_copy ? control_copied : control_named,
                                      .size = without_umask(mode)},
             path->guest.chars, "");
+  if (!is_copy) notify_of_path(path, IN_CREATE);
 }
 
 void note_opening(const Path* path) {
@@ -28,12 +29,6 @@ long refuse_special_file(void) {
       "special_file_refused",
       "a node tried to make a symbolic link or a named pipe, which its simulated disk cannot hold");
   return -EPERM;
-}
-
-long refuse_inotify(void) {
-  warn("inotify_refused",
-       "a node asked for inotify and got ENOSYS, so it must poll to see that a file has changed");
-  return -ENOSYS;
 }
 
 long refuse_change(const Path* path) {
@@ -78,6 +73,7 @@ void note_change(int descriptor, struct ControlQuestion change) {
   if (kind_of(descriptor) != private_file) return;
   change.number = inode_of(descriptor);
   ask_about(change, "", "");
+  if (change.what != control_socket_file) notify_of_file(descriptor, IN_MODIFY);
 }
 
 static void note_size(int descriptor, long size) {
@@ -105,6 +101,7 @@ static long open_own(const Path* path, int flags, int mode) {
   if (!is_new && (flags & O_ACCMODE) != O_WRONLY) note_opening(path);
   descriptors[file].inode = own_inode(path);
   descriptors[file].syncs = (flags & O_DSYNC) != 0;
+  notify_of_file((int)file, IN_OPEN);
   if (!is_new && (flags & O_TRUNC)) note_size((int)file, 0);
   return file;
 }
@@ -211,9 +208,13 @@ long do_mkdirat(int directory_descriptor, const char* name, int mode) {
 long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   Path path;
   long error = resolve_own(directory_descriptor, name, &path);
-  if (error == 0) error = KERNEL(unlinkat, AT_FDCWD, path.own.chars, flags);
-  if (error == 0) note_name("", path.guest.chars);
-  return error;
+  if (error != 0) return error;
+  const struct stat removed = status_for_watches(&path);
+  error = KERNEL(unlinkat, AT_FDCWD, path.own.chars, flags);
+  if (error != 0) return error;
+  note_name("", path.guest.chars);
+  notify_of_removal(&path, &removed);
+  return 0;
 }
 
 // `call` is renameat2 or linkat.
@@ -226,10 +227,13 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
     error = call == SYS_linkat || flags != 0 ? -EEXIST : refuse_change(&new);
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
+  const struct stat replaced = status_for_watches(&new);
   error = on_real_disk(
       system_call(call, AT_FDCWD, (long)old.own.chars, AT_FDCWD, (long)new.own.chars, flags, 0));
-  if (error == 0) note_name(new.guest.chars, call == SYS_linkat ? "" : old.guest.chars);
-  return error;
+  if (error != 0) return error;
+  note_name(new.guest.chars, call == SYS_linkat ? "" : old.guest.chars);
+  call == SYS_linkat ? notify_of_path(&new, IN_CREATE) : notify_of_rename(&old, &new, &replaced);
+  return 0;
 }
 
 long do_renameat2(int from_directory, const char* from, int to_directory, const char* to,

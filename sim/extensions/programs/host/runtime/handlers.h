@@ -8,6 +8,7 @@
 // The types of the arguments.
 #include <poll.h>
 #include <sys/epoll.h>
+#include <sys/inotify.h>
 #include <sys/resource.h>
 #include <sys/select.h>
 #include <sys/shm.h>
@@ -181,7 +182,6 @@ long do_fchdir(int descriptor);
 
 // files.c
 long refuse_special_file(void);
-long refuse_inotify(void);
 long do_openat(int directory_descriptor, const char* name, int flags, int mode);
 long do_open(const char* name, int flags, int mode);
 long do_creat(const char* name, int mode);
@@ -223,6 +223,12 @@ long do_chown(const char* name);
 long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times);
 long do_utimes(const char* name, const struct timeval* times);
 long do_utime(const char* name, const time_t* times);
+
+// inotify.c
+long do_inotify_init1(int flags);
+long do_inotify_init(void);
+long do_inotify_add_watch(int descriptor, const char* name, uint32_t mask);
+long do_inotify_rm_watch(int descriptor, int id);
 
 // listing.c
 long do_getdents64(int descriptor, char* out, unsigned room);

@@ -163,7 +163,7 @@ typedef struct __attribute__((aligned(page_size))) {
       readiness[max_sockets + max_attachment / sizeof(struct SocketReadiness) + 1];
   char deferred[max_deferred_bytes];
   size_t deferred_size;
-  int holders[max_sockets];  // the descriptors of each socket
+  int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
 } Shared;
 extern Shared shared;
 extern bool has_made_call;  // since this process got its turn
@@ -278,6 +278,7 @@ typedef enum {
   stream,  // a pipe, an eventfd, an epoll or a pair of sockets
   // An eventfd stands in for each of the next kinds, and keeps its number and flags.
   signal_queue,  // This is a signalfd.
+  change_queue,  // This is an inotify instance.
   simulated_socket,
   output,
   log_stream,
@@ -292,7 +293,10 @@ enum { max_descriptors = 8192, max_path = 512 };
 typedef struct {
   Kind kind;
   bool syncs;  // O_SYNC
-  int number;  // of a socket or an epoll
+  int number;  // of a socket, an epoll or an inotify instance
+  // This counts the copies of the descriptor in all processes. It is null unless closing the last
+  // one has an effect that the kernel does not know of.
+  int* holders;
   bool has_datagrams;
   uint64_t signals;         // A signalfd reads these.
   long inode;               // of a private file or folder; 0 for anything else
@@ -308,6 +312,8 @@ Kind kind_of(int descriptor);
 // Makes a descriptor of a kind that has a stand-in. The flags are O_NONBLOCK and O_CLOEXEC.
 long open_stand_in(Kind kind, int flags);
 bool has_stand_in(int descriptor);
+// Counts a further copy of a descriptor; see Descriptor::holders.
+void hold(int descriptor);
 // REQUIRES that the descriptor has a stand-in, whose own readiness means nothing.
 struct SocketReadiness readiness_of(int descriptor);
 // Whether the descriptor belongs to the host, and not to the guest; see control.h.
@@ -347,10 +353,16 @@ int shared_type(const Path* path);
 long own_inode(const Path* path);
 // Whether the guest may see the machine's file of this name in a folder.
 bool is_listed(const Path* folder, const char* name);
+// Returns the real path of an open file, or an empty text.
+Text real_path_of(int descriptor);
+// Removes the last name of a path, with the slash before it.
+void cut_last_name(Text* path);
 // The private file if there is one, and otherwise the machine's.
 const char* visible_file(const Path* path);
 // Makes the folders of a new private file. Returns an error if the guest has no such folder.
 long prepare_own(const Path* path);
+// Makes the private folder that stands for one of the machine's, with those above it.
+void prepare_own_folder(const Path* folder);
 
 long inode_of(int descriptor);
 // The guest tries to change one of the machine's files. For a server, that ends the run.
@@ -369,11 +381,26 @@ int without_umask(int mode);
 // Like stat() or, with AT_SYMLINK_NOFOLLOW, like lstat().
 long stat_path(const Path* path, struct stat* status, int flags);
 
+// --- inotify.c -----------------------------------------------------------------------------------
+
+void start_inotify(void);
+// These take an inotify instance. Reading returns -EAGAIN if there is no event.
+struct SocketReadiness readiness_of_changes(int descriptor);
+int size_of_changes(int descriptor);
+long read_changes(int descriptor, struct iovec room);
+void close_inotify(int descriptor);
+// Both tell the watches of a private file and of its folder of an event such as IN_MODIFY.
+void notify_of_file(int descriptor, uint32_t event);
+void notify_of_path(const Path* path, uint32_t event);
+// Returns the status of the private file, for the next two. It is all zeros if there is no such
+// file, or if nothing is watched.
+struct stat status_for_watches(const Path* path);
+// Both follow the change, and take the status that the lost file had before it.
+void notify_of_removal(const Path* path, const struct stat* removed);
+void notify_of_rename(const Path* from, const Path* to, const struct stat* replaced);
+
 // --- sockets.c and epoll.c -----------------------------------------------------------------------
 
-// Counts a new descriptor of a socket, or the end of one. Both ignore other descriptors.
-void hold_socket(int descriptor);
-void release_socket(int descriptor);
 long ask_socket(int descriptor, long what, long size, long at);
 // These two are recvmsg() and sendmsg() for a simulated socket.
 long read_socket(int descriptor, struct msghdr* message, int flags);

@@ -13,7 +13,7 @@ void start_paths(const char* folder) {
   has_private_folder = KERNEL(access, folder, F_OK) == 0;
 }
 
-static void cut_last_name(Text* path) {
+void cut_last_name(Text* path) {
   while (path->size > 0 && path->chars[--path->size] != '/') continue;
   path->chars[path->size] = 0;
 }
@@ -183,29 +183,40 @@ long prepare_own(const Path* path) {
   // A program may write into a hidden folder such as /dev/shm. A server has its own.
   if (!parent.is_in_project && !simulator.is_server) parent.shared = parent.guest;
   if (own_type(&parent) != 0 || shared_type(&parent) != S_IFDIR) return -ENOENT;
+  prepare_own_folder(&parent);
+  return 0;
+}
+
+void prepare_own_folder(const Path* folder) {
+  Text own = folder->own;
   if (!has_private_folder && on_real_disk(KERNEL(mkdir, private_folder.chars, 0700)) != 0) {
     refuse("the host cannot make the folder ", private_folder.chars);
   }
   has_private_folder = true;
-  for (size_t i = private_folder.size + 1; i <= parent.own.size; ++i) {
-    const char next = parent.own.chars[i];
+  for (size_t i = private_folder.size + 1; i <= own.size; ++i) {
+    const char next = own.chars[i];
     if (next != '/' && next != 0) continue;
-    parent.own.chars[i] = 0;
-    on_real_disk(KERNEL(mkdir, parent.own.chars, 0755));
-    parent.own.chars[i] = next;
+    own.chars[i] = 0;
+    on_real_disk(KERNEL(mkdir, own.chars, 0755));
+    own.chars[i] = next;
   }
-  return 0;
+}
+
+Text real_path_of(int descriptor) {
+  Text link = {0}, target = {0};
+  if (descriptor < 0) return target;
+  append(&link, "/proc/self/fd/");
+  append_number(&link, descriptor);
+  KERNEL(readlink, link.chars, target.chars, sizeof target.chars - 1);
+  target.size = length_of(target.chars);
+  return target;
 }
 
 // Follows all symbolic links in the path of a real file.
 static Text canonical_path(const char* real) {
   const long file = KERNEL(open, real, O_PATH);
-  Text link = {0}, target = {0};
-  append(&link, "/proc/self/fd/");
-  append_number(&link, file < 0 ? 0 : file);
-  const long size = KERNEL(readlink, link.chars, target.chars, sizeof target.chars - 1);
-  if (file < 0 || size < 0) refuse("the host cannot follow the path ", real);
-  target.size = size;
+  const Text target = real_path_of((int)file);
+  if (target.size == 0) refuse("the host cannot follow the path ", real);
   KERNEL(close, file);
   return target;
 }

@@ -182,7 +182,7 @@ long fork_guest(long flags, long stack, int* child_id) {
                      .holds_parent = flags & CLONE_VFORK,
                      .is_alive = true,
                      .deadline = now};
-  for (int each = 0; each < descriptor_count; ++each) hold_socket(each);
+  for (int each = 0; each < descriptor_count; ++each) hold(each);
   inherit_segments();
   flush_output();
   const uint64_t seed = draw_for_schedule();

@@ -63,16 +63,6 @@ static long await_socket(int descriptor, int event, int flags, long result) {
 
 // --- Making and closing --------------------------------------------------------------------------
 
-void hold_socket(int descriptor) {
-  if (kind_of(descriptor) == simulated_socket) ++shared.holders[descriptors[descriptor].number];
-}
-
-void release_socket(int descriptor) {
-  if (kind_of(descriptor) != simulated_socket) return;
-  if (--shared.holders[descriptors[descriptor].number] == 0)
-    ask_socket(descriptor, socket_close, 0, 0);
-}
-
 // Gives the socket of the simulator's last answer a descriptor.
 static long adopt_socket(int flags, bool has_datagrams) {
   const int number = (int)simulator.result;
@@ -81,7 +71,6 @@ static long adopt_socket(int flags, bool has_datagrams) {
   if (descriptor < 0) refuse("it has too many open files and sockets", "");
   descriptors[descriptor].number = number;
   descriptors[descriptor].has_datagrams = has_datagrams;
-  hold_socket((int)descriptor);
   return descriptor;
 }
 
