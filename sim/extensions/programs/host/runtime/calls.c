@@ -124,6 +124,9 @@ static const Call calls[512] = {
     QUIET(ftruncate), QUIET(fallocate), ANSWERS(fadvise64, 0), ANSWERS(readahead, 0),
     SWITCHES(fsync), BY(switches, fdatasync, do_fsync), SWITCHES(sync),
     BY(switches, syncfs, do_sync), SWITCHES(msync), ANSWERS(sync_file_range, 0),
+    // Kernel AIO (aio.c). Linux cannot cancel a request for a file either.
+    QUIET(io_setup), SWITCHES(io_submit), SWITCHES(io_getevents), SWITCHES(io_destroy),
+    ANSWERS(io_cancel, -EINVAL),
     // Watching files (inotify.c).
     QUIET(inotify_init), QUIET(inotify_init1), QUIET(inotify_add_watch), QUIET(inotify_rm_watch),
     // Modes and times (attributes.c). Owners and extended attributes are not kept.

@@ -172,6 +172,8 @@ long do_fcntl(int descriptor, int command, long argument) {
   }
   if (command == F_SETOWN) return 0;  // nginx asks for SIGIO, and does not need it
   if (command == F_SETFL && leads_to_simulator(descriptor)) return 0;
+  // As in open(), the real file system must not decide whether direct I/O works.
+  if (command == F_SETFL && kind_of(descriptor) == private_file) argument &= ~O_DIRECT;
   const long result = KERNEL(fcntl, descriptor, command, argument);
   return command == F_DUPFD || command == F_DUPFD_CLOEXEC ? adopt_copy(descriptor, result) : result;
 }

@@ -146,6 +146,7 @@ long do_execve(const char* name, char** arguments, char** environment) {
   close_on_exec();
   reset_handlers();
   forget_timers(/*keeps_alarm=*/true);
+  forget_aio();
   detach_segments();
   reset_memory();
   reset_threads();

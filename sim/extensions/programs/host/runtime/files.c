@@ -283,22 +283,33 @@ long do_fallocate(int descriptor, int mode, long offset, long size) {
   return do_ftruncate(descriptor, offset + size);
 }
 
-static long await_disk(long long inode, const char* folder, long result) {
+static long long ask_for_sync(long long inode, const char* folder) {
   ask_about((struct ControlQuestion){.what = control_sync, .number = inode}, folder, "");
-  current->ticket = simulator.ticket;
-  return simulator.ticket <= simulator.durable ? result : wait_until(on_disk, never, result);
+  return simulator.ticket <= simulator.durable ? 0 : simulator.ticket;
 }
 
-long sync_file(int descriptor, long result) {
+long long begin_sync(int descriptor) {
   const Kind kind = kind_of(descriptor);
-  if (kind == private_file) return await_disk(inode_of(descriptor), "", result);
-  if (kind == directory)
-    return await_disk(inode_of(descriptor), descriptors[descriptor].path, result);
+  if (kind == private_file || kind == directory)
+    return ask_for_sync(inode_of(descriptor), descriptors[descriptor].path);
   return kind == shared_file || kind == project_file || (kind == output && simulator.is_server)
-             ? result
+             ? 0
              : -EINVAL;
 }
 
+long outcome_of_sync(long long ticket) {
+  if (simulator.failed_from != 0 && ticket >= simulator.failed_from) return -EIO;
+  return ticket <= simulator.durable ? 0 : still_waiting;
+}
+
+static long await_disk(long long ticket, long result) {
+  if (ticket < 0) return ticket;
+  current->ticket = ticket;
+  return ticket == 0 ? result : wait_until(on_disk, never, result);
+}
+
+long sync_file(int descriptor, long result) { return await_disk(begin_sync(descriptor), result); }
+
 long do_fsync(int descriptor) { return sync_file(descriptor, 0); }
-long do_sync(void) { return await_disk(sync_everything, "", 0); }
+long do_sync(void) { return await_disk(ask_for_sync(sync_everything, ""), 0); }
 long do_msync(long address, long size, int flags) { return flags & MS_SYNC ? do_sync() : 0; }

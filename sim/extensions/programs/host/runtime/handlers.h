@@ -6,6 +6,7 @@
 #include "sim/extensions/programs/host/runtime/host.h"
 
 // The types of the arguments.
+#include <linux/aio_abi.h>
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/inotify.h>
@@ -223,6 +224,13 @@ long do_chown(const char* name);
 long do_utimensat(int directory_descriptor, const char* name, const struct timespec* times);
 long do_utimes(const char* name, const struct timeval* times);
 long do_utime(const char* name, const time_t* times);
+
+// aio.c
+long do_io_setup(unsigned capacity, long* context);
+long do_io_submit(long context, long count, const struct iocb** orders);
+long do_io_getevents(long context, long least, long most, struct io_event* events,
+                     const struct timespec* timeout);
+long do_io_destroy(long context);
 
 // inotify.c
 long do_inotify_init1(int flags);

@@ -371,6 +371,11 @@ long refuse_change(const Path* path);
 void note_opening(const Path* path);
 // Tells the simulator of a change, if the file is private.
 void note_change(int descriptor, struct ControlQuestion change);
+// Starts a sync, and returns its ticket or an error. The ticket 0 needs no waiting.
+long long begin_sync(int descriptor);
+// Returns 0 if the sync with this ticket is on the disk, -EIO if the simulator's last answer says
+// that it has failed, and otherwise still_waiting.
+long outcome_of_sync(long long ticket);
 // Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
 
@@ -424,6 +429,18 @@ bool take_space(long bytes);
 bool may_grow_to(int descriptor, long size);
 // Passes on the kernel's result for a private file. Ends the command if the real disk is full.
 long on_real_disk(long result);
+// Writes without a sync. A write that does not fit fails as a whole. The offset -1 stands for the
+// descriptor's own.
+long write_private_file(int descriptor, const struct iovec* parts, int count, long offset);
+
+// --- aio.c ---------------------------------------------------------------------------------------
+
+// Whether an asynchronous request of this process waits for the disk.
+bool has_aio_on_disk(void);
+// Completes the requests whose syncs have ended.
+void complete_aio(void);
+// A new process or program has no contexts.
+void forget_aio(void);
 
 // --- python.c ------------------------------------------------------------------------------------
 

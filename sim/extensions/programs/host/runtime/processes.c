@@ -150,7 +150,7 @@ void await_turn(Nanoseconds deadline, long busy_calls) {
   if (family.forks == 0) return report_wait(deadline, busy_calls);
   if (has_made_call) wake_watchers();
   self->deadline = deadline;
-  self->watches = is_held_up();
+  self->watches = is_held_up() || has_aio_on_disk();
   for (const Thread* each = threads; each < threads + thread_count; ++each)
     self->watches |= each->state == polling || waits_on_shared_futex(each);
   pass_turn(busy_calls);
@@ -200,6 +200,7 @@ long fork_guest(long flags, long stack, int* child_id) {
   if (flags & CLONE_CHILD_SETTID) *child_id = guest_pid;
   if (stack != 0) current->registers[REG_RSP] = stack;
   forget_timers(/*keeps_alarm=*/false);
+  forget_aio();
   watch_for_spins();
   take_turn();
   return 0;

@@ -105,10 +105,11 @@ static void manage_monitor(void) {
 static void follow_disk(void) {
   for (Thread* each = threads; each < threads + thread_count; ++each) {
     if (each->state != on_disk) continue;
-    const bool has_failed = simulator.failed_from != 0 && each->ticket >= simulator.failed_from;
-    if (has_failed) each->registers[REG_RAX] = -EIO;
-    if (has_failed || each->ticket <= simulator.durable) each->state = runnable;
+    const long outcome = outcome_of_sync(each->ticket);
+    if (outcome == -EIO) each->registers[REG_RAX] = outcome;
+    if (outcome != still_waiting) each->state = runnable;
   }
+  complete_aio();
 }
 
 static void follow_stall(void) {

@@ -38,19 +38,24 @@ long on_real_disk(long result) {
   return result;
 }
 
-// A write that does not fit fails as a whole. The offset -1 stands for the descriptor's own.
-long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset) {
-  if (kind_of(descriptor) != private_file) return pass_to_kernel();
-  long size = 0;
-  for (int i = 0; i < count; ++i) size += parts[i].iov_len;
+long write_private_file(int descriptor, const struct iovec* parts, int count, long offset) {
+  const long size = total_of(parts, count);
+  const bool moves_position = offset == -1;
   if (KERNEL(fcntl, descriptor, F_GETFL) & O_APPEND) offset = size_of(descriptor);
-  if (offset < 0) offset = KERNEL(lseek, descriptor, 0, SEEK_CUR);
+  if (offset == -1) offset = KERNEL(lseek, descriptor, 0, SEEK_CUR);
   if (size > 0 && !may_grow_to(descriptor, offset + size)) return -ENOSPC;
-  const long written = pass_to_kernel();
+  const long written = moves_position ? KERNEL(writev, descriptor, parts, count)
+                                      : KERNEL(pwritev, descriptor, parts, count, offset);
   on_real_disk(written >= 0 && written < size ? -ENOSPC : written);
   if (written > 0)
     note_change(descriptor,
                 (struct ControlQuestion){.what = control_written, .size = written, .at = offset});
+  return written;
+}
+
+long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset) {
+  if (kind_of(descriptor) != private_file) return pass_to_kernel();
+  const long written = write_private_file(descriptor, parts, count, offset);
   return written > 0 && descriptors[descriptor].syncs ? sync_file(descriptor, written) : written;
 }
 
