@@ -9,7 +9,8 @@ string(JOIN | ballast_cold_sources
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
   "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
   "/observability/.*/(incident|overload|ranking|reruns)[.]cc$"
-  "/extensions/programs/(groups|last_words|host/place|servers/(first_start|scenario|spec))[.]cc$"
+  "/extensions/programs/(groups|last_words|host/interfaces|host/place)[.]cc$"
+  "/extensions/programs/servers/(first_start|machine_files|scenario|spec)[.]cc$"
   "^algorithms/.*/(config|mutants|notes|products|trace_files)[.]cc$"
   "^algorithms/monitoring/(parser|sources)[.]cc$")
 # These files of a cold folder run for each line of a history or an access log, so they are hot.

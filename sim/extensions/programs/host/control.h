@@ -16,6 +16,10 @@ enum { segments_descriptor = 104 };
 // This folder exists only for the program; see runtime/python.c.
 #define BALLAST_PYTHON_DIRECTORY "/ballast-python"
 
+// Every program sees a machine like this.
+#define BALLAST_GUEST_RELEASE "6.1.0"
+enum { guest_cpus = 2, guest_memory_kib = 4 << 20, max_listen_backlog = 4096 };
+
 // A node's files may take this many bytes. A file or a folder also takes some for its name.
 enum { disk_size = 1 << 30, size_of_name = 4096 };
 

@@ -26,7 +26,6 @@ constexpr std::pair<long long, long long> default_options[] = {
     {option_key(SOL_TCP, TCP_KEEPINTVL), 75},    {option_key(SOL_TCP, TCP_KEEPCNT), 9}};
 constexpr std::uint32_t first_ephemeral_port = 32'768, ephemeral_ports = 28'232;
 constexpr long long datagram_buffer_size = 212'992;  // This is net.core.rmem_default and rmem_max.
-constexpr long long max_backlog = 4096;
 constexpr std::uint64_t writes_per_split = 16;
 
 }  // namespace
@@ -258,7 +257,8 @@ int SocketTable::listen(Socket& socket, long long backlog) {
   if (is_taken(socket, socket.local)) return -EADDRINUSE;
   if (socket.is_internet()) bind(socket, {});
   socket.state = State::listening;
-  socket.backlog = static_cast<std::size_t>(std::clamp(backlog, 0LL, max_backlog)) + 1;
+  socket.backlog =
+      static_cast<std::size_t>(std::clamp<long long>(backlog, 0, max_listen_backlog)) + 1;
   changed_ports_.insert(socket.local.port);
   return 0;
 }

@@ -2,6 +2,7 @@
 
 #include "sim/base/text.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/servers/machine_files.h"
 
 namespace ballast::external {
 namespace {
@@ -223,6 +224,7 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& se
   for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/run/"}) {
     for (const std::string& user : packaged) files.push_back({folder + user + '/', ""});
   }
+  std::ranges::move(machine_files(name_of_node(node)), std::back_inserter(files));
   return files;
 }
 

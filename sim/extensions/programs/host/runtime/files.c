@@ -39,14 +39,6 @@ long refuse_change(const Path* path) {
 
 // --- Opening -------------------------------------------------------------------------------------
 
-// The C library finds the main thread's stack in this file. The real one has the machine's paths.
-static long open_memory_map(void) {
-  static const char line[] = "7e6fff800000-7e7000000000 rw-p 00000000 00:00 0 [stack]\n";
-  const long file = KERNEL(memfd_create, "maps", 0);
-  KERNEL(pwrite64, file, line, sizeof line - 1, 0);
-  return adopt(file, project_file);
-}
-
 static long open_device(const Path* path, int flags) {
   const char* const name = path->guest.chars;
   const bool is_random = compare(name, "/dev/random") == 0 || compare(name, "/dev/urandom") == 0;
@@ -118,9 +110,13 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   const long error = resolve(directory_descriptor, name, &path);
   if (error != 0) return error;
   if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
-  if (compare(path.guest.chars, "/proc/self/maps") == 0) return open_memory_map();
   const int named = descriptor_named(&path);
   if (named >= 0) return do_fcntl(named, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD, 0);
+  if (starts_with(path.guest.chars, "/proc/") || starts_with(path.guest.chars, "/sys/")) {
+    if (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) return -EACCES;
+    const long file = open_process_file(path.guest.chars, flags);
+    if (file != -ENOENT) return file;
+  }
   if (starts_with(path.guest.chars, "/dev/") && path.shared.size > 0)
     return open_device(&path, flags);
   if (simulator.is_server && starts_with(path.guest.chars, "/var/log/") &&

@@ -32,7 +32,7 @@
 long system_call(long number, long a, long b, long c, long d, long e, long f);
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
-enum { page_size = 4096, guest_user = 1000, guest_cpus = 2 };
+enum { page_size = 4096, guest_user = 1000 };
 
 void* memcpy(void* to, const void* from, size_t size);
 void* memset(void* to, int byte, size_t size);
@@ -259,6 +259,8 @@ long fill_random(char* bytes, size_t size);
 // The limits of a command's arguments and environment together, in bytes.
 enum { room_for_texts = 1 << 18, room_for_pointers = 1 << 15 };
 #define FIRST_STACK_POINTER ((long*)(STACK_TOP - room_for_texts - room_for_pointers))
+// The texts of the arguments on the guest's stack, each with a zero byte at its end.
+extern struct iovec guest_arguments;
 // Takes the auxiliary vector that the kernel has given to the host.
 void start_loader(const void* auxiliary);
 // Maps the executable at a real path, and fills the stack. Returns the first instruction.
@@ -378,6 +380,12 @@ long long begin_sync(int descriptor);
 long outcome_of_sync(long long ticket);
 // Makes the current thread wait for the disk, and returns `result`.
 long sync_file(int descriptor, long result);
+
+// --- process_files.c -----------------------------------------------------------------------------
+
+// Opens a file of /proc whose text depends on the process or the time. Returns -ENOENT for any
+// other path.
+long open_process_file(const char* path, int flags);
 
 // --- attributes.c --------------------------------------------------------------------------------
 

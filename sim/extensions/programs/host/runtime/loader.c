@@ -98,6 +98,7 @@ static long own_auxiliary_value(uint64_t type) {
 // The top of the guest's stack has a fixed size, so that no address depends on the arguments.
 static char* next_text;
 static long* next_word;
+struct iovec guest_arguments;
 
 static long keep_text(const char* text) {
   const size_t size = length_of(text) + 1;
@@ -148,7 +149,9 @@ long load_program(const char* path, char** arguments, char** environment) {
   long count = 0;
   while (arguments[count] != NULL) ++count;
   push(count);
+  char* const first_argument = next_text;
   push_texts(arguments);
+  guest_arguments = (struct iovec){first_argument, next_text - first_argument};
   push_texts(environment);
   for (int i = 0; i < COUNT(auxiliary); ++i) {
     push(auxiliary[i][0]);

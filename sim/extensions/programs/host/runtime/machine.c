@@ -26,14 +26,16 @@ long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved) {
 }
 
 long do_uname(struct utsname* names) {
-  *names = (struct utsname){"Linux", "node", "6.1.0", "#1", "x86_64", "(none)"};
+  *names = (struct utsname){"Linux", "node", BALLAST_GUEST_RELEASE, "#1", "x86_64", "(none)"};
   if (simulator.host_name[0] != 0)
     memcpy(names->nodename, simulator.host_name, sizeof simulator.host_name);
   return 0;
 }
 
 long do_sysinfo(struct sysinfo* info) {
-  *info = (struct sysinfo){.totalram = 4L << 30, .freeram = 4L << 30, .procs = 1, .mem_unit = 1};
+  const long memory = 1024L * guest_memory_kib;
+  *info = (struct sysinfo){
+      .uptime = now / second, .totalram = memory, .freeram = memory, .procs = 1, .mem_unit = 1};
   return 0;
 }
 

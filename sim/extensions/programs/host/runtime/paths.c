@@ -43,7 +43,8 @@ static bool has_name(const char* path, const char* slash_and_name) {
   return *path != 0;
 }
 
-// These folders describe the machine and its load.
+// These folders describe the real machine and its load. A server has files of its own in their
+// place; see servers/machine_files.h.
 static bool is_hidden(const char* path) {
   static const char* const shown[] = {"/dev/null",    "/dev/zero",          "/dev/random",
                                       "/dev/urandom", "/dev/stdin",         "/dev/stdout",
@@ -85,6 +86,18 @@ static bool may_see(const Path* path, enum Look why) {
   return simulator.result != 0;
 }
 
+// Turns /proc/PID of this process into /proc/self.
+static void replace_own_pid(Text* path) {
+  if (!starts_with(path->chars, "/proc/")) return;
+  Text own = {0}, replaced = {0};
+  append(&own, "/proc/");
+  append_number(&own, guest_pid);
+  if (!lies_in(path->chars, own.chars)) return;
+  append(&replaced, "/proc/self");
+  append(&replaced, path->chars + own.size);
+  *path = replaced;
+}
+
 static long translate(int directory_descriptor, const char* name, Path* path) {
   if (name == NULL) return -EFAULT;
   if (name[0] == 0) return -ENOENT;
@@ -98,6 +111,7 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
                  is_here ? guest_directory.chars : descriptors[directory_descriptor].path);
   }
   append_names(&path->guest, name);
+  replace_own_pid(&path->guest);
   if (compare(path->guest.chars, "/proc/self/exe") == 0)
     return translate(AT_FDCWD, guest_program.chars, path);
   // /var/run is a symbolic link to /run, and a node can have no such links.
@@ -111,7 +125,8 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
   path->is_in_project = find_in_project(path) || find_python_module(path);
   if (!path->is_in_project && !is_hidden(path->guest.chars)) {
     // The kernel knows where .. leads after a symbolic link.
-    append(&path->shared, name[0] == '/' ? name : path->guest.chars);
+    const bool is_as_written = name[0] == '/' && !lies_in(path->guest.chars, "/proc");
+    append(&path->shared, is_as_written ? name : path->guest.chars);
   }
   append(&path->own, private_folder.chars);
   append(&path->own, path->guest.chars);
