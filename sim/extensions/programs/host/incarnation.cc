@@ -5,6 +5,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/random.h"
 #include "sim/base/text.h"
+#include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
 
@@ -77,15 +78,31 @@ bool HostedIncarnation::absorbs(const Value& event) {
   return is_own || kind == "socket";
 }
 
-std::string HostedIncarnation::run() {
+std::string HostedIncarnation::run() try {
   if (is_thawing_) return {};
   return program_.run(wall_, monotonic_, std::exchange(wakes_, false));
+} catch (const ProgramError& error) {
+  if (error.rule == program_ended && !is_stop(error))
+    excuse_after_unknown_call("it ended" + error.ending);
+  throw;
+}
+
+void HostedIncarnation::excuse_after_unknown_call(const std::string& failure) const {
+  const std::set<std::string>& calls = program_.unknown_calls();
+  if (calls.empty()) return;
+  throw ProgramError{not_covered,
+                     formatted(": after it had got ENOSYS for {}, {}",
+                               joined(std::vector(calls.begin(), calls.end())), failure)};
+}
+
+bool HostedIncarnation::is_stop(const ProgramError& error) const {
+  return is_stopping_ && error.rule == program_ended && !error.has_crashed();
 }
 
 // A program that dies of a bug while it shuts down has ended as at any other time. Some programs
 // report a stop with an exit code of their own, so that is only worth a note.
 bool HostedIncarnation::accept_as_stop(const ProgramError& error) {
-  if (!is_stopping_ || error.rule != program_ended || error.has_crashed()) return false;
+  if (!is_stop(error)) return false;
   if (!error.has_stopped_cleanly())
     report_.warnings.insert(Note(
         "unclean_stop", formatted("a node ended with status {} after SIGTERM", error.exit_status)));

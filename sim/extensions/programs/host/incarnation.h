@@ -34,6 +34,9 @@ class HostedIncarnation {
   bool accept_as_stop(const ProgramError& error);
   // Runs the program until it has used its input and waits. Returns the whole lines that it wrote.
   std::string run();
+  // A system call that only Ballast lacks may be the cause of a program's end. So if the program
+  // has made one, this throws an error that leaves the run inconclusive. `failure` is a clause.
+  void excuse_after_unknown_call(const std::string& failure) const;
   // Ends the step: writes the incarnation's own effects into an open array.
   void write_effects(JsonWriter& effects);
   // Writes the member "report" of the answer, if the step has added to that.
@@ -57,6 +60,8 @@ class HostedIncarnation {
   std::string cache();
 
  private:
+  bool is_stop(const ProgramError& error) const;
+
   std::int64_t self_;
   Duration uptime_;  // of the machine, at the boot
   Duration lead_;

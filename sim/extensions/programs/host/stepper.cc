@@ -277,6 +277,12 @@ void Stepper::await_wait() try {
       continue;
     }
     serve_files(question);
+    if (question.what == control_unknown_call && unknown_calls_.insert(text_of(question)).second) {
+      real_files_.warn(
+          {"unknown_system_call",
+           formatted("Ballast does not simulate the system call {}, so it failed with ENOSYS",
+                     text_of(question))});
+    }
     if (question.what == control_spinning) {
       throw ProgramError{
           {"spinning", "the program has spun for more than a second"}, {}, explain_spin(question)};

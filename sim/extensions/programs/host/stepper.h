@@ -29,6 +29,9 @@ class Stepper {
   // After an error of run(): all that it would have returned.
   std::string take_output() { return std::exchange(output_, {}); }
 
+  // The names of the system calls that the host does not know, and that the program has made.
+  const std::set<std::string>& unknown_calls() const { return unknown_calls_; }
+
   // Each sync that writes something gets the next ticket, and its thread waits for one of these
   // two.
   std::int64_t last_ticket() const { return last_ticket_; }
@@ -73,6 +76,7 @@ class Stepper {
   long long logged_at_ = 0;
   std::string buffer_ = std::string(std::size_t{max_deferred_bytes} + max_attachment, '\0');
   std::string_view attached_;  // the bytes after the last question
+  std::set<std::string> unknown_calls_;
   std::string input_;
   std::string output_;
 };

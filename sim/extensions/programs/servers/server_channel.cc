@@ -83,6 +83,7 @@ class ServerChannel final : public Channel {
     return output;
   } catch (const ProgramError& error) {
     if (error.rule == not_covered || error.rule == changes_real_file) {
+      seen_.has_ended = true;
       w.member(error.rule == not_covered ? "refused" : "real_change", error.detail);
       return incarnation_->take_output();
     }
@@ -130,6 +131,7 @@ class ServerChannel final : public Channel {
       seen_.has_listened = true;
     } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended &&
                !incarnation_->is_stopping()) {
+      incarnation_->excuse_after_unknown_call("it closed its port");
       incarnation_->report().warnings.insert(Note(
           "port_closed",
           "a server closed its port while processes of its node went on; if it has died behind a "

@@ -1,5 +1,5 @@
 // The table of the system calls, and the trap that leads to it. A call that is not in the table
-// ends the run with its name.
+// fails with ENOSYS, as on an older kernel, and the simulator hears its name.
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
@@ -159,8 +159,20 @@ long pass_to_kernel(void) {
                      r[REG_R9]);
 }
 
+static long fail_unknown_call(void) {
+  tell(control_unknown_call, 0, name_of_call(current->call));
+  return -ENOSYS;
+}
+
+// An unknown call takes time, so that a program that repeats it cannot stop the run.
+static const Call* call_numbered(long number) {
+  static const Call missing = {switches, 0, (Handler*)(void (*)(void))fail_unknown_call};
+  const bool is_known = number >= 0 && number < COUNT(calls) && calls[number].treatment != unknown;
+  return is_known ? &calls[number] : &missing;
+}
+
 long perform_call(void) {
-  const Call* const call = &calls[current->call];
+  const Call* const call = call_numbered(current->call);
   if (call->treatment == answers) return call->result;
   const greg_t* const r = current->registers;
   return call->handler(r[REG_RDI], r[REG_RSI], r[REG_RDX], r[REG_R10], r[REG_R8], r[REG_R9]);
@@ -172,9 +184,6 @@ static bool may_switch(Treatment treatment, int descriptor) {
 
 static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   const long number = info->si_syscall;
-  if (number < 0 || number >= COUNT(calls) || calls[number].treatment == unknown) {
-    refuse("it makes the system call ", name_of_call(number));
-  }
   note_progress(context);
   call_context = context;
   has_made_call = true;
@@ -182,7 +191,8 @@ static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   current->call = number;
   current->time_left = NULL;
   current->written = 0;
-  const bool switching = may_switch(calls[number].treatment, (int)current->registers[REG_RDI]);
+  const bool switching =
+      may_switch(call_numbered(number)->treatment, (int)current->registers[REG_RDI]);
   const long result = perform_call();
   current->registers[REG_RAX] = result;
   resume(context, switching || current->state != runnable ? schedule() : current);
