@@ -108,7 +108,10 @@ typedef struct {
   size_t written;              // by a call that blocks
   int idle_polls;              // in a row
   Nanoseconds pause, spun;     // the last pause of its spin, and the sum of them
-  Nanoseconds computed;        // its CPU clock
+  // See watch_for_busy_waiting().
+  long fruitless_calls, polled_call;
+  Nanoseconds last_call_at, busy_waiting;
+  Nanoseconds computed;  // its CPU clock
 
   uint64_t mask, pending;
   uint64_t mask_before_suspend;

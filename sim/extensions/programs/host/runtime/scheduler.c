@@ -100,6 +100,50 @@ static void manage_monitor(void) {
   }
 }
 
+// --- Busy waiting --------------------------------------------------------------------------------
+
+static bool reads_clock(long call) {
+  return call == SYS_clock_gettime || call == SYS_gettimeofday || call == SYS_time ||
+         call == SYS_times;
+}
+
+// Whether the current thread's call has found nothing, and has not asked to wait for a millisecond.
+static bool is_fruitless(void) {
+  if (current->state == runnable)
+    return reads_clock(current->call) || current->registers[REG_RAX] <= 0;
+  const bool is_slowed_by_host = current->state == polling && current->idle_polls > free_polls;
+  return is_slowed_by_host || current->deadline - now < millisecond;
+}
+
+static void report_busy_waiting(void) {
+  Text sentence = {0};
+  append(&sentence, "a thread spins on ");
+  append(&sentence, current->state == spinning ? "memory" : name_of_call(current->polled_call));
+  append(&sentence,
+         ", which makes runs slow: Ballast skips the time in which a program blocks or sleeps, "
+         "but must execute a busy loop");
+  warn("busy_waiting", sentence.chars);
+}
+
+// A thread waits busily while it makes more fruitless calls in a row than an event loop would. The
+// run gets a note once a thread has spent a second in this way.
+static void watch_for_busy_waiting(void) {
+  // A longer gap between two calls is a pause of the node.
+  const Nanoseconds gap =
+      least_of(now - current->last_call_at, 2 * longest_idle_poll_ms * millisecond);
+  current->last_call_at = now;
+  if (current->state != spinning) {
+    current->fruitless_calls = is_fruitless() ? current->fruitless_calls + 1 : 0;
+    if (current->fruitless_calls == free_polls || !reads_clock(current->call))
+      current->polled_call = current->call;
+    if (current->fruitless_calls <= free_polls) return;
+  }
+  const bool is_monitor_of_go = is_go && current == &threads[1];
+  if (is_monitor_of_go || current->busy_waiting >= second) return;
+  current->busy_waiting += current->state == spinning ? current->pause : gap;
+  if (current->busy_waiting >= second) report_busy_waiting();
+}
+
 // --- The simulator -------------------------------------------------------------------------------
 
 static void follow_disk(void) {
@@ -178,6 +222,7 @@ static Thread* pick_runnable(void) {
 }
 
 Thread* schedule(void) {
+  watch_for_busy_waiting();
   now += ++busy_calls < calls_until_busy ? cost_of_call : cost_of_busy_call;
   charge_time(current);
   follow_stall();
