@@ -41,14 +41,14 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
   problems.insert(problems.end(), use.problems.begin(), use.problems.end());
   if (spec.client && spec.client->sentinel && site.nodes_of(spec.client->sentinel->group).empty())
     problems.push_back(".client.sentinel.group is no group of nodes");
+  std::vector<std::string_view> known{"name", "address", "number", "index"};
   for (const std::string& name : variables) {
-    if (name == "name" || name == "address" || name == "number")
+    if (std::ranges::count(known, name) > 0)
       problems.push_back(" sets {" + name + "}, which Ballast fills in; choose another name");
     if (use.placeholders.erase(name) == 0)
       problems.push_back(" sets " + in_quotes(name) +
                          ", but neither its command nor its files have that placeholder");
   }
-  std::vector<std::string_view> known{"name", "address", "number"};
   known.insert(known.end(), variables.begin(), variables.end());
   // The servers' own formats have braces too.
   for (const std::string& name : use.placeholders) {

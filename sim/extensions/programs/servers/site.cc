@@ -154,6 +154,14 @@ std::string Site::name_of_node(NodeId node) const {
                                           : "c" + std::to_string(node.value - addresses_.servers);
 }
 
+// The clients count as one group.
+std::uint32_t Site::index_of(NodeId node) const {
+  for (const auto& [name, nodes] : groups_) {
+    if (std::ranges::binary_search(nodes, node)) return node.value - nodes.front().value;
+  }
+  return node.value - addresses_.servers - 1;
+}
+
 // {each GROUP, "SEPARATOR": TEXT} repeats the text for each node of the group, by default on lines
 // of their own. `first` in place of `each` takes only the first node, and `rest` all others.
 std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) const {
@@ -161,6 +169,7 @@ std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) c
   const auto values_of = [&](NodeId of) -> std::map<std::string, std::string> {
     return {{"name", name_of_node(of)},
             {"number", std::to_string(of.value)},
+            {"index", std::to_string(index_of(of))},
             {"address", to_text(SocketAddress{addresses_.ip_of(of)})}};
   };
   std::string out;

@@ -53,6 +53,7 @@ class Site {
  private:
   std::string add_host(const std::string& host, const std::string& owner);
   std::string name_of_node(NodeId node) const;
+  std::uint32_t index_of(NodeId node) const;
   std::string expand(std::string_view text, NodeId node, TemplateUse& use) const;
   std::vector<InstalledFile> system_files(NodeId node, const std::string& server) const;
 
