@@ -6,22 +6,30 @@
 namespace ballast {
 
 void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome) {
-  std::uint32_t last = 0;
-  for (const NodeGroup& group : scenario.groups) {
-    NodeId node{last + 1};
-    last += group.count;
-    if (!group.program) continue;
+  std::set<std::string> files;
+  const auto report_nodes = [&](std::uint32_t first, std::uint32_t count, const std::string& path) {
     ProgramReport report;
-    for (; node.value <= last; ++node.value) world.process(node).add_to(report);
+    for (NodeId node{first}; node.value < first + count; ++node.value)
+      world.process(node).add_to(report);
     for (const Note& warning : report.warnings) {
-      const std::string path = "nodes." + group.name;
       outcome.warnings.push_back(warning.labelled(path));
       outcome.warnings.back().setting = path;
     }
     for (const auto& [words, is_used] : report.is_used) {
-      if (!is_used) outcome.unused.push_back(words + " of nodes." + group.name);
+      if (!is_used) outcome.unused.push_back(words + " of " + path);
     }
+    files.merge(report.read_files);
+    files.merge(report.executed);
+  };
+  std::uint32_t first = 1;
+  for (const NodeGroup& group : scenario.groups) {
+    if (group.program) report_nodes(first, group.count, "nodes." + group.name);
+    first += group.count;
   }
+  // The clients of a real server may run a program too.
+  if (scenario.dialect() != nullptr)
+    report_nodes(first, scenario.client_count(), "workload.clients");
+  outcome.program_files.assign(files.begin(), files.end());
   for (Note& note : program_notes(outcome.warnings, outcome.unused))
     outcome.notes.push_back(std::move(note));
 }

@@ -9,7 +9,8 @@
 
 namespace ballast {
 
-// Adds the reports of all nodes to the `warnings`, `unused` and `notes` of the outcome.
+// Adds the reports of all nodes to the `warnings`, `unused`, `notes` and `program_files` of the
+// outcome.
 void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome);
 
 // Returns a note for each of the first few warnings, and one note for all that is unused.

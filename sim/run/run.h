@@ -194,6 +194,8 @@ struct RunOutcome {
   // unused in every run.
   std::vector<Note> warnings;
   std::vector<std::string> unused;
+  // The absolute paths of the binaries, libraries and other real files that the programs have read.
+  std::vector<std::string> program_files;
 
   // Whether the verdict is the one that the scenario expects; true if it expects none.
   bool as_expected = true;

@@ -68,6 +68,8 @@ class Programs {
 
   // Makes the runs of this scenario write to the returned log, which must outlive them.
   virtual std::unique_ptr<ProgramLog> listen(Scenario&) const;
+  // Hashes the content of a file that a program has read.
+  virtual std::uint64_t digest_of_file(const std::string& /*path*/) const { return 0; }
   // Repeats a run that came out differently, with "check_determinism". Returns a line with the
   // first event that two processes answer differently; nothing if the scenario has no program.
   virtual std::string why_not_deterministic(const Scenario&) const { return {}; }

@@ -55,7 +55,8 @@ Conversation::Conversation(const Conversation& other)
       transcript_(other.transcript_),
       socket_traffic_(other.socket_traffic_),
       bytes_of_incarnation_(other.bytes_of_incarnation_),
-      bytes_(other.bytes_) {}
+      bytes_(other.bytes_),
+      read_files_(other.read_files_) {}
 
 std::string_view Conversation::ask(NodeId node, std::string_view event,
                                    std::optional<SocketInput> input) {
@@ -64,10 +65,12 @@ std::string_view Conversation::ask(NodeId node, std::string_view event,
     answer = ask_patiently(event, input);
   } catch (ProgramError& error) {
     if (listener_ != nullptr) listener_->hear({node, event, {}, channel_ ? channel_->log() : ""});
+    collect_read_files();
     if (error.timed_out) error.evidence += "; the event was " + excerpt(event);
     throw;
   }
   if (listener_ != nullptr) listener_->hear({node, event, answer, channel_->log()});
+  collect_read_files();
   orders_ = channel_->take_socket_orders();
   SocketTraffic traffic{std::move(input), orders_};
   if (check_determinism_) {
@@ -77,6 +80,11 @@ std::string_view Conversation::ask(NodeId node, std::string_view event,
   }
   remember(event, answer, std::move(traffic));
   return answer;
+}
+
+void Conversation::collect_read_files() {
+  if (!channel_) return;
+  for (std::string& path : channel_->take_read_files()) read_files_.insert(std::move(path));
 }
 
 bool Conversation::is_too_long() const { return bytes_of_incarnation_ > longest_transcript; }

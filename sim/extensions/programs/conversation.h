@@ -36,6 +36,8 @@ class Conversation {
   bool inspect(NodeId node) const;
   // The bytes of all events and answers, in all incarnations.
   std::uint64_t bytes() const { return bytes_; }
+  // The files of this machine that the program has read, in all incarnations.
+  const std::set<std::string>& read_files() const { return read_files_; }
   // Ends the incarnation, and leaves the process to another one.
   void end();
   // Kills the process, which a mistake has left in an unknown state.
@@ -53,6 +55,7 @@ class Conversation {
   // Throws ProgramError unless the channel gives the same answer and the same orders.
   static void repeat(Channel& channel, std::string_view event, std::string_view answer,
                      const SocketTraffic& traffic);
+  void collect_read_files();
   bool is_too_long() const;
   std::unique_ptr<Channel> caught_up(std::unique_ptr<Channel> channel) const;
 
@@ -65,6 +68,7 @@ class Conversation {
   SocketOrders orders_;
   std::uint64_t bytes_of_incarnation_ = 0;
   std::uint64_t bytes_ = 0;
+  std::set<std::string> read_files_;
   std::unique_ptr<Channel> channel_;
   std::unique_ptr<Channel> twin_;  // with check_determinism
 };

@@ -278,6 +278,9 @@ class ExternalPrograms final : public Programs {
   std::unique_ptr<Process> make_client(const Scenario& scenario,
                                        const ClientSettings& settings) const override;
   std::unique_ptr<ProgramLog> listen(Scenario& scenario) const override;
+  std::uint64_t digest_of_file(const std::string& path) const override {
+    return external::digest_of_files({path});
+  }
   std::string why_not_deterministic(const Scenario& scenario) const override;
 };
 

@@ -168,6 +168,8 @@ class ProgramNode final : public Process {
     report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
+    for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
+      report.read_files.insert(files->begin(), files->end());
   }
 
   void crash(std::uint64_t durable) override {

@@ -66,6 +66,26 @@ bool fold_file(Fingerprint& all, const std::filesystem::path& path) {
   return true;
 }
 
+// Returns the files that the words of the command name or, if there is none, the program in PATH.
+std::vector<std::string> files_of_command(const Launch& launch) {
+  std::vector<std::string> files;
+  const auto add_if_file = [&](const std::filesystem::path& name) {
+    std::error_code ignored;
+    const auto path = std::filesystem::canonical(launch.directory, ignored) / name;
+    if (std::filesystem::is_regular_file(path, ignored)) files.push_back(path.lexically_normal());
+  };
+  const std::vector<std::string> words = words_of(launch.command);
+  for (const std::string& word : words) add_if_file(word);
+  if (!launch.server.empty()) return files;  // The first start shows which programs a server runs.
+  const char* path = std::getenv("PATH");
+  for (std::string_view rest = path == nullptr ? "" : path; files.empty() && !rest.empty();) {
+    const std::string_view folder = rest.substr(0, rest.find(':'));
+    rest.remove_prefix(std::min(folder.size() + 1, rest.size()));
+    add_if_file(std::filesystem::path(folder) / words[0]);
+  }
+  return files;
+}
+
 std::shared_ptr<const ServerSpec> spec_if_server(const Launch& launch) {
   return launch.server.empty() ? nullptr : std::make_shared<ServerSpec>(server_of(launch));
 }
@@ -149,25 +169,20 @@ std::string Settings::connect(const Peers& peers) {
 }
 
 std::uint64_t digest_of(const Launch& launch) {
-  const std::filesystem::path directory = launch.directory;
-  const std::vector<std::string> words = words_of(launch.command);
   Fingerprint all;
-  bool found = !launch.server.empty();  // The first start shows which programs a server runs.
-  for (const std::string& word : words) found = fold_file(all, directory / word) || found;
-  const char* path = std::getenv("PATH");
-  for (std::string_view rest = path == nullptr ? "" : path; !found && !rest.empty();) {
-    const std::string_view folder = rest.substr(0, rest.find(':'));
-    rest.remove_prefix(std::min(folder.size() + 1, rest.size()));
-    found = fold_file(all, directory / folder / words[0]);
-  }
+  for (const std::string& path : files_of_command(launch)) fold_file(all, path);
   return all.value();
 }
 
 std::uint64_t digest_of_files(const std::set<std::string>& paths) {
+  static std::mutex mutex;
+  static std::map<std::string, std::uint64_t> known;
+  const std::lock_guard lock(mutex);
   std::uint64_t sum = 0;
   for (const std::string& path : paths) {
-    Fingerprint content;
-    if (fold_file(content, path)) sum += content.value();
+    const auto [entry, is_new] = known.try_emplace(path);
+    if (Fingerprint content; is_new && fold_file(content, path)) entry->second = content.value();
+    sum += entry->second;
   }
   return sum;
 }
@@ -192,6 +207,7 @@ Program::Program(const Launch& launch, Listener* listener)
   timers_.assign(hello_.timers.begin(), hello_.timers.end());
   algorithm_ = algorithm_of(*this, timers_);
   digest_ = digest_of(launch);
+  for (std::string& path : files_of_command(launch)) files_.insert(std::move(path));
   give_back(std::move(channel));
 }
 

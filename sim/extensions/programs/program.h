@@ -68,7 +68,8 @@ class Listener {
 
 // Hashes the files that the words of the command name or, if there is none, the program in PATH.
 std::uint64_t digest_of(const Launch& launch);
-// Hashes the contents of the files, whatever their names and their order.
+// Hashes the contents of the files, whatever their names and their order. Each file is read only
+// once in the life of the simulator.
 std::uint64_t digest_of_files(const std::set<std::string>& paths);
 
 // A program that has answered `hello`, with its idle processes. All threads share it.
@@ -92,6 +93,8 @@ class Program {
   // The program as scenarios see it. Its configuration is a Settings.
   const AlgorithmInfo& algorithm() const { return algorithm_; }
   std::uint64_t digest() const { return digest_; }
+  // The absolute paths of the files that the digest covers.
+  const std::set<std::string>& files() const { return files_; }
 
   // Both return a process that waits for `boot`; take() prefers a used one. Throw ProgramError.
   std::unique_ptr<Channel> start() const;
@@ -108,6 +111,7 @@ class Program {
   std::vector<std::string_view> timers_;
   AlgorithmInfo algorithm_;
   std::uint64_t digest_ = 0;
+  std::set<std::string> files_;
   bool has_answered_ = true;
 };
 

@@ -70,6 +70,11 @@ void read_outcome(Document& document, Repro& out) {
   out.tool = document.text("tool");
   out.fingerprint = document.hash("fingerprint");
   if (document.has("program_digest")) out.program_digest = document.text("program_digest");
+  if (document.has("program_files")) {
+    if (const Value* files = document.member("program_files", Value::Kind::array)) {
+      for (const Value& each : files->children) out.program_files.insert(each.text);
+    }
+  }
   const std::string verdict = document.text("verdict");
   constexpr auto verdicts = enumerators(Verdict{});
   const auto word = std::find(verdicts.begin(), verdicts.end(), verdict);
@@ -94,8 +99,7 @@ std::string record_json(const Scenario& scenario, const RunOutcome& outcome,
   w.member("verdict", name_of(outcome.verdict));
   describe(w);
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
-  if (const std::string programs = programs_digest(scenario); !programs.empty())
-    w.member("program_digest", programs);
+  write_program_identity(w, scenario, outcome);
   w.key("prefixes");
   write_prefixes(w, outcome.prefixes, 512);
   std::string resolved = resolved_json(scenario);
@@ -223,7 +227,9 @@ std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
 
 Comparison compare(const Repro& expected, const RunOutcome& outcome) {
   Comparison result;
-  result.same_program = expected.program_digest == programs_digest(expected.scenario);
+  result.changed_files = changed_program_files(expected.program_files, outcome);
+  result.same_program =
+      result.changed_files.empty() && expected.program_digest == programs_digest(expected.scenario);
   result.same_fingerprint = expected.fingerprint == outcome.fingerprint;
   const std::string property =
       outcome.violations.empty() ? std::string() : outcome.violations.front().property;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/output/files/program_files.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -22,6 +23,7 @@ struct Repro {
   std::string program_digest = {};  // as recorded; see programs_digest()
   std::string sentence = {};        // of the violation
   std::string code = {};            // See Violation::code. Older files have none.
+  ProgramFiles program_files = {};
 };
 
 // repro.json of a run that was violated.
@@ -66,6 +68,7 @@ std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
 // The comparison of a replay with its expected result.
 struct Comparison {
   bool same_program = true;  // the files of the scenario's programs are the recorded ones
+  std::vector<std::string> changed_files;  // See changed_program_files().
   bool same_fingerprint = false;
   bool same_violation = false;  // the same verdict, and the same property broke first
   // The runs diverge between these event numbers. Both are equal if the place is unknown.

@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/base/wide.h"
 #include "sim/measure/latency.h"
+#include "sim/output/files/program_files.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/version.h"
 #include "sim/output/result.h"
@@ -222,8 +223,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.member("as_expected", outcome.as_expected && outcome.missed.empty());
   if (!outcome.missed.empty()) write_json(w.key("missed"), outcome.missed);
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
-  if (const std::string programs = programs_digest(scenario); !programs.empty())
-    w.member("program_digest", programs);
+  write_program_identity(w, scenario, outcome);
   w.key("reasons");
   write_json(w, outcome.reasons);
   w.key("notes");

@@ -16,6 +16,8 @@ struct ProgramReport {
   std::map<std::string, bool> is_used;
   std::set<Note> warnings;
   std::set<std::string> executed;  // the real paths of the programs and scripts that have run
+  // These are the absolute paths of all real files that the nodes have used, libraries too.
+  std::set<std::string> read_files;
   // If this is set after the first start, sweeps also duplicate and reorder datagrams.
   bool uses_udp = false;
 };

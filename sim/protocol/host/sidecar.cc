@@ -67,6 +67,10 @@ class WithSidecar final : public ProcessWrapper {
   std::uint64_t bytes_held() const override {
     return inner_->bytes_held() + sidecar_->bytes_held();
   }
+  void add_to(ProgramReport& report) const override {
+    inner_->add_to(report);
+    sidecar_->add_to(report);
+  }
   void see_flush(Duration took) override {
     inner_->see_flush(took);
     sidecar_->see_flush(took);

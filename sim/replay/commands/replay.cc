@@ -36,6 +36,15 @@ std::string sentence(const Repro& expected, const RunOutcome& outcome, const Com
   return (compared.same_program ? "not reproduced" : other) + why;
 }
 
+Note changed_files_note(std::vector<std::string> paths) {
+  constexpr std::size_t max_shown = 8;
+  if (const std::size_t count = paths.size(); count > max_shown) {
+    paths.resize(max_shown);
+    paths.push_back(formatted("and {} more, which --json lists", count - max_shown));
+  }
+  return {"program_files_changed", "changed since the recording: " + visible(utf8(joined(paths)))};
+}
+
 std::string sentence(const Altered& altered) {
   return formatted("{} is not what this run writes: line {} differs", altered.file,
                    with_commas(altered.line));
@@ -49,7 +58,12 @@ ResultRow comparison_row(const Repro& expected, const RunOutcome& outcome,
       {"reproduced", compared.same_fingerprint},  {"same_violation", compared.same_violation},
       {"expected", to_hex(expected.fingerprint)}, {"fingerprint", to_hex(outcome.fingerprint)},
       {"verdict", name_of(outcome.verdict)},      {"altered", list_cell(files)}};
-  if (!compared.same_program) row.emplace_back("same_program", false);
+  if (!compared.same_program) {
+    std::vector<ResultRow> changed;
+    for (const std::string& path : compared.changed_files)
+      changed.push_back({{"file", utf8(path)}});
+    row.insert(row.end(), {{"same_program", false}, {"changed", list_cell(changed)}});
+  }
   if (!compared.same_fingerprint)
     row.insert(row.end(), {{"diverged_after", compared.diverged_after},
                            {"diverged_before", compared.diverged_before}});
@@ -220,10 +234,21 @@ ExitCode execute_replay(const Arguments& arguments) {
   if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
       std::filesystem::is_directory(path, ignored)) {
     altered = find_altered(path);
+    // The summary lists the files that were read, and another machine may have further ones.
+    if (repro->program_files != program_files_of(outcome)) {
+      std::erase_if(altered, [](const Altered& each) {
+        return each.file.ends_with("summary.json") || each.file.ends_with("repro.json");
+      });
+      result.notes.push_back({"other_program_files",
+                              "the programs have read other files than were recorded, so "
+                              "summary.json and repro.json were not compared"});
+    }
     if (std::erase_if(altered, [](const Altered& each) { return each.line == 0; }) > 0)
       result.notes.push_back(
           {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
   }
+  if (!compared.changed_files.empty())
+    result.notes.push_back(changed_files_note(compared.changed_files));
   result.data = comparison_row(*repro, outcome, compared, altered);
   // The text has this sentence in its listing, because only a verdict gives a headline a color.
   const std::string headline = sentence(*repro, outcome, compared);

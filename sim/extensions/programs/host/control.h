@@ -48,10 +48,11 @@ enum {
   control_executed = -17,  // A process runs the machine's file with this real path.
   // The node asks whether it may see a file of the machine, and gives its path and its real path.
   control_look = -18,
-  control_real_change = -19,  // The node tries to change the machine's file with this path.
-  control_warning = -20,      // A note's message and its code take the place of the two paths.
-  control_socket_file = -21,  // The empty file with the inode `number` stands for a unix socket.
-  control_unknown_call = -22  // The system call with the name `text` has failed with ENOSYS.
+  control_real_change = -19,   // The node tries to change the machine's file with this path.
+  control_warning = -20,       // A note's message and its code take the place of the two paths.
+  control_socket_file = -21,   // The empty file with the inode `number` stands for a unix socket.
+  control_unknown_call = -22,  // The system call with the name `text` has failed with ENOSYS.
+  control_read_real = -23      // The program opens or runs the machine's file with this real path.
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.

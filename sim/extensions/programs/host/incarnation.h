@@ -45,6 +45,7 @@ class HostedIncarnation {
   // Holds what the current step has to report.
   ProgramReport& report() { return report_; }
   std::vector<std::string> take_opened_files() { return files_.take_opened(); }
+  std::vector<std::string> take_read_files() { return program_.take_read_files(); }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }

@@ -82,6 +82,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
 void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
   const Guest guest =
       launch.server.empty() ? guest_of_program(launch) : guest_of_server(launch, setup);
+  directory_ = guest.directory;
   Descriptor shim, host;
   open_image(shim, shim_image, library_descriptor);
   open_image(host, host_image, host_descriptor);
@@ -250,6 +251,8 @@ void Stepper::serve_files(const ControlQuestion& question) {
       return files_.note_opening(path);
     case control_executed:
       return real_files_.note_execution(path);
+    case control_read_real:
+      return read_files_.push_back((directory_ / path).lexically_normal());
     case control_look:
       now_.result = real_files_.is_visible(path, second_path, question.size);
       return;

@@ -2,6 +2,7 @@
 // host or, where that cannot run, the preloaded library.
 #pragma once
 
+#include <filesystem>
 #include <optional>
 
 #include "sim/extensions/programs/child.h"
@@ -29,6 +30,8 @@ class Stepper {
   // After an error of run(): all that it would have returned.
   std::string take_output() { return std::exchange(output_, {}); }
 
+  // See Channel::take_read_files().
+  std::vector<std::string> take_read_files() { return std::exchange(read_files_, {}); }
   // The names of the system calls that the host does not know, and that the program has made.
   const std::set<std::string>& unknown_calls() const { return unknown_calls_; }
 
@@ -75,7 +78,9 @@ class Stepper {
   long long counted_since_ = 0;
   long long logged_at_ = 0;
   std::string buffer_ = std::string(std::size_t{max_deferred_bytes} + max_attachment, '\0');
-  std::string_view attached_;  // the bytes after the last question
+  std::string_view attached_;        // the bytes after the last question
+  std::filesystem::path directory_;  // The host runs in this real folder.
+  std::vector<std::string> read_files_;
   std::set<std::string> unknown_calls_;
   std::string input_;
   std::string output_;

@@ -48,6 +48,9 @@ class ThreadedChannel final : public Channel {
   SocketOrders take_socket_orders() override {
     return incarnation_ ? incarnation_->sockets().take_orders() : SocketOrders();
   }
+  std::vector<std::string> take_read_files() override {
+    return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
+  }
   std::string_view log() const override { return log_; }
 
  private:

@@ -83,6 +83,7 @@ class NodeIncarnation {
     if (std::exchange(is_shown_as_starting_, is_starting) != is_starting)
       answer.key("state").raw(is_starting ? R"({"starting":true})" : "{}");
   }
+  std::vector<std::string> take_read_files() { return program_.take_read_files(); }
   std::string take_log() { return program_.take_log(); }
   std::string inspect() { return program_.inspect(); }
   std::string cache() { return program_.cache(); }
@@ -258,6 +259,9 @@ class Bridge final : public external::Channel {
     throw;
   }
 
+  std::vector<std::string> take_read_files() override {
+    return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
+  }
   std::string_view log() const override { return log_; }
 
   // The node's own mistakes are left to the run, which reports them with a story.

@@ -113,9 +113,11 @@ static long read_head(const char* name, char head[longest_first_line]) {
   head[size] = 0;
   if (own_type(&command.file) != 0) {
     note_opening(&command.file);
-  } else if (simulator.is_server) {
-    ask_about((struct ControlQuestion){.what = control_executed}, command.file.shared.chars, "");
+    return 0;
   }
+  note_reading(command.file.shared.chars);
+  if (simulator.is_server)
+    ask_about((struct ControlQuestion){.what = control_executed}, command.file.shared.chars, "");
   return 0;
 }
 

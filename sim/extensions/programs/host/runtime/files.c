@@ -24,6 +24,12 @@ void note_opening(const Path* path) {
     ask_about((struct ControlQuestion){.what = control_opened}, path->guest.chars, "");
 }
 
+void note_reading(const char* real_path) {
+  // The host's own files lie in /proc.
+  if (!starts_with(real_path, "/proc/"))
+    ask_about((struct ControlQuestion){.what = control_read_real}, real_path, "");
+}
+
 long refuse_special_file(void) {
   warn(
       "special_file_refused",
@@ -136,6 +142,7 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   const long file = KERNEL(open, visible_file(&path), flags);
   struct stat status;
   if (file < 0 || KERNEL(fstat, file, &status) != 0) return file;
+  if (S_ISREG(status.st_mode)) note_reading(path.shared.chars);
   if (!S_ISDIR(status.st_mode)) return adopt(file, path.is_in_project ? project_file : shared_file);
   if (adopt(file, directory) < 0) return -EMFILE;
   descriptors[file].inode = own_inode(&path);

@@ -374,6 +374,8 @@ long inode_of(int descriptor);
 long refuse_change(const Path* path);
 // Tells the simulator that a server uses one of its own files.
 void note_opening(const Path* path);
+// Tells the simulator that the guest uses one of the machine's files.
+void note_reading(const char* real_path);
 // Tells the simulator of a change, if the file is private.
 void note_change(int descriptor, struct ControlQuestion change);
 // Starts a sync, and returns its ticket or an error. The ticket 0 needs no waiting.
