@@ -110,6 +110,7 @@ WakeDelay wake(const CrashLoop& loop, FaultContext& context) {
 
 WakeDelay begin(const GracefulStop& stop, FaultContext& context) {
   for (const NodeId node : nodes_of(stop.nodes)) {
+    if (!stop.version.empty()) context.world.choose_version(node, stop.version);
     context.world.stop(node, stop.grace);
     context.applied().nodes_held_down.push_back(node);
   }

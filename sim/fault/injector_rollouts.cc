@@ -92,7 +92,8 @@ void FaultInjector::stop_next_node(Rollout& rollout, World& world) {
   stop.id.clear();
   stop.at = world.now();
   stop.after_event = world.last_event().value;
-  stop.action = GracefulStop{Selector::of({rollout.node}), rollout.options().grace};
+  stop.action = GracefulStop{Selector::of({rollout.node}), rollout.options().grace,
+                             rollout.options().version};
   Firing firing = origins_[rollout.applied_index];
   firing.is_part_of_rollout = true;
   apply(stop, firing, world);

@@ -113,6 +113,7 @@ struct CrashLoop {
 struct GracefulStop {
   Selector nodes;
   Duration grace = default_grace_period;
+  std::string version = {};
   static constexpr std::string_view name = "stop";
   static constexpr FaultProperties properties{.phrase = "{} got SIGTERM"};
   static constexpr std::string_view doc =
@@ -123,7 +124,10 @@ struct GracefulStop {
       Fields{field("nodes", &GracefulStop::nodes, "The nodes to stop.").needed(),
              field("grace", &GracefulStop::grace,
                    "A node that still runs after this time is killed; 0s kills it without SIGTERM.")
-                 .at_least(0)};
+                 .at_least(0),
+             field("version", &GracefulStop::version,
+                   "For real servers: the member of their group's `versions` that the nodes run "
+                   "from their next start on. By default each keeps its version.")};
 };
 
 BALLAST_ENUM(RestartOrder, ascending, descending, leader_last, leader_first);
@@ -136,6 +140,7 @@ struct RollingRestart {
   Duration down = 1_s;
   RestartGate wait_until = RestartGate::ready;
   Duration wait{};
+  std::string version = {};
   static constexpr std::string_view name = "rolling_restart";
   static constexpr FaultProperties properties{.instant = true};
   static constexpr std::string_view doc =
@@ -153,7 +158,9 @@ struct RollingRestart {
             "The next stop waits until the node has started; is ready (a real server meets its "
             "`ready`, a node without a disk has recovered); or has also caught up (it has the "
             "entries that were committed before its start, and needs no snapshot)."),
-      field("wait", &RollingRestart::wait, "A fixed wait that follows `wait_until`.").at_least(0)};
+      field("wait", &RollingRestart::wait, "A fixed wait that follows `wait_until`.").at_least(0),
+      field("version", &RollingRestart::version,
+            "As for `stop`. This makes it a rolling upgrade.")};
   bool asks_for_leader() const {
     return order == RestartOrder::leader_last || order == RestartOrder::leader_first;
   }

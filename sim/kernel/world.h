@@ -101,6 +101,8 @@ class World {
   // keeps all that was written, and refuses connections. A paused node gets the signal when it
   // resumes.
   void stop(NodeId node, Duration grace);
+  // See Process::choose_version().
+  void choose_version(NodeId node, std::string_view version);
   // Boots a crashed node: its durable records are recovered, then it starts. No effect while up. A
   // node that finds a record of its journal unreadable refuses, and stays down.
   // A node that is still stopping is killed first.

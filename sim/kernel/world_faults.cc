@@ -52,6 +52,11 @@ void World::stop(NodeId id, Duration grace) {
   at(id).begin_stop(grace, std::nullopt, last_event(), scheduler_);
 }
 
+void World::choose_version(NodeId id, std::string_view version) {
+  fold(fingerprint_, version);
+  at(id).process->choose_version(version);
+}
+
 void World::schedule_exit(NodeId id, EventId step) {
   if (!at(id).is_stopping()) return;
   scheduler_.schedule(

@@ -455,6 +455,9 @@ class CrossValidator {
       check_timer(fault, *fire);
     } else if (const auto* rolling = fault.action.get_if<RollingRestart>()) {
       check_rolling_restart(fault, *rolling);
+      check_version(fault, rolling->nodes, rolling->version);
+    } else if (const auto* stop = fault.action.get_if<GracefulStop>()) {
+      check_version(fault, stop->nodes, stop->version);
     } else if (const auto* restart = fault.action.get_if<Restart>()) {
       for (const Selector::Part& part : restart->nodes.parts) {
         const bool by_role = !part.node && part.group.empty();
@@ -465,6 +468,45 @@ class CrossValidator {
                   " is up; name nodes, or \"any\" of those that are down, or \"all\"");
       }
     }
+  }
+
+  // Returns the nodes that a selector may pick. REQUIRES that it does not have the role trigger.
+  std::vector<NodeId> candidates_of(Selector selector) const {
+    for (Selector::Part& part : selector.parts) {
+      if (!part.node && part.group.empty()) part.group = scenario_.groups.front().name;
+    }
+    return members_of(selector);
+  }
+
+  void check_version(const Fault& fault, const Selector& nodes, const std::string& version) {
+    if (version.empty()) return;
+    const std::string subject =
+        formatted("{}: the version {}", name_of(fault.action), in_quotes(version));
+    if (std::ranges::any_of(nodes.parts, [](const auto& part) { return part.is(Role::trigger); })) {
+      wrong(ErrorCode::conflict, fault.where,
+            subject + " cannot go to the trigger, whose group is unknown; name nodes or a group");
+      return;
+    }
+    std::vector<NodeId> targets = candidates_of(nodes);
+    std::uint32_t last = 0;
+    for (const NodeGroup& group : scenario_.groups) {
+      last += group.count;
+      if (std::erase_if(targets, [&](NodeId node) { return node.value <= last; }) == 0) continue;
+      std::vector<std::string_view> known;
+      if (group.program)
+        known.assign(group.program->versions.begin(), group.program->versions.end());
+      if (std::ranges::count(known, version) > 0) continue;
+      wrong(
+          ErrorCode::wrong_value, fault.where,
+          formatted(
+              "{} is not in nodes.{}.versions; {}", subject, group.name,
+              known.empty()
+                  ? R"(only a real server can have that key, as in "versions": {"new": {"server": "./new"}})"
+                  : "expected " + one_of(known)),
+          closest(version, known));
+    }
+    if (!targets.empty())
+      wrong(ErrorCode::conflict, fault.where, subject + " cannot go to a client");
   }
 
   void refuse_catch_up(const Fault& fault, const std::string& subject) {
@@ -482,10 +524,7 @@ class CrossValidator {
     if (named.parts.empty() && rolling.wait_until == RestartGate::caught_up &&
         !scenario_.any_has(Ability::visible_log))
       return refuse_catch_up(fault, "the scenario");
-    for (Selector::Part& part : named.parts) {
-      if (!part.node && part.group.empty()) part.group = scenario_.groups.front().name;
-    }
-    const std::vector<NodeId> targets = members_of(named);
+    const std::vector<NodeId> targets = candidates_of(named);
     std::uint32_t first = 1;
     const auto check_group = [&](std::string_view name, std::uint32_t count, bool may_show_log,
                                  bool may_have_leader) {

@@ -376,6 +376,7 @@ struct ProgramInfo {
   std::uint64_t digest = 0;                // of its files
   const ClientDialect* dialect = nullptr;  // null for Ballast's own protocol
   std::string_view decided_line = {};      // states the fact `decided`, in the program's language
+  std::vector<std::string> versions = {};  // A stop can bring a real server back as one of these.
 };
 
 // Nodes that run the same algorithm.

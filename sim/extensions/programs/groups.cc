@@ -354,6 +354,10 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
                    .dialect = launch.server.empty() ? external::find_dialect(launch.protocol)
                                                     : &external::socket_dialect(),
                    .decided_line = decided_line(launch)};
+  if (const external::ServerSpec* server = program->server()) {
+    for (const auto& version : server->versions.members)
+      group.program->versions.push_back(version.key);
+  }
   group.abilities = abilities_of(*program);
   group.algorithm = &program->algorithm();
   group.config = group.algorithm->config.defaults;

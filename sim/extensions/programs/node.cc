@@ -82,8 +82,12 @@ class ProgramNode final : public Process {
       write_changes(w.key("machine").begin_object().member("uptime", booted_.ns).key("cache"),
                     std::exchange(cache_, {}));
       w.key("attributes").raw(attributes_);
-      if (TemplateUse unused; settings_.site)
-        write_json(w.key("setup"), settings_.site->setup_of(context.self, settings_, unused));
+      if (settings_.site) {
+        write_json(w.key("setup"), settings_.site->setup_for_start(context.self, settings_,
+                                                                   installed_version_, version_));
+      }
+      if (std::exchange(installed_version_, version_) != version_)
+        w.member("new_version", version_);
       w.end_object();
       running_as_ = context.self;
     }
@@ -134,6 +138,7 @@ class ProgramNode final : public Process {
     ask(w, context);
     return true;
   }
+  void choose_version(std::string_view name) override { version_ = name; }
   bool is_ready() const override { return !get(parsed(state_), "starting").truth; }
 
   // A client's own program is a sidecar, and leaves the answers to the client.
@@ -175,7 +180,10 @@ class ProgramNode final : public Process {
   void crash(std::uint64_t durable) override {
     dropped_ = std::min(dropped_, durable);
     const bool is_wipe = !running_as_ && durable == 0 && journal_size() > 0;
-    if (is_wipe) attributes_ = "[]";
+    if (is_wipe) {
+      attributes_ = "[]";
+      installed_version_.clear();
+    }
     if (running_as_) keep_cache(durable);
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
@@ -377,6 +385,8 @@ class ProgramNode final : public Process {
   Time booted_;  // on the monotonic clock
   std::string state_ = "{}";
   std::string event_;
+  // The next start runs `version_`, and the disk has the files of the other; see Site::setup_of().
+  std::string version_, installed_version_;
   SocketBridge sockets_;
   std::vector<LogLine> log_;  // of the last step
   ProgramReport report_;

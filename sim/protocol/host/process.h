@@ -68,6 +68,8 @@ class Process {
   virtual void fire(std::uint32_t timer, StepContext& context) = 0;
   // Handles SIGTERM. Returns false if the process has no handler, and so ends at once.
   virtual bool stop(StepContext&) { return false; }
+  // For a real server: makes it run this one of its group's `versions` from its next start on.
+  virtual void choose_version(std::string_view /*name*/) {}
   // Whether the process has completed its start, including the recovery of its state.
   virtual bool is_ready() const { return remembers(); }
   // Whether the process goes on after a failed write. If so, write_failed() removes the last

@@ -19,6 +19,7 @@ class ProcessWrapper : public Process {
   }
   void fire(std::uint32_t timer, StepContext& context) override { inner_->fire(timer, context); }
   bool stop(StepContext& context) override { return inner_->stop(context); }
+  void choose_version(std::string_view name) override { inner_->choose_version(name); }
   bool is_ready() const override { return inner_->is_ready(); }
   bool handles_write_errors() const override { return inner_->handles_write_errors(); }
   void write_failed(std::uint64_t records, StepContext& context) override {

@@ -60,6 +60,8 @@ std::vector<std::string> entries_of(const external::Launch& launch) {
   if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
   if (const auto real_files = real_files_of(launch); !real_files.empty())
     write_json(w.key("real_files"), real_files);
+  if (const auto commands = external::commands_of_versions(launch); !commands.empty())
+    write_json(w.key("versions"), commands);
   for (const auto& [path, text] : external::files_with_code(launch))
     w.member("text of " + path, text);
   std::vector<std::string> entries{line + '}'};

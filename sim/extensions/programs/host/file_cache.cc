@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
@@ -137,6 +138,25 @@ FileCache::FileCache(const MachineSetup& setup, const std::vector<FileChange>& d
     file.size = std::max<std::uint64_t>(file.size, change.at + change.bytes.size());
   }
   for (FileChange& change : cached) cache(std::move(change));
+  for (const InstalledFile& file : setup.replaced_files) replace(file);
+}
+
+// A new file takes the name, whatever the server has done to the old one. No power loss undoes
+// that.
+void FileCache::replace(const InstalledFile& file) {
+  const std::string real = folder_ + file.path;
+  unlink(real.c_str());
+  if (!(std::ofstream(real, std::ios::binary) << file.text << std::flush)) {
+    throw ProgramError{
+        not_covered,
+        formatted(": its new version needs the file {}, but there is no place for it any more",
+                  for_people(file.path))};
+  }
+  // The earlier changes of names must not come back after this one, or be lost before it.
+  for (FileChange& change : cache_[0]) change.made = now_ - writeback_age;
+  set_wall_time(first_attributes(0, false).modified);
+  note_copy(file.path, file.text.starts_with("#!") ? 0755 : 0644);
+  unopened_[number_of(inode_at(real))] = file.key;
 }
 
 FileCache::~FileCache() {

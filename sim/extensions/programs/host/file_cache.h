@@ -90,6 +90,7 @@ class FileCache {
   FileCache();
   void require_written(bool succeeded) const;
   std::vector<FileChange> install(const std::vector<InstalledFile>& files);
+  void replace(const InstalledFile& file);
   void touch(std::int64_t inode);
   void restore_names(const std::vector<FileChange>& changes);
   std::uint64_t number_of(std::int64_t inode) const;

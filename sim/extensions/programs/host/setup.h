@@ -53,7 +53,11 @@ struct MachineSetup {
   std::vector<InstalledFile> files;
   FileSystem file_system = FileSystem::posix;
   std::vector<std::string> real_files = {};  // as the scenario names them
-  BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files);
+  // An upgrade writes these just before the start. `files` stays as at the first start, because the
+  // journal holds the changes since then.
+  std::vector<InstalledFile> replaced_files = {};
+  BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files,
+                   replaced_files);
 };
 
 }  // namespace ballast::external

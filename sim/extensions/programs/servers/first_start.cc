@@ -3,9 +3,10 @@
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/command/load.h"
+#include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/scenario.h"
-#include "sim/extensions/programs/servers/spec.h"
+#include "sim/extensions/programs/servers/site.h"
 #include "sim/output/files/output.h"
 #include "sim/protocol/host/program_report.h"
 #include "sim/run/program_notes.h"
@@ -130,6 +131,25 @@ class FirstStart final : public Observer {
   bool good_ = true;
 };
 
+// A later version may need the data of an earlier one, so it gets no start of its own.
+bool find_executables_of_versions(const Scenario& scenario, const NodeGroup& group, Reader& r) {
+  if (!group.program || group.program->versions.empty()) return true;
+  const Site site(scenario.peers_of(group));
+  const NodeId node = site.nodes_of(group.name).front();
+  const Settings& settings = *settings_of(group.config_of(node));
+  bool good = true;
+  for (const std::string& version : group.program->versions) {
+    try {
+      guest_of_server(settings.program->launch(),
+                      site.setup_for_start(node, settings, {}, version));
+    } catch (const ProgramError& error) {
+      good = r.error(ErrorCode::program_failed, group.at,
+                     formatted("nodes.{}.versions.{}: {}", group.name, version, error.text()));
+    }
+  }
+  return good;
+}
+
 }  // namespace
 
 // The seed is fixed, so that all runs of a scenario get the same answer.
@@ -142,7 +162,10 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
   if (idle.workload) idle.workload->final_reads.reset();
   FirstStart start(idle, r);
   const std::optional<Duration> ready = start.run();
-  if (!ready) return std::nullopt;
+  bool good = ready.has_value();
+  for (const NodeGroup& group : scenario.groups)
+    good = find_executables_of_versions(scenario, group, r) && good;
+  if (!good) return std::nullopt;
   for (NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
     const ProgramReport report = start.report_of(group.name);

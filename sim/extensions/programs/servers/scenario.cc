@@ -34,6 +34,10 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
   for (const NodeId node : site.nodes_of(group.name)) {
     const Settings& settings = *settings_of(group.config_of(node));
     site.setup_of(node, settings, use);
+    for (const auto& version : spec.versions.members) {
+      site.setup_of(node, settings, use, version.key);
+      for (const auto& option : version.value.config.members) variables.insert(option.key);
+    }
     use.wants_placeholders = false;
     for (const Value& option : settings.options.children) variables.insert(option.key);
   }
@@ -68,6 +72,25 @@ bool strikes_by_role(const Scenario& scenario) {
   return asks && !scenario.has_random_faults;
 }
 
+// A placeholder that only a version sets would reach the other versions with its braces.
+void check_version_values(const Scenario& scenario, const NodeGroup& group,
+                          std::vector<std::string>& problems) {
+  const Site site(scenario.peers_of(group));
+  const NodeId node = site.nodes_of(group.name).front();
+  TemplateUse unused;
+  const MachineSetup first = site.setup_of(node, *settings_of(group.config_of(node)), unused);
+  std::string texts = first.command;
+  for (const InstalledFile& file : first.files) texts += file.text;
+  for (const auto& version : server_in(group.config)->versions.members) {
+    for (const auto& option : version.value.config.members) {
+      if (filled_in(texts, {{option.key, ""}}) == texts) continue;
+      problems.push_back(
+          formatted(".versions.{} sets {}, so \"config\" needs the value that it has before",
+                    version.key, in_quotes(option.key)));
+    }
+  }
+}
+
 // Each result continues a sentence about the group.
 std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group) {
   std::vector<std::string> problems;
@@ -78,6 +101,7 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
         R"( gets the workload, so it must be a server with a "client", such as "redis")");
   if (spec != nullptr) {
     check_templates(scenario, group, problems);
+    check_version_values(scenario, group, problems);
     if (scenario.network.uses(Transport::datagram))
       problems.emplace_back(
           " is a real server, so all links need the transport tcp, beside which UDP works too");

@@ -69,6 +69,7 @@ class ServerChannel final : public Channel {
     add_placeholder_values(launch, get(event, "options"));
     incarnation_.emplace(launch, event);
     seen_ = {};
+    new_version_ = get(get(event, "machine"), "new_version").text;
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
     if (error.lacks_executable && !package.empty())
@@ -104,6 +105,13 @@ class ServerChannel final : public Channel {
     std::string log;
     JsonWriter lines(log);
     lines.begin_array();
+    if (const std::string version = std::exchange(new_version_, {}); !version.empty()) {
+      note_use(unstarted(version));
+      lines.begin_array()
+          .value("Ballast starts the version " + visible(version))
+          .value(true)
+          .end_array();
+    }
     w.key("effects").begin_array();
     while (!output.empty()) {
       std::string line = utf8(take_line(output).substr(0, longest_log_line));
@@ -189,6 +197,7 @@ class ServerChannel final : public Channel {
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
+  std::string new_version_;  // The log of the next answer begins with this change of version.
   std::string answer_;
 };
 

@@ -28,24 +28,38 @@ void collect_placeholders(std::string_view text, std::set<std::string>& names) {
   }
 }
 
-std::string placeholder_text(const Value& option) {
-  return option.is(Value::Kind::string) ? option.text : to_json(option);
+// Returns the command of the group, and those of its versions.
+std::vector<std::string> commands_of(const Launch& launch) {
+  std::vector<std::string> commands = commands_of_versions(launch);
+  commands.insert(commands.begin(), launch.command);
+  return commands;
 }
 
 void add_placeholder_value(Launch& launch, const std::string& name, const Value& value) {
   const std::pair entry{name, placeholder_text(value)};
   if (std::ranges::count(launch.values, entry) > 0) return;
-  std::string code = launch.command;
+  std::string code = joined(commands_of(launch));
   for (const auto& [path, text] : files_with_code(launch)) code += text;
   if (code.find('{' + name + '}') != none) launch.values.push_back(entry);
 }
 
 }  // namespace
 
+std::vector<std::string> commands_of_versions(const Launch& launch) {
+  std::vector<std::string> commands;
+  if (launch.server.empty()) return commands;
+  for (const ServerSpec spec = server_of(launch); const auto& version : spec.versions.members) {
+    if (!version.value.server.empty()) commands.push_back(version.value.server);
+  }
+  return commands;
+}
+
 std::map<std::string, std::string> files_with_code(const Launch& launch) {
   std::map<std::string, std::string> texts;
   if (launch.server.empty()) return texts;
-  const bool is_known = !package_of(server_name(launch)).empty();
+  const bool is_known = std::ranges::none_of(commands_of(launch), [](const std::string& command) {
+    return package_of(server_name({command})).empty();
+  });
   for (const ServerSpec spec = server_of(launch);
        const auto& [path, lines, at] : spec.files.members) {
     if (!is_known || lines.text.starts_with("#!")) texts[path] = lines.text;
@@ -62,19 +76,24 @@ void add_all_placeholder_values(Launch& launch, const Value& group) {
   for (const Value& values : get(group, "vary").children) {
     for (const Value& value : values.children) add_placeholder_value(launch, values.key, value);
   }
-  for (const Value& variant : get(group, "variants").children)
-    add_placeholder_values(launch, get(variant, "config"));
+  for (const char* key : {"variants", "versions"}) {
+    for (const Value& each : get(group, key).children)
+      add_placeholder_values(launch, get(each, "config"));
+  }
 }
 
 std::vector<std::string> possible_commands(const Launch& launch) {
   std::map<std::string, std::string> first;
   for (const auto& [name, value] : launch.values) first.try_emplace(name, value);
-  std::vector<std::string> commands{filled_in(launch.command, first)};
-  for (const auto& [name, value] : launch.values) {
-    if (first[name] == value || launch.command.find('{' + name + '}') == none) continue;
-    std::map<std::string, std::string> other = first;
-    other[name] = value;
-    commands.push_back(filled_in(launch.command, other));
+  std::vector<std::string> commands;
+  for (const std::string& command : commands_of(launch)) {
+    commands.push_back(filled_in(command, first));
+    for (const auto& [name, value] : launch.values) {
+      if (first[name] == value || command.find('{' + name + '}') == none) continue;
+      std::map<std::string, std::string> other = first;
+      other[name] = value;
+      commands.push_back(filled_in(command, other));
+    }
   }
   return commands;
 }
@@ -237,7 +256,8 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& se
   return files;
 }
 
-MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& use) const {
+MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& use,
+                            std::string_view version) const {
   const Launch& launch = settings.program->launch();
   const ServerSpec* spec = settings.program->server();
   std::map<std::string, std::string> variables;
@@ -247,17 +267,37 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   for (const Value& option : settings.options.children) {
     if (spec != nullptr) variables[option.key] = placeholder_text(option);
   }
+  std::string command = launch.command;
+  if (!version.empty()) {
+    const VersionSpec& changes = *spec->versions.find(version);
+    if (!changes.server.empty()) command = changes.server;
+    for (const auto& each : changes.config.members) variables[each.key] = each.value.text;
+  }
   const auto fill = [&](std::string_view text) {
     if (use.wants_placeholders) collect_placeholders(text, use.placeholders);
     return expand(filled_in(text, variables), node, use);
   };
-  MachineSetup setup{name_of_node(node), fill(launch.command), addresses_,
+  MachineSetup setup{name_of_node(node), fill(command), addresses_,
                      system_files(node, server_name(launch))};
   if (spec == nullptr) return setup;
   setup.file_system = spec->file_system;
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
   setup.real_files = spec->real_files;
+  return setup;
+}
+
+MachineSetup Site::setup_for_start(NodeId node, const Settings& settings,
+                                   std::string_view installed, std::string_view version) const {
+  TemplateUse unused;
+  MachineSetup setup = setup_of(node, settings, unused);
+  if (version.empty()) return setup;
+  const MachineSetup before = setup_of(node, settings, unused, installed);
+  const MachineSetup after = setup_of(node, settings, unused, version);
+  setup.command = after.command;
+  for (std::size_t i = 0; i < after.files.size(); ++i) {
+    if (after.files[i].text != before.files[i].text) setup.replaced_files.push_back(after.files[i]);
+  }
   return setup;
 }
 

@@ -13,6 +13,9 @@ namespace ballast::external {
 // Replaces each {NAME} that `values` has. All other braces stay, and so does ${NAME}.
 std::string filled_in(std::string_view text, const std::map<std::string, std::string>& values);
 
+// The commands that a server's `versions` have in place of its own.
+std::vector<std::string> commands_of_versions(const Launch& launch);
+
 // The texts of those `files` that may be run, by their paths. Only if the command is a server that
 // Ballast knows are the files without a #! line taken for its configuration.
 std::map<std::string, std::string> files_with_code(const Launch& launch);
@@ -20,9 +23,10 @@ std::map<std::string, std::string> files_with_code(const Launch& launch);
 // Adds the members of a `config` to Launch::values, if the command or such a file has their
 // placeholders.
 void add_placeholder_values(Launch& launch, const Value& config);
-// The same for the `config`, `vary` and `variants` of a group that has not been validated yet.
+// The same for the `config`, `vary`, `variants` and `versions` of a group that has not been
+// validated yet.
 void add_all_placeholder_values(Launch& launch, const Value& group);
-// The command with the first value of each placeholder, and then with each other value in turn.
+// Each command with the first value of each placeholder, and then with each other value in turn.
 // The names and addresses of nodes remain placeholders.
 std::vector<std::string> possible_commands(const Launch& launch);
 
@@ -47,8 +51,13 @@ class Site {
   // Takes the name or the address of a server; none for any other.
   NodeId resolve(const std::string& host, Port port) const;
 
-  // The machine of a node, with its command and files filled in.
-  MachineSetup setup_of(NodeId node, const Settings& settings, TemplateUse& use) const;
+  // The machine of a node, with its command and files filled in. A version is one of the group's
+  // `versions`, or empty for the group's own command and configuration.
+  MachineSetup setup_of(NodeId node, const Settings& settings, TemplateUse& use,
+                        std::string_view version = {}) const;
+  // The machine of a node that starts `version`, while its disk has the files of `installed`.
+  MachineSetup setup_for_start(NodeId node, const Settings& settings, std::string_view installed,
+                               std::string_view version) const;
 
  private:
   std::string add_host(const std::string& host, const std::string& owner);

@@ -139,6 +139,21 @@ bool check_coverage(const ServerSpec& spec, Reader& r) {
                            spec.coverage.members.size(), max_goals));
 }
 
+bool check_versions(const ServerSpec& spec, Reader& r) {
+  const Reader::Level level = r.enter("versions");
+  bool good = true;
+  for (const auto& [name, version, at] : spec.versions.members) {
+    if (name.empty()) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{} has an empty name; expected one such as \"3.5\"", r.path()));
+    } else if (!version.server.empty() && !has_words(version.server)) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{}.{}.server is blank, or lacks a closing quote", r.path(), name));
+    }
+  }
+  return good;
+}
+
 }  // namespace
 
 bool read(const Value& v, Regex& out, Reader& r, const Limits&) {
@@ -156,6 +171,19 @@ bool read(const Value& v, FileLines& out, Reader& r, const Limits&) {
 
 TypeInfo make_type_info(Type<FileLines>, const Limits&) {
   return TypeInfo::one_of({type_info<std::string>(), type_info<std::vector<std::string>>()});
+}
+
+std::string placeholder_text(const Value& value) {
+  return value.is(Value::Kind::string) ? value.text : to_json(value);
+}
+
+bool read(const Value& v, PlaceholderValue& out, Reader&, const Limits&) {
+  out.text = placeholder_text(v);
+  return true;
+}
+
+TypeInfo make_type_info(Type<PlaceholderValue>, const Limits&) {
+  return TypeInfo::one_of({type_info<std::string>(), type_info<std::int64_t>(), type_info<bool>()});
 }
 
 bool read(const Value& v, ClientSpec& out, Reader& r, const Limits&) {
@@ -190,6 +218,7 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   bool good = read(given, spec, r);
   good = check_facts(spec, r) && good;
   good = check_coverage(spec, r) && good;
+  good = check_versions(spec, r) && good;
   if (!history::parse_consistency(spec.consistency)) {
     const Reader::Level level = r.enter("consistency");
     good = r.wrong(get(given, "consistency"), "a model of `ballast list consistency`");
@@ -224,6 +253,9 @@ std::string server_name(const Launch& launch) {
 
 std::string unopened(std::string_view file) { return "no node opened " + visible(file); }
 std::string unmatched(std::string_view pattern) { return "no line matched " + visible(pattern); }
+std::string unstarted(std::string_view version) {
+  return "no node started versions." + visible(version);
+}
 
 std::vector<std::string> usable_settings(const ServerSpec& spec) {
   std::vector<std::string> all;
@@ -232,6 +264,7 @@ std::vector<std::string> usable_settings(const ServerSpec& spec) {
   }
   for (const auto& role : spec.roles.members) all.push_back(unmatched("roles." + role.key));
   for (const auto& fact : spec.facts.members) all.push_back(unmatched("facts." + fact.key));
+  for (const auto& version : spec.versions.members) all.push_back(unstarted(version.key));
   if (spec.highlight.pattern) all.push_back(unmatched("highlight"));
   return all;
 }

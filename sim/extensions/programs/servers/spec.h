@@ -157,6 +157,26 @@ struct ReadySpec {
                  .at_least(1)};
 };
 
+// The value of a placeholder. As in a group's `config`, a number or a truth value stands for its
+// JSON.
+struct PlaceholderValue {
+  std::string text;
+};
+std::string placeholder_text(const Value& value);
+bool read(const Value& v, PlaceholderValue& out, Reader& r, const Limits& = {});
+TypeInfo make_type_info(Type<PlaceholderValue>, const Limits&);
+
+struct VersionSpec {
+  std::string server;
+  Named<PlaceholderValue> config;
+  static constexpr std::string_view name = "version";
+  static constexpr auto fields = Fields{
+      field("server", &VersionSpec::server,
+            "The command of this version; by default that of the group."),
+      field("config", &VersionSpec::config,
+            "Other values for placeholders. Each file whose text changes with them is replaced.")};
+};
+
 struct ServerSpec {
   Named<FileLines> files;
   std::vector<std::string> real_files;
@@ -170,6 +190,7 @@ struct ServerSpec {
   Duration max_timeout{2'000'000'000};
   std::string consistency = "linearizable";
   Named<std::vector<std::string>> vary;
+  Named<VersionSpec> versions;
   std::optional<Duration> restart;
   bool handles_write_errors = false;
   FileSystem file_system = FileSystem::ext4;
@@ -211,6 +232,10 @@ struct ServerSpec {
       field("vary", &ServerSpec::vary,
             "For a server: the values that a sweep may give to placeholders. Other runs get the "
             "first."),
+      field(
+          "versions", &ServerSpec::versions,
+          "For a server: other commands or configurations by name. The `version` of a `stop` or a "
+          "`rolling_restart` brings a node back as one of them, with its data."),
       field("restart", &ServerSpec::restart,
             "For a server: the time after which it is started again if it ends by itself. With "
             "null, that is a violation.")
@@ -230,7 +255,8 @@ std::string server_name(const Launch& launch);
 // "facts.elected" that no line has matched; see ProgramReport.
 std::string unopened(std::string_view file);
 std::string unmatched(std::string_view pattern);
-// The words for all files and patterns of a server.
+std::string unstarted(std::string_view version);
+// The words for all files, patterns and versions of a server.
 std::vector<std::string> usable_settings(const ServerSpec& spec);
 // The launch of the user's own client.
 Launch client_launch(const Launch& server, const ClientSpec& client);
