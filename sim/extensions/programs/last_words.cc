@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "sim/base/pattern.h"
 #include "sim/extensions/programs/child.h"
 
 namespace ballast::external {
@@ -99,9 +100,37 @@ std::string placed(const std::string& words, std::string_view trace) {
   return place.empty() ? words : words + " (at " + excerpt(place) + ")";
 }
 
+// Returns the log from the first of its entries with this level on, without the time before that.
+std::string_view from_first_entry(std::string_view log, std::string_view level) {
+  static const auto entry =
+      Pattern::compile(R"((?:^|\s)(\[?(DEBUG|INFO|WARN|WARNING|ERROR|FATAL|PANIC))\W)");
+  for (std::string_view rest = log; !rest.empty();) {
+    const auto found = entry->search(take_line(rest));
+    if (found && (*found)[2] == level) return {(*found)[1].begin(), log.end()};
+  }
+  return {};
+}
+
+// A server logs why it gives up, and then often that it shuts down. So this puts the first entry of
+// the worst level in `tail` before the last line. Both are parts of one log.
+std::string with_first_error(std::string_view tail, std::string_view last) {
+  static const auto exception_of_java = Pattern::compile(R"([\w.]+(Exception|Error)(: .*)?)");
+  for (const std::string_view level : {"PANIC", "FATAL", "ERROR"}) {
+    std::string_view rest = from_first_entry(tail, level);
+    if (rest.empty()) continue;
+    std::string_view quoted = take_line(rest);
+    std::string words(quoted);
+    if (const std::string_view next = take_line(rest); exception_of_java->matches(next))
+      words.append(": ").append(quoted = next);
+    return excerpt(words) + (last.data() > quoted.data() ? " ... " + excerpt(last) : "");
+  }
+  return excerpt(last);
+}
+
 }  // namespace
 
-std::string last_words(std::string_view log) {
+std::string last_words(std::string_view log, std::size_t size_of_last_step) {
+  const std::string_view last_step = log.substr(log.size() - size_of_last_step);
   // Python shows the causes first, and each exception after its indented frames.
   std::size_t python = log.rfind("Traceback (most recent call last):\n");
   if (python == none) python = log.rfind("  File \"");  // a syntax error has no traceback
@@ -130,7 +159,7 @@ std::string last_words(std::string_view log) {
     if (is_node && is_underline(line)) return placed(message({}, log), log);
     if (!line.empty() && !is_trailer(line) && (last.empty() || !is_indented(line))) last = line;
   }
-  return excerpt(last);
+  return with_first_error(last_step, last);
 }
 
 }  // namespace ballast::external

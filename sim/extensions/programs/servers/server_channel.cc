@@ -94,7 +94,7 @@ class ServerChannel final : public Channel {
     if (error.rule != program_ended) throw;
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
-    const std::string words = last_words(seen_.last_output + output);
+    const std::string words = last_words(seen_.last_output + output, output.size());
     if (incarnation_->accept_as_stop(error)) w.member("stopped", true);
     w.member("ended", error.ending + (words.empty() ? "" : ": " + words));
     w.member("last_words", words.empty() ? error.quote : words);
