@@ -136,8 +136,8 @@ for reading, writing in os.pipe(), [each.detach() for each in socket.socketpair(
                          [[1000, 2, "node", "/ballast/1/2/node", False, "/tmp"]])
 
     def test_what_has_no_virtual_counterpart_ends_the_run(self):
-        for code, value in [("ctypes.CDLL(None).shmget(0, 0, 0)", "shmget"),
-                            ("ctypes.CDLL(None).syscall(499)", "499"),
+        for code, value in [("ctypes.CDLL(None).acct(0); os._exit(1)", "acct"),
+                            ("ctypes.CDLL(None).syscall(499); os.abort()", "499"),
                             ("os.system('true')", EXEC_ADVICE)]:
             with self.subTest(code):
                 self.probe(code, 2)

@@ -46,3 +46,10 @@ class ServerCase(simulator.Case):
         path = self.folder / f"out/n{node}.log"
         lines = path.read_text().splitlines() if path.exists() else []
         return "\n".join(line.split("  ", 1)[1] for line in lines)
+
+    def logs(self, *groups, code=2, **more):
+        """The log of n1. Without a workload, a run that goes well is inconclusive."""
+        nodes = {f"g{i}": server(each) if isinstance(each, str) else each
+                 for i, each in enumerate(groups)}
+        self.play({"duration": "60s", "nodes": nodes}, code, **more)
+        return self.log(1) if code in (1, 2) else ""

@@ -68,7 +68,7 @@ class Templates(ServerCase):
                 (store(before="raise SystemExit('bad line 3')"), "bad line 3"),
                 (store(ready={"log": "never", "within": "2s"}), " 2s", "ready.log", "empty"),
                 (store(ready={"port": 81}), " 60s", " 81"),
-                (store(before="socket(AF_INET6)"), "IPv6"),
+                (store(before="socket(AF_INET6).bind(('::1', 81))"), "IPv6"),
                 ({"nodes": {"s": {"server": "./etcd"}}}, "etcd-server")]:
             self.play_error(scenario, "program_failed", "n1", *values)
 

@@ -27,13 +27,6 @@ for name, value in (TCP_KEEPIDLE, 5), (TCP_KEEPINTVL, 2), (TCP_KEEPCNT, 3):
 
 
 class Sockets(ServerCase):
-    def logs(self, *groups, code=2, **more):
-        """The log of n1. Without a workload, a run that goes well is inconclusive."""
-        nodes = {f"g{i}": server(each) if isinstance(each, str) else each
-                 for i, each in enumerate(groups)}
-        self.play({"duration": "60s", "nodes": nodes}, code, **more)
-        return self.log(1) if code in (1, 2) else ""
-
     def test_the_probes_hold_on_linux(self):
         subprocess.run([sys.executable, PROBES, "0", "both"], stdin=subprocess.DEVNULL,
                        stdout=subprocess.DEVNULL, check=True, timeout=200)
@@ -81,15 +74,16 @@ except OSError: print(len(kept))"""
 
     def test_other_families_get_an_error(self):
         said = self.logs(TIMED + """
-for kind in [AF_INET6], [AF_NETLINK, SOCK_RAW], [AF_INET, SOCK_DGRAM]: timed(lambda: socket(*kind))
+for kind in [AF_PACKET], [AF_NETLINK, SOCK_RAW, 9]: timed(lambda: socket(*kind))
+timed(lambda: socket(AF_INET6).bind(('::1', 81)))
 timed(lambda: socket(AF_UNIX).connect('/dev/log'))
 timed(lambda: socketpair(AF_UNIX, SOCK_DGRAM)[0].sendto(b'x', '/dev/log'))
 timed(lambda: create_connection(('8.8.8.8', 53)))""")
         require_note(self.summary(), "host_warning", "8.8.8.8")
         self.assertIn("8.8.8.8", said.splitlines()[0])
         self.assertEqual([line.split()[0] for line in said.splitlines()[1:]],
-                         ["EAFNOSUPPORT", "EAFNOSUPPORT", "EPROTONOSUPPORT", "ENOENT", "EISCONN",
-                          "ENETUNREACH"])
+                         ["EAFNOSUPPORT", "EPROTONOSUPPORT", "EADDRNOTAVAIL", "EPROTOTYPE",
+                          "EISCONN", "ENETUNREACH"])
 
     def test_a_daemon_keeps_its_log_and_its_end_is_noticed(self):
         self.assertEqual(self.logs("""if os.fork(): os._exit(0)
@@ -138,8 +132,8 @@ for each in kept: each.connect_ex(('n1', 80))"""
         forges = DIAL + """import random, struct
 numbers = [0, 1, 2, 3, -1, 80, 70000, 2**31, 2**62, -2**63, 0x0a000002 << 16 | 80, 0x60004]
 for _ in range(100):
-    question = random.randrange(-114, -99), *random.choices(numbers, k=3)
-    deferred = struct.pack('4q', random.randrange(-114, -99), *random.choices(numbers, k=3))
+    question = random.randrange(-116, -99), *random.choices(numbers, k=3)
+    deferred = struct.pack('4q', random.randrange(-116, -99), *random.choices(numbers, k=3))
     packet = struct.pack('4q8xq104x', *question, random.choice(numbers)) + deferred
     os.write(100, packet + b'x' * random.randrange(3))
     own.getsockname()"""

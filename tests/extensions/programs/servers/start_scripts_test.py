@@ -176,11 +176,10 @@ os.wait(); print(round(time.time() - os.fstat(beat).st_ctime))"""), 0)
     def test_a_limit_of_the_simulation_is_a_note_and_accuses_nobody(self):
         for command, code in [("ln -s a b", "special_file_refused"),
                               ("mkfifo p", "special_file_refused"),
-                              (": >f; tail -f f", "inotify_refused"),
+                              ("ipcmk -Q", "unknown_system_call"),
                               ("echo >/var/log/a; cat /var/log/a", "log_file_stays_empty")]:
             self.play(script(f"echo READY; sleep 1; {command}; sleep 99"), 2)
             require_note(self.summary(), code)
-        self.play(script("echo READY; sleep 1; ipcmk -M 1; sleep 99"), 2, "shmget")
 
     def test_a_server_that_dies_behind_its_script_is_told(self):
         self.play(store(before="import signal; signal.alarm(1)",

@@ -1,0 +1,364 @@
+"""Prints what the system calls of ordinary servers do: linux_probes.py NAME.
+
+The output must be the same on Linux and under the host, so it has no ids, ports or times. The
+probes that draw their calls at random use fixed seeds."""
+import ctypes
+import errno
+import fcntl
+import os
+import random
+import select
+import signal
+import socket
+import stat
+import struct
+import sys
+import termios
+import threading
+import time
+from socket import AF_INET, AF_INET6, AF_UNIX, SOCK_DGRAM, SOCK_STREAM, SOL_SOCKET
+
+libc = ctypes.CDLL(None, use_errno=True)
+libc.syscall.restype = ctypes.c_long
+NUMBERS = {"shmget": 29, "shmat": 30, "shmctl": 31, "shmdt": 67, "prctl": 157, "io_setup": 206,
+           "io_destroy": 207, "io_getevents": 208, "io_submit": 209, "io_cancel": 210,
+           "inotify_add_watch": 254, "inotify_rm_watch": 255, "signalfd4": 289,
+           "inotify_init1": 294, "recvmmsg": 299, "sendmmsg": 307, "unassigned": 400}
+LOOPBACK = "127.0.0.1"
+
+
+def call(name, *arguments):
+    """Makes a system call, and returns its result or the name of its error."""
+    words = [ctypes.c_long(each) if isinstance(each, int) else each for each in arguments]
+    result = libc.syscall(NUMBERS[name], *words)
+    return errno.errorcode[ctypes.get_errno()] if result == -1 else result
+
+
+def attempt(function, *arguments):
+    try:
+        return function(*arguments)
+    except OSError as error:
+        return errno.errorcode[error.errno]
+
+
+def events(descriptor, milliseconds=0, wanted=select.POLLIN | select.POLLOUT):
+    poll = select.poll()
+    poll.register(descriptor, wanted)
+    return sum(found for _, found in poll.poll(milliseconds))
+
+
+def await_input(descriptor):
+    return events(descriptor, 20_000, select.POLLIN)
+
+
+def unread(descriptor):
+    return struct.unpack("i", fcntl.ioctl(descriptor, termios.FIONREAD, bytes(4)))[0]
+
+
+def bound(family, kind, address, *options):
+    sock = socket.socket(family, kind)
+    for option in options:
+        sock.setsockopt(*option)
+    sock.bind(address)
+    return sock
+
+
+def in_child(function):
+    """Starts a process that runs the function and exits with 7. Returns its id."""
+    if (child := os.fork()) == 0:
+        function()
+        os._exit(7)
+    return child
+
+
+def probe_udp():
+    a, b, c = (bound(AF_INET, SOCK_DGRAM, (LOOPBACK, 0)) for _ in range(3))
+    print(events(a), attempt(a.recv, 9, socket.MSG_DONTWAIT), attempt(a.send, b"x"),
+          attempt(a.listen), attempt(a.accept), attempt(a.getpeername),
+          attempt(bound, AF_INET, SOCK_DGRAM, a.getsockname()),
+          attempt(a.sendto, bytes(65508), b.getsockname()), attempt(a.sendto, b"", (LOOPBACK, 0)))
+    print([a.getsockopt(SOL_SOCKET, name)
+           for name in (socket.SO_TYPE, socket.SO_DOMAIN, socket.SO_PROTOCOL)])
+    for data in b"first", b"", b"a long one", bytes(65507):
+        a.sendto(data, b.getsockname())
+        print(await_input(b), unread(b), b.recv_into(bytearray(2), 2, socket.MSG_PEEK),
+              b.recv_into(bytearray(2), 2, socket.MSG_PEEK | socket.MSG_TRUNC))
+        *got, sender = b.recvmsg(6)
+        print(got, sender == a.getsockname(), events(b))
+    b.setsockopt(socket.SOL_IP, 8, 1)  # This is IP_PKTINFO.
+    b.connect(a.getsockname())
+    c.sendto(b"from a stranger", b.getsockname())
+    a.sendmsg([b"from ", b"the peer"], [], 0, b.getsockname())
+    print(b.recvmsg(99, 99)[:3])
+    a.close()
+    print(b.send(b"x"), await_input(b), attempt(b.recv, 9), events(b))
+    print(libc.connect(b.fileno(), bytes(16), 16), attempt(b.getpeername), b.getsockname())
+    print(attempt(c.shutdown, socket.SHUT_RD), c.recv(9))
+
+
+def probe_many_datagrams():
+    receiver = bound(AF_INET, SOCK_DGRAM, (LOOPBACK, 0), (SOL_SOCKET, socket.SO_RCVBUF, 10_000))
+    sender = socket.socket(AF_INET, SOCK_DGRAM)
+    sender.connect(receiver.getsockname())
+    data = ctypes.create_string_buffer(b"abc", 3)
+    part = (ctypes.c_long * 2)(ctypes.addressof(data), 3)
+    headers = (ctypes.c_long * 24)(*[0, 0, ctypes.addressof(part), 1, 0, 0, 0, 0] * 3)
+    print(call("sendmmsg", sender.fileno(), headers, 2, 0), headers[7::8])
+    time.sleep(0.1)
+    print(call("recvmmsg", receiver.fileno(), headers, 3, socket.MSG_DONTWAIT, 0), headers[7::8])
+    for number in range(200):
+        sender.send(bytes([number]))
+    time.sleep(0.1)
+    kept = b"".join(iter(lambda: attempt(receiver.recv, 9, socket.MSG_DONTWAIT), "EAGAIN"))
+    print(receiver.getsockopt(SOL_SOCKET, socket.SO_RCVBUF), 10 < len(kept) < 50, kept[:10])
+
+
+def probe_unix_streams():
+    listener, client = bound(AF_UNIX, SOCK_STREAM, "door"), socket.socket(AF_UNIX)
+    open("plain", "w").close()
+    print(stat.S_ISSOCK(os.stat("door").st_mode), attempt(client.listen),
+          attempt(bound, AF_UNIX, SOCK_STREAM, "door"),
+          [attempt(client.connect, name) for name in ("door", "missing", "plain", "\0nobody")])
+    listener.listen()
+    os.rename("door", "gate")
+    print(attempt(socket.socket(AF_UNIX, SOCK_DGRAM).connect, "gate"))
+    client.connect("./gate")
+    served, name = listener.accept()
+    print([name, served.getsockname(), client.getpeername()], attempt(client.connect, "gate"))
+    client.sendall(b"hello")
+    client.shutdown(socket.SHUT_WR)
+    print(events(served), served.recv(9, socket.MSG_WAITALL), served.send(b"bye"))
+    served.close()
+    print(events(client), client.recv(9, socket.MSG_WAITALL), client.recv(9))
+    child = in_child(lambda: socket.socket(AF_UNIX).connect("gate"))
+    served = listener.accept()[0]
+    os.wait()
+    peer = struct.unpack("3i", served.getsockopt(SOL_SOCKET, socket.SO_PEERCRED, 12))
+    print(peer == (child, os.getuid(), os.getgid()), events(served), attempt(served.send, b"x"))
+    listener.close()
+    print(attempt(socket.socket(AF_UNIX).connect, "gate"))
+
+
+def probe_unix_datagrams():
+    named, abstract = bound(AF_UNIX, SOCK_DGRAM, "box"), bound(AF_UNIX, SOCK_DGRAM, "")
+    unnamed = socket.socket(AF_UNIX, SOCK_DGRAM)
+    print(len(abstract.getsockname()), attempt(bound, AF_UNIX, SOCK_DGRAM, abstract.getsockname()),
+          attempt(unnamed.send, b"x"))
+    print(unnamed.sendto(b"one", "box"), named.recvfrom(9))
+    print(named.sendto(b"two", abstract.getsockname()), abstract.recvfrom(9))
+    in_child(lambda: [unnamed.sendto(b"%d" % number, "box") for number in range(1000)])
+    time.sleep(0.1)
+    print([int(named.recv(9)) for _ in range(1000)] == list(range(1000)))
+
+
+def probe_dual_stack():
+    both, only = ((socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, value) for value in (0, 1))
+    for option in both, only:
+        listener = bound(AF_INET6, SOCK_STREAM, ("::", 0), option)
+        listener.listen()
+        host, port, *_ = listener.getsockname()
+        print(host, listener.getsockopt(*option[:2]),
+              attempt(socket.socket().connect, (LOOPBACK, port)),
+              attempt(socket.socket(AF_INET6).connect, ("::ffff:" + LOOPBACK, port)),
+              attempt(socket.socket().bind, ("", port)),
+              attempt(bound, AF_INET6, SOCK_STREAM, ("::", port), only))
+        if option is both:
+            served, peer = listener.accept()
+            print(peer[0], served.getsockname()[0])
+    server, client = bound(AF_INET6, SOCK_DGRAM, ("::", 0), both), socket.socket(type=SOCK_DGRAM)
+    server.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_RECVPKTINFO, 1)
+    client.sendto(b"ping", (LOOPBACK, server.getsockname()[1]))
+    *got, peer = server.recvmsg(9, 99)
+    print(got, peer[0], server.sendto(b"pong", peer), client.recvfrom(9)[1][0])
+
+
+def probe_interfaces():
+    print(socket.if_nameindex()[0], socket.if_nametoindex("lo"), socket.if_indextoname(1))
+    sock = socket.socket(type=SOCK_DGRAM)
+    for request in 0x8913, 0x8915, 0x8919, 0x891b, 0x8921, 0x8927, 0x8933:  # See netdevice(7).
+        print([attempt(fcntl.ioctl, sock, request, name.ljust(40, b"\0"))
+               for name in (b"lo", b"?")])
+    listed = ctypes.create_string_buffer(40)
+    fcntl.ioctl(sock, 0x8912, struct.pack("iP", 40, ctypes.addressof(listed)))
+    print(listed.raw)
+    first = ctypes.c_long()
+    libc.getifaddrs(ctypes.byref(first))
+    entry = first.value
+    while entry:
+        entry, name, flags, address, mask = struct.unpack("PPIPP", ctypes.string_at(entry, 40))
+        if ctypes.string_at(name) == b"lo" and ctypes.string_at(address, 1)[0] != AF_INET6:
+            print(flags, ctypes.string_at(address, 16), mask and ctypes.string_at(mask, 8))
+
+
+def probe_machine():
+    def text(path):
+        with open(path) as file:
+            return file.read()
+    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    print(text("/proc/cpuinfo").count("processor\t") == os.cpu_count(),
+          text("/proc/stat").count("\ncpu") == os.cpu_count(),
+          text("/sys/devices/system/cpu/online").endswith(f"{os.cpu_count() - 1}\n"),
+          int(text("/proc/meminfo").split()[1]) * 1024 == memory,
+          text("/proc/sys/kernel/hostname").strip() == socket.gethostname(),
+          text("/proc/sys/kernel/osrelease").strip() == os.uname().release,
+          abs(float(text("/proc/uptime").split()[0]) - time.clock_gettime(time.CLOCK_BOOTTIME)) < 9)
+    fields = text(f"/proc/{os.getpid()}/stat").split()
+    print(len(fields), fields[1:3], fields[19], len(text("/proc/self/statm").split()),
+          [int(fields[i]) for i in (0, 3, 4)] == [os.getpid(), os.getppid(), os.getpgrp()],
+          f"\nPid:\t{os.getpid()}\n" in text("/proc/self/status"),
+          text("/proc/self/cmdline").split("\0")[-2:])
+
+
+def probe_shared_memory():
+    create, exclusive, remove, read_status = 0o1600, 0o2000, 0, 2
+    key = 0x0ba10000 + os.getpid()
+
+    def status():
+        found = ctypes.create_string_buffer(112)
+        error = call("shmctl", segment, read_status, found)
+        its_key, mode, size, creator, attached = struct.unpack("i16xH26xq24xi4xq16x", found)
+        return error or (its_key == key, oct(mode), size, creator == parent, attached)
+
+    def attach_and_write():
+        os.read(reading, 1)
+        ctypes.memmove(call("shmat", call("shmget", key, 0, 0), 0, 0), b"shared", 6)
+
+    parent, (reading, writing) = os.getpid(), os.pipe()
+    in_child(attach_and_write)  # This process is older than the segment.
+    print(call("shmget", key, 5000, 0), call("shmget", key, 0, create), call("shmdt", 4096))
+    segment = call("shmget", key, 5000, create)
+    print(call("shmget", key, 1, create | exclusive), call("shmget", key, 5001, 0), status())
+    address = call("shmat", segment, 0, 0)
+    os.write(writing, b"!")
+    os.wait()
+    print(ctypes.string_at(address, 8), status())
+    in_child(lambda: print(status()) or os.execv("/bin/true", ["true"]))
+    os.wait()
+    print(call("shmctl", segment, remove, 0), call("shmget", key, 0, 0), status())
+    print(ctypes.string_at(address), call("shmdt", address), status(), call("shmat", segment, 0, 0))
+
+
+def probe_signalfd():
+    def take():
+        number, code, sender, status = struct.unpack("I4xiI24xi84x", os.read(queue, 128))
+        print(number, code, sender == os.getpid(), status)
+
+    wanted = signal.SIGUSR1, signal.SIGURG, signal.SIGCHLD
+    signal.pthread_sigmask(signal.SIG_BLOCK, [*wanted, signal.SIGUSR2])
+    mask = struct.pack("Q", sum(1 << number - 1 for number in wanted))
+    print(call("signalfd4", -1, mask, 4, 0), call("signalfd4", 1, mask, 8, 0))
+    queue, epoll = call("signalfd4", -1, mask, 8, os.O_NONBLOCK), select.epoll()
+    epoll.register(queue, select.EPOLLIN | select.EPOLLET)
+    os.kill(os.getpid(), signal.SIGUSR2)
+    print(events(queue), attempt(os.read, queue, 128), attempt(os.read, queue, 9))
+    for number in signal.SIGURG, signal.SIGUSR1, signal.SIGUSR1:
+        os.kill(os.getpid(), number)
+    print(events(queue), len(epoll.poll(0)), len(epoll.poll(0)), sorted(signal.sigpending()))
+    take()
+    thread = threading.Thread(target=take)
+    thread.start()
+    thread.join()
+    os.set_blocking(queue, True)
+    in_child(lambda: time.sleep(0.1))
+    take()
+
+
+def probe_parent_death():
+    def setting():
+        number = ctypes.c_int(-1)
+        call("prctl", 2, ctypes.byref(number))
+        return number.value
+
+    def orphan():
+        print(setting(), call("prctl", 1, 99), call("prctl", 1, signal.SIGUSR1), setting())
+        parent = os.getppid()
+        os.kill(parent, signal.SIGKILL)
+        print(signal.sigtimedwait([signal.SIGUSR1], 20).si_pid == parent)
+
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+    reading, writing = os.pipe()
+    in_child(lambda: (call("prctl", 1, signal.SIGTERM), in_child(orphan), time.sleep(30)))
+    os.close(writing)
+    os.read(reading, 1)
+
+
+def changes_in(queue):
+    data, found = attempt(os.read, queue, 9999), []
+    while data and data != "EAGAIN":
+        watch, mask, cookie, size = struct.unpack_from("iIII", data)
+        found.append((watch, hex(mask), cookie != 0, size, data[16:16 + size].rstrip(b"\0")))
+        data = data[16 + size:]
+    return found
+
+
+def probe_inotify():
+    queue = call("inotify_init1", os.O_NONBLOCK)
+    print(call("inotify_add_watch", queue, b".", 0xfff), call("inotify_rm_watch", queue, 9),
+          call("inotify_add_watch", queue, b"missing", 2), call("inotify_add_watch", 1, b".", 2))
+    in_child(lambda: os.execv("/bin/sh", ["sh", "-c", "{ echo a; /bin/echo b; } >file"]))
+    print(await_input(queue), os.wait()[1], unread(queue), attempt(os.read, queue, 16))
+    print(changes_in(queue), call("inotify_rm_watch", queue, 1), changes_in(queue), events(queue))
+
+
+def probe_random_changes_of_files():
+    def write(path):
+        with open(path, "ab") as file:
+            file.write(b"x")
+
+    def read(path):
+        if os.path.isfile(path):
+            with open(path, "rb") as file:
+                file.read()
+
+    def watch(path):
+        once = 0x80000000
+        mask = draws.choice([0xfff, 0xfff, draws.randrange(1, 0x1000), 0x102 | once])
+        return call("inotify_add_watch", queue, path.encode(), mask)
+
+    def rename(path):
+        os.rename(path, draws.choice(paths))
+
+    def chmod(path):
+        os.chmod(path, 0o755)
+
+    draws, queue = random.Random(1), call("inotify_init1", os.O_NONBLOCK)
+    paths = [f"{folder}/{name}" for folder in "ab" for name in ("x", "y", "a-name-of-16-bytes")]
+    for folder in b"a", b"b":
+        os.mkdir(folder)
+        call("inotify_add_watch", queue, folder, 0xfff)
+    for _ in range(600):
+        action = draws.choice([write, read, watch, rename, chmod, os.unlink, os.mkdir, os.rmdir])
+        path = draws.choice(paths)
+        print(action.__name__, path, attempt(action, path), changes_in(queue))
+
+
+def probe_aio():
+    def submit(operation, descriptor, offset=0, size=5, flags=0):
+        address = ctypes.addressof(data) if size else 0
+        members = 77, 0, flags, operation, 0, descriptor, address, size, offset, 0, 1, done
+        order = ctypes.create_string_buffer(struct.pack("QIIHhIQQqQII", *members))
+        result = call("io_submit", context, 1, (ctypes.c_long * 1)(ctypes.addressof(order)))
+        if result != 1:
+            return result
+        return (os.read(done, 8), call("io_getevents", context, 1, 1, event, 0), event[0],
+                event[1] == ctypes.addressof(order), event[2], call("io_cancel", context, order, 0))
+
+    read, write, sync, with_sync = 0, 1, 2, 2
+    context, event, done = ctypes.c_long(), (ctypes.c_long * 4)(), libc.eventfd(0, 0)
+    data, file = ctypes.create_string_buffer(b"hello"), os.open("log", os.O_RDWR | os.O_CREAT)
+    print([call("io_setup", size, ctypes.byref(context)) for size in (0, 8, 8)])
+    print(submit(write, file, 2), submit(write, file, 7, flags=with_sync), os.read(file, 99))
+    print(submit(read, file, 9), data.value, submit(sync, file, size=0))
+    print(submit(write, 999), submit(write, os.open("log", os.O_RDONLY)), submit(99, file))
+    print(call("io_getevents", context, 1, 1, event, struct.pack("qq", 0, 1_000_000)))
+    print(call("io_destroy", context), call("io_destroy", context), submit(write, file))
+
+
+def probe_unknown_call():
+    print(call("unassigned"))
+
+
+if __name__ == "__main__":
+    globals()["probe_" + sys.argv[1]]()
+    print("the probe has ended")
+    sys.stdin.read()

@@ -1,0 +1,197 @@
+"""The Linux that ordinary servers expect. The real kernel is the oracle within a node."""
+import json
+import pathlib
+import shlex
+import socket
+import subprocess
+
+import pytest
+
+import linux_probes
+import simulator
+from notes import notes_in, require_note
+from python_server import PYTHON, ServerCase, server, store
+
+pytestmark = pytest.mark.area
+
+PROBES = pathlib.Path(linux_probes.__file__).resolve()
+UDP = "u = socket(AF_INET, SOCK_DGRAM)\n"
+RECEIVER = UDP + "u.bind(('', 53))\nwhile True: print(u.recv(9).hex())"
+SENDER = UDP + """time.sleep(1)
+for number in range(200): u.sendto(bytes([number]), ('n1', 53)); time.sleep(0.01)"""
+UNKNOWN_CALL = "import ctypes; ctypes.CDLL(None).syscall(163, 0)\n"  # This is acct.
+
+
+class Probes(ServerCase):
+    def compare(self, *names):
+        for name in names:
+            command = f"{PYTHON} {shlex.quote(str(PROBES))} {name}"
+            real = self.folder / name
+            real.mkdir()
+            expected = subprocess.check_output(shlex.split(command), cwd=real, text=True,
+                                               stdin=subprocess.DEVNULL, timeout=200)
+            group = {"server": command, "ready": {"log": "the probe has ended"},
+                     "check_determinism": True}
+            self.play({"nodes": {"s": group}}, 2)
+            for line, wanted in zip(self.log(1).splitlines(), expected.splitlines(), strict=True):
+                self.assertEqual(line, wanted, name)
+
+    def test_udp(self):
+        self.compare("udp", "many_datagrams")
+
+    def test_unix_sockets(self):
+        self.compare("unix_streams", "unix_datagrams")
+
+    def test_a_listener_for_ipv6_takes_ipv4(self):
+        if not socket.has_dualstack_ipv6():
+            self.skipTest("this kernel has no IPv6")
+        self.compare("dual_stack")
+
+    def test_the_description_of_the_machine(self):
+        self.compare("interfaces", "machine")
+
+    def test_shared_memory(self):
+        self.compare("shared_memory")
+
+    def test_signals(self):
+        self.compare("signalfd", "parent_death")
+
+    def test_inotify(self):
+        self.compare("inotify", "random_changes_of_files")
+
+    def test_kernel_aio(self):
+        self.compare("aio")
+
+    def test_an_unknown_call(self):
+        self.compare("unknown_call")
+
+
+class Datagrams(ServerCase):
+    def numbers(self, *faults, **more):
+        said = self.logs(RECEIVER, SENDER, faults=list(faults), **more)
+        return list(bytes.fromhex(said))
+
+    def test_each_fault_of_a_link_acts_on_datagrams(self):
+        sent = list(range(200))
+        self.assertEqual(self.numbers(), sent)
+        self.assertEqual(self.numbers({"at": "1495ms", "isolate": 2, "for": "1s"}),
+                         sent[:50] + sent[150:])
+        self.assertAlmostEqual(len(self.numbers(network={"loss": "50%"})), 100, delta=35)
+        self.assertEqual(sorted(self.numbers({"at": "0s", "duplicate": "100%"})), sorted(2 * sent))
+        self.assertEqual(notes_in(self.summary(), "no_effect"), [])
+        shuffled = self.numbers(network={"latency": {"uniform": ["1ms", "100ms"]}})
+        self.assertNotEqual(shuffled, sent)
+        self.assertEqual(sorted(shuffled), sent)
+        damaged = self.numbers({"at": "0s", "corrupt": {"rate": "100%", "detected": False}})
+        self.assertEqual([(a ^ b).bit_count() for a, b in zip(damaged, sent)], [1] * 200)
+
+    def test_a_frozen_process_keeps_what_fits_into_its_buffer(self):
+        said = self.logs(RECEIVER, SENDER + "\n" + SENDER,
+                         faults=[{"at": "500ms", "pause": 1, "for": "9s"}])
+        self.assertAlmostEqual(len(said.split()), 256, delta=2)
+
+    def test_a_closed_port_refuses_unless_its_machine_is_off(self):
+        asks = UDP + """time.sleep(2); u.connect(('n2', 53)); u.send(b'x')
+print(select.select([u], [], [], 1)[0] and errno.errorcode[u.getsockopt(SOL_SOCKET, SO_ERROR)])"""
+        self.assertEqual(self.logs(asks, ""), "ECONNREFUSED")
+        for refuses, said in (True, "ECONNREFUSED"), (False, "[]"):
+            crash = {"at": "1s", "crash": {"nodes": 2, "refuse": refuses}}
+            self.assertEqual(self.logs(asks, RECEIVER, faults=[crash]), said)
+
+    @pytest.mark.needs("balancing")
+    def test_a_datagram_that_nobody_can_take_gets_a_note(self):
+        for host in "n2", "8.8.8.8":
+            self.logs(UDP + f"u.sendto(b'x', ('{host}', 53))", {"algorithm": "endpoint"})
+            require_note(self.summary(), "host_warning", host)
+
+    def test_a_client_program_gets_replies(self):
+        (self.folder / "client.py").write_text("""import json, socket, sys
+for event in map(json.loads, sys.stdin):
+    if event["event"] == "hello":
+        print(json.dumps({"protocol": 1, "name": "udp", "operations": ["read", "write"]}))
+    if event["event"] == "request":
+        u = socket.socket(type=socket.SOCK_DGRAM)
+        u.sendto(b"0", ("n1", 53))
+        print(json.dumps({"do": "reply", "request": event["request"], "value": int(u.recv(9))}))""")
+        echoes = server(UDP + "u.bind(('', 53))\nwhile True: u.sendto(*u.recvfrom(9))",
+                        client={"program": f"{PYTHON} client.py"})
+        self.play({"nodes": {"s": echoes}, "workload": {"script": [{"at": "1s", "read": 0}]}}, 2)
+        self.assertEqual(self.summary()["metrics"]["failed"], 0)
+
+    @pytest.mark.needs("observability")
+    @pytest.mark.needs_tool("tcpdump", "--servers")
+    def test_tcpdump_reads_the_datagrams(self):
+        self.numbers()
+        self.command("export --to pcap out --out run.pcap --allow-programs", 0)
+        with open(self.folder / "run.pcap", "rb") as capture:
+            packets = subprocess.check_output(["tcpdump", "-nvv", "-r", "-"], stdin=capture)
+        self.assertEqual(packets.count(b"> 10.0.0.1.53: [udp sum ok]"), 200)
+
+
+class Machine(ServerCase):
+    def test_the_machine_is_the_same_on_every_computer(self):
+        said = self.logs(server(UDP + """import json; u.connect(('8.8.8.8', 53))
+print(json.dumps([if_nameindex(), u.getsockname()[0], os.cpu_count(), os.getloadavg(),
+                  open('/proc/meminfo').read().split()[1], open('/etc/hostname').read()]))""",
+                                hosts={"192.168.7.7": "n1"}))
+        self.assertEqual(json.loads(said), [[[1, "lo"], [2, "eth0"]], "192.168.7.7", 2, [0, 0, 0],
+                                            str(4 << 20), "n1\n"])
+
+    def test_the_index_counts_from_zero_in_each_group(self):
+        self.logs("", server("""print({index}, {number}, {each g1, ", ": {index}})""", count=2))
+        self.assertEqual([self.log(2), self.log(3)], ["0 2 0 1", "1 3 0 1"])
+
+    def test_nodes_share_neither_segments_nor_abstract_names(self):
+        claims = """import ctypes; s = socket(AF_UNIX); s.bind(b'\\0name')
+print(ctypes.CDLL(None).shmget(77, 1, 0o3600) >= 0)"""
+        self.assertEqual([self.logs(claims, claims), self.log(2)], ["True", "True"])
+
+    def test_an_asynchronous_sync_ends_with_the_disk(self):
+        writes = """import ctypes, struct; from linux_probes import call
+context, event = ctypes.c_long(), (ctypes.c_long * 4)(); call('io_setup', 1, ctypes.byref(context))
+log = os.open('log', os.O_RDWR | os.O_CREAT | os.O_DSYNC); print(len(os.read(log, 9)))
+order = struct.pack('16xHxxIQQ24x', 1, log, ctypes.addressof(event), 5)
+time.sleep(1); begun = time.monotonic()
+for arguments in ('io_submit', context, 1, (ctypes.c_char_p * 1)(order)), (
+        'io_getevents', context, 1, 1, event, 0):
+    call(*arguments); print(round(time.monotonic() - begun))
+print(event[2])"""
+        group = server(writes, handles_write_errors=True,
+                       files={"linux_probes.py": PROBES.read_text().splitlines()})
+        said = self.logs(group, disk={"flush": "2s"},
+                         faults=[{"at": "4s", "crash": 1, "for": "1s"}])
+        self.assertEqual(said.split()[:5], ["0", "0", "2", "5", "5"])
+        said = self.logs(group, faults=[{"at": "500ms", "write_error": 1}])
+        self.assertEqual(said.split()[-1], "-5")
+
+
+class Notes(ServerCase):
+    def test_a_server_that_does_without_an_unknown_call_is_judged(self):
+        self.play(store(before=UNKNOWN_CALL), 0)
+        require_note(self.summary(), "unknown_system_call", "acct")
+
+    def test_a_server_that_dies_after_an_unknown_call_is_not_accused(self):
+        dies = "import signal; signal.alarm(2)"
+        self.play(store(before=dies), 1)
+        behind_script = store(before=UNKNOWN_CALL + dies)
+        behind_script["nodes"]["s"]["server"] = f"sh -c '{PYTHON} main.py; sleep 99'"
+        for scenario in (store(before=UNKNOWN_CALL + dies), behind_script,
+                         store(before=UNKNOWN_CALL + dies, restart="10ms")):
+            self.play(scenario, 2)
+            simulator.require_entry(self.summary()["reasons"], "message", "acct",
+                                    code="wrong_setting", values={"rule": "not_covered"})
+
+    def test_the_end_of_a_server_quotes_the_error_that_it_has_just_logged(self):
+        self.logs("""print('FATAL long ago'); time.sleep(1)
+print('INFO no FATAL yet', 'ERROR harmless', sep='\\n')
+print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
+        self.require_violation("assertion", "1: [FATAL] no id", "goodbye", code="server_ended")
+
+    def test_a_busy_loop_is_named_and_a_sleeping_one_is_not(self):
+        for turn, call in [("select.poll().poll(0)", "poll"), ("os.sched_yield()", "sched_yield"),
+                           ("time.monotonic()", "clock_gettime"), ("time.sleep(0.001)", None),
+                           ("select.poll().poll(0); select.poll().poll(5)", None)]:
+            self.logs("while True: " + turn, duration="1500ms")
+            self.assertEqual(len(notes_in(self.summary(), "busy_waiting")), bool(call), turn)
+            if call:
+                require_note(self.summary(), "busy_waiting", call)
