@@ -8,7 +8,7 @@
 #include "sim/cli/new.h"
 #include "sim/extensions/programs/commands/consent.h"
 #include "sim/extensions/programs/dialect.h"
-#include "sim/extensions/programs/servers/spec.h"
+#include "sim/extensions/programs/servers/site.h"
 #include "sim/output/files/invocation.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -18,8 +18,21 @@ namespace {
 
 const std::string starters_folder = "sim/extensions/programs/starters/";
 constexpr std::array<std::string_view, 3> starter_kinds{"scenario", "node", "raft"};
-constexpr std::array<std::string_view, 5> servers{"etcd", "haproxy", "nats", "nginx",
-                                                  "redis-sentinel"};
+
+struct ServerStarter {
+  std::string_view name;
+  std::string_view installation;  // This command installs all that the starter needs.
+};
+constexpr ServerStarter servers[] = {
+    {"consul", "micromamba install -c conda-forge consul"},
+    {"etcd", "apt install etcd-server"},
+    {"haproxy", "apt install haproxy"},
+    {"nats", "apt install nats-server"},
+    {"nginx", "apt install nginx"},
+    {"postgres", "apt install postgresql python3-psycopg2"},
+    {"redis-sentinel", "apt install redis-server"},
+    {"service", "apt install python3"},
+    {"zookeeper", "apt install libzookeeper-java default-jre-headless python3-kazoo"}};
 
 struct Language {
   std::string_view name;
@@ -48,7 +61,7 @@ std::vector<std::string> all_scenario_starters(std::string_view kind) {
   std::vector<std::string> names = scenario_starters(kind);
   if (names.empty()) return names;
   names.emplace_back("maelstrom");
-  names.insert(names.end(), servers.begin(), servers.end());
+  for (const ServerStarter& server : servers) names.emplace_back(server.name);
   std::ranges::stable_sort(names);
   return names;
 }
@@ -86,13 +99,20 @@ ExitCode write_maelstrom_scenario(const Arguments& arguments) {
 }
 
 // Allows the servers of the new file, and its client.
-ExitCode write_server_scenario(const Arguments& arguments) {
+ExitCode write_server_scenario(const ServerStarter& server, const Arguments& arguments) {
   const std::string sources = starters_folder + "servers/";
   Starter starter = scenario_starter(arguments, sources);
   const std::filesystem::path path = starter.files.front().path;
-  for (const EmbeddedFile& client : embedded_files(sources + starter.name + "_"))
+  for (const EmbeddedFile& file : embedded_files(sources + starter.name + "_"))
     starter.files.push_back(
-        {path.parent_path() / client.path.substr(sources.size()), std::string(client.text), ""});
+        {path.parent_path() / file.path.substr(sources.size()), std::string(file.text), ""});
+  // All clients import this module, so an earlier starter may have written it.
+  const std::filesystem::path module = path.parent_path() / "ballast_client.py";
+  std::error_code ignored;
+  if (!embedded_files(sources + starter.name + "_client").empty() &&
+      !std::filesystem::exists(module, ignored))
+    starter.files.push_back(
+        {module, std::string(embedded_files(sources + "ballast_client.py").front().text), ""});
   Problems none;
   Reader r(none, "scenario");
   Value scenario = *parse_json(starter.files.front().text, starter.name, none);
@@ -103,13 +123,12 @@ ExitCode write_server_scenario(const Arguments& arguments) {
     launches.push_back({.command = command_of(*group)->text,
                         .directory = path.has_parent_path() ? path.parent_path() : ".",
                         .server = *external::read_server(*group, object, r)});
+    external::add_all_placeholder_values(launches.back(), *group);
     const auto client = external::server_of(launches.back()).client;
     if (client && !client->program.empty())
       launches.push_back(client_launch(launches.back(), *client));
   }
-  starter.steps.insert(
-      starter.steps.begin(),
-      {"needs", formatted("apt install {}", external::package_of(server_name(launches.front())))});
+  starter.steps.insert(starter.steps.begin(), {"needs", std::string(server.installation)});
   starter.steps.push_back({"sweep", own_command("sweep") + shell_quoted(path.string())});
   const ExitCode code = write_starter(starter, arguments);
   for (const external::Launch& each : launches) remember_consent(each);
@@ -185,7 +204,9 @@ ExitCode execute_new_with_programs(const Arguments& arguments) {
   refuse_options(arguments, {"--language", "--threads", "--kit"}, "a node");
   const std::vector<std::string> names = all_scenario_starters(kind);
   parse_choice("NAME", name, std::vector<std::string_view>(names.begin(), names.end()));
-  if (std::ranges::count(servers, name) > 0) return write_server_scenario(arguments);
+  for (const ServerStarter& server : servers) {
+    if (server.name == name) return write_server_scenario(server, arguments);
+  }
   return name == "maelstrom" ? write_maelstrom_scenario(arguments) : new_spec().execute(arguments);
 }
 
@@ -197,6 +218,7 @@ CommandSpec new_with_programs_spec() {
       "Write a scenario, or a node in your language, to change",
       "Examples:\n"
       "  ballast new scenario regions\n"
+      "  ballast new scenario service\n"
       "  ballast new scenario redis-sentinel\n"
       "  ballast new scenario maelstrom --workload kafka --program ./node\n"
       "  ballast new node --language go mynode\n"
@@ -206,8 +228,10 @@ CommandSpec new_with_programs_spec() {
         starter_kinds},
        {"NAME",
         "",
-        "For a scenario: raft, regions, balancer, curve, platform, maelstrom, or a real server: "
-        "etcd, redis-sentinel, nats, haproxy, nginx. For a node: its folder",
+        "For a scenario: raft, regions, balancer, curve, platform, maelstrom, service (your own "
+        "HTTP service), or a real server: "
+        "consul, etcd, haproxy, nats, nginx, postgres, redis-sentinel, zookeeper. For a node: its "
+        "folder",
         Occurs::at_most_once,
         {},
         all_scenario_starters},

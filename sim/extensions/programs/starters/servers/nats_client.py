@@ -1,5 +1,5 @@
-"""A client of NATS JetStream. Ballast's requests arrive on standard input, and the servers are
-reached over ordinary sockets, so any client library can take the place of ask()."""
+"""A client of NATS JetStream. The value of a key is the last message of its subject. Any client
+library can take the place of ask()."""
 import base64
 import json
 import os
@@ -7,6 +7,8 @@ import random
 import socket
 import sys
 import threading
+
+import ballast_client
 
 SERVERS = sys.argv[1:]
 NO_MESSAGE, NO_STREAM = 10037, 10059
@@ -21,39 +23,27 @@ def ask(subject, body):
         return next(json.loads(line) for line in server.makefile() if line.startswith("{"))
 
 
-def execute(request):
-    """Returns the result. The value of a key is the last message of its subject."""
+def ask_stream(subject, body):
     if not has_stream.is_set():
         stream = {"name": "s", "subjects": ["k.*"], "num_replicas": len(SERVERS)}
         if "config" in ask("$JS.API.STREAM.CREATE.s", stream):
             has_stream.set()
-    subject = f"k.{request['key']}"
-    if request["operation"] == "write":
-        reply = ask(subject, request["value"])
-    else:
-        reply = ask("$JS.API.STREAM.MSG.GET.s", {"last_by_subj": subject})
+    reply = ask(subject, body)
     code = reply.get("error", {}).get("err_code")
     if code == NO_STREAM:
         has_stream.clear()
     if "error" in reply and code != NO_MESSAGE:
         raise OSError(reply["error"])
+    return reply
+
+
+def read(key):
+    reply = ask_stream("$JS.API.STREAM.MSG.GET.s", {"last_by_subj": f"k.{key}"})
     return int(base64.b64decode(reply["message"]["data"])) if "message" in reply else 0
 
 
-def say(**members):
-    os.write(1, (json.dumps(members) + "\n").encode())
+def write(key, value):
+    ask_stream(f"k.{key}", value)
 
 
-def serve(request):
-    try:
-        say(do="reply", request=request["request"], value=execute(request))
-    except (OSError, StopIteration, ValueError) as error:
-        print(repr(error), file=sys.stderr)
-        say(do="reply", request=request["request"], outcome="unknown")
-
-
-for event in map(json.loads, sys.stdin):
-    if event["event"] == "hello":
-        say(protocol=1, name="nats client", operations=["read", "write"])
-    elif event["event"] == "request":
-        threading.Thread(target=serve, args=[event]).start()
+ballast_client.serve("nats client", read, write, (OSError, StopIteration, ValueError))
