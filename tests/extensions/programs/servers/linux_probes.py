@@ -23,7 +23,8 @@ libc.syscall.restype = ctypes.c_long
 NUMBERS = {"shmget": 29, "shmat": 30, "shmctl": 31, "shmdt": 67, "prctl": 157, "io_setup": 206,
            "io_destroy": 207, "io_getevents": 208, "io_submit": 209, "io_cancel": 210,
            "inotify_add_watch": 254, "inotify_rm_watch": 255, "signalfd4": 289,
-           "inotify_init1": 294, "recvmmsg": 299, "sendmmsg": 307, "unassigned": 400}
+           "inotify_init1": 294, "recvmmsg": 299, "sendmmsg": 307, "capget": 125, "capset": 126,
+           "unassigned": 400}
 LOOPBACK = "127.0.0.1"
 
 
@@ -207,6 +208,12 @@ def probe_machine():
           [int(fields[i]) for i in (0, 3, 4)] == [os.getpid(), os.getppid(), os.getpgrp()],
           f"\nPid:\t{os.getpid()}\n" in text("/proc/self/status"),
           text("/proc/self/cmdline").split("\0")[-2:])
+
+
+def probe_capabilities():
+    header, sets = (ctypes.c_int * 2)(), (ctypes.c_int * 6)(1, 1)
+    print(call("capget", header, 0), header[0], call("capset", header, bytes(24)))
+    print(call("capset", header, sets), call("capget", header, sets), sets[:])
 
 
 def probe_shared_memory():

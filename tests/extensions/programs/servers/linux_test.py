@@ -48,7 +48,7 @@ class Probes(ServerCase):
         self.compare("dual_stack")
 
     def test_the_description_of_the_machine(self):
-        self.compare("interfaces", "machine")
+        self.compare("interfaces", "machine", "capabilities")
 
     def test_shared_memory(self):
         self.compare("shared_memory")

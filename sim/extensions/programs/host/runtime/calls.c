@@ -88,7 +88,7 @@ static const Call calls[512] = {
     QUIET(setrlimit), QUIET(sched_getaffinity), ANSWERS(sched_setaffinity, 0),
     QUIET(sched_getparam), ANSWERS(sched_getscheduler, 0), ANSWERS(sched_setscheduler, 0),
     ANSWERS(sched_get_priority_min, 0), ANSWERS(sched_get_priority_max, 0),
-    ANSWERS(getpriority, 20), ANSWERS(setpriority, 0), QUIET(getcpu), ANSWERS(capget, -ENOSYS),
+    ANSWERS(getpriority, 20), ANSWERS(setpriority, 0), QUIET(getcpu), QUIET(capget), QUIET(capset),
     ANSWERS(personality, 0), ANSWERS(ioprio_set, 0),
     // A server gives up its privileges, and stays the same user.
     ANSWERS(setuid, 0), ANSWERS(setgid, 0), ANSWERS(setgroups, 0), ANSWERS(chroot, 0),

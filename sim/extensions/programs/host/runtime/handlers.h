@@ -7,6 +7,7 @@
 
 // The types of the arguments.
 #include <linux/aio_abi.h>
+#include <linux/capability.h>
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/inotify.h>
@@ -112,6 +113,8 @@ long do_shmctl(int id, int command, struct shmid_ds* status);
 long do_getpid(void);
 long do_getuid(void);
 long do_getresuid(uid_t* real, uid_t* effective, uid_t* saved);
+long do_capget(cap_user_header_t header, cap_user_data_t sets);
+long do_capset(cap_user_header_t header, cap_user_data_t sets);
 long do_uname(struct utsname* names);
 long do_sysinfo(struct sysinfo* info);
 long do_getrusage(int who, struct rusage* usage);

@@ -147,7 +147,8 @@ long do_prctl(int option, unsigned long argument) {
     const size_t length = length_of(name);
     memset(current->name, 0, sizeof current->name);
     memcpy(current->name, name, length < sizeof current->name ? length : sizeof current->name - 1);
-  } else if (option != PR_SET_DUMPABLE && option != PR_SET_NO_NEW_PRIVS) {
+  } else if (option != PR_SET_DUMPABLE && option != PR_SET_NO_NEW_PRIVS &&
+             option != PR_SET_KEEPCAPS) {
     return -EINVAL;
   }
   return 0;
