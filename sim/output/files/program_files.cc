@@ -1,26 +1,26 @@
 #include "sim/output/files/program_files.h"
 
+#include <algorithm>
+
 #include "sim/base/escape.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
 namespace {
 
-std::string start_of_entry(const std::string& path) {
-  return utf8(path.substr(path.rfind('/') + 1)) + ' ';
-}
+std::string name_of_file(const std::string& path) { return utf8(path.substr(path.rfind('/') + 1)); }
 
 std::string entry_of_file(const std::string& path) {
-  return start_of_entry(path) + to_hex(programs().digest_of_file(path));
+  return name_of_file(path) + ' ' + to_hex(programs().digest_of_file(path));
 }
-
-}  // namespace
 
 ProgramFiles program_files_of(const RunOutcome& outcome) {
   ProgramFiles files;
   for (const std::string& path : outcome.program_files) files.insert(entry_of_file(path));
   return files;
 }
+
+}  // namespace
 
 void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
   const std::string digest = programs_digest(scenario);
@@ -34,17 +34,25 @@ void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOu
 std::vector<std::string> changed_program_files(const ProgramFiles& recorded,
                                                const RunOutcome& replay) {
   // Several files may have one name, so the old content must also be gone.
-  ProgramFiles gone = recorded;
-  for (const std::string& entry : program_files_of(replay)) gone.erase(entry);
+  const std::vector<std::string> gone = unread_program_files(recorded, replay);
   std::vector<std::string> changed;
   ProgramFiles known = recorded;  // This also keeps out a second path of the same file.
   for (const std::string& path : replay.program_files) {
-    const auto old = gone.lower_bound(start_of_entry(path));
-    if (old != gone.end() && old->starts_with(start_of_entry(path)) &&
+    if (std::ranges::count(gone, name_of_file(path)) > 0 &&
         known.insert(entry_of_file(path)).second)
       changed.push_back(path);
   }
   return changed;
+}
+
+std::vector<std::string> unread_program_files(const ProgramFiles& recorded,
+                                              const RunOutcome& replay) {
+  const ProgramFiles read = program_files_of(replay);
+  std::vector<std::string> names;
+  for (const std::string& entry : recorded) {
+    if (!read.contains(entry)) names.push_back(entry.substr(0, entry.rfind(' ')));
+  }
+  return names;
 }
 
 }  // namespace ballast

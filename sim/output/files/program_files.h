@@ -14,8 +14,6 @@ namespace ballast {
 // 0123456789abcdef". The folders are left out, because they differ between machines.
 using ProgramFiles = std::set<std::string>;
 
-ProgramFiles program_files_of(const RunOutcome& outcome);
-
 // Writes the members "program_digest" and "program_files", if the scenario has a program.
 void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome);
 
@@ -23,5 +21,8 @@ void write_program_identity(JsonWriter& w, const Scenario& scenario, const RunOu
 // only one of the runs has read is not among them, because that may follow from their divergence.
 std::vector<std::string> changed_program_files(const ProgramFiles& recorded,
                                                const RunOutcome& replay);
+// Returns the names of the recorded files that a replay has not read with the same content.
+std::vector<std::string> unread_program_files(const ProgramFiles& recorded,
+                                              const RunOutcome& replay);
 
 }  // namespace ballast

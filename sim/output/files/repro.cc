@@ -228,13 +228,14 @@ std::optional<Repro> read_sources(const Sources& sources, Problems& problems,
 Comparison compare(const Repro& expected, const RunOutcome& outcome) {
   Comparison result;
   result.changed_files = changed_program_files(expected.program_files, outcome);
-  result.same_program =
-      result.changed_files.empty() && expected.program_digest == programs_digest(expected.scenario);
+  result.same_program = expected.program_digest == programs_digest(expected.scenario);
   result.same_fingerprint = expected.fingerprint == outcome.fingerprint;
   const std::string property =
       outcome.violations.empty() ? std::string() : outcome.violations.front().property;
   result.same_violation = expected.verdict == outcome.verdict && expected.property == property;
   if (result.same_fingerprint) return result;
+  // Another library makes it another program only if the run differs.
+  result.same_program &= result.changed_files.empty();
   // Both intervals are powers of two: the hashes that both runs took are those of the longer one.
   const PrefixHashes& a = expected.prefixes;
   const PrefixHashes& b = outcome.prefixes;

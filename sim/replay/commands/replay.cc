@@ -36,13 +36,27 @@ std::string sentence(const Repro& expected, const RunOutcome& outcome, const Com
   return (compared.same_program ? "not reproduced" : other) + why;
 }
 
-Note changed_files_note(std::vector<std::string> paths) {
+std::string first_files(std::vector<std::string> names) {
   constexpr std::size_t max_shown = 8;
-  if (const std::size_t count = paths.size(); count > max_shown) {
-    paths.resize(max_shown);
-    paths.push_back(formatted("and {} more, which --json lists", count - max_shown));
+  if (const std::size_t count = names.size(); count > max_shown) {
+    names.resize(max_shown);
+    names.push_back(formatted("and {} more", count - max_shown));
   }
-  return {"program_files_changed", "changed since the recording: " + visible(utf8(joined(paths)))};
+  return visible(utf8(joined(names)));
+}
+
+void add_notes_on_files(const Repro& expected, const RunOutcome& outcome,
+                        const Comparison& compared, Result& result) {
+  if (!compared.changed_files.empty()) {
+    result.notes.push_back({"program_files_changed",
+                            "changed since the recording: " + first_files(compared.changed_files)});
+    return;
+  }
+  const std::vector<std::string> unread = unread_program_files(expected.program_files, outcome);
+  if (compared.same_fingerprint || unread.empty()) return;
+  result.notes.push_back(
+      {"program_files_unread",
+       "only the recorded run has read these files, so they may be gone: " + first_files(unread)});
 }
 
 std::string sentence(const Altered& altered) {
@@ -58,11 +72,12 @@ ResultRow comparison_row(const Repro& expected, const RunOutcome& outcome,
       {"reproduced", compared.same_fingerprint},  {"same_violation", compared.same_violation},
       {"expected", to_hex(expected.fingerprint)}, {"fingerprint", to_hex(outcome.fingerprint)},
       {"verdict", name_of(outcome.verdict)},      {"altered", list_cell(files)}};
-  if (!compared.same_program) {
+  if (!compared.same_program) row.emplace_back("same_program", false);
+  if (!compared.changed_files.empty()) {
     std::vector<ResultRow> changed;
     for (const std::string& path : compared.changed_files)
       changed.push_back({{"file", utf8(path)}});
-    row.insert(row.end(), {{"same_program", false}, {"changed", list_cell(changed)}});
+    row.emplace_back("changed", list_cell(changed));
   }
   if (!compared.same_fingerprint)
     row.insert(row.end(), {{"diverged_after", compared.diverged_after},
@@ -234,21 +249,11 @@ ExitCode execute_replay(const Arguments& arguments) {
   if (compared.same_fingerprint && compared.same_program && !arguments.has("--program") &&
       std::filesystem::is_directory(path, ignored)) {
     altered = find_altered(path);
-    // The summary lists the files that were read, and another machine may have further ones.
-    if (repro->program_files != program_files_of(outcome)) {
-      std::erase_if(altered, [](const Altered& each) {
-        return each.file.ends_with("summary.json") || each.file.ends_with("repro.json");
-      });
-      result.notes.push_back({"other_program_files",
-                              "the programs have read other files than were recorded, so "
-                              "summary.json and repro.json were not compared"});
-    }
     if (std::erase_if(altered, [](const Altered& each) { return each.line == 0; }) > 0)
       result.notes.push_back(
           {"old_trace_format", "trace.jsonl has an older format, so it was not compared"});
   }
-  if (!compared.changed_files.empty())
-    result.notes.push_back(changed_files_note(compared.changed_files));
+  add_notes_on_files(*repro, outcome, compared, result);
   result.data = comparison_row(*repro, outcome, compared, altered);
   // The text has this sentence in its listing, because only a verdict gives a headline a color.
   const std::string headline = sentence(*repro, outcome, compared);

@@ -25,8 +25,8 @@ void note_opening(const Path* path) {
 }
 
 void note_reading(const char* real_path) {
-  // The host's own files lie in /proc.
-  if (!starts_with(real_path, "/proc/"))
+  // The host's own files lie in /proc. The loader's index changes with any installed library.
+  if (!starts_with(real_path, "/proc/") && compare(real_path, "/etc/ld.so.cache") != 0)
     ask_about((struct ControlQuestion){.what = control_read_real}, real_path, "");
 }
 

@@ -51,7 +51,11 @@ static long place_mapping(long address, long size, int rights, int flags, int fi
         KERNEL(mmap, address & -page_size, size, rights, flags | MAP_FIXED_NOREPLACE, file, offset);
     if (got >= 0) return got;
   }
-  const long start = reserve(size);
+  // The size of /etc/ld.so.cache must not move all later addresses, or installing any package would
+  // change a run. So the machine's files get their room in large steps.
+  enum { step = 4 << 20 };
+  const bool is_machines = (flags & MAP_ANONYMOUS) == 0 && kind_of(file) == shared_file;
+  const long start = reserve(is_machines ? (size + step - 1) & -step : size);
   return start < 0 ? start : KERNEL(mmap, start, size, rights, flags | MAP_FIXED, file, offset);
 }
 
