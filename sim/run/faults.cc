@@ -114,6 +114,8 @@ std::string describe_fault(Fault fault, std::uint32_t servers) {
       targets.size() == 1 && !targets[0].empty() && targets[0].size() <= max_named_nodes;
   const auto* crash = fault.action.get_if<Crash>();
   std::string place = names_targets ? Sentence(" of {}", targets[0]).text(servers) : "";
+  if (const auto* stop = fault.action.get_if<GracefulStop>(); stop && !stop->version.empty())
+    place += formatted(" (back as {})", in_quotes(stop->version));
   if (const auto* link = fault.action.get_if<LinkDown>())
     place = formatted(" between {} and {}", in_quotes(link->between.at(0)),
                       in_quotes(link->between.at(1)));

@@ -501,7 +501,7 @@ class CrossValidator {
           formatted(
               "{} is not in nodes.{}.versions; {}", subject, group.name,
               known.empty()
-                  ? R"(only a real server can have that key, as in "versions": {"new": {"server": "./new"}})"
+                  ? R"(a group with "server" can declare it, as in "versions": {"new": {"server": "./new"}})"
                   : "expected " + one_of(known)),
           closest(version, known));
     }

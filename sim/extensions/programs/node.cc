@@ -84,10 +84,11 @@ class ProgramNode final : public Process {
       w.key("attributes").raw(attributes_);
       if (settings_.site) {
         write_json(w.key("setup"), settings_.site->setup_for_start(context.self, settings_,
-                                                                   installed_version_, version_));
+                                                                   versions_on_disk_, version_));
       }
-      if (std::exchange(installed_version_, version_) != version_)
-        w.member("new_version", version_);
+      if (versions_on_disk_ != std::set{version_}) w.member("new_version", version_);
+      versions_on_disk_ = {version_};
+      started_versions_.insert(version_);
       w.end_object();
       running_as_ = context.self;
     }
@@ -179,11 +180,9 @@ class ProgramNode final : public Process {
 
   void crash(std::uint64_t durable) override {
     dropped_ = std::min(dropped_, durable);
-    const bool is_wipe = !running_as_ && durable == 0 && journal_size() > 0;
-    if (is_wipe) {
-      attributes_ = "[]";
-      installed_version_.clear();
-    }
+    const bool is_rollback = !running_as_ && durable < journal_size();
+    if (is_rollback) versions_on_disk_ = started_versions_;
+    if (is_rollback && durable == 0) attributes_ = "[]";
     if (running_as_) keep_cache(durable);
     while (journal_size() > durable) journal_.pop_back();
     state_ = "{}";
@@ -385,8 +384,10 @@ class ProgramNode final : public Process {
   Time booted_;  // on the monotonic clock
   std::string state_ = "{}";
   std::string event_;
-  // The next start runs `version_`, and the disk has the files of the other; see Site::setup_of().
-  std::string version_, installed_version_;
+  std::string version_;  // The next start runs this version; see Site::setup_of().
+  std::set<std::string> started_versions_{""};
+  // The disk has the files of one of these versions. There are several only after a rollback.
+  std::set<std::string> versions_on_disk_{""};
   SocketBridge sockets_;
   std::vector<LogLine> log_;  // of the last step
   ProgramReport report_;

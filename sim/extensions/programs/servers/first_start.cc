@@ -1,5 +1,7 @@
 #include "sim/extensions/programs/servers/first_start.h"
 
+#include <filesystem>
+
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/command/load.h"
@@ -131,8 +133,9 @@ class FirstStart final : public Observer {
   bool good_ = true;
 };
 
-// A later version may need the data of an earlier one, so it gets no start of its own.
-bool find_executables_of_versions(const Scenario& scenario, const NodeGroup& group, Reader& r) {
+// A later version may need the data of an earlier one, so it gets no start of its own. This only
+// finds the files of its command, and adds them to the group's digest.
+bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Reader& r) {
   if (!group.program || group.program->versions.empty()) return true;
   const Site site(scenario.peers_of(group));
   const NodeId node = site.nodes_of(group.name).front();
@@ -140,8 +143,14 @@ bool find_executables_of_versions(const Scenario& scenario, const NodeGroup& gro
   bool good = true;
   for (const std::string& version : group.program->versions) {
     try {
-      guest_of_server(settings.program->launch(),
-                      site.setup_for_start(node, settings, {}, version));
+      TemplateUse unused;
+      const MachineSetup setup = site.setup_of(node, settings, unused, version);
+      Launch launch = settings.program->launch();
+      const Guest guest = guest_of_server(launch, setup);
+      launch.command = setup.command;
+      const std::filesystem::path executable =
+          std::filesystem::path(guest.directory) / scenario_path(guest.file);
+      group.program->digest += digest_of(launch) + digest_of_files({executable});
     } catch (const ProgramError& error) {
       good = r.error(ErrorCode::program_failed, group.at,
                      formatted("nodes.{}.versions.{}: {}", group.name, version, error.text()));
@@ -163,7 +172,7 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
   FirstStart start(idle, r);
   const std::optional<Duration> ready = start.run();
   bool good = ready.has_value();
-  for (const NodeGroup& group : scenario.groups)
+  for (NodeGroup& group : scenario.groups)
     good = find_executables_of_versions(scenario, group, r) && good;
   if (!good) return std::nullopt;
   for (NodeGroup& group : scenario.groups) {

@@ -23,6 +23,11 @@ class SocketDialect final : public ClientDialect {
   std::string history_members(const World&, const RequestId&, bool) const override { return {}; }
 };
 
+std::string sets_unused(const std::string& name) {
+  return " sets " + in_quotes(name) +
+         ", but neither its command nor its files have that placeholder";
+}
+
 void check_templates(Scenario& scenario, const NodeGroup& group,
                      std::vector<std::string>& problems) {
   const Site site(scenario.peers_of(group));
@@ -36,7 +41,9 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
     site.setup_of(node, settings, use);
     for (const auto& version : spec.versions.members) {
       site.setup_of(node, settings, use, version.key);
-      for (const auto& option : version.value.config.members) variables.insert(option.key);
+      for (const auto& option : version.value.config.members) {
+        if (use.placeholders.contains(option.key)) variables.insert(option.key);
+      }
     }
     use.wants_placeholders = false;
     for (const Value& option : settings.options.children) variables.insert(option.key);
@@ -49,9 +56,7 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
   for (const std::string& name : variables) {
     if (std::ranges::count(known, name) > 0)
       problems.push_back(" sets {" + name + "}, which Ballast fills in; choose another name");
-    if (use.placeholders.erase(name) == 0)
-      problems.push_back(" sets " + in_quotes(name) +
-                         ", but neither its command nor its files have that placeholder");
+    if (use.placeholders.erase(name) == 0) problems.push_back(sets_unused(name));
   }
   known.insert(known.end(), variables.begin(), variables.end());
   // The servers' own formats have braces too.
@@ -72,23 +77,33 @@ bool strikes_by_role(const Scenario& scenario) {
   return asks && !scenario.has_random_faults;
 }
 
-// A placeholder that only a version sets would reach the other versions with its braces.
+// Each version must use the values that it sets, and have one for each placeholder of the others.
 void check_version_values(const Scenario& scenario, const NodeGroup& group,
                           std::vector<std::string>& problems) {
+  const auto& versions = server_in(group.config)->versions.members;
   const Site site(scenario.peers_of(group));
   const NodeId node = site.nodes_of(group.name).front();
-  TemplateUse unused;
-  const MachineSetup first = site.setup_of(node, *settings_of(group.config_of(node)), unused);
-  std::string texts = first.command;
-  for (const InstalledFile& file : first.files) texts += file.text;
-  for (const auto& version : server_in(group.config)->versions.members) {
-    for (const auto& option : version.value.config.members) {
-      if (filled_in(texts, {{option.key, ""}}) == texts) continue;
-      problems.push_back(
-          formatted(".versions.{} sets {}, so \"config\" needs the value that it has before",
-                    version.key, in_quotes(option.key)));
-    }
+  std::set<std::string> keys;
+  for (const auto& version : versions) {
+    for (const auto& option : version.value.config.members) keys.insert(option.key);
   }
+  const auto check = [&](const std::string& name, const VersionSpec& version) {
+    const std::string place = name.empty() ? "" : ".versions." + name;
+    TemplateUse use;
+    use.wants_placeholders = true;
+    const MachineSetup setup = site.setup_of(node, *settings_of(group.config_of(node)), use, name);
+    std::string texts = setup.command;
+    for (const InstalledFile& file : setup.files) texts += file.text;
+    for (const std::string& key : keys) {
+      if (filled_in(texts, {{key, ""}}) != texts)
+        problems.push_back(formatted("{}.config needs a value for {}, which another version sets",
+                                     place, in_quotes(key)));
+      if (version.config.find(key) != nullptr && !use.placeholders.contains(key))
+        problems.push_back(place + sets_unused(key));
+    }
+  };
+  check("", {});
+  for (const auto& version : versions) check(version.key, version.value);
 }
 
 // Each result continues a sentence about the group.

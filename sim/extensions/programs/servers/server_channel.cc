@@ -69,7 +69,7 @@ class ServerChannel final : public Channel {
     add_placeholder_values(launch, get(event, "options"));
     incarnation_.emplace(launch, event);
     seen_ = {};
-    new_version_ = get(get(event, "machine"), "new_version").text;
+    seen_.new_version = get(get(event, "machine"), "new_version").text;
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
     if (error.lacks_executable && !package.empty())
@@ -96,6 +96,13 @@ class ServerChannel final : public Channel {
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output, output.size());
     if (incarnation_->accept_as_stop(error)) w.member("stopped", true);
+    if (!seen_.new_version.empty() && !seen_.is_ready && !incarnation_->is_stopping()) {
+      incarnation_->report().warnings.insert(
+          Note("version_ended_at_start", formatted("versions.{} ended before it was ready; its "
+                                                   "command or configuration may be wrong, because "
+                                                   "only the first version gets a trial start",
+                                                   visible(seen_.new_version))));
+    }
     w.member("ended", error.ending + (words.empty() ? "" : ": " + words));
     w.member("last_words", words.empty() ? error.quote : words);
     return output;
@@ -105,7 +112,8 @@ class ServerChannel final : public Channel {
     std::string log;
     JsonWriter lines(log);
     lines.begin_array();
-    if (const std::string version = std::exchange(new_version_, {}); !version.empty()) {
+    if (const std::string& version = seen_.new_version;
+        !version.empty() && !std::exchange(seen_.has_named_version, true)) {
       note_use(unstarted(version));
       lines.begin_array()
           .value("Ballast starts the version " + visible(version))
@@ -192,12 +200,13 @@ class ServerChannel final : public Channel {
   // In this incarnation.
   struct {
     std::string role, term;
+    std::string new_version;  // This is set if the last incarnation has run another version.
+    bool has_named_version = false;
     bool has_ready_line = false, is_ready = false;
     bool has_listened = false, has_ended = false;
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
-  std::string new_version_;  // The log of the next answer begins with this change of version.
   std::string answer_;
 };
 

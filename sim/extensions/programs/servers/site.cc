@@ -288,15 +288,21 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
 }
 
 MachineSetup Site::setup_for_start(NodeId node, const Settings& settings,
-                                   std::string_view installed, std::string_view version) const {
+                                   const std::set<std::string>& installed,
+                                   std::string_view version) const {
   TemplateUse unused;
   MachineSetup setup = setup_of(node, settings, unused);
   if (version.empty()) return setup;
-  const MachineSetup before = setup_of(node, settings, unused, installed);
+  std::vector<MachineSetup> before;
+  for (const std::string& each : installed)
+    before.push_back(setup_of(node, settings, unused, each));
   const MachineSetup after = setup_of(node, settings, unused, version);
   setup.command = after.command;
   for (std::size_t i = 0; i < after.files.size(); ++i) {
-    if (after.files[i].text != before.files[i].text) setup.replaced_files.push_back(after.files[i]);
+    const auto differs = [&](const MachineSetup& old) {
+      return old.files[i].text != after.files[i].text;
+    };
+    if (std::ranges::any_of(before, differs)) setup.replaced_files.push_back(after.files[i]);
   }
   return setup;
 }

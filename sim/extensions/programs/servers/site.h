@@ -55,8 +55,10 @@ class Site {
   // `versions`, or empty for the group's own command and configuration.
   MachineSetup setup_of(NodeId node, const Settings& settings, TemplateUse& use,
                         std::string_view version = {}) const;
-  // The machine of a node that starts `version`, while its disk has the files of `installed`.
-  MachineSetup setup_for_start(NodeId node, const Settings& settings, std::string_view installed,
+  // The machine of a node that starts `version`, while its disk has the files of one of
+  // the versions in `installed`.
+  MachineSetup setup_for_start(NodeId node, const Settings& settings,
+                               const std::set<std::string>& installed,
                                std::string_view version) const;
 
  private:

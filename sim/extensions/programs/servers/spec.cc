@@ -177,9 +177,10 @@ std::string placeholder_text(const Value& value) {
   return value.is(Value::Kind::string) ? value.text : to_json(value);
 }
 
-bool read(const Value& v, PlaceholderValue& out, Reader&, const Limits&) {
+bool read(const Value& v, PlaceholderValue& out, Reader& r, const Limits&) {
   out.text = placeholder_text(v);
-  return true;
+  return v.is(Value::Kind::string) || v.is(Value::Kind::boolean) || integer_of(v) ||
+         r.wrong(v, "a string, a whole number, true or false");
 }
 
 TypeInfo make_type_info(Type<PlaceholderValue>, const Limits&) {
