@@ -302,6 +302,13 @@ def subdirectory(night, job):
     pytest(job, night.ballast, "cmake/project_test.py", BALLAST_SUBDIRECTORY="full")
 
 
+@step(15 * MINUTE)
+def servers(night, job):
+    """the starters of real servers must repeat, and sweeps must expose their unsafe settings"""
+    install(job, "--servers")
+    pytest(job, night.ballast, "extensions/programs/servers/products_test.py")
+
+
 @step(20 * MINUTE)
 def includes(night, job):
     """each file must compile alone"""

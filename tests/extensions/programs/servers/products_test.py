@@ -1,4 +1,4 @@
-"""The real etcd, Redis, NATS, HAProxy and nginx inside Ballast."""
+"""The real servers of the starters inside Ballast."""
 import json
 import os
 import pathlib
@@ -32,13 +32,13 @@ FAULTS = [{"at": "3s", "loss": "5%", "for": "2s"}, {"at": "3200ms", "isolate": 2
 @pytest.mark.needs_tool("nats-server", "--servers")
 class Products(ServerCase):
     def starter(self, name, **more):
-        self.assertRegex(self.command_json(f"new scenario {name}", 0)["commands"]["needs"], "^apt ")
+        self.assertIn("install", self.command_json(f"new scenario {name}", 0)["commands"]["needs"])
         text = (self.folder / f"{name}.json").read_text()
         return json.loads(re.sub(r"(?m)^\s*//.*", "", text)) | more
 
-    def repeats(self, name):
+    def repeats(self, name, times=20, faults=FAULTS):
         """The other user may have no access to the source, so the programs are copied."""
-        scenario = self.starter(name, duration="6s", faults=FAULTS)
+        scenario = self.starter(name, duration="6s", faults=faults)
         for group in scenario["nodes"].values():
             group |= {"timeout": "25s"} if "server" in group else {}
         (self.folder / "s.json").write_text(json.dumps(scenario))
@@ -49,13 +49,14 @@ class Products(ServerCase):
             for file in files:
                 shutil.copy(file, folder)
         tools = shutil.copytree(TOOLS, self.folder / "tools", symlinks=True,
-                                ignore=shutil.ignore_patterns("otel", "actionlint", "promtool"))
+                                ignore=shutil.ignore_patterns("otel", "*lint", "promtool"))
         ballast = shutil.copy(simulator.BALLAST, tools)
         self.folder.chmod(0o777)
         seen = set()
-        for number in range(20):
+        for number in range(times):
             out = self.folder / f"out{number}"
-            user = {"user": NOBODY, "group": NOBODY} if os.getuid() == 0 and number % 4 < 2 else {}
+            is_nobody = os.getuid() == 0 and number % 4 in (0, 3)
+            user = {"user": NOBODY, "group": NOBODY} if is_nobody else {}
             done = subprocess.run([ballast, "run", "s.json", "--allow-programs", "--out", out],
                                   cwd=folders[number % 2], env={"PATH": f"{tools}:{os.defpath}"},
                                   text=True, capture_output=True, check=False, **user)
@@ -78,6 +79,55 @@ class Products(ServerCase):
 
     def test_nginx_repeats(self):
         self.repeats("nginx")
+
+    @pytest.mark.needs_tool("consul", "--servers")
+    def test_consul_repeats(self):
+        self.repeats("consul", 2)
+
+    @pytest.mark.needs_tool("postgres", "--servers")
+    def test_postgres_repeats(self):
+        self.repeats("postgres", 2, [each | {"pause": 1} if "pause" in each else each
+                                     for each in FAULTS])
+
+    @pytest.mark.needs_tool("java", "--servers")
+    def test_zookeeper_repeats(self):
+        self.repeats("zookeeper", 2)
+
+    def test_the_example_service_repeats(self):
+        self.repeats("service", 2, [FAULTS[0], FAULTS[2]])
+
+    def exposes(self, name, safe, unsafe):
+        """The first seed that breaks the unsafe setting must not break the safe one."""
+        scenario = self.starter(name)
+        changed = json.loads(json.dumps(scenario).replace(safe, unsafe))
+        self.sweep(changed, 30, 1, options="--fail-fast")
+        self.require_violation("linearizable")
+        seed = json.loads(next(self.folder.glob("out/failures/*/repro.json")).read_text())["seed"]
+        self.play(scenario, 0, options=f"--profile default --seed {seed}")
+
+    @pytest.mark.nightly
+    @pytest.mark.needs_tool("consul", "--servers")
+    def test_a_sweep_exposes_the_stale_reads_of_consul(self):
+        self.exposes("consul", "&consistent", "&stale")
+
+    @pytest.mark.nightly
+    def test_a_sweep_exposes_the_asynchronous_commits_of_postgres(self):
+        self.exposes("postgres", '"on"', '"off"')
+
+    @pytest.mark.nightly
+    def test_a_sweep_exposes_the_plain_reads_of_zookeeper(self):
+        self.exposes("zookeeper", ".py write", ".py none")
+
+    def test_nginx_runs_with_the_configuration_of_debian(self):
+        """The package's installer would link the site, and write the page."""
+        source = TOOLS / "servers/nginx-configuration"
+        files = {"/etc/nginx/" + name.replace("available", "enabled"):
+                 (source / name).read_text().splitlines()
+                 for name in ("nginx.conf", "mime.types", "sites-available/default")}
+        group = {"server": "nginx", "client": {"operations": {"work": {"send": "GET /"}}},
+                 "files": {"/etc/nginx/": [], "/var/www/html/index.html": ["Welcome"], **files}}
+        self.play({"duration": "1s", "nodes": {"web": group}, "workload": {}}, 0,
+                  expect={"failed": "< 1%"})
 
     @pytest.mark.needs_tool("strace", "--servers")
     def test_no_socket_of_the_kernel_is_opened(self):
