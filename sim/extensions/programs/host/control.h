@@ -51,7 +51,7 @@ enum {
   control_real_change = -19,   // The node tries to change the machine's file with this path.
   control_warning = -20,       // A note's message and its code take the place of the two paths.
   control_socket_file = -21,   // The empty file with the inode `number` stands for a unix socket.
-  control_unknown_call = -22,  // The system call with the name `text` has failed with ENOSYS.
+  control_unknown_call = -22,  // A call has failed, because the host lacks what `text` names.
   control_read_real = -23      // The program opens or runs the machine's file with this real path.
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
@@ -84,7 +84,9 @@ enum {
   socket_address = -110,     // The answer has the local address, or the peer's if `size` is 1.
   socket_set_option = -111,  // `at` is the level * 65536 + the name, and `size` is the value.
   socket_get_option = -112,
-  socket_send_datagram = -113,  // An address of `size` bytes follows, and then the datagram.
+  // An address of `size` bytes follows, and then the datagram. For UDP, `at` is the source address
+  // that the program has chosen, or 0.
+  socket_send_datagram = -113,
   // `at` is a request of netdevice(7). A struct ifreq follows the question, and ends the answer.
   socket_interface = -114
 };
@@ -103,7 +105,8 @@ struct DeferredCall {
 enum { max_deferred_bytes = 32768 };
 
 // Wall clocks start at this second, 2024-01-01. Files that were there before have this time.
-enum { first_second = 1704067200 };
+// Monotonic clocks start after so many seconds of uptime, because programs subtract from them.
+enum { first_second = 1704067200, first_uptime = 100000 };
 
 // control_sync takes this value in place of an inode, to sync all files.
 enum { sync_everything = -1 };

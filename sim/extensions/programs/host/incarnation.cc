@@ -91,7 +91,7 @@ void HostedIncarnation::excuse_after_unknown_call(const std::string& failure) co
   const std::set<std::string>& calls = program_.unknown_calls();
   if (calls.empty()) return;
   throw ProgramError{not_covered,
-                     formatted(": after it had got ENOSYS for {}, {}",
+                     formatted(": it had asked in vain for {}, and then {}",
                                joined(std::vector(calls.begin(), calls.end())), failure)};
 }
 

@@ -152,8 +152,7 @@ std::vector<std::string> answer_netlink(const NetworkInterfaces& interfaces,
   const auto header = unpacked<nlmsghdr>(request);
   const auto message = [&](std::uint16_t type, const std::string& body) {
     const auto size = static_cast<std::uint32_t>(sizeof header + body.size());
-    const std::uint16_t flags = type == NLMSG_ERROR ? 0 : NLM_F_MULTI;
-    return packed(nlmsghdr{size, type, flags, header.nlmsg_seq, port}) + body;
+    return packed(nlmsghdr{size, type, NLM_F_MULTI, header.nlmsg_seq, port}) + body;
   };
   const bool wants_ipv4 = request[sizeof header] != AF_INET6;
   std::string list;
@@ -175,7 +174,7 @@ std::vector<std::string> answer_netlink(const NetworkInterfaces& interfaces,
         list += message(RTM_NEWROUTE, route);
       break;
     default:
-      return {message(NLMSG_ERROR, packed(nlmsgerr{-EOPNOTSUPP, header}))};
+      return {};
   }
   const std::string end = message(NLMSG_DONE, packed(0));
   return list.empty() ? std::vector{end} : std::vector{list, end};

@@ -29,7 +29,7 @@ using NetworkInterfaces = std::vector<NetworkInterface>;
 NetworkInterfaces interfaces_of(NodeId node, const AddressBook& addresses);
 
 // Returns the datagrams with which the kernel answers a request of rtnetlink(7) from a socket with
-// this port id. It lists links, addresses and routes, and refuses all else with EOPNOTSUPP.
+// this port id. It lists links, addresses and routes, and has no answer to anything else.
 std::vector<std::string> answer_netlink(const NetworkInterfaces& interfaces,
                                         std::string_view request, std::uint32_t port);
 

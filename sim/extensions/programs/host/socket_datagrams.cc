@@ -62,12 +62,13 @@ void SocketTable::dissolve_association(Socket& socket) {
   socket.remote_name = {};
 }
 
-long long SocketTable::send_datagram(Socket& socket, std::string_view address, long long file,
-                                     std::string_view bytes) {
+long long SocketTable::send_datagram(Socket& socket, std::string_view address,
+                                     long long file_or_source, std::string_view bytes) {
   if (socket.family == AF_NETLINK) {
     if (socket.netlink_port == 0) bind_to_name(socket, {});
-    for (std::string& each :
-         answer_netlink(interfaces_of(self_, addresses_), bytes, socket.netlink_port))
+    auto answers = answer_netlink(interfaces_of(self_, addresses_), bytes, socket.netlink_port);
+    if (answers.empty()) return -EOPNOTSUPP;
+    for (std::string& each : answers)
       enqueue(socket, {.address = sockaddr_of(AF_NETLINK, {}), .bytes = std::move(each)});
     return std::ssize(bytes);
   }
@@ -75,27 +76,42 @@ long long SocketTable::send_datagram(Socket& socket, std::string_view address, l
     return socket.is_internet() ? -EDESTADDRREQ : -ENOTCONN;
   // A dual-stack socket also takes a plain IPv4 address.
   const bool is_plain = socket.is_internet() && unpacked<sa_family_t>(address) == AF_INET;
-  const SocketName to = address.empty()
-                            ? SocketName{0, socket.remote, socket.remote_name}
-                            : read_socket_name(is_plain ? AF_INET : socket.family, address, file);
+  const SocketName to = address.empty() ? SocketName{0, socket.remote, socket.remote_name}
+                                        : read_socket_name(is_plain ? AF_INET : socket.family,
+                                                           address, file_or_source);
   if (to.error != 0) return -to.error;
   if (socket.error != 0) return -std::exchange(socket.error, 0);
   if (socket.is_write_shut) return -EPIPE;
-  const int error = socket.is_internet() ? send_udp(socket, to.internet, bytes)
-                                         : send_unix_datagram(socket, to.unix_name, bytes);
+  const int error =
+      socket.is_internet()
+          ? send_udp(socket, static_cast<std::uint32_t>(file_or_source), to.internet, bytes)
+          : send_unix_datagram(socket, to.unix_name, bytes);
   return error != 0 ? error : std::ssize(bytes);
 }
 
 // A datagram for an unknown address leaves by the default route, and is lost.
-int SocketTable::send_udp(Socket& socket, SocketAddress to, std::string_view bytes) {
+int SocketTable::send_udp(Socket& socket, std::uint32_t source_ip, SocketAddress to,
+                          std::string_view bytes) {
   if (!socket.takes_ipv4()) return -ENETUNREACH;
   if (to.port == 0) return -EINVAL;
   if (bytes.size() > max_udp_payload) return -EMSGSIZE;
   if (to.ip == 0) to.ip = INADDR_LOOPBACK;
   bind(socket, {socket.local.ip});
-  const auto client = udp_senders_.find(to.ip);
-  const NodeId peer = client != udp_senders_.end() ? client->second : route_to(to);
+  if (to.ip == INADDR_BROADCAST && socket.option(SOL_SOCKET, SO_BROADCAST) == 0) return -EACCES;
+  if (to.ip == INADDR_BROADCAST || IN_MULTICAST(to.ip)) {
+    warn_once(
+        "the network has neither multicast nor broadcast, so such datagrams are lost; list the "
+        "peers instead");
+    return 0;
+  }
+  const auto sender = udp_senders_.find(to);
+  const NodeId peer = sender != udp_senders_.end() ? sender->second : route_to(to);
   SocketAddress from = socket.local;
+  if (source_ip != 0) from.ip = source_ip;
+  // The others know this port under its alias, so they expect a reply from there.
+  for (const auto& [alias, node] : addresses_.aliases) {
+    if (from.ip == 0 && node == self_ && alias.port == from.port) from.ip = alias.ip;
+  }
   if (from.ip == 0) from.ip = source_ip_for(to);
   if (peer != self_ && from.is_loopback() && !to.is_loopback() && addresses_.node_at(from) != self_)
     return -EINVAL;
@@ -108,15 +124,21 @@ int SocketTable::send_udp(Socket& socket, SocketAddress to, std::string_view byt
 }
 
 // Unlike UDP, this loses nothing: the sender must wait for room.
-int SocketTable::send_unix_datagram(const Socket& socket, const UnixName& to,
-                                    std::string_view bytes) {
+int SocketTable::send_unix_datagram(Socket& socket, const UnixName& to, std::string_view bytes) {
   Socket* const receiver = unix_socket_at(to);
   if (receiver == nullptr) return -ECONNREFUSED;
   if (!receiver->has_datagrams) return -EPROTOTYPE;
   if (receiver->state == State::connected && !receiver->remote_name.leads_to(socket.local_name))
     return -EPERM;
   const std::string sender = socket.local_name.path.empty() ? "" : socket.local_sockaddr();
-  return enqueue(*receiver, {.address = sender, .bytes = std::string(bytes)}) ? 0 : -EAGAIN;
+  socket.is_blocked = !enqueue(*receiver, {.address = sender, .bytes = std::string(bytes)});
+  return socket.is_blocked ? -EAGAIN : 0;
+}
+
+void SocketTable::wake_blocked_senders() {
+  for (Socket& each : sockets_) {
+    if (std::exchange(each.is_blocked, false)) update(each, true);
+  }
 }
 
 long long SocketTable::read_datagram(Socket& socket, bool peeks, Message& out) {
@@ -125,6 +147,7 @@ long long SocketTable::read_datagram(Socket& socket, bool peeks, Message& out) {
   if (!peeks) {
     socket.datagram_bytes -= out.bytes.size() + overhead_of_datagram;
     socket.datagrams.pop_front();
+    if (socket.family == AF_UNIX) wake_blocked_senders();
   }
   return std::ssize(out.bytes);
 }
@@ -166,7 +189,8 @@ bool SocketTable::receive_udp(NodeId peer, const UdpDatagram& datagram) {
     update(*socket, true);
     return true;
   }
-  if (peer != self_ && peer.value > addresses_.servers) udp_senders_[datagram.from.ip] = peer;
+  if (peer != self_ && addresses_.node_at(datagram.from) != peer)
+    udp_senders_[datagram.from] = peer;
   Message message{.address = sockaddr_of(socket->family, {.internet = datagram.from}),
                   .bytes = datagram.bytes};
   if (socket->family == AF_INET6 && socket->option(SOL_IPV6, IPV6_RECVPKTINFO) != 0)

@@ -21,9 +21,14 @@ constexpr long long option_key(int level, int name) { return level * 65536LL + n
 
 // Linux's defaults, from tcp(7) and ip-sysctl.rst.
 constexpr std::pair<long long, long long> default_options[] = {
-    {option_key(SOL_SOCKET, SO_SNDBUF), 87'040}, {option_key(SOL_SOCKET, SO_RCVBUF), 131'072},
-    {option_key(SOL_TCP, TCP_MAXSEG), 1448},     {option_key(SOL_TCP, TCP_KEEPIDLE), 7200},
-    {option_key(SOL_TCP, TCP_KEEPINTVL), 75},    {option_key(SOL_TCP, TCP_KEEPCNT), 9}};
+    {option_key(SOL_IP, IP_TTL), 64},
+    {option_key(SOL_IP, IP_MULTICAST_TTL), 1},
+    {option_key(SOL_SOCKET, SO_SNDBUF), 87'040},
+    {option_key(SOL_SOCKET, SO_RCVBUF), 131'072},
+    {option_key(SOL_TCP, TCP_MAXSEG), 1448},
+    {option_key(SOL_TCP, TCP_KEEPIDLE), 7200},
+    {option_key(SOL_TCP, TCP_KEEPINTVL), 75},
+    {option_key(SOL_TCP, TCP_KEEPCNT), 9}};
 constexpr std::uint32_t first_ephemeral_port = 32'768, ephemeral_ports = 28'232;
 constexpr long long datagram_buffer_size = 212'992;  // This is net.core.rmem_default and rmem_max.
 constexpr std::uint64_t writes_per_split = 16;
@@ -155,7 +160,8 @@ long long SocketTable::call(Socket& socket, const ControlQuestion& question, std
     case socket_shutdown:
       return shutdown(socket, question.size);
     case socket_close:
-      close(socket, !socket.unread.empty() || socket.option(SOL_SOCKET, SO_LINGER) != 0);
+      close(socket, !socket.unread.empty() ||
+                        (socket.is_internet() && socket.option(SOL_SOCKET, SO_LINGER) != 0));
       return 0;
     case socket_address:
       out.address = question.size == 0 ? socket.local_sockaddr() : socket.remote_sockaddr();
@@ -176,7 +182,7 @@ long long SocketTable::call(Socket& socket, const ControlQuestion& question, std
 }
 
 long long SocketTable::get_option(Socket& socket, long long key) {
-  const auto level = static_cast<int>(key >> 16);
+  const auto level = static_cast<int>(key >> 16), name = static_cast<int>(key & 65535);
   if (key == option_key(SOL_SOCKET, SO_ERROR)) return std::exchange(socket.error, 0);
   if (key == option_key(SOL_SOCKET, SO_ACCEPTCONN)) return socket.state == State::listening;
   if (key == option_key(SOL_SOCKET, SO_DOMAIN)) return socket.family;
@@ -187,9 +193,9 @@ long long SocketTable::get_option(Socket& socket, long long key) {
   if (key == option_key(SOL_SOCKET, SO_PEERCRED)) return socket.remote_process;
   const bool is_known = level == SOL_SOCKET || level == SOL_TCP || socket.options.contains(key) ||
                         key == option_key(SOL_IPV6, IPV6_V6ONLY) ||
-                        key == option_key(SOL_IP, IP_TOS);
+                        key == option_key(SOL_IP, IP_TOS) || socket.option(level, name) != 0;
   if (!is_known || key == option_key(SOL_TCP, TCP_INFO)) return -ENOPROTOOPT;
-  return socket.option(level, static_cast<int>(key & 65535));
+  return socket.option(level, name);
 }
 
 bool SocketTable::is_taken(const Socket& socket, SocketAddress address) const {
@@ -280,6 +286,7 @@ int SocketTable::connect_unix(Socket& socket, const UnixName& name) {
   if (!socket.has_datagrams) {
     if (other->state != State::listening) return -ECONNREFUSED;
     if (socket.state != State::fresh) return -EISCONN;
+    if (other->queue.size() >= other->backlog) return -EAGAIN;
     socket.link = -(2 * dialled_++ + 1);
     socket.remote_process = other->process;
     by_link_[socket.link] = socket.number;
@@ -322,6 +329,12 @@ int SocketTable::connect(Socket& socket, SocketAddress address) {
 
 // The first write after the peer's close succeeds, and brings a reset.
 long long SocketTable::write(Socket& socket, std::string_view bytes) {
+  if (socket.family == AF_UNIX) {
+    if (socket.state < State::connected) return -ENOTCONN;
+    const auto peer = by_link_.find(socket.link ^ 1);
+    if (socket.link == 0 || peer == by_link_.end() || sockets_[peer->second].is_read_shut)
+      return -EPIPE;
+  }
   if (socket.error != 0) return -std::exchange(socket.error, 0);
   if (socket.state != State::connected || socket.is_write_shut) return -EPIPE;
   if (socket.link == 0) {
@@ -356,7 +369,8 @@ long long SocketTable::read(Socket& socket, long long size, bool peeks, std::str
 
 int SocketTable::shutdown(Socket& socket, long long how) {
   if (socket.state == State::listening && how != SHUT_WR) {
-    close(socket, true);
+    for (const std::size_t each : std::exchange(socket.queue, {})) close(sockets_[each], true);
+    changed_ports_.insert(socket.local.port);
     socket.state = State::fresh;
     return 0;
   }
@@ -374,6 +388,7 @@ void SocketTable::close(Socket& socket, bool resets) {
   if (socket.state == State::listening) changed_ports_.insert(socket.local.port);
   send(socket, resets ? SegmentKind::Reset : SegmentKind::Close);
   by_link_.erase(socket.link);
+  if (socket.family == AF_UNIX) wake_blocked_senders();
   socket = {socket.number};
 }
 
@@ -383,10 +398,10 @@ void SocketTable::update(const Socket& socket, bool is_edge) {
   int events = socket.error != 0 ? POLLERR : 0;
   if (!socket.unread.empty() || !socket.queue.empty() || !socket.datagrams.empty()) events |= in;
   if (socket.is_read_shut) events |= in | POLLRDHUP;
-  if (socket.has_datagrams) events |= out;
+  if (socket.has_datagrams && !socket.is_blocked) events |= out;
   const bool lacks_connection = socket.state == State::fresh && !socket.has_datagrams;
   if (lacks_connection || (socket.is_read_shut && socket.is_write_shut)) events |= out | POLLHUP;
-  if (socket.state == State::connected &&
+  if (socket.state == State::connected && !socket.has_datagrams &&
       (socket.in_flight < window_size || socket.link == 0 || socket.is_write_shut))
     events |= out;
   readiness_[socket.number].events = static_cast<unsigned short>(events);

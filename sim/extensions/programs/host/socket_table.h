@@ -75,6 +75,7 @@ class SocketTable {
 
     std::deque<Message> datagrams = {};
     std::size_t datagram_bytes = 0;
+    bool is_blocked = false;  // Its last unix datagram has found no room.
     // The program has chosen these parts of `local` itself. The others end with a UDP association.
     SocketAddress chosen = {};
 
@@ -118,12 +119,13 @@ class SocketTable {
   // --- UDP, unix datagrams and netlink, in socket_datagrams.cc ---
   int associate(Socket& socket, SocketAddress address);
   static void dissolve_association(Socket& socket);
-  // An empty `address` stands for the peer of a connected socket.
-  long long send_datagram(Socket& socket, std::string_view address, long long file,
+  // An empty `address` stands for the peer of a connected socket; see socket_send_datagram.
+  long long send_datagram(Socket& socket, std::string_view address, long long file_or_source,
                           std::string_view bytes);
-  int send_udp(Socket& socket, SocketAddress to, std::string_view bytes);
-  int send_unix_datagram(const Socket& socket, const UnixName& to, std::string_view bytes);
-  static long long read_datagram(Socket& socket, bool peeks, Message& out);
+  int send_udp(Socket& socket, std::uint32_t source_ip, SocketAddress to, std::string_view bytes);
+  int send_unix_datagram(Socket& socket, const UnixName& to, std::string_view bytes);
+  void wake_blocked_senders();
+  long long read_datagram(Socket& socket, bool peeks, Message& out);
   Socket* udp_socket_for(const UdpDatagram& datagram);
   void transmit(NodeId peer, const UdpDatagram& datagram);
   // Returns whether a socket has got the datagram.
@@ -143,8 +145,9 @@ class SocketTable {
   SocketOrders orders_;
   std::set<Port> changed_ports_;
   std::set<std::size_t> changed_timeouts_;
-  // Clients are not in the address book, so a reply goes where the request has come from.
-  std::map<std::uint32_t, NodeId> udp_senders_;
+  // The address book lacks clients and ephemeral ports of 127.0.0.1, so a reply goes where the
+  // request has come from.
+  std::map<SocketAddress, NodeId> udp_senders_;
   bool uses_udp_ = false;
   std::set<std::string> given_warnings_;
   std::string warnings_;

@@ -24,7 +24,7 @@ namespace {
 static_assert(control_descriptor == Child::first_inherited);
 
 constexpr std::int64_t wall_origin = std::int64_t{first_second} * 1'000'000'000;
-constexpr std::int64_t monotonic_origin = 100'000'000'000'000;  // programs subtract from this clock
+constexpr std::int64_t monotonic_origin = std::int64_t{first_uptime} * 1'000'000'000;
 // Two requests never see the same time, just as on a real machine.
 constexpr std::int64_t cost_of_input = 1'000;
 // Go sleeps between the reason for its end and the stacks, which are then another event's log.
@@ -283,7 +283,7 @@ void Stepper::await_wait() try {
     if (question.what == control_unknown_call && unknown_calls_.insert(text_of(question)).second) {
       real_files_.warn(
           {"unknown_system_call",
-           formatted("Ballast does not simulate the system call {}, so it failed with ENOSYS",
+           formatted("Ballast does not simulate {}, so it failed as on an older kernel",
                      text_of(question))});
     }
     if (question.what == control_spinning) {

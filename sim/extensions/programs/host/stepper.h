@@ -32,7 +32,7 @@ class Stepper {
 
   // See Channel::take_read_files().
   std::vector<std::string> take_read_files() { return std::exchange(read_files_, {}); }
-  // The names of the system calls that the host does not know, and that the program has made.
+  // What the program has asked for and the host lacks, such as "the system call acct".
   const std::set<std::string>& unknown_calls() const { return unknown_calls_; }
 
   // Each sync that writes something gets the next ticket, and its thread waits for one of these

@@ -38,7 +38,7 @@ std::string kernel_statistics() {
   for (int cpu = 0; cpu < guest_cpus; ++cpu) text += formatted("cpu{} {}\n", cpu, times);
   return text +
          formatted("intr 0\nctxt 0\nbtime {}\nprocesses 1\nprocs_running 1\nprocs_blocked 0\n",
-                   int{first_second});
+                   first_second - first_uptime);
 }
 
 }  // namespace
@@ -49,6 +49,7 @@ std::vector<InstalledFile> machine_files(const std::string& host_name) {
   std::vector<InstalledFile> files{
       {"/etc/hostname", host_name + '\n'},
       {"/etc/machine-id", half_of_id + half_of_id + '\n'},
+      {"/proc/1/", ""},
       {"/proc/cpuinfo", cpu_info()},
       {"/proc/meminfo", memory_info()},
       {"/proc/stat", kernel_statistics()},

@@ -95,7 +95,13 @@ class ServerChannel final : public Channel {
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output, output.size());
-    if (incarnation_->accept_as_stop(error)) w.member("stopped", true);
+    static const auto file_of_kernel = Pattern::compile(R"((^|[\s'"(])/(proc|sys)/)");
+    if (incarnation_->accept_as_stop(error)) {
+      w.member("stopped", true);
+    } else if (file_of_kernel->search(words)) {
+      w.member("refused",
+               ": a node has only a part of /proc and /sys, and it ended with: " + words);
+    }
     if (!seen_.new_version.empty() && !seen_.is_ready && !incarnation_->is_stopping()) {
       incarnation_->report().warnings.insert(
           Note("version_ended_at_start", formatted("versions.{} ended before it was ready; its "

@@ -91,6 +91,9 @@ def probe_udp():
     c.sendto(b"from a stranger", b.getsockname())
     a.sendmsg([b"from ", b"the peer"], [], 0, b.getsockname())
     print(b.recvmsg(99, 99)[:3])
+    source = struct.pack("i4s4x", 0, socket.inet_aton("127.0.0.9"))
+    a.sendmsg([b"x"], [(socket.SOL_IP, 8, source)], 0, c.getsockname())
+    print(c.recvfrom(9)[1][0], a.getsockopt(socket.SOL_IP, socket.IP_MULTICAST_TTL))
     a.close()
     print(b.send(b"x"), await_input(b), attempt(b.recv, 9), events(b))
     print(libc.connect(b.fileno(), bytes(16), 16), attempt(b.getpeername), b.getsockname())
@@ -138,6 +141,28 @@ def probe_unix_streams():
     print(peer == (child, os.getuid(), os.getgid()), events(served), attempt(served.send, b"x"))
     listener.close()
     print(attempt(socket.socket(AF_UNIX).connect, "gate"))
+
+
+def probe_unix_back_pressure():
+    listener = bound(AF_UNIX, SOCK_STREAM, "door")
+    listener.listen(0)
+    first, second = (socket.socket(AF_UNIX, SOCK_STREAM | socket.SOCK_NONBLOCK) for _ in range(2))
+    print(attempt(first.send, b"x"), attempt(first.connect, "door"),
+          attempt(second.connect, "door"))
+    threading.Timer(0.1, lambda: listener.accept()[0].close()).start()
+    second.setblocking(True)
+    second.connect("door")
+    served = listener.accept()[0]
+    served.shutdown(socket.SHUT_RD)
+    listener.shutdown(socket.SHUT_RDWR)
+    print(attempt(second.send, b"x"), listener.getsockname())
+
+    receiver, sender = bound(AF_UNIX, SOCK_DGRAM, "box"), socket.socket(AF_UNIX, SOCK_DGRAM)
+    sender.connect("box")
+    sent = list(iter(lambda: attempt(sender.send, b"x", socket.MSG_DONTWAIT), "EAGAIN"))
+    epoll = select.epoll()
+    epoll.register(sender, select.EPOLLOUT | select.EPOLLET)
+    print(len(epoll.poll(0)), {receiver.recv(1) for _ in sent}, len(epoll.poll(0)))
 
 
 def probe_unix_datagrams():
@@ -207,7 +232,9 @@ def probe_machine():
     print(len(fields), fields[1:3], fields[19], len(text("/proc/self/statm").split()),
           [int(fields[i]) for i in (0, 3, 4)] == [os.getpid(), os.getppid(), os.getpgrp()],
           f"\nPid:\t{os.getpid()}\n" in text("/proc/self/status"),
-          text("/proc/self/cmdline").split("\0")[-2:])
+          text("/proc/self/cmdline").split("\0")[-2:], "2" in os.listdir("/proc/self/fd"))
+    folder = f"/proc/{in_child(lambda: None)}"
+    print(os.path.isdir(folder), os.wait()[1], os.path.isdir(folder))
 
 
 def probe_capabilities():
@@ -287,6 +314,18 @@ def probe_parent_death():
     in_child(lambda: (call("prctl", 1, signal.SIGTERM), in_child(orphan), time.sleep(30)))
     os.close(writing)
     os.read(reading, 1)
+    os.wait()
+
+    def outlive_thread():
+        call("prctl", 1, signal.SIGKILL)
+        os.write(writing, b"!")
+        time.sleep(30)
+
+    reading, writing = os.pipe()
+    thread = threading.Thread(target=lambda: (in_child(outlive_thread), os.read(reading, 1)))
+    thread.start()
+    thread.join()
+    print(os.wait()[1])
 
 
 def changes_in(queue):

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.area
 PROBES = pathlib.Path(linux_probes.__file__).resolve()
 UDP = "u = socket(AF_INET, SOCK_DGRAM)\n"
 RECEIVER = UDP + "u.bind(('', 53))\nwhile True: print(u.recv(9).hex())"
+ECHO = UDP + "u.bind(('', 53))\nwhile True: u.sendto(*u.recvfrom(9))"
 SENDER = UDP + """time.sleep(1)
 for number in range(200): u.sendto(bytes([number]), ('n1', 53)); time.sleep(0.01)"""
 UNKNOWN_CALL = "import ctypes; ctypes.CDLL(None).syscall(163, 0)\n"  # This is acct.
@@ -40,7 +41,7 @@ class Probes(ServerCase):
         self.compare("udp", "many_datagrams")
 
     def test_unix_sockets(self):
-        self.compare("unix_streams", "unix_datagrams")
+        self.compare("unix_streams", "unix_datagrams", "unix_back_pressure")
 
     def test_a_listener_for_ipv6_takes_ipv4(self):
         if not socket.has_dualstack_ipv6():
@@ -104,6 +105,13 @@ print(select.select([u], [], [], 1)[0] and errno.errorcode[u.getsockopt(SOL_SOCK
             self.logs(UDP + f"u.sendto(b'x', ('{host}', 53))", {"algorithm": "endpoint"})
             require_note(self.summary(), "host_warning", host)
 
+    def test_a_reply_comes_from_the_alias_that_was_asked(self):
+        echoes = server(ECHO, hosts={"127.0.0.1:53": "n2"})
+        for source in "", "127.0.0.1":
+            asks = UDP + f"""u.bind(('{source}', 0)); u.connect(('127.0.0.1', 53))
+time.sleep(1); u.send(b'7'); print(int(u.recv(9)))"""
+            self.assertEqual(self.logs(asks, echoes), "7")
+
     def test_a_client_program_gets_replies(self):
         (self.folder / "client.py").write_text("""import json, socket, sys
 for event in map(json.loads, sys.stdin):
@@ -113,8 +121,7 @@ for event in map(json.loads, sys.stdin):
         u = socket.socket(type=socket.SOCK_DGRAM)
         u.sendto(b"0", ("n1", 53))
         print(json.dumps({"do": "reply", "request": event["request"], "value": int(u.recv(9))}))""")
-        echoes = server(UDP + "u.bind(('', 53))\nwhile True: u.sendto(*u.recvfrom(9))",
-                        client={"program": f"{PYTHON} client.py"})
+        echoes = server(ECHO, client={"program": f"{PYTHON} client.py"})
         self.play({"nodes": {"s": echoes}, "workload": {"script": [{"at": "1s", "read": 0}]}}, 2)
         self.assertEqual(self.summary()["metrics"]["failed"], 0)
 
@@ -179,6 +186,15 @@ class Notes(ServerCase):
                          store(before=UNKNOWN_CALL + dies, restart="10ms")):
             self.play(scenario, 2)
             simulator.require_entry(self.summary()["reasons"], "message", "acct",
+                                    code="wrong_setting", values={"rule": "not_covered"})
+
+    def test_a_server_that_dies_of_another_gap_is_not_accused(self):
+        for code, name in [("socket(AF_UNIX, SOCK_SEQPACKET)", "SOCK_SEQPACKET"),
+                           (UDP + "u.setsockopt(SOL_IP, IP_ADD_MEMBERSHIP, bytes(8))", "multicast"),
+                           ("socket(AF_NETLINK, SOCK_RAW).send(bytes(32))", "netlink"),
+                           ("open('/proc/diskstats')", "diskstats")]:
+            self.logs("time.sleep(1)\n" + code)
+            simulator.require_entry(self.summary()["reasons"], "message", name,
                                     code="wrong_setting", values={"rule": "not_covered"})
 
     def test_the_end_of_a_server_quotes_the_error_that_it_has_just_logged(self):

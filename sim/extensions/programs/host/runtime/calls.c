@@ -160,8 +160,10 @@ long pass_to_kernel(void) {
 }
 
 static long fail_unknown_call(void) {
-  tell(control_unknown_call, 0, name_of_call(current->call));
-  return -ENOSYS;
+  Text feature = {0};
+  append(&feature, "the system call ");
+  append(&feature, name_of_call(current->call));
+  return lacks(feature.chars, ENOSYS);
 }
 
 // An unknown call takes time, so that a program that repeats it cannot stop the run.

@@ -69,6 +69,8 @@ const char* bytes_of_answer(void);
 bool defer(struct DeferredCall call, struct iovec bytes);
 void flush_deferred_calls(void);
 void tell(long long what, long long number, const char* text);
+// Tells the simulator that a call fails only because the host lacks this feature. Returns -error.
+long lacks(const char* feature, int error);
 // Adds a note with this code to the run.
 void warn(const char* code, const char* sentence);
 // Ends the run with "Ballast cannot simulate this program: " and both texts.
@@ -182,6 +184,8 @@ int end_process(int status);
 long signal_process(int id, int signal, SignalCause cause);
 // Returns the place of the signal that this process gets when its parent ends; 0 stands for none.
 int* parent_death_signal(void);
+// Sends that signal to the children of the current thread, which is ending.
+void signal_children_of_thread(void);
 // Takes the id of a process group, 0 for the caller's, or 1 for all other processes.
 long signal_group(int group, int signal);
 // Lets the parent go on, if it waits in vfork.

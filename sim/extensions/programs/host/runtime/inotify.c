@@ -3,10 +3,11 @@
 // instances.
 //
 // Unlike Linux, the host reports no reading of a folder or of the machine's files, and it ends the
-// watch of a removed file even if the file is still open.
+// watch of a removed file even if the file is still open. truncate() and the bind() of a unix
+// socket also show as an opening and a closing.
 #include "sim/extensions/programs/host/runtime/handlers.h"
 
-enum { max_instances = 128, max_watches = 8192, queue_size = 1 << 16 };
+enum { max_instances = 32, max_watches = 8192, queue_size = 1 << 19 };
 
 typedef struct inotify_event Event;
 

@@ -81,6 +81,11 @@ void warn(const char* code, const char* sentence) {
   ask_about((struct ControlQuestion){.what = control_warning}, sentence, code);
 }
 
+long lacks(const char* feature, int error) {
+  tell(control_unknown_call, 0, feature);
+  return -error;
+}
+
 void refuse(const char* what, const char* detail) {
   Text text = {0};
   append(&text, what);

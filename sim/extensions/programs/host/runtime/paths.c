@@ -46,9 +46,9 @@ static bool has_name(const char* path, const char* slash_and_name) {
 // These folders describe the real machine and its load. A server has files of its own in their
 // place; see servers/machine_files.h.
 static bool is_hidden(const char* path) {
-  static const char* const shown[] = {"/dev/null",    "/dev/zero",          "/dev/random",
-                                      "/dev/urandom", "/dev/stdin",         "/dev/stdout",
-                                      "/dev/stderr",  "/proc/self/environ", "/proc/self/fd/101"};
+  static const char* const shown[] = {
+      "/dev/null",   "/dev/zero",   "/dev/random",        "/dev/urandom",  "/dev/stdin",
+      "/dev/stdout", "/dev/stderr", "/proc/self/environ", "/proc/self/fd", "/proc/self/fd/101"};
   for (int i = 0; i < COUNT(shown); ++i) {
     if (compare(path, shown[i]) == 0) return false;
   }
@@ -86,15 +86,22 @@ static bool may_see(const Path* path, enum Look why) {
   return simulator.result != 0;
 }
 
-// Turns /proc/PID of this process into /proc/self.
-static void replace_own_pid(Text* path) {
+// Turns /proc/PID of this process into /proc/self. Another process of the node has an empty folder,
+// like that of init.
+static void replace_pid(Text* path) {
   if (!starts_with(path->chars, "/proc/")) return;
-  Text own = {0}, replaced = {0};
-  append(&own, "/proc/");
-  append_number(&own, guest_pid);
-  if (!lies_in(path->chars, own.chars)) return;
-  append(&replaced, "/proc/self");
-  append(&replaced, path->chars + own.size);
+  const char* rest = path->chars + length_of("/proc/");
+  Text name = {0};
+  for (; *rest != 0 && *rest != '/'; ++rest) append(&name, (char[]){*rest, 0});
+  const int id = parse_number(name.chars);
+  if (id <= 0 || do_getpgid(id) < 0) return;
+  if (id != guest_pid && *rest != 0) {
+    lacks("the files in /proc of another process", ENOENT);
+    return;
+  }
+  Text replaced = {0};
+  append(&replaced, id == guest_pid ? "/proc/self" : "/proc/1");
+  append(&replaced, rest);
   *path = replaced;
 }
 
@@ -111,7 +118,7 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
                  is_here ? guest_directory.chars : descriptors[directory_descriptor].path);
   }
   append_names(&path->guest, name);
-  replace_own_pid(&path->guest);
+  replace_pid(&path->guest);
   if (compare(path->guest.chars, "/proc/self/exe") == 0)
     return translate(AT_FDCWD, guest_program.chars, path);
   // /var/run is a symbolic link to /run, and a node can have no such links.
@@ -188,6 +195,7 @@ const char* visible_file(const Path* path) {
 }
 
 long prepare_own(const Path* path) {
+  if (lies_in(path->guest.chars, "/proc") || lies_in(path->guest.chars, "/sys")) return -EACCES;
   if (own_type(path) == 0 && !take_space(size_of_name)) return -ENOSPC;
   Path parent;
   Text name = path->guest;

@@ -14,7 +14,7 @@ typedef struct {
   bool holds_parent;  // from vfork until it calls exec or ends
   bool is_alive;
   int status;
-  int parent_death_signal;
+  int parent_thread, parent_death_signal;
   int has_turn;  // a futex
   // While it waits for its turn:
   Nanoseconds deadline;
@@ -177,6 +177,7 @@ long fork_guest(long flags, long stack, int* child_id) {
   enum { ids_of_process = 2000, max_ids = 100000 };
   *child = (Process){.id = first->id + (family.forks++ % max_ids + 1) * ids_of_process,
                      .parent = guest_pid,
+                     .parent_thread = current->id,
                      .group = self->group,
                      .session = self->session,
                      .holds_parent = flags & CLONE_VFORK,
@@ -215,6 +216,14 @@ void release_parent(void) {
 }
 
 int* parent_death_signal(void) { return &self->parent_death_signal; }
+
+void signal_children_of_thread(void) {
+  for (const Process* each = first; each < first + family.count; ++each) {
+    if (each->parent == guest_pid && each->parent_thread == current->id &&
+        each->parent_death_signal != 0)
+      do_kill(each->id, each->parent_death_signal);
+  }
+}
 
 static SignalCause end_of(int child, int status) {
   return WIFEXITED(status) ? (SignalCause){CLD_EXITED, child, WEXITSTATUS(status)}

@@ -255,6 +255,10 @@ long do_rt_sigaction(int signal, const Action* wanted, Action* old) {
   if (wanted != NULL && (signal == SIGKILL || signal == SIGSTOP)) return -EINVAL;
   const Action before = actions[signal];
   if (wanted != NULL) actions[signal] = *wanted;
+  if (wanted != NULL && is_ignored(signal)) {
+    pending_for_process &= ~bit_of(signal);
+    for (int i = 0; i < thread_count; ++i) threads[i].pending &= ~bit_of(signal);
+  }
   if (old != NULL) *old = before;
   return 0;
 }

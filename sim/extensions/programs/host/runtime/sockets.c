@@ -81,6 +81,7 @@ static long check_socket_kind(int family, int type, int protocol) {
   }
   if (family != AF_INET && family != AF_INET6 && family != AF_UNIX) return -EAFNOSUPPORT;
   if (type == SOCK_RAW) return -EPERM;
+  if (family == AF_UNIX && type == SOCK_SEQPACKET) return lacks("SOCK_SEQPACKET", ESOCKTNOSUPPORT);
   if (type != SOCK_STREAM && type != SOCK_DGRAM) return -ESOCKTNOSUPPORT;
   const int usual = family == AF_UNIX ? PF_UNIX : type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP;
   return protocol == 0 || protocol == usual ? 0 : -EPROTONOSUPPORT;
@@ -118,20 +119,21 @@ static bool is_syslog(const struct sockaddr* address, socklen_t size) {
   return simulator.is_server && compare(path_in(address, size).chars, "/dev/log") == 0;
 }
 
-// The first `data_size` bytes of `outgoing` follow the address.
+// For a datagram, the first `data_size` bytes of `outgoing` follow the address.
 static long ask_with_address(int descriptor, long what, const struct sockaddr* address,
-                             socklen_t size, size_t data_size) {
+                             socklen_t size, size_t data_size, uint32_t source_ip) {
   if (kind_of(descriptor) != simulated_socket) return -ENOTSOCK;
   if (size > sizeof(struct sockaddr_storage)) return -EINVAL;
   const Text path = path_in(address, size);
   struct stat file = {0};
   const long error = path.size > 0 ? do_stat(path.chars, &file) : 0;
   if (error != 0) return error;
-  ask_with(
-      (struct ControlQuestion){
-          .what = what, .number = descriptors[descriptor].number, .size = size, .at = file.st_ino},
-      (struct iovec){(void*)address, size}, (struct iovec){outgoing, data_size});
-  // A send that must wait has changed nothing. Otherwise it would be tried again without an end.
+  ask_with((struct ControlQuestion){.what = what,
+                                    .number = descriptors[descriptor].number,
+                                    .size = size,
+                                    .at = path.size > 0 ? file.st_ino : source_ip},
+           (struct iovec){(void*)address, size}, (struct iovec){outgoing, data_size});
+  // A call that must wait has changed nothing. Otherwise it would be tried again without an end.
   if (simulator.result != -EAGAIN) has_changed = has_made_call = true;
   return simulator.result;
 }
@@ -166,7 +168,7 @@ long do_bind(int descriptor, const struct sockaddr* address, socklen_t size) {
     note_change(file, (struct ControlQuestion){.what = control_socket_file});
     do_close(file);
   }
-  const long error = ask_with_address(descriptor, socket_bind, address, size, 0);
+  const long error = ask_with_address(descriptor, socket_bind, address, size, 0, 0);
   if (error != 0 && path.size > 0) do_unlink(path.chars);
   return error;
 }
@@ -203,11 +205,13 @@ long do_connect(int descriptor, const struct sockaddr* address, socklen_t size) 
     return 0;
   }
   if (current->state != polling) {
-    const long result = ask_with_address(descriptor, socket_connect, address, size, 0);
-    if (result != -EINPROGRESS || !blocks(descriptor, 0)) return result;
+    const long result = ask_with_address(descriptor, socket_connect, address, size, 0, 0);
+    if ((result != -EINPROGRESS && result != -EAGAIN) || !blocks(descriptor, 0)) return result;
   }
   if (!is_ready(descriptor, POLLOUT)) return await_socket(descriptor, POLLOUT, 0, -EINPROGRESS);
-  return ask_with_address(descriptor, socket_connect, address, size, 0);
+  const long result = ask_with_address(descriptor, socket_connect, address, size, 0, 0);
+  // A unix socket waits for room in the backlog.
+  return result == -EAGAIN ? await_socket(descriptor, POLLOUT, 0, result) : result;
 }
 
 long ask_about_interface(int descriptor, unsigned request, void* argument) {
@@ -237,11 +241,25 @@ static Nanoseconds* timeout_of(int descriptor, int level, int name) {
   return &descriptors[descriptor].timeouts[name == SO_SNDTIMEO];
 }
 
+// Fails for the options that would change what a socket delivers. The rest only tune it.
+static long check_option(int level, int name) {
+  // Programs probe for these, because only recent kernels have them.
+  if (level == IPPROTO_UDP || level == SOL_NETLINK) return -ENOPROTOOPT;
+  if (level == SOL_IP && (name == IP_ADD_MEMBERSHIP || name == MCAST_JOIN_GROUP))
+    return lacks("multicast", ENODEV);
+  if (level != SOL_SOCKET) return 0;
+  if (name == SO_PASSCRED) return lacks("SO_PASSCRED", ENOPROTOOPT);
+  if (name == SO_TIMESTAMP || name == SO_TIMESTAMPNS || name == SO_TIMESTAMPING)
+    return lacks("SO_TIMESTAMP", ENOPROTOOPT);
+  return name == SO_RCVBUFFORCE || name == SO_SNDBUFFORCE ? -EPERM : 0;
+}
+
 // Of SO_LINGER, the simulator hears only whether a close resets the connection.
 long do_setsockopt(int descriptor, int level, int name, const int* value, socklen_t size) {
+  if (kind_of(descriptor) == output && simulator.is_server) return 0;  // It leads to syslog.
   if (kind_of(descriptor) != simulated_socket) return pass_to_kernel();
-  // The options of UDP would join or split datagrams, and those of netlink would filter answers.
-  if (level == IPPROTO_UDP || level == SOL_NETLINK) return -ENOPROTOOPT;
+  const long error = check_option(level, name);
+  if (error != 0) return error;
   if (level == SOL_IP && size == 1)
     return do_setsockopt(descriptor, level, name, &(int){*(const uint8_t*)value}, sizeof(int));
   Nanoseconds* const timeout = timeout_of(descriptor, level, name);
@@ -260,7 +278,8 @@ long do_setsockopt(int descriptor, int level, int name, const int* value, sockle
 long do_getsockopt(int descriptor, int level, int name, void* value, socklen_t* size) {
   const bool wants_peer = level == SOL_SOCKET && name == SO_PEERCRED;
   // For a pair of sockets, the kernel would tell the real ids.
-  if (kind_of(descriptor) != simulated_socket) return wants_peer ? -ENOPROTOOPT : pass_to_kernel();
+  if (kind_of(descriptor) != simulated_socket)
+    return wants_peer ? lacks("SO_PEERCRED for a pair of sockets", ENOPROTOOPT) : pass_to_kernel();
   const Nanoseconds* const timeout = timeout_of(descriptor, level, name);
   if (timeout != NULL) {
     const struct timeval span = timeval_of(*timeout);
@@ -355,17 +374,40 @@ static long send_all(int descriptor, const struct iovec* parts, int file, long o
   return done_or(0);
 }
 
+// Returns the address from which the control messages want a datagram to come, 0 if they name none,
+// or an error.
+static long source_in_controls(const struct msghdr* message) {
+  uint32_t source = 0;
+  for (size_t at = 0; at + sizeof(struct cmsghdr) <= message->msg_controllen;) {
+    const struct cmsghdr* const each = (void*)((char*)message->msg_control + at);
+    if (each->cmsg_len < sizeof *each) return -EINVAL;
+    if (each->cmsg_level == IPPROTO_UDP) return lacks("UDP_SEGMENT", EINVAL);
+    if (each->cmsg_level == SOL_IP && each->cmsg_type == IP_PKTINFO)
+      source = ((const struct in_pktinfo*)CMSG_DATA(each))->ipi_spec_dst.s_addr;
+    if (each->cmsg_level == SOL_IPV6 && each->cmsg_type == IPV6_PKTINFO)
+      source = ((const struct in6_pktinfo*)CMSG_DATA(each))->ipi6_addr.s6_addr32[3];
+    at += CMSG_ALIGN(each->cmsg_len);
+  }
+  return __builtin_bswap32(source);
+}
+
 long write_socket(int descriptor, const struct msghdr* message, int flags) {
   const size_t size = total_of(message->msg_iov, message->msg_iovlen);
   if (!is_datagram_socket(descriptor))
     return send_all(descriptor, message->msg_iov, -1, 0, size, flags);
   const socklen_t name_size = message->msg_name == NULL ? 0 : message->msg_namelen;
   if (is_syslog(message->msg_name, name_size)) return write_syslog(message);
-  if (size > max_transfer) return -EMSGSIZE;
+  if (size > max_transfer) {
+    const long family = ask_socket(descriptor, socket_get_option, 0, SOL_SOCKET << 16 | SO_DOMAIN);
+    return family == AF_UNIX ? lacks("a unix datagram of over 64 KiB", EMSGSIZE) : -EMSGSIZE;
+  }
+  const long source_ip = source_in_controls(message);
+  if (source_ip < 0) return source_ip;
   if (flags & MSG_MORE) refuse("it builds a datagram with MSG_MORE", "");
   copy_parts(message->msg_iov, outgoing, size, true);
-  const long sent =
-      ask_with_address(descriptor, socket_send_datagram, message->msg_name, name_size, size);
+  const long sent = ask_with_address(descriptor, socket_send_datagram, message->msg_name, name_size,
+                                     size, source_ip);
+  if (sent == -EOPNOTSUPP) return lacks("a request of netlink other than for a list", EOPNOTSUPP);
   return sent == -EAGAIN ? await_socket(descriptor, POLLOUT, flags, sent) : sent;
 }
 

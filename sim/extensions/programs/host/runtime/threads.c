@@ -101,6 +101,7 @@ long do_exit(int code) {
     *current->cleared_at_exit = 0;
     wake(current->cleared_at_exit, 1);
   }
+  signal_children_of_thread();
   current->state = unused;
   for (int i = 0; i < thread_count; ++i) {
     if (threads[i].state != unused) return 0;
