@@ -271,6 +271,13 @@ void FileCache::drop_name(std::uint64_t number) {
     cached_bytes_ -= dirty.back().bytes.size();
 }
 
+void FileCache::rename_paths(const std::string& old_folder, const std::string& new_folder) {
+  for (auto& [number, file] : files_) {
+    if (file.path.starts_with(old_folder + '/'))
+      file.path.replace(0, old_folder.size(), new_folder);
+  }
+}
+
 void FileCache::note_name(const std::string& added, const std::string& removed,
                           std::uint32_t mode) {
   FileChange change{.kind = FileChange::Kind::name,
@@ -298,6 +305,7 @@ void FileCache::note_name(const std::string& added, const std::string& removed,
     const std::int64_t folder = path.empty() ? 0 : inode_at(folder_ + parent_of(path));
     if (number_of(folder) != 0) touch(folder);
   }
+  if (change.is_folder && !removed.empty()) rename_paths(for_people(removed), change.path);
   if (const auto gone = entries_.extract(change.removed)) {
     change.is_folder = files_[gone.mapped()].is_folder;
     drop_name(gone.mapped());
@@ -421,11 +429,15 @@ void FileCache::set_time(Time now) {
 }
 
 void FileCache::sync_changes(std::uint64_t number) {
-  for (FileChange& change : cache_[number]) {
+  for (FileChange& change : std::exchange(cache_[number], {})) {
+    if (change.is_in_memory()) {
+      cache_[number].push_back(std::move(change));
+      continue;
+    }
     cached_bytes_ -= change.bytes.size();
     synced_.push_back(std::move(change));
   }
-  cache_.erase(number);
+  if (cache_[number].empty()) cache_.erase(number);
 }
 
 void FileCache::sync_folder(const std::string& folder) {
@@ -441,7 +453,8 @@ void FileCache::sync_folder(const std::string& folder) {
     if (is_inside(names[i]) && names[i].follows_all_names()) needed = i;
   }
   for (std::size_t i = 0; i < names.size(); ++i) {
-    std::vector<FileChange>& place = i < needed || is_inside(names[i]) ? synced_ : cache_[0];
+    const bool is_synced = (i < needed || is_inside(names[i])) && !names[i].is_in_memory();
+    std::vector<FileChange>& place = is_synced ? synced_ : cache_[0];
     place.push_back(std::move(names[i]));
   }
 }
@@ -449,6 +462,7 @@ void FileCache::sync_folder(const std::string& folder) {
 bool FileCache::sync(std::int64_t inode, const std::string& path) {
   const std::size_t before = synced_.size();
   const std::uint64_t number = number_of(inode);
+  if (number != 0 && lies_in_tmpfs(files_[number].path + '/')) return false;
   // A sync of any metadata commits ext4's journal, and with it all names.
   const auto is_own_name = [&](const FileChange& each) { return each.file == number; };
   if (is_ext4_ && (!path.empty() || std::ranges::any_of(cache_[0], is_own_name) ||
@@ -456,7 +470,7 @@ bool FileCache::sync(std::int64_t inode, const std::string& path) {
     sync_changes(0);
   if (inode == sync_everything) {
     for (const auto& each : mapped_) compare_mapping(each.first);
-    while (!cache_.empty()) sync_changes(cache_.begin()->first);
+    for (auto next = cache_.begin(); next != cache_.end();) sync_changes((next++)->first);
   } else if (!path.empty()) {
     sync_folder(number != 0 ? formatted("{}", number) : path == "/" ? "" : path);
   } else if (number != 0) {
@@ -477,6 +491,9 @@ void FileCache::note_failure(std::vector<FileChange> changes) {
 
 std::vector<FileChange> FileCache::take_cache() {
   sync(sync_everything, {});
+  for (auto& [number, in_memory] : std::exchange(cache_, {}))
+    std::ranges::move(in_memory, std::back_inserter(synced_));
+  cached_bytes_ = 0;
   // The next incarnation applies these last, so they must have the present bytes.
   for (FileChange& change : std::exchange(failed_, {})) {
     const auto found = files_.find(change.file);

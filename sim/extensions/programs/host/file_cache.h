@@ -97,6 +97,7 @@ class FileCache {
   std::uint64_t add_entry(const std::string& entry, const std::string& path,
                           std::uint64_t number_if_new);
   void drop_name(std::uint64_t number);
+  void rename_paths(const std::string& old_folder, const std::string& new_folder);
   std::string entry_of(const std::string& path) const;
   void cache(FileChange change);
   void cache_write(std::uint64_t number, std::uint64_t at, std::string_view bytes);

@@ -45,6 +45,7 @@ class Writeback {
       : is_ordered_(system == FileSystem::ext4), now_(now), draws_(draws) {}
 
   void add(const FileChange& change) {
+    if (change.is_in_memory()) return;
     if (change.has_failed) {
       return undone_.push_back(formatted("the write of bytes {}..{} of {}, whose sync had failed",
                                          change.at, change.at + change.bytes.size() - 1,

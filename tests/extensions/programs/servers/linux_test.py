@@ -153,6 +153,15 @@ print(json.dumps([if_nameindex(), u.getsockname()[0], os.cpu_count(), os.getload
 print(ctypes.CDLL(None).shmget(77, 1, 0o3600) >= 0)"""
         self.assertEqual([self.logs(claims, claims), self.log(2)], ["True", "True"])
 
+    def test_files_in_memory_outlast_a_kill_but_no_power_loss(self):
+        appends = """for path in '/var/run/x', '/dev/shm/x', '/var/tmp/x':
+    with open(path, 'ab', 0) as file: file.write(b'x'); os.fsync(file); print(file.tell(), end='')
+print(); os.sync()"""
+        said = self.logs(appends, faults=[
+            {"at": "1s", "for": "1s", "crash": {"nodes": 1, "refuse": True}},
+            {"at": "50s", "for": "1s", "crash": 1}])
+        self.assertEqual("".join(said.split()), "111" "222" "113")
+
     def test_an_asynchronous_sync_ends_with_the_disk(self):
         writes = """import ctypes, struct; from linux_probes import call
 context, event = ctypes.c_long(), (ctypes.c_long * 4)(); call('io_setup', 1, ctypes.byref(context))

@@ -220,6 +220,11 @@ long do_unlinkat(int directory_descriptor, const char* name, int flags) {
   return 0;
 }
 
+// See FileChange::is_in_memory().
+static bool lies_in_tmpfs(const Path* path) {
+  return starts_with(path->guest.chars, "/run/") || starts_with(path->guest.chars, "/dev/shm/");
+}
+
 // `call` is renameat2 or linkat.
 static long name_anew(long call, int from_directory, const char* from, int to_directory,
                       const char* to, unsigned flags) {
@@ -228,6 +233,7 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   if (error == 0) error = resolve(to_directory, to, &new);
   if (error == 0 && simulator.is_server && shared_type(&new) != 0)
     error = call == SYS_linkat || flags != 0 ? -EEXIST : refuse_change(&new);
+  if (error == 0 && lies_in_tmpfs(&old) != lies_in_tmpfs(&new)) error = -EXDEV;
   if (error == 0) error = prepare_own(&new);
   if (error != 0) return error;
   const struct stat replaced = status_for_watches(&new);
