@@ -5,6 +5,7 @@ probes that draw their calls at random use fixed seeds."""
 import ctypes
 import errno
 import fcntl
+import mmap
 import os
 import random
 import select
@@ -241,6 +242,13 @@ def probe_capabilities():
     header, sets = (ctypes.c_int * 2)(), (ctypes.c_int * 6)(1, 1)
     print(call("capget", header, 0), header[0], call("capset", header, bytes(24)))
     print(call("capset", header, sets), call("capget", header, sets), sets[:])
+
+
+def probe_low_memory():
+    below_2_gib = 0x40  # This is MAP_32BIT.
+    ranges = [mmap.mmap(-1, 1 << 20, mmap.MAP_PRIVATE | below_2_gib) for _ in range(2)]
+    starts = {ctypes.addressof(ctypes.c_char.from_buffer(each)) for each in ranges}
+    print([start >> 30 for start in starts])
 
 
 def probe_shared_memory():

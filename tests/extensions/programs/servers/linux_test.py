@@ -51,8 +51,8 @@ class Probes(ServerCase):
     def test_the_description_of_the_machine(self):
         self.compare("interfaces", "machine", "capabilities")
 
-    def test_shared_memory(self):
-        self.compare("shared_memory")
+    def test_memory(self):
+        self.compare("shared_memory", "low_memory")
 
     def test_signals(self):
         self.compare("signalfd", "parent_death")

@@ -40,10 +40,21 @@ void start_memory(void) {
   map_zeros((long)CLOCK_PAGE, 2 * page_size);
 }
 
+// LuaJIT needs addresses below 2 GiB. Like Linux, this takes the first gap in the second GiB.
+static long place_low_mapping(long size, int rights, int flags, int file, long offset) {
+  enum { step = 1 << 16 };
+  for (long address = 1L << 30; size <= (1L << 31) - address; address += step) {
+    const long got = KERNEL(mmap, address, size, rights, flags | MAP_FIXED_NOREPLACE, file, offset);
+    if (got != -EEXIST) return got;
+  }
+  return -ENOMEM;
+}
+
 static long place_mapping(long address, long size, int rights, int flags, int file, long offset) {
   if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE)) {
     return KERNEL(mmap, address, size, rights, flags, file, offset);
   }
+  if (flags & MAP_32BIT) return place_low_mapping(size, rights, flags, file, offset);
   // A hint must not take a range that reserve() will give out.
   if (address != 0 && (address + size <= first_mapping ||
                        (address >= first_mapping && address + size <= next_mapping))) {
