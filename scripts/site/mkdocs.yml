@@ -18,7 +18,8 @@ nav:
   - Start: [install.md, 1-replay.md, 2-sweep-in-ci.md, 3-curves.md, servers.md,
       what-results-prove.md]
   - Common questions: [lose-a-region.md, choose-a-policy.md, safe-retries.md, services.md,
-      rolling-restart.md, choose-timeouts.md, three-or-five.md, figure-for-a-paper.md]
+      rolling-restart.md, rolling-upgrade.md, choose-timeouts.md, three-or-five.md,
+      figure-for-a-paper.md]
   - Describe your system: [scenario-file.md, zones.md, faults.md, checks.md, consensus.md]
   - Find bugs: [sweeps.md, failures.md, page.md]
   - Test your own code: [other-languages.md, your-own-raft.md, cpp.md]
