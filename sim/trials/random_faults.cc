@@ -322,8 +322,9 @@ std::vector<Fault> episode_faults(Scenario& scenario, const Profile& profile,
   Stream random = swarm_stream(scenario.seed, SwarmStream::episodes);
   NemesisContext context = nemesis_context_of(scenario, scenario.groups.front(), baseline);
   const Duration timeout = context.inactivity_timeout;
-  const Time start = start_of_service(scenario, baseline) +
-                     Duration{static_cast<std::int64_t>(random.below(timeout.ns + 1))};
+  const Time start =
+      start_of_service(scenario, baseline) +
+      Duration{static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(timeout.ns) + 1))};
   if (free_length) {
     const auto timeouts =
         static_cast<std::int64_t>(EpisodeRunOdds::length_in_timeouts.draw(random));
