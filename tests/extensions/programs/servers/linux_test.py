@@ -215,8 +215,9 @@ print('  12:00 [FATAL] no id'); print('INFO goodbye'); os._exit(1)""", code=1)
     def test_a_busy_loop_is_named_and_a_sleeping_one_is_not(self):
         for turn, call in [("select.poll().poll(0)", "poll"), ("os.sched_yield()", "sched_yield"),
                            ("time.monotonic()", "clock_gettime"), ("time.sleep(0.001)", None),
-                           ("select.poll().poll(0); select.poll().poll(5)", None)]:
-            self.logs("while True: " + turn, duration="1500ms")
+                           ("select.poll().poll(0); select.poll().poll(5)", None),
+                           ("[select.poll().poll(0) for _ in range(80)]; time.sleep(1)", None)]:
+            self.logs("while True: " + turn, duration="30s" if "range" in turn else "1500ms")
             self.assertEqual(len(notes_in(self.summary(), "busy_waiting")), bool(call), turn)
             if call:
                 require_note(self.summary(), "busy_waiting", call)

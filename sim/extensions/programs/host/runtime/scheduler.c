@@ -125,22 +125,29 @@ static void report_busy_waiting(void) {
   warn("busy_waiting", sentence.chars);
 }
 
-// A thread waits busily while it makes more fruitless calls in a row than an event loop would. The
-// run gets a note once a thread has spent a second in this way.
+// A thread waits busily while it makes more fruitless calls in a row than an event loop would.
+static bool waits_busily(void) {
+  if (current->state == spinning) return true;
+  current->fruitless_calls = is_fruitless() ? current->fruitless_calls + 1 : 0;
+  if (current->fruitless_calls == free_polls || !reads_clock(current->call))
+    current->polled_call = current->call;
+  return current->fruitless_calls > free_polls;
+}
+
+// The run gets a note once a thread has spent a second more in busy waiting than otherwise.
+// Runtimes spin briefly all the time, and for longer while a fault or the disk holds a thread with
+// a lock.
 static void watch_for_busy_waiting(void) {
-  // A longer gap between two calls is a pause of the node.
-  const Nanoseconds gap =
-      least_of(now - current->last_call_at, 2 * longest_idle_poll_ms * millisecond);
+  const Nanoseconds gap = now - current->last_call_at;
   current->last_call_at = now;
-  if (current->state != spinning) {
-    current->fruitless_calls = is_fruitless() ? current->fruitless_calls + 1 : 0;
-    if (current->fruitless_calls == free_polls || !reads_clock(current->call))
-      current->polled_call = current->call;
-    if (current->fruitless_calls <= free_polls) return;
-  }
   const bool is_monitor_of_go = is_go && current == &threads[1];
   if (is_monitor_of_go || current->busy_waiting >= second) return;
-  current->busy_waiting += current->state == spinning ? current->pause : gap;
+  if (!waits_busily() || is_held_up()) {
+    current->busy_waiting -= least_of(gap, current->busy_waiting);
+    return;
+  }
+  // A longer gap between two calls is a pause of the node.
+  current->busy_waiting += least_of(gap, 2 * longest_idle_poll_ms * millisecond);
   if (current->busy_waiting >= second) report_busy_waiting();
 }
 
