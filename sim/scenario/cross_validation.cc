@@ -496,14 +496,12 @@ class CrossValidator {
       if (group.program)
         known.assign(group.program->versions.begin(), group.program->versions.end());
       if (std::ranges::count(known, version) > 0) continue;
-      wrong(
-          ErrorCode::wrong_value, fault.where,
-          formatted(
-              "{} is not in nodes.{}.versions; {}", subject, group.name,
-              known.empty()
-                  ? R"(a group with "server" can declare it, as in "versions": {"new": {"server": "./new"}})"
-                  : "expected " + one_of(known)),
-          closest(version, known));
+      wrong(ErrorCode::wrong_value, fault.where,
+            formatted("{} is not in nodes.{}.versions; {}", subject, group.name,
+                      known.empty() ? R"(a group with "server" can declare it, as in )"
+                                      R"("versions": {"new": {"server": "./new"}})"
+                                    : "expected " + one_of(known)),
+            closest(version, known));
     }
     if (!targets.empty())
       wrong(ErrorCode::conflict, fault.where, subject + " cannot go to a client");

@@ -451,7 +451,7 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           "false"),
       FieldInfo::optional("server", type_info<std::string>(),
                           "In place of an algorithm: the command of an unmodified server, such as "
-                          "etcd, Redis, NATS, HAProxy or nginx; see scenarios/guide/servers.md.")};
+                          "your own service or etcd; see scenarios/guide/servers.md.")};
   std::ranges::copy(type_info<external::ServerSpec>().fields, std::back_inserter(all));
   return all;
 }

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 
 #include "sim/base/escape.h"
@@ -252,7 +253,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
     case control_executed:
       return real_files_.note_execution(path);
     case control_read_real:
-      return read_files_.push_back((directory_ / path).lexically_normal());
+      return read_files_.push_back((std::filesystem::path(directory_) / path).lexically_normal());
     case control_look:
       now_.result = real_files_.is_visible(path, second_path, question.size);
       return;
