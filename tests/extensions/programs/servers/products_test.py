@@ -96,14 +96,13 @@ class Products(ServerCase):
     def test_the_example_service_repeats(self):
         self.repeats("service", 2, [FAULTS[0], FAULTS[2]])
 
-    def exposes(self, name, safe, unsafe):
-        """The first seed that breaks the unsafe setting must not break the safe one."""
-        scenario = self.starter(name)
+    def exposes(self, name, safe, unsafe, **more):
+        """The same runs must hold with the safe setting, and fail with the unsafe one."""
+        scenario = self.starter(name, **more)
+        self.sweep(scenario, 4, 0, options="--profile none")
         changed = json.loads(json.dumps(scenario).replace(safe, unsafe))
-        self.sweep(changed, 30, 1, options="--fail-fast")
+        self.sweep(changed, 4, 1, options="--profile none --fail-fast")
         self.require_violation("linearizable")
-        seed = json.loads(next(self.folder.glob("out/failures/*/repro.json")).read_text())["seed"]
-        self.play(scenario, 0, options=f"--profile default --seed {seed}")
 
     @pytest.mark.nightly
     @pytest.mark.needs_tool("consul", "--servers")
@@ -112,11 +111,14 @@ class Products(ServerCase):
 
     @pytest.mark.nightly
     def test_a_sweep_exposes_the_asynchronous_commits_of_postgres(self):
-        self.exposes("postgres", '"on"', '"off"')
+        self.exposes("postgres", '"on"', '"off"',
+                     faults=[{"at": "2s", "every": "1s", "crash": 1, "for": "10ms"}])
 
     @pytest.mark.nightly
     def test_a_sweep_exposes_the_plain_reads_of_zookeeper(self):
-        self.exposes("zookeeper", ".py write", ".py none")
+        self.exposes("zookeeper", ".py write", ".py none",
+                     faults=[{"at": f"{3 * node}s", "clog": {"from": "zookeeper", "to": node},
+                              "for": "1s"} for node in (1, 2, 3)])
 
     def test_nginx_runs_with_the_configuration_of_debian(self):
         """The package's installer would link the site, and write the page."""
