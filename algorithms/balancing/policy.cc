@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/similar_names.h"
 #include "sim/protocol/register.h"
 
 namespace ballast::balancing {

@@ -4,6 +4,7 @@
 #include "algorithms/monitoring/exporter.h"
 #include "algorithms/monitoring/sources.h"
 #include "sim/base/escape.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 
 namespace ballast::monitoring {

@@ -6,6 +6,7 @@
 
 #include "algorithms/monitoring/query.h"
 #include "sim/base/parse.h"
+#include "sim/base/similar_names.h"
 
 namespace ballast::monitoring {
 
@@ -444,7 +445,7 @@ std::optional<Duration> parse_period(std::string_view text) {
 }
 
 std::string suggestion(std::string_view word, std::span<const std::string_view> known) {
-  const std::string_view meant = closest(word, known);
+  const std::string_view meant = closest_spelling(word, known);
   return meant.empty() ? "; expected " + one_of(known) : "; did you mean " + in_quotes(meant) + "?";
 }
 

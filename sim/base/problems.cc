@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <tuple>
 
-#include "sim/base/embedded.h"
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 
@@ -85,29 +84,6 @@ Snippet snippet(std::string_view line, std::uint32_t column) {
   return out;
 }
 
-// The candidate that has replaced an old name, or empty. A row is "old TAB new TAB where".
-std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates) {
-  const std::string_view table = embedded_files("sim/base/renamed.tsv").front().text;
-  const std::string row_start = "\n" + std::string(old) + "\t";
-  if (table.find(row_start) == std::string_view::npos) return {};
-  for (const std::string_view candidate : candidates) {
-    const std::string row = row_start + std::string(candidate) + "\t";
-    if (table.find(row) != std::string_view::npos) return candidate;
-  }
-  return {};
-}
-
-// The candidate for which people often write this word, or empty.
-std::string_view synonym(std::string_view word, std::span<const std::string_view> candidates) {
-  constexpr std::pair<std::string_view, std::string_view> synonyms[] = {
-      {"delay", "latency"}, {"duration", "for"},   {"kill", "crash"},    {"rate", "arrivals"},
-      {"regions", "zones"}, {"replicas", "count"}, {"servers", "nodes"}, {"slow_link", "latency"}};
-  for (const auto& [theirs, ours] : synonyms) {
-    if (word == theirs && std::ranges::count(candidates, ours) > 0) return ours;
-  }
-  return {};
-}
-
 }  // namespace
 
 std::uint32_t Problems::add_source(std::string name, std::string_view text) {
@@ -186,35 +162,6 @@ InputError Problems::to_error() const {
          .column = at.column});
   }
   return error;
-}
-
-std::string_view closest(std::string_view word, std::span<const std::string_view> candidates) {
-  if (const std::string_view renamed = new_name(word, candidates); !renamed.empty()) return renamed;
-  if (const std::string_view ours = synonym(word, candidates); !ours.empty()) return ours;
-  std::string_view best;
-  std::size_t allowed = std::min<std::size_t>(2, (word.size() + 1) / 3);
-  const std::string plain = lower(word);
-  for (const std::string_view candidate : candidates) {
-    const std::size_t gap = word.size() > candidate.size() ? word.size() - candidate.size()
-                                                           : candidate.size() - word.size();
-    if (gap > allowed) continue;
-    const std::size_t distance = edit_distance(plain, lower(candidate));
-    if (distance > allowed || (distance == allowed && !best.empty())) continue;
-    best = candidate;
-    allowed = distance;
-  }
-  if (!best.empty() || plain.size() < 4) return best;
-  // The shortest name of which the word is a part, as weighted_round_robin is of a longer one.
-  const auto as_words = [](std::string_view name) {
-    std::string words = "_" + lower(name) + "_";
-    std::ranges::replace(words, '-', '_');
-    return words;
-  };
-  for (const std::string_view candidate : candidates) {
-    if (as_words(candidate).find(as_words(word)) == std::string::npos) continue;
-    if (best.empty() || candidate.size() < best.size()) best = candidate;
-  }
-  return best;
 }
 
 }  // namespace ballast

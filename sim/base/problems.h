@@ -66,9 +66,4 @@ class Problems {
   std::size_t dropped_ = 0;
 };
 
-// The candidate that a wrong word was probably meant to be: its new name, if renamed.tsv has one,
-// or a synonym; otherwise the nearest, if no more than two edits away, one for a short word. Letter
-// case does not count. Empty if there is none.
-std::string_view closest(std::string_view word, std::span<const std::string_view> candidates);
-
 }  // namespace ballast

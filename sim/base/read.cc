@@ -5,6 +5,7 @@
 #include "sim/base/embedded.h"
 #include "sim/base/parse.h"
 #include "sim/base/parts.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 
 namespace ballast {

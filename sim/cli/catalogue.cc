@@ -3,6 +3,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/base/problems.h"
+#include "sim/base/similar_names.h"
 #include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
 #include "sim/command/options.h"
@@ -216,7 +217,7 @@ Description describe_setting(const std::string& path) {
         found->type.kind == type_info<std::string>().kind && !path.ends_with(word))
       found = nullptr;
     const std::string meant = did_you_mean(word, names);
-    const bool is_typo = !meant.empty() && path.ends_with(word);
+    const bool is_typo = !closest_spelling(word, names).empty() && path.ends_with(word);
     if (found == nullptr && (in_element || !is_element || is_typo)) {
       throw UsageError{
           ErrorCode::unknown_name,
@@ -361,6 +362,7 @@ Descriptions describe_any_item(const std::string& name) {
     if (kind.one == "scenario" || (is_top_key && kind.one == "resource")) continue;
     for (const Entry& entry : kind.entries()) {
       known.push_back(entry.name);
+      known.insert(known.end(), entry.aliases.begin(), entry.aliases.end());
       if (!is_called(entry, name)) continue;
       add(describe_entry(kind.one, entry), std::string(kind.one) + " " + shell_quoted(entry.name));
     }

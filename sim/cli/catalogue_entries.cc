@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "sim/base/embedded.h"
+#include "sim/base/glossary.h"
 #include "sim/base/problems.h"
 #include "sim/check/checks.h"
 #include "sim/cli/commands.h"
@@ -167,16 +168,10 @@ std::vector<Entry> command_entries() {
   return entries;
 }
 
-// Reads the glossary, whose entries are "- **term**, **other spelling**: Definition."
 std::vector<Entry> term_entries() {
-  const std::string glossary(embedded_files("scenarios/guide/glossary.md").front().text);
   std::vector<Entry> entries;
-  for (const std::string& line : parts_between('\n', replaced(glossary, "\n  ", " "))) {
-    const std::size_t end = line.find("**: ");
-    if (!line.starts_with("- **") || end == std::string::npos) continue;
-    const std::vector<std::string> names =
-        parts_between('|', replaced(line.substr(4, end - 4), "**, **", "|"));
-    entries.push_back({names.front(), line.substr(end + 4), ""});
+  for (const auto& [names, definition] : glossary_terms()) {
+    entries.push_back({names.front(), definition, ""});
     entries.back().aliases.assign(names.begin() + 1, names.end());
   }
   return entries;

@@ -13,6 +13,7 @@
 #include "sim/base/json_writer.h"
 #include "sim/base/parts.h"
 #include "sim/base/problems.h"
+#include "sim/base/similar_names.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/help.h"
 #include "sim/command/interrupt.h"

@@ -6,6 +6,7 @@
 #include "sim/base/parse.h"
 #include "sim/base/problems.h"
 #include "sim/base/read.h"
+#include "sim/base/similar_names.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {

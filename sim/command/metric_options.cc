@@ -1,6 +1,7 @@
 #include "sim/command/metric_options.h"
 
 #include "sim/base/problems.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/base/value.h"
 #include "sim/command/terminal.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/base/similar_names.h"
 #include "sim/kernel/node_size.h"
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"

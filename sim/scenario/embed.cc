@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/base/escape.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/load/packed_requests.h"
 #include "sim/protocol/host/registry.h"

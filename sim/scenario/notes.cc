@@ -5,6 +5,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/sentence.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
 #include "sim/scenario/mentions.h"

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 
 namespace ballast {

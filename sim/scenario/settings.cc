@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/scenario/embed.h"
 #include "sim/scenario/json.h"

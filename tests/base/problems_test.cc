@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "sim/base/similar_names.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
 

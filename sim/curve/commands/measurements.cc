@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/csv.h"
+#include "sim/base/similar_names.h"
 #include "sim/command/load.h"
 #include "sim/run/metrics.h"
 

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "sim/base/similar_names.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/history/history.h"
 #include "sim/protocol/field_source.h"

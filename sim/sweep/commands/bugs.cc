@@ -1,6 +1,7 @@
 // `ballast bugs`: lists, shows and runs the mutants of the algorithms.
 #include <algorithm>
 
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/describe.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/sort.h"
 #include "sim/base/text.h"
 #include "sim/extensions/histories/reading/initial.h"

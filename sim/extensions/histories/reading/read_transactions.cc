@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "sim/base/describe.h"
+#include "sim/base/similar_names.h"
 #include "sim/extensions/histories/reading/initial.h"
 #include "sim/extensions/histories/reading/operation_reader.h"
 

@@ -1,5 +1,6 @@
 #include "sim/extensions/programs/servers/scenario.h"
 
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/ends.h"
@@ -61,7 +62,7 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
   known.insert(known.end(), variables.begin(), variables.end());
   // The servers' own formats have braces too.
   for (const std::string& name : use.placeholders) {
-    if (const std::string_view meant = closest(name, known);
+    if (const std::string_view meant = closest_spelling(name, known);
         !meant.empty() && std::ranges::count(known, name) == 0)
       scenario.notes.push_back(
           {"unknown_placeholder",

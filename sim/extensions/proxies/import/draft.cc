@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "sim/base/escape.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 
 namespace ballast::importing {
@@ -154,7 +155,7 @@ void Draft::hash_by(const Directive& from, const std::string& key, const char* f
 bool Draft::note_typo(const Directive& from, const std::string& word, std::string_view list) {
   const Words known = split(list, " ");
   const std::vector<std::string_view> views(known.begin(), known.end());
-  const std::string_view meant = closest(word, views);
+  const std::string_view meant = closest_spelling(word, views);
   if (meant.empty() || meant == word) return false;
   note(from, Fate::ignored,
        in_quotes(utf8(word)) + " is unknown; did you mean " + std::string(meant) + "?");

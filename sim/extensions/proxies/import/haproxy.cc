@@ -6,6 +6,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/parse.h"
 #include "sim/base/sentence.h"
+#include "sim/base/similar_names.h"
 #include "sim/extensions/proxies/import/draft.h"
 
 namespace ballast::importing {
@@ -208,7 +209,7 @@ class Backend {
       draft_.note_typo(line, line.word(1), "connect server queue check");
     constexpr std::array<std::string_view, 7> known{
         "balance", "retries", "retry-on", "timeout", "server", "default-server", "hash-type"};
-    if (const std::string_view meant = closest(name, known); !meant.empty())
+    if (const std::string_view meant = closest_spelling(name, known); !meant.empty())
       draft_.problems.add(ErrorCode::unknown_key, line.at,
                           "unknown keyword " + in_quotes(utf8(name)), std::string(meant));
   }

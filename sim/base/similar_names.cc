@@ -1,0 +1,166 @@
+#include "sim/base/similar_names.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/base/embedded.h"
+#include "sim/base/glossary.h"
+#include "sim/base/text.h"
+
+namespace ballast {
+namespace {
+
+using NameWords = std::vector<std::string>;
+
+// The candidate that has replaced an old name, or empty. A row is "old TAB new TAB where".
+std::string_view new_name(std::string_view old, std::span<const std::string_view> candidates) {
+  const std::string_view table = embedded_files("sim/base/renamed.tsv").front().text;
+  const std::string row_start = "\n" + std::string(old) + "\t";
+  if (table.find(row_start) == std::string_view::npos) return {};
+  for (const std::string_view candidate : candidates) {
+    const std::string row = row_start + std::string(candidate) + "\t";
+    if (table.find(row) != std::string_view::npos) return candidate;
+  }
+  return {};
+}
+
+// Other tools end a key with its unit. Ballast writes the unit in the value.
+bool is_unit_word(std::string_view word) {
+  constexpr std::array unit_words{"ns",      "us", "ms", "milli", "s",   "sec", "second", "pct",
+                                  "percent", "kb", "mb", "gb",    "mbp", "gbp", "ppm",    "byte"};
+  return std::ranges::count(unit_words, word) > 0;
+}
+
+// The result need not be a word, as long as the singular and the plural have the same one.
+std::string without_plural(std::string word) {
+  if (word.size() < 4 || !word.ends_with('s') || word.ends_with("ss")) return word;
+  word.pop_back();
+  if (word.ends_with("ie")) return word.substr(0, word.size() - 2) + "y";
+  if (word.ends_with("she")) word.pop_back();
+  return word;
+}
+
+// Splits a name in snake_case, kebab-case or camelCase. "maxRetries" has "max" and "retry".
+NameWords words_of_name(std::string_view name) {
+  NameWords words(1);
+  char previous = ' ';
+  for (const char c : name) {
+    const bool separates = c == '_' || c == '-' || c == '.' || c == ' ';
+    const bool is_hump = c >= 'A' && c <= 'Z' && previous >= 'a' && previous <= 'z';
+    if (separates || is_hump) words.emplace_back();
+    if (!separates) words.back() += c;
+    previous = c;
+  }
+  std::erase(words, "");
+  for (std::string& word : words) word = without_plural(lower(word));
+  return words;
+}
+
+bool are_same_words(const NameWords& a, const NameWords& b) {
+  return std::ranges::is_permutation(a, b) || joined(a, "") == joined(b, "");
+}
+
+bool has_all_words(const NameWords& whole, const NameWords& part) {
+  return std::ranges::all_of(
+      part, [&](const std::string& word) { return std::ranges::count(whole, word) > 0; });
+}
+
+// Returns each name that results from replacing one synonym within this name.
+std::vector<NameWords> translations_of(const NameWords& name) {
+  static const auto synonyms = [] {
+    std::vector<std::pair<NameWords, NameWords>> all;
+    for (const Synonym& each : glossary_synonyms())
+      all.emplace_back(words_of_name(each.theirs), words_of_name(each.ours));
+    return all;
+  }();
+  std::vector<NameWords> translations;
+  for (const auto& [theirs, ours] : synonyms) {
+    const auto found = std::ranges::search(name, theirs);
+    if (found.empty()) continue;
+    NameWords& translated = translations.emplace_back(name.begin(), found.begin());
+    translated.insert(translated.end(), ours.begin(), ours.end());
+    translated.insert(translated.end(), found.end(), name.end());
+  }
+  return translations;
+}
+
+struct KnownName {
+  std::string_view text;
+  NameWords words;
+};
+
+std::string_view with_same_words(const NameWords& name, const std::vector<KnownName>& known) {
+  for (const KnownName& each : known) {
+    if (are_same_words(name, each.words)) return each.text;
+  }
+  return {};
+}
+
+// Prefers the name that shares most words, and then the one whose length is nearest.
+std::string_view with_shared_words(const NameWords& name, const std::vector<KnownName>& known) {
+  std::string_view best;
+  std::pair<std::ptrdiff_t, std::ptrdiff_t> best_rank{0, 0};
+  for (const KnownName& each : known) {
+    if (!has_all_words(name, each.words) && !has_all_words(each.words, name)) continue;
+    const std::pair rank{std::min(std::ssize(name), std::ssize(each.words)),
+                         -std::abs(std::ssize(joined(name)) - std::ssize(joined(each.words)))};
+    if (rank <= best_rank) continue;
+    best = each.text;
+    best_rank = rank;
+  }
+  return best;
+}
+
+}  // namespace
+
+std::string_view closest_spelling(std::string_view name,
+                                  std::span<const std::string_view> candidates) {
+  std::string_view best;
+  std::size_t allowed = std::min<std::size_t>(2, (name.size() + 1) / 3);
+  const std::string plain = lower(name);
+  for (const std::string_view candidate : candidates) {
+    const std::size_t gap = name.size() > candidate.size() ? name.size() - candidate.size()
+                                                           : candidate.size() - name.size();
+    if (gap > allowed) continue;
+    const std::size_t distance = edit_distance(plain, lower(candidate));
+    if (distance > allowed || (distance == allowed && !best.empty())) continue;
+    best = candidate;
+    allowed = distance;
+  }
+  return best;
+}
+
+NameMatch best_match(std::string_view name, std::span<const std::string_view> candidates) {
+  // Nobody types a longer name, and comparing the words of a huge text would be slow.
+  constexpr std::size_t longest_name = 200;
+  if (name.size() > longest_name) return {};
+  if (const auto renamed = new_name(name, candidates); !renamed.empty())
+    return {renamed, Likeness::same};
+
+  NameWords words = words_of_name(name);
+  std::vector<KnownName> known;
+  for (const std::string_view each : candidates) known.push_back({each, words_of_name(each)});
+  if (words.size() > 1 && is_unit_word(words.back()) && with_same_words(words, known).empty())
+    words.pop_back();
+  if (const auto same = with_same_words(words, known); !same.empty()) return {same, Likeness::same};
+
+  for (const NameWords& each : translations_of(words)) {
+    if (const auto ours = with_same_words(each, known); !ours.empty())
+      return {ours, Likeness::synonym};
+  }
+  if (const auto spelling = closest_spelling(name, candidates); !spelling.empty())
+    return {spelling, Likeness::misspelled};
+
+  const std::string_view related = with_shared_words(words, known);
+  return {related, related.empty() ? Likeness::none : Likeness::shared_words};
+}
+
+std::string_view closest(std::string_view name, std::span<const std::string_view> candidates) {
+  return best_match(name, candidates).name;
+}
+
+}  // namespace ballast
