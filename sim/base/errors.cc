@@ -15,6 +15,8 @@ void write_json(JsonWriter& w, const ErrorReport& report) {
   if (report.line != 0) w.member("line", report.line).member("column", report.column);
   w.member("message", utf8(report.message));
   if (!report.suggestion.empty()) w.member("suggestion", utf8(report.suggestion));
+  if (!report.help.move_to.empty()) w.member("move_to", utf8(report.help.move_to));
+  if (!report.help.valid_keys.empty()) write_json(w.key("valid_keys"), report.help.valid_keys);
   w.end_object();
 }
 

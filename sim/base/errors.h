@@ -34,6 +34,18 @@ enum class ExitCode {
   interrupted = 130,
 };
 
+// Holds what an error about an unknown key offers beside the key that was probably meant.
+struct KeyHelp {
+  // This is the path of a setting elsewhere that was probably meant, such as "workload.timeout".
+  std::string move_to = {};
+  // This explains the suggested key or setting, so that a reader can tell whether it is the one.
+  std::string meaning = {};
+  // The common keys of the place come first.
+  std::vector<std::string> valid_keys = {};
+
+  friend bool operator==(const KeyHelp&, const KeyHelp&) = default;
+};
+
 // One error as data, which --json prints for other programs.
 struct ErrorReport {
   ErrorCode code;
@@ -42,6 +54,7 @@ struct ErrorReport {
   std::string source = {};      // A file or an option such as "--set seed"; empty if unknown.
   std::uint32_t line = 0;       // Lines and columns count from 1, and are 0 if unknown.
   std::uint32_t column = 0;
+  KeyHelp help = {};
 };
 
 // Writes an object that leaves out what is unknown.

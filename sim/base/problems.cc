@@ -1,6 +1,7 @@
 #include "sim/base/problems.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "sim/base/escape.h"
@@ -84,6 +85,14 @@ Snippet snippet(std::string_view line, std::uint32_t column) {
   return out;
 }
 
+std::string question_of(const Problem& problem) {
+  if (const std::string& path = problem.help.move_to; !path.empty()) {
+    const bool is_top_level = path.find('.') == std::string::npos;
+    return " did you mean " + visible(path) + (is_top_level ? ", at the top level?" : "?");
+  }
+  return problem.suggestion.empty() ? "" : " did you mean " + in_quotes(problem.suggestion) + "?";
+}
+
 }  // namespace
 
 std::uint32_t Problems::add_source(std::string name, std::string_view text) {
@@ -95,8 +104,11 @@ std::uint32_t Problems::add_source(std::string name, std::string_view text) {
 }
 
 void Problems::add(ErrorCode code, Position at, std::string sentence, std::string suggestion) {
+  add({code, at, std::move(sentence), std::move(suggestion)});
+}
+
+void Problems::add(Problem problem) {
   ++count_;
-  Problem problem{code, at, std::move(sentence), std::move(suggestion)};
   if (std::find(problems_.begin(), problems_.end(), problem) != problems_.end()) return;
   if (problems_.size() < max_kept) {
     problems_.push_back(std::move(problem));
@@ -123,8 +135,7 @@ void Problems::append(std::string& out, const Problem& problem) const {
   out += known ? visible(sources_[at.source].name) : "input";
   if (at.line > 0) out += ":" + std::to_string(at.line) + ":" + std::to_string(at.column);
   out += ": error: " + visible(problem.sentence);
-  const std::string hint =
-      problem.suggestion.empty() ? "" : " did you mean " + in_quotes(problem.suggestion) + "?";
+  const std::string hint = question_of(problem);
   if (!known || at.line == 0 || sources_[at.source].text.empty()) {
     out += hint.empty() ? "\n" : ";" + hint + "\n";
     return;
@@ -140,7 +151,15 @@ std::string Problems::to_text() const {
   if (empty()) return {};
   std::string out;
   const std::vector<Problem> all = sorted();
-  for (const Problem& problem : all) append(out, problem);
+  std::set<std::string> given_help;  // Similar errors need their help only once.
+  const auto add_help = [&](std::string_view label, const std::string& text) {
+    if (!text.empty() && given_help.insert(text).second) out += wrap(label, visible(text), 4);
+  };
+  for (const Problem& problem : all) {
+    append(out, problem);
+    add_help("  ", problem.help.meaning);
+    add_help("  valid keys: ", joined(problem.help.valid_keys));
+  }
   const std::size_t total = all.size() + dropped_;
   if (total > all.size()) {
     out += "The first " + with_commas(all.size()) + " of " + with_commas(total) + " are shown.\n";
@@ -159,7 +178,8 @@ InputError Problems::to_error() const {
          .suggestion = visible(problem.suggestion),
          .source = at.source < sources_.size() ? visible(sources_[at.source].name) : "",
          .line = at.line,
-         .column = at.column});
+         .column = at.column,
+         .help = problem.help});
   }
   return error;
 }

@@ -4,6 +4,7 @@
 //   raft-5.json:5:3: error: unknown key "sede" in scenario
 //       5 |   "sede": 7,
 //         |   ^~~~~~ did you mean "seed"?
+//     valid keys: name, description, seed, duration, nodes, ...
 //   1 error; nothing was run.
 #pragma once
 
@@ -23,6 +24,7 @@ struct Problem {
   Position at = {};
   std::string sentence = {};    // without a full stop, as it follows "error: "
   std::string suggestion = {};  // the word that was probably meant, or empty
+  KeyHelp help = {};
   friend bool operator==(const Problem&, const Problem&) = default;
 };
 
@@ -37,6 +39,7 @@ class Problems {
   std::uint32_t add_source(std::string name, std::string_view text = {});
 
   void add(ErrorCode code, Position at, std::string sentence, std::string suggestion = {});
+  void add(Problem problem);
 
   bool empty() const { return count_ == 0; }
   // The number of calls of add.

@@ -1,5 +1,6 @@
 #include "sim/base/read.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "sim/base/embedded.h"
@@ -91,21 +92,30 @@ bool Reader::wrong(const Value& v, std::string_view expected, ExampleFrom from) 
   return error(ErrorCode::wrong_value, v.at, std::move(sentence));
 }
 
-bool Reader::unknown_key(const Value& member, std::span<const std::string_view> keys) {
+bool Reader::unknown_key(const Value& object, const Value& member,
+                         std::span<const std::string_view> keys) {
   std::string sentence = "unknown key " + in_quotes(member.key) + " in " + std::string(path());
   if (const std::string part = needs_absent_part(member.key); !part.empty())
     return error(ErrorCode::not_in_build, member.key_at, sentence + part);
-  if (const auto advice = hints_ == nullptr ? "" : hints_->successor_of(member.key);
-      !advice.empty())
-    return error(ErrorCode::unknown_key, member.key_at, sentence + "; " + std::string(advice));
-  // Deep in a document, a key of another place is more often a wrong word than a wrong place.
-  if (hints_ != nullptr && path().find('[') == std::string_view::npos &&
-      path().find(".config") == std::string_view::npos) {
-    const std::string places = hints_->places_of(member.key);
-    if (!places.empty()) sentence += "; that key belongs in " + places;
+  // Looking for advice is slow, and nobody reads that many errors.
+  if (problems_.count() >= Problems::max_kept)
+    return error(ErrorCode::unknown_key, member.key_at, std::move(sentence));
+  Problem problem{ErrorCode::unknown_key, member.key_at, std::move(sentence)};
+  std::vector<std::string>& valid = problem.help.valid_keys;
+  for (const std::string_view key : keys) {
+    if (!key.starts_with('$') && std::ranges::count(valid, key) == 0) valid.emplace_back(key);
   }
-  return error(ErrorCode::unknown_key, member.key_at, std::move(sentence),
-               closest(member.key, keys));
+  problem.suggestion = closest(member.key, keys);
+  if (hints_ != nullptr) hints_->advise(path(), member, problem);
+  // Following such a suggestion would give the object the same key twice. That is no harm for
+  // --set, whose keys have no line, because it replaces the value.
+  if (member.key_at.line > 0 && !problem.suggestion.empty() &&
+      object.find(problem.suggestion) != nullptr) {
+    problem.sentence += ", which already has " + in_quotes(problem.suggestion);
+    problem.suggestion.clear();
+  }
+  problems_.add(std::move(problem));
+  return false;
 }
 
 bool Reader::unknown(Position at, std::string_view word, std::span<const std::string_view> words) {
@@ -166,7 +176,8 @@ bool ObjectReader::finish() {
   for (const Value& child : object_.children) {
     bool known = is_comment_key(child.key);
     for (const std::string_view key : known_) known = known || key == child.key;
-    if (!known && !is_default_of_absent_option(child)) good_ = reader_.unknown_key(child, known_);
+    if (!known && !is_default_of_absent_option(child))
+      good_ = reader_.unknown_key(object_, child, known_);
   }
   return good_;
 }

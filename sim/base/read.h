@@ -50,15 +50,14 @@
 
 namespace ballast {
 
-// Knows a format well enough to add to its errors. A function that cannot help returns "".
+// Knows a format well enough to add to its errors.
 class FormatHints {
  public:
-  // An example of the list or object that belongs at this path of a Reader.
+  // An example of the list or object that belongs at this path of a Reader, or "".
   virtual std::string example(std::string_view path) const = 0;
-  // The places where a key is valid.
-  virtual std::string places_of(std::string_view key) const = 0;
-  // Says what has taken the place of a key that the format no longer has.
-  virtual std::string_view successor_of(std::string_view key) const = 0;
+  // Improves the error about an unknown key of the object at this path. The error already has the
+  // valid keys, and the most similar of them as its suggestion.
+  virtual void advise(std::string_view path, const Value& member, Problem& error) const = 0;
 
  protected:
   ~FormatHints() = default;
@@ -98,8 +97,9 @@ class Reader {
   bool wrong(const Value& v, std::string_view expected, ExampleFrom from = ExampleFrom::hints);
   // "<path> is <word>; expected <one of words>", with the word that was probably meant,
   bool unknown(Position at, std::string_view word, std::span<const std::string_view> words);
-  // "unknown key <key> in <path>", with the key that was probably meant and its proper place,
-  bool unknown_key(const Value& member, std::span<const std::string_view> keys);
+  // "unknown key <key> in <path>", with the valid keys and the one that was probably meant,
+  bool unknown_key(const Value& object, const Value& member,
+                   std::span<const std::string_view> keys);
   // and any other sentence.
   bool error(ErrorCode code, Position at, std::string sentence, std::string_view suggestion = {});
   // Also counts the problems that were known before this reader began.

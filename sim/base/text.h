@@ -64,4 +64,11 @@ std::string fixed_point(std::int64_t value, int decimals);
 // turn one word into the other.
 std::size_t edit_distance(std::string_view a, std::string_view b);
 
+// Returns the text up to its first full stop, or all of it.
+std::string first_sentence(const std::string& text);
+
+// Wraps `first` and the text, indents the continuation lines, and adds a newline.
+std::string wrap(std::string_view first, std::string_view text, std::size_t indent,
+                 std::size_t width = 100);
+
 }  // namespace ballast

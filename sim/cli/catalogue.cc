@@ -69,14 +69,6 @@ std::string options_text(const std::vector<OptionRow>& options, bool all) {
                    counted(left_out, "more option"), own_command("describe"));
 }
 
-std::string first_sentence(const std::string& text) {
-  std::size_t stop = text.find(". ");
-  while (stop != std::string::npos && text.substr(0, stop).ends_with(" et al")) {
-    stop = text.find(". ", stop + 1);
-  }
-  return stop == std::string::npos ? text : text.substr(0, stop + 1);
-}
-
 std::string named_line(std::string_view name, std::size_t widest, std::string_view text) {
   std::string line = "  " + std::string(name);
   line.resize(2 + widest + 2, ' ');

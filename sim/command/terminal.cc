@@ -155,37 +155,4 @@ void RunCounter::count() {
 
 std::size_t stdout_width() { return width_of(STDOUT_FILENO); }
 
-// A unit stays on the line of its number.
-static bool begins_with_unit(std::string_view text) {
-  const std::string_view word = text.substr(0, text.find_first_of(" .,;:)"));
-  return word == "%" || word == "s" || word == "ms" || word == "us" || word == "h" || word == "d";
-}
-
-std::string wrap(std::string_view first, std::string_view quoted, std::size_t indent,
-                 std::size_t width) {
-  // Escape newlines, so that a quoted name cannot start a line.
-  std::string paragraph(quoted);
-  for (std::size_t i = 0; (i = paragraph.find('\n', i)) != std::string::npos;) {
-    paragraph.replace(i, 1, "\\n");
-  }
-  std::string_view text = paragraph;
-  std::string out;
-  std::string line(first);
-  for (bool done = false; !done;) {
-    std::size_t end = text.size();
-    if (line.size() + end > width) {
-      end = text.rfind(' ', width > line.size() ? width - line.size() : 0);
-      if (end != std::string_view::npos && end > 0 && begins_with_unit(text.substr(end + 1))) {
-        end = text.rfind(' ', end - 1);
-      }
-      if (end == std::string_view::npos || end == 0) end = std::min(text.find(' ', 1), text.size());
-    }
-    done = end == text.size();
-    out += line + std::string(text.substr(0, end)) + "\n";
-    text.remove_prefix(done ? end : end + 1);
-    line.assign(indent, ' ');
-  }
-  return out;
-}
-
 }  // namespace ballast

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "sim/base/escape.h"
+#include "sim/base/text.h"
 
 namespace ballast {
 
@@ -76,9 +77,5 @@ class RunCounter {
 
 // The columns of the terminal on stdout. A file or a pipe has no limit.
 std::size_t stdout_width();
-
-// Wraps `first` and the text, indents the continuation lines, and adds a newline.
-std::string wrap(std::string_view first, std::string_view text, std::size_t indent,
-                 std::size_t width = 100);
 
 }  // namespace ballast

@@ -114,6 +114,28 @@ bool validate_trigger_role(Fault& fault, Reader& r) {
   return is_valid;
 }
 
+void report_needless_end(std::string_view kind, const Value& end, Reader& r) {
+  const std::string advice =
+      kind == Restart::name ? R"(; to take a node down for a while, use "stop" or "crash")" : "";
+  r.error(ErrorCode::unknown_key, end.key_at,
+          in_quotes(kind) + " ends by itself and takes no " + in_quotes(end.key) + advice);
+}
+
+// The second kind in an entry is often meant as an option of the first, as in
+// {"slow_disk": 1, "latency": "5ms"}.
+void report_two_kinds(const Value& a, const Value& b, Reader& r) {
+  const auto [first, second] = std::minmax({&a, &b});
+  const auto kind = std::ranges::find(AnyFault::names, first->key) - AnyFault::names.begin();
+  const TypeInfo info = options_info(FaultAction::with_defaults(static_cast<std::size_t>(kind)));
+  std::vector<std::string> options;
+  for (const FieldInfo& each : info.fields) options.push_back(in_quotes(each.name) + ": ...");
+  r.error(ErrorCode::conflict, second->key_at,
+          formatted("this entry has two faults, {} and {}; give each its own entry, or write an "
+                    "option as in {}: { {} }",
+                    in_quotes(first->key), in_quotes(second->key), in_quotes(first->key),
+                    joined(options)));
+}
+
 }  // namespace
 
 FaultAction FaultAction::with_defaults(std::size_t index) {
@@ -170,9 +192,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     const Value* body = object.take(name);
     if (body == nullptr) continue;
     if (named.body != nullptr) {
-      r.error(ErrorCode::conflict, body->key_at,
-              "one entry is one fault; this one is \"" + std::string(named.name) + "\" and \"" +
-                  std::string(name) + "\"");
+      report_two_kinds(*named.body, *body, r);
       object.fail();
     }
     named = {name, body, body->key_at};
@@ -183,8 +203,7 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
     if (is_valid && !validate_per_node(v, out, r)) object.fail();
     for (const std::string_view key : {"for", "until"}) {
       if (!is_valid || v.find(key) == nullptr || has_duration(out.action)) continue;
-      r.error(ErrorCode::unknown_key, v.find(key)->key_at,
-              in_quotes(named.name) + " ends by itself and takes no " + in_quotes(key));
+      report_needless_end(named.name, *v.find(key), r);
       object.fail();
     }
   } else if (v.is(Value::Kind::object)) {

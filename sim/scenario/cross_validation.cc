@@ -395,7 +395,10 @@ class CrossValidator {
         for (const ZoneSpec& zone : scenario_.network.zones) words.push_back(zone.zone);
         for (const std::string_view role : enumerators(Role{})) words.push_back(role);
         object(ErrorCode::unknown_name, part.at,
-               in_quotes(part.group) + " is neither a group of nodes, nor a zone, nor a role",
+               in_quotes(part.group) +
+                   " is neither a group of nodes, nor a zone, nor a role; expected the number of a "
+                   "node, or " +
+                   one_of(words),
                closest(part.group, words));
       } else if (!roles_allowed) {
         object(ErrorCode::wrong_value, part.at,

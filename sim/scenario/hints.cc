@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <optional>
 
+#include "sim/base/similar_names.h"
 #include "sim/base/type_info.h"
+#include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -25,6 +29,15 @@ constexpr std::array written_examples{
     WrittenExample{"nodes.NAME.variants", R"("variants": [{"nodes": 1, "config": {}}])"},
     WrittenExample{"nodes.NAME.variants[]", R"({"nodes": 1, "config": {}})"},
     WrittenExample{"network.links", R"("links": [{"from": 1, "to": 2, "latency": "50ms"}])"},
+    WrittenExample{"network.latency", R"("latency": {"uniform": ["1ms", "5ms"]})"},
+    WrittenExample{"nodes.NAME.config.service", R"("service": {"exponential": "10ms"})"},
+    WrittenExample{"disk.flush", R"("flush": "2ms")"},
+    WrittenExample{"nodes.NAME.disk.flush", R"("flush": "2ms")"},
+    WrittenExample{"workload.arrivals", R"("arrivals": {"poisson": "50/s"})"},
+    WrittenExample{"workload.popularity", R"("popularity": {"zipf": 0.99})"},
+    WrittenExample{"faults[].partition", R"("partition": [[1, 2], [3, 4, 5]])"},
+    WrittenExample{"faults[].administer",
+                   R"("administer": {"nodes": "leader", "command": "remove", "node": 3})"},
     WrittenExample{"cpu", R"("cpu": {"receive": "20us"})"},
     WrittenExample{"disk", R"("disk": {"flush": "2ms"})"},
     WrittenExample{"network", R"("network": {"latency": "5ms", "loss": "1%"})"},
@@ -110,80 +123,271 @@ std::string example_of(const TypeInfo& type) {
 struct FormatPlace {
   const TypeInfo* type = nullptr;  // null if the format has no such place
   const Value* value = nullptr;
-  std::string path;  // as in WrittenExample
+  std::string pattern = {};          // as in WrittenExample
+  std::string path = {};             // as in a Reader
+  const FieldInfo* field = nullptr;  // null for an element of a list or a map
 };
 
-// Goes down by one key or, if that is empty, into a list.
-FormatPlace step_into(const FormatPlace& place, std::string_view key) {
+const Value* member_at_place(const FormatPlace& place, std::string_view key) {
+  return place.value == nullptr ? nullptr : place.value->find(key);
+}
+
+// Returns the options of a group's algorithm. A misnamed algorithm counts as the one that its own
+// error suggests.
+const TypeInfo* chosen_type(const FieldInfo& field, const Value* choice) {
+  if (choice == nullptr) return nullptr;
+  const std::vector<TypeInfo>& parts = field.type.parts;
+  std::vector<std::string_view> names;
+  for (const TypeInfo& part : parts) names.push_back(part.name);
+  auto found = std::ranges::find(parts, choice->text, &TypeInfo::name);
+  if (found == parts.end())
+    found = std::ranges::find(parts, closest(choice->text, names), &TypeInfo::name);
+  return found == parts.end() ? nullptr : &*found;
+}
+
+// Goes down by one key, or by an index such as "[2]".
+FormatPlace step_into(const FormatPlace& place, const std::string& step) {
   const TypeInfo& type = *place.type;
-  const Value* value = place.value == nullptr ? nullptr : place.value->find(key);
-  if (type.kind == Shape::list && key.empty()) return {&type.parts[0], nullptr, place.path + "[]"};
-  if (type.kind == Shape::map) return {&type.parts[0], value, place.path + ".NAME"};
+  if (type.kind == Shape::list && step.starts_with('[')) {
+    std::size_t index = 0;
+    std::from_chars(step.data() + 1, step.data() + step.size(), index);
+    const bool exists = place.value != nullptr && index < place.value->children.size();
+    return {&type.parts[0], exists ? &place.value->children[index] : nullptr, place.pattern + "[]",
+            place.path + step};
+  }
+  const Value* value = member_at_place(place, step);
+  const std::string path = joined({place.path, step}, ".");
+  if (type.kind == Shape::map) return {&type.parts[0], value, place.pattern + ".NAME", path};
   for (const FieldInfo& field : type.fields) {
-    if (field.name != key) continue;
-    const std::string path = place.path + (place.path.empty() ? "" : ".") + field.name;
-    if (field.chosen_by.empty()) return {&field.type, value, path};
-    const Value* choice = place.value == nullptr ? nullptr : place.value->find(field.chosen_by);
-    for (const TypeInfo& part : field.type.parts) {
-      if (choice != nullptr && part.name == choice->text) return {&part, value, path};
-    }
+    if (field.name != step) continue;
+    const TypeInfo* inner = field.chosen_by.empty()
+                                ? &field.type
+                                : chosen_type(field, member_at_place(place, field.chosen_by));
+    return {inner, value, joined({place.pattern, step}, "."), path, &field};
   }
   if (type.kind != Shape::one_of) return {};
   for (const TypeInfo& part : type.parts) {
-    FormatPlace found = step_into({&part, place.value, place.path}, key);
+    FormatPlace found = step_into({&part, place.value, place.pattern, place.path}, step);
     if (found.type != nullptr) return found;
   }
   return {};
 }
 
-bool is_option_of_algorithm(std::string_view key) {
-  return std::ranges::any_of(algorithms(), [&](const AlgorithmInfo& algorithm) {
-    return std::ranges::count(algorithm.config.info().fields, key, &FieldInfo::name) > 0;
-  });
+FormatPlace place_at(const Value& document, std::string_view path) {
+  FormatPlace place{&scenario_format(), &document};
+  while (!path.empty() && place.type != nullptr) {
+    if (path[0] == '.') path.remove_prefix(1);
+    const std::size_t end = std::min(path.find_first_of(".[", 1), path.size());
+    place = step_into(place, std::string(path.substr(0, end)));
+    path.remove_prefix(end);
+  }
+  return place;
+}
+
+std::string example_at(const FormatPlace& place) {
+  for (const WrittenExample& each : written_examples) {
+    if (each.path == place.pattern) return std::string(each.text);
+  }
+  std::string example = example_of(*place.type);
+  // The types do not tell which texts are valid, or how many elements a list needs.
+  if (example.find("NAME") != std::string::npos || place.type->kind == Shape::list) return {};
+  if (place.field == nullptr) return example;
+  // A default is a realistic value, whereas a made-up number may be an absurd one.
+  const std::string& usual = place.field->default_json;
+  if (!usual.empty() && usual != "null" && !usual.starts_with('{')) {
+    example = usual;
+  } else if (place.type->kind == Shape::integer || place.type->kind == Shape::ratio) {
+    return {};
+  }
+  return in_quotes(place.field->name) + ": " + example;
+}
+
+// --- Unknown keys --------------------------------------------------------------------------------
+
+bool is_key_of_programs_only(std::string_view key) {
+  static const std::vector<FieldInfo> fields = programs().fields();
+  return std::ranges::count(fields, key, &FieldInfo::name) > 0;
+}
+
+// Returns the places directly below this one, without the elements of lists. A fault has dozens of
+// alternatives, so only one that the document has chosen has places below it.
+std::vector<FormatPlace> places_below(const FormatPlace& place) {
+  std::vector<FormatPlace> places;
+  const TypeInfo* type = place.type;
+  if (type == nullptr) return places;
+  if (place.value != nullptr && type->kind == Shape::map) {
+    for (const Value& member : place.value->children) {
+      if (!is_comment_key(member.key)) places.push_back(step_into(place, member.key));
+    }
+  }
+  if (place.value != nullptr && type->kind == Shape::one_of && !type->parts.empty())
+    type = &type->parts[0];
+  const bool is_built_in = place.pattern == "nodes.NAME" && !member_at_place(place, "program") &&
+                           !member_at_place(place, "server");
+  for (const FieldInfo& field : type->fields) {
+    if (is_built_in && is_key_of_programs_only(field.name)) continue;
+    if (FormatPlace inner = step_into(place, field.name); inner.type != nullptr)
+      places.push_back(std::move(inner));
+  }
+  return places;
+}
+
+// Returns the settings in these places, down to a depth, with the shallowest first. The name of a
+// group does not count as a level.
+std::vector<FormatPlace> settings_in(std::vector<FormatPlace> parents, int depth) {
+  std::vector<FormatPlace> settings;
+  for (; depth > 0; --depth) {
+    std::vector<FormatPlace> level;
+    for (std::size_t i = 0; i < parents.size(); ++i) {
+      for (FormatPlace& each : places_below(parents[i]))
+        (each.field == nullptr ? parents : level).push_back(std::move(each));
+    }
+    settings.insert(settings.end(), level.begin(), level.end());
+    parents = std::move(level);
+  }
+  return settings;
+}
+
+// Returns the settings of the whole scenario, and the kinds of a fault that it could add.
+std::vector<FormatPlace> all_settings(const Value& document) {
+  constexpr int depth_of_options = 3;  // nodes.NAME.config.heartbeat
+  std::vector<FormatPlace> settings = settings_in({place_at(document, "")}, depth_of_options);
+  const Value* faults = document.find("faults");
+  const std::size_t next = faults == nullptr ? 0 : faults->children.size();
+  const FormatPlace new_fault = place_at(document, formatted("faults[{}]", next));
+  for (const std::string_view kind : AnyFault::names)
+    settings.push_back(step_into(new_fault, std::string(kind)));
+  return settings;
+}
+
+struct SettingMatch {
+  FormatPlace place = {};
+  Likeness likeness = Likeness::none;
+};
+
+// A key may also spell out the parent of a setting, as "network_latency" does.
+SettingMatch best_setting(std::string_view key, const std::vector<FormatPlace>& settings) {
+  const auto match = [&](auto name_of_setting) -> SettingMatch {
+    std::vector<std::string_view> names;
+    for (const FormatPlace& each : settings) names.push_back(name_of_setting(each));
+    const auto [name, likeness] = best_match(key, names);
+    if (likeness == Likeness::none) return {};
+    return {*(settings.begin() + (std::ranges::find(names, name) - names.begin())), likeness};
+  };
+  const SettingMatch by_name =
+      match([](const FormatPlace& each) -> std::string_view { return each.field->name; });
+  const SettingMatch by_path =
+      match([](const FormatPlace& each) -> std::string_view { return each.path; });
+  return by_path.likeness >= std::max(by_name.likeness, Likeness::synonym) ? by_path : by_name;
+}
+
+// Returns the setting at another place that was meant, unless a key of this place is as likely.
+// The further away a setting lies, the more alike its name must be.
+std::optional<FormatPlace> setting_elsewhere(const Value& document, const FormatPlace& here,
+                                             std::string_view key, Likeness of_key_here) {
+  const auto is_here = [&](const FormatPlace& each) {
+    return each.path == joined({here.path, each.field->name}, ".");
+  };
+  const SettingMatch below = best_setting(key, settings_in(places_below(here), 1));
+  if (below.likeness > of_key_here && below.likeness >= Likeness::synonym) return below.place;
+
+  // Deep in a document, a key of another place is more often a wrong word than a wrong place.
+  const bool is_in_list = here.pattern.find('[') != std::string::npos;
+  const bool is_in_options = here.pattern.find(".config") != std::string::npos;
+  if (!is_in_list && of_key_here <= (is_in_options ? Likeness::none : Likeness::shared_words)) {
+    std::vector<FormatPlace> all = all_settings(document);
+    std::erase_if(all, is_here);
+    // The settings of the own group come before those of the others.
+    const std::string own = here.path.substr(0, here.path.find(".config")) + ".";
+    std::ranges::stable_partition(
+        all, [&](const FormatPlace& each) { return each.path.starts_with(own); });
+    const SettingMatch far = best_setting(key, all);
+    if (far.likeness >= Likeness::synonym) return far.place;
+  }
+  // A weak likeness suffices for the options of a group or a fault, which are often misplaced.
+  const bool has_options = here.pattern == "nodes.NAME" || here.pattern == "faults[]";
+  return has_options && below.likeness > of_key_here ? std::optional(below.place) : std::nullopt;
+}
+
+std::string meaning_of(const FormatPlace& setting) {
+  if (setting.type == nullptr || setting.field == nullptr) return {};
+  const std::string example = example_at(setting);
+  return formatted("{}: {}{}", setting.path, first_sentence(setting.field->doc),
+                   example.empty() ? "" : " For example: " + example);
+}
+
+// An option is common if it stands under no topic, as in `ballast describe`. The scenario itself
+// and a fault have no topics, so their common keys are listed here.
+void put_common_keys_first(std::vector<std::string>& keys, const FormatPlace& place) {
+  std::vector<std::string> common;
+  if (place.pattern.empty()) {
+    common = {"nodes", "network", "workload", "faults", "duration", "check", "expect"};
+  } else if (place.pattern == "faults[]") {
+    common = {"at",      "for",     "every", "crash",     "pause",     "partition",
+              "isolate", "latency", "loss",  "slow_node", "slow_disk", "rolling_restart"};
+  } else {
+    for (const FormatPlace& each : places_below(place)) {
+      if (each.field != nullptr && each.field->topic.empty()) common.push_back(each.field->name);
+    }
+  }
+  std::ranges::stable_sort(keys, {},
+                           [&](const std::string& key) { return std::ranges::find(common, key); });
+}
+
+// People often put an option of the algorithm beside `count`.
+std::string options_of_group(const FormatPlace& group) {
+  const FormatPlace config = step_into(group, "config");
+  if (config.type == nullptr) return R"(The options of an algorithm go under "config".)";
+  std::vector<std::string> options;
+  for (const FieldInfo& each : config.type->fields) options.push_back(each.name);
+  put_common_keys_first(options, config);
+  return formatted(R"(The options of {} go under "config": {})", config.type->name,
+                   joined(options));
 }
 
 }  // namespace
 
 std::string ScenarioHints::example(std::string_view path) const {
-  FormatPlace place{&scenario_format(), &document_, ""};
-  std::string_view key;
-  while (!path.empty() && place.type != nullptr) {
-    if (path[0] == '.') path.remove_prefix(1);
-    const std::size_t end = std::min(path.find_first_of(".[", 1), path.size());
-    key = path.starts_with('[') ? std::string_view() : path.substr(0, end);
-    path.remove_prefix(end);
-    place = step_into(place, key);
-  }
-  if (place.type == nullptr || !is_compound(*place.type)) return {};
-  for (const WrittenExample& each : written_examples) {
-    if (each.path == place.path) return std::string(each.text);
-  }
-  // The types do not tell which texts are valid, or how many elements a list needs.
-  const std::string example = example_of(*place.type);
-  if (example.find("NAME") != std::string::npos || place.type->kind == Shape::list) return {};
-  return (key.empty() ? "" : in_quotes(key) + ": ") + example;
+  const FormatPlace place = place_at(document_, path);
+  return place.type != nullptr && is_compound(*place.type) ? example_at(place) : "";
 }
 
-std::string_view ScenarioHints::successor_of(std::string_view key) const {
-  if (key != "gray_failures") return {};
-  return R"(these are faults now, as in "faults": [)"
-         R"({"at": "1s", "for": "2s", "slow_node": {"nodes": 1, "factor": 10}}, )"
-         R"({"at": "4s", "for": "2s", "fail_requests": {"nodes": 1, "share": "20%"}}])";
-}
-
-std::string ScenarioHints::places_of(std::string_view key) const {
-  static const std::vector<OptionRow> rows = scenario_keys();
-  std::vector<std::string> places;
-  for (const OptionRow& row : rows) {
-    if (row.key() != key || row.path.starts_with("network.topology.")) continue;
-    if (row.path == key) return "the scenario itself";
-    const std::string place = row.path.substr(0, row.path.rfind('.'));
-    if (std::ranges::find(places, place) == places.end()) places.push_back(place);
+void ScenarioHints::advise(std::string_view path, const Value& member, Problem& error) const {
+  if (member.key == "gray_failures") {
+    error.suggestion.clear();
+    error.sentence +=
+        R"(; these are faults now, as in "faults": [)"
+        R"({"at": "1s", "for": "2s", "slow_node": {"nodes": 1, "factor": 10}}, )"
+        R"({"at": "4s", "for": "2s", "fail_requests": {"nodes": 1, "share": "20%"}}])";
+    return;
   }
-  if (places.empty() && is_option_of_algorithm(key)) return "nodes.NAME.config";
-  // A key with more places is a common word, which says little about the author's aim.
-  if (places.empty() || places.size() > 2) return {};
-  return places.size() == 1 ? places[0] : places[0] + " or " + places[1];
+  if (member.key == "seeds" && path == "scenario") {
+    error.sentence += "; a scenario has one seed, and `sweep --seeds 1..100` runs it with many";
+    return;
+  }
+  const FormatPlace here = place_at(document_, path == "scenario" ? "" : path);
+  if (here.type == nullptr) return;
+  KeyHelp& help = error.help;
+  put_common_keys_first(help.valid_keys, here);
+  std::vector<std::string_view> keys(help.valid_keys.begin(), help.valid_keys.end());
+  if (member_at_place(here, "algorithm") != nullptr) std::erase_if(keys, is_key_of_programs_only);
+  const NameMatch match = best_match(member.key, keys);
+  error.suggestion = match.name;
+  if (const auto setting = setting_elsewhere(document_, here, member.key, match.likeness)) {
+    error.suggestion.clear();
+    if (setting->value == nullptr || member.key_at.line == 0) {
+      help.move_to = setting->path;
+    } else {
+      error.sentence += "; the scenario already sets " + setting->path;
+    }
+    help.meaning = meaning_of(*setting);
+  } else if (!error.suggestion.empty()) {
+    help.meaning = meaning_of(step_into(here, error.suggestion));
+  } else if (here.pattern == "nodes.NAME") {
+    help.meaning = options_of_group(here);
+  } else if (here.pattern.starts_with("faults[].")) {
+    help.meaning = meaning_of(here);
+  }
 }
 
 }  // namespace ballast

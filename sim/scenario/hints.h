@@ -11,8 +11,7 @@ class ScenarioHints final : public FormatHints {
   explicit ScenarioHints(const Value& document) : document_(document) {}
 
   std::string example(std::string_view path) const override;
-  std::string places_of(std::string_view key) const override;
-  std::string_view successor_of(std::string_view key) const override;
+  void advise(std::string_view path, const Value& member, Problem& error) const override;
 
  private:
   const Value& document_;

@@ -105,7 +105,13 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
   if (object.take("server") != nullptr || object.take("program") != nullptr) {
     programs().read(v, object, group, r);
   } else if (algorithm == nullptr) {
-    object.missing("algorithm");
+    object.fail();
+    if (v.is(Value::Kind::object)) {
+      r.error(ErrorCode::missing_key, v.at,
+              formatted("missing key \"algorithm\" in {}; a plain server behind a balancer is an "
+                        "\"endpoint\", and `ballast list algorithms` has the others",
+                        r.path()));
+    }
   } else {
     const Reader::Level level = r.enter("algorithm");
     if (algorithm->is(Value::Kind::string)) group.algorithm = find_algorithm(algorithm->text);

@@ -255,7 +255,7 @@ TEST_CASE("all errors of a document are reported at once, each with its position
   CHECK_FALSE(reading.good);
   CHECK(reading.placed_codes ==
         "2:11 unknown_name [careful], 2:31 wrong_value, 3:3 unknown_key [seed], "
-        "4:21 wrong_value, 4:38 wrong_value, 4:42 unknown_key [attempts], 4:56 duplicate, "
+        "4:21 wrong_value, 4:38 wrong_value, 4:42 unknown_key, 4:56 duplicate, "
         "5:32 wrong_value, 5:37 wrong_value, 6:23 wrong_value, 6:27 wrong_value, "
         "7:16 unknown_name [poisson], 8:33 wrong_value");
   check_golden("base/read_document", formatted("{}\n{}", document, reading.problems));

@@ -11,16 +11,17 @@ from simulator import ROOT, ballast, refusal
 @pytest.fixture(autouse=True)
 def inputs(folder):
     (folder / "small.json").write_text(json.dumps(SMALL))
-    (folder / "typo.json").write_text(json.dumps({"sede": 1, **SMALL}, indent=2))
+    (folder / "typo.json").write_text(json.dumps({"untl": 1, **SMALL}, indent=2))
     (folder / "cut.json").write_text("{")
 
 
 @pytest.mark.parametrize("command", ["run", "sweep --seeds 1..2", "curve", "shrink"])
 def test_an_error_in_a_file_has_its_place_and_a_suggestion(command):
     error = refusal(*command.split(), "typo.json", code=65)
-    assert "sede" in error.pop("message")
+    assert "untl" in error.pop("message")
+    assert error["suggestion"] in error.pop("valid_keys")
     assert error == {"code": "unknown_key", "source": "typo.json", "line": 2, "column": 3,
-                     "suggestion": "seed"}
+                     "suggestion": "until"}
 
 
 @pytest.mark.parametrize("line, exit_code, code", [

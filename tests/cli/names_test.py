@@ -115,13 +115,13 @@ class Json(Case):
 
     def test_validate_gives_each_error_with_its_place(self):
         wrong = self.folder / "wrong.json"
-        wrong.write_text(json.dumps({**shipped("quick/raft_leader_crash"), "sede": 1}, indent=1))
+        wrong.write_text(json.dumps({**shipped("quick/raft_leader_crash"), "untl": 1}, indent=1))
         good, bad, missing = self.json_of("validate", FILE, wrong, "none.json", code=66)["files"]
         self.assertEqual((good["valid"], good["notes"]), (True, []))
         self.assertFalse(bad["valid"] or missing["valid"])
         (error,) = bad["errors"]
-        self.assertEqual((error["source"], error["suggestion"]), (str(wrong), "seed"))
-        self.assertIn('"sede"', wrong.read_text().splitlines()[error["line"] - 1])
+        self.assertEqual((error["source"], error["suggestion"]), (str(wrong), "until"))
+        self.assertIn('"untl"', wrong.read_text().splitlines()[error["line"] - 1])
         self.assertIn("none.json", missing["errors"][0]["message"])
 
     def test_json_says_what_the_text_says(self):

@@ -120,10 +120,11 @@ class FromNothing(Case):
                 self.assertEqual(self.errors(scenario), [])
 
     def test_a_misplaced_key_is_told_its_place(self):
-        require_error(self.errors({**SMALL, "algorithm": "raft"}), "unknown_key", "nodes.NAME")
-        require_error(self.errors({**SMALL, "zones": []}), "unknown_key", "network")
+        require_error(self.errors({**SMALL, "algorithm": "raft"}), "unknown_key", "nodes.server")
+        require_error(self.errors({**SMALL, "zones": []}), "unknown_key", move_to="network.zones")
         group = {"server": {**NODES["server"], "pre_vote": True}}
-        require_error(self.errors({**SMALL, "nodes": group}), "unknown_key", "nodes.NAME.config")
+        require_error(self.errors({**SMALL, "nodes": group}), "unknown_key",
+                      move_to="nodes.server.config.pre_vote")
 
     def test_a_synonym_is_suggested(self):
         errors = self.errors({**SMALL, "faults": [{"at": "1ms", "kill": 1, "duration": "1ms"}]})

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/base/error_code.h"
+#include "sim/base/errors.h"
 #include "sim/base/text.h"
 #include "sim/base/time.h"
 #include "sim/protocol/host/broken_rule.h"

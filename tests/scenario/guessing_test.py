@@ -1,0 +1,122 @@
+"""Whoever guesses a key and follows the error's advice must get rid of that error."""
+import copy
+import json
+import pathlib
+import re
+
+import pytest
+
+from simulator import ROOT, ballast, refusal
+
+pytestmark = pytest.mark.needs("balancing")
+
+BASE = {"nodes": {"db": {"count": 3, "algorithm": "raft", "config": {}},
+                  "lb": {"algorithm": "balancer", "members": ["web"], "config": {}},
+                  "web": {"count": 2, "algorithm": "endpoint", "config": {}}},
+        "network": {}, "disk": {}, "expect": {},
+        "workload": {"target": "lb", "arrivals": {"poisson": "20/s"}},
+        "faults": [{"at": "1s", "slow_node": {"nodes": "web", "factor": 2}}]}
+PLACES = ("", "nodes.db.", "nodes.lb.config.", "nodes.web.", "network.", "workload.", "faults.0.")
+
+
+def with_setting(path, value):
+    scenario = place = copy.deepcopy(BASE)
+    *steps, key = path.split(".")
+    for step in steps:
+        if not isinstance(place, list):
+            place = place.setdefault(step, {})
+            continue
+        if int(step) == len(place):
+            place.append({"at": "2s"})
+        place = place[int(step)]
+    assert key not in place, f"{path} would be given twice"
+    place[key] = value
+    return scenario
+
+
+def errors_of(scenarios):
+    """Returns a list of errors for each scenario."""
+    files = [pathlib.Path(f"{i}.json") for i in range(len(scenarios))]
+    for file, scenario in zip(files, scenarios):
+        file.write_text(json.dumps(scenario))
+    report = json.loads(ballast("validate", "--json", *files, code=(0, 65)).stdout)
+    return [each.get("errors", []) for each in report["files"]]
+
+
+def advised_path(path, error):
+    if "move_to" in error:
+        return re.sub(r"\[(\d+)]", r".\1", error["move_to"])
+    return "suggestion" in error and re.sub(r"[^.]*$", error["suggestion"], path, count=1)
+
+
+@pytest.mark.parametrize("guess, value, meant", [
+    ("network.packet_loss", "1%", "network.loss"),
+    ("network.latency_ms", "5ms", "network.latency"),
+    ("network.rtt", "5ms", "network.latency"),
+    ("network_latency", "5ms", "network.latency"),
+    ("network.bandwidth", "1Gbit/s", "nic.bandwidth"),
+    ("network.partitions", [[1], [2, 3]], "faults.1.partition"),
+    ("disk.fsync", "1ms", "disk.flush"),
+    ("nodes.db.config.heartbeat_interval", "40ms", "nodes.db.config.heartbeat"),
+    ("nodes.db.config.electionTimeoutMs", ["1s", "2s"], "nodes.db.config.election_timeout"),
+    ("nodes.db.heartbeat_interval", "40ms", "nodes.db.config.heartbeat"),
+    ("nodes.lb.timeout", "1s", "nodes.lb.config.timeout"),
+    ("nodes.lb.config.health_check_timeout", "50ms", "nodes.lb.config.probe_timeout"),
+    ("nodes.web.threads", 4, "nodes.web.config.concurrency"),
+    ("workload.duration", "5s", "duration"),
+    ("pre_vote", True, "nodes.db.config.pre_vote"),
+    ("faults.0.duration", "1s", "faults.0.for"),
+    ("faults.0.service", "1ms", "faults.0.slow_node.service"),
+    ("expect.error_rate", "<1%", "expect.failed")])
+def test_a_guess_leads_to_a_valid_file(guess, value, meant):
+    [error], after = errors_of([with_setting(guess, value), with_setting(meant, value)])
+    assert (advised_path(guess, error), after) == (meant, [])
+
+
+def synonyms():
+    """Maps each of Ballast's names in the glossary's table to the names in other tools."""
+    glossary = (ROOT / "scenarios/guide/reference/glossary.md").read_text()
+    return {ours: theirs.replace(" ", "_").split(",_")
+            for ours, theirs in re.findall(r"(?m)^\| `(\w+)` \| (.*) \|$", glossary)}
+
+
+def test_no_advice_leads_to_another_unknown_key():
+    # The capital makes every name unknown, whatever the place.
+    names = sorted({name.capitalize() for ours, theirs in synonyms().items()
+                    for name in (ours, theirs[0])})
+    guesses = [place + name for place in PLACES for name in names]
+    advised = set()
+    for guess, [error] in zip(guesses, errors_of([with_setting(each, 1) for each in guesses])):
+        assert error["valid_keys"], guess
+        advised.add(advised_path(guess, error))
+    advised = sorted(filter(None, advised))
+    assert len(advised) > 50
+    for path, errors in zip(advised, errors_of([with_setting(each, 1) for each in advised])):
+        assert not any("valid_keys" in each for each in errors), path
+
+
+def test_common_keys_come_first():
+    [of_raft], [of_scenario] = errors_of([with_setting("nodes.db.config.xyzzy", 1),
+                                          with_setting("xyzzy", 1)])
+    assert of_raft["valid_keys"].index("pre_vote") < of_raft["valid_keys"].index("ticks")
+    assert of_scenario["valid_keys"][0] == "nodes"
+
+
+def test_describe_knows_the_same_synonyms():
+    assert refusal("describe", "packet_loss")["suggestion"] == "loss"
+    ballast("describe", "shedding")
+
+
+@pytest.mark.parametrize("faults", [None, [], [{"at": "1s", "crash": 1}]])
+def test_set_appends_faults(folder, faults):
+    scenario = {**BASE, "faults": faults}
+    if faults is None:
+        del scenario["faults"]
+    (folder / "s.json").write_text(json.dumps(scenario))
+    count = len(faults or [])
+    added = [f'--set=faults.{step}={{"at": "{at}", "crash": 2, "for": "10ms"}}'
+             for step, at in ((count, "2s"), ("+", "3s"), ("+", "4s"))]
+    summary = json.loads(ballast("run", "s.json", *added, "--json", "--trace=none").stdout)
+    times = [each["fault"]["at"] for each in summary["faults"]]
+    assert times == ["1s"] * count + ["2s", "3s", "4s"]
+    ballast("run", "s.json", f"--set=faults.{count + 1}.at=1s", code=65)
