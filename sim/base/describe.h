@@ -103,6 +103,13 @@ constexpr std::size_t index_in<A, std::variant<Ts...>> = [] {
   return index;
 }();
 
+// field() refuses floating point with one clear error. These overloads are never defined. They only
+// keep the compiler from adding pages of rejected candidates to that error.
+template <std::floating_point T>
+void fold(Fingerprint& f, T v);
+template <std::floating_point T>
+void write_json(JsonWriter& w, T v);
+
 // --- Hashing -----------------------------------------------------------------------------------
 // Folds values, field by field, in a fixed width. Containers fold their length first, variants
 // their index, so that no two different values of a type fold the same words.

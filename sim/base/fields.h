@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 namespace ballast {
@@ -79,8 +80,17 @@ struct Field : FieldSpec {
   }
 };
 
+// Whether T is a floating-point type, or a container of one.
+template <class T>
+inline constexpr bool holds_floating_point = std::is_floating_point_v<T>;
+template <template <class...> class Container, class... Ts>
+inline constexpr bool holds_floating_point<Container<Ts...>> = (holds_floating_point<Ts> || ...);
+
 template <class S, class T>
 constexpr Field<S, T> field(std::string_view name, T S::* member, std::string_view doc = {}) {
+  static_assert(!holds_floating_point<T>,
+                "a double may differ between machines: use Duration for a time, Ratio for a "
+                "factor, or std::int64_t in a small unit");
   return {{name, doc}, member};
 }
 

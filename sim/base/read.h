@@ -195,6 +195,9 @@ bool read(const Value& v, Rate& out, Reader& r, const Limits& limits = {});
 
 template <std::integral T>
 bool read(const Value& v, T& out, Reader& r, const Limits& limits = {});
+// This overload is never defined; describe.h says why it exists.
+template <std::floating_point T>
+bool read(const Value& v, T& out, Reader& r, const Limits& limits = {});
 template <class Tag, class Rep>
 bool read(const Value& v, Id<Tag, Rep>& out, Reader& r, const Limits& limits = {});
 template <NamedEnum E>

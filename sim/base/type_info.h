@@ -117,6 +117,9 @@ TypeInfo make_type_info(Type<Time>, const Limits& limits);
 TypeInfo make_type_info(Type<DurationRange>, const Limits& limits);
 TypeInfo make_type_info(Type<Ratio>, const Limits& limits);
 TypeInfo make_type_info(Type<Rate>, const Limits&);
+// This overload is never defined; describe.h says why it exists.
+template <std::floating_point T>
+TypeInfo make_type_info(Type<T>, const Limits&);
 TypeInfo integer_info(const IntegerBounds& bounds);
 
 template <std::integral T>
