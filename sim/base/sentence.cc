@@ -34,7 +34,7 @@ Sentence::Sentence(CheckedPattern pattern, std::initializer_list<SentenceArgumen
 
 Sentence Sentence::abbreviated(std::string text, std::string brief) {
   Sentence sentence;
-  sentence.parts_.push_back({std::move(text), {}, std::move(brief)});
+  sentence.parts_.push_back({std::move(text), {}, {std::move(brief)}});
   return sentence;
 }
 
@@ -77,11 +77,14 @@ std::string Sentence::text(std::uint32_t servers) const {
 std::string Sentence::brief(std::uint32_t servers) const {
   Sentence shortened = *this;
   for (Part& part : shortened.parts_) {
-    if (part.brief.empty()) continue;
-    const bool ambiguous = std::any_of(parts_.begin(), parts_.end(), [&](const Part& other) {
-      return other.brief == part.brief && other.text != part.text;
-    });
-    if (!ambiguous) part.text = part.brief;
+    for (const std::string& form : part.short_forms) {
+      const bool is_ambiguous = std::ranges::any_of(parts_, [&](const Part& other) {
+        return other.text != part.text && std::ranges::count(other.short_forms, form) > 0;
+      });
+      if (is_ambiguous) continue;
+      part.text = form;
+      break;
+    }
   }
   return shortened.text(servers);
 }
@@ -92,7 +95,9 @@ void Sentence::add(std::string_view text) {
 
 void Sentence::add(std::int64_t number) { add(std::to_string(number)); }
 void Sentence::add(std::uint64_t number) { add(std::to_string(number)); }
-void Sentence::add(Time time) { parts_.push_back({to_text(time), {}, to_brief_text(time)}); }
+void Sentence::add(Time time) {
+  parts_.push_back({to_text(time), {}, {to_brief_text(time), to_microsecond_text(time)}});
+}
 
 // A randomly drawn duration reads better in seconds: "1.32309621 s" instead of "1323096210ns".
 void Sentence::add(Duration duration) {

@@ -131,8 +131,8 @@ class Sentence {
 
   // Nodes 1 to `servers` are written n1, n2; the nodes above them are the clients c1, c2.
   std::string text(std::uint32_t servers = ~std::uint32_t{0}) const;
-  // The same for a story: times in whole microseconds, and six digits of each hash. Two values that
-  // would then look alike keep all their digits.
+  // The same for people: times are rounded to milliseconds, and hashes have six digits. Two values
+  // that would then look alike get more digits.
   std::string brief(std::uint32_t servers) const;
 
  private:
@@ -144,7 +144,8 @@ class Sentence {
   struct Part {
     std::string text;
     NodeId node;
-    std::string brief = {};  // the short form of a time or a hash
+    // A time or a hash has shorter forms, of which the shortest comes first.
+    std::vector<std::string> short_forms = {};
   };
 
   [[gnu::cold]] Sentence(CheckedPattern pattern, std::initializer_list<SentenceArgument> arguments);

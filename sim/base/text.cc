@@ -56,7 +56,14 @@ std::string to_text(Time t) {
   return (t.ns < 0 ? "-" : "") + decimal(magnitude(t.ns), 9, 3) + " s";
 }
 
-std::string to_brief_text(Time t) { return to_text(Time{t.ns / 1000 * 1000}); }
+std::string to_microsecond_text(Time t) { return to_text(Time{t.ns / 1000 * 1000}); }
+
+std::string to_brief_text(Time t) {
+  const std::uint64_t ns = magnitude(t.ns);
+  std::uint64_t unit = 1'000'000;
+  while (unit > 1 && ns < 100 * unit) unit /= 10;
+  return (t.ns < 0 ? "-" : "") + decimal((ns + unit / 2) / unit * unit, 9, 3) + " s";
+}
 
 std::string to_text(const Ratio& r) {
   const Ratio exact = r.reduced();

@@ -19,7 +19,9 @@ std::string to_text(Duration d);
 // A time for a table or a sentence: seconds with three to nine decimals, as few as are exact
 // ("1.204 s", "0.000000007 s").
 std::string to_text(Time t);
-// The same, cut to whole microseconds, for stories.
+// The same, cut to whole microseconds, for tables in which the order of events matters.
+std::string to_microsecond_text(Time t);
+// The same for sentences, rounded to milliseconds. A time below 0.1 s keeps three digits.
 std::string to_brief_text(Time t);
 
 // The exact form that a scenario reads back: "1/50", or "0" and "1".

@@ -190,8 +190,8 @@ Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const St
 std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& outcome,
                                     std::span<const Metric> asked) {
   std::vector<ResultLine> lines{
-      {"ran", formatted("{}: {} simulated, {}", node_summary(scenario), to_text(outcome.ended),
-                        counted(outcome.counters.events, "event"))},
+      {"ran", formatted("{}: {} simulated, {}", node_summary(scenario),
+                        to_brief_text(outcome.ended), counted(outcome.counters.events, "event"))},
       {"nodes", group_legend(scenario)},
       {"happened", activity(outcome)},
       {"messages", messages(outcome.counters)},

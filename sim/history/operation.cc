@@ -138,7 +138,8 @@ std::string say_process(Word process, const Values& values) {
 }
 
 std::string say_time(TimeUnit unit, Time at) {
-  if (unit == TimeUnit::nanosecond) return at.ns < 1'000'000 ? to_text(at) : to_brief_text(at);
+  if (unit == TimeUnit::nanosecond)
+    return at.ns < 1'000'000 ? to_text(at) : to_microsecond_text(at);
   return std::string(name_of(unit)) + " " + std::to_string(at.ns);
 }
 

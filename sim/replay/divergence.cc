@@ -33,7 +33,7 @@ bool look_alike(const TraceRecord& a, const TraceRecord& b) {
 }  // namespace
 
 std::string line_of(const TraceRecord& record, const Names& names) {
-  return to_brief_text(record.at) + "  event " + with_commas(record.event.value) + "  " +
+  return to_microsecond_text(record.at) + "  event " + with_commas(record.event.value) + "  " +
          names.of(record.node) + "  " + record.text;
 }
 

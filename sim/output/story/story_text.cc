@@ -73,7 +73,7 @@ std::string timeline_section(const Story& story) {
   for (const StoryRow& row : story.rows) {
     const std::string emphasis = row.is_witness ? "**" : "";
     const bool has_no_other_cause = row.cause == row.event || !row.cause;
-    text += "| " + to_brief_text(row.at) + " | " + markdown(row.node) + " | " + emphasis +
+    text += "| " + to_microsecond_text(row.at) + " | " + markdown(row.node) + " | " + emphasis +
             markdown(row.what + row.detail) + emphasis + " | " + with_commas(row.event.value) +
             " | " + (has_no_other_cause ? std::string() : with_commas(row.cause.value)) + " |\n";
   }

@@ -167,7 +167,7 @@ class StoryWriter {
                                selection_.shows_steps ? Detail::full : Detail::brief),
                   names_.of(logged.peer));
     if (sending != nullptr && (logged.peer != logged.node || !selection_.shows_steps))
-      text += ", sent at " + to_brief_text(sending->at);
+      text += ", sent at " + to_microsecond_text(sending->at);
     return text;
   }
 

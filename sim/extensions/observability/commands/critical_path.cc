@@ -95,9 +95,10 @@ struct PathReport {
                       {"what", call.name},
                       {"reason", failure(call)}});
       if (rows.size() > max_shown) continue;
-      result.next.push_back({"failed", formatted("{} from {} to {} at {}: {}", call.name,
-                                                 names.of(call.node), names.of(call.peer),
-                                                 to_brief_text(call.truth.start), failure(call))});
+      result.next.push_back(
+          {"failed",
+           formatted("{} from {} to {} at {}: {}", call.name, names.of(call.node),
+                     names.of(call.peer), to_microsecond_text(call.truth.start), failure(call))});
     }
     if (rows.size() > max_shown)
       result.next.push_back({"failed", counted(rows.size() - max_shown, "more call")});
@@ -105,16 +106,17 @@ struct PathReport {
 
   Result to_result() const {
     const Duration whole = root.truth.duration();
-    Result result{.headline = formatted("request {}: {} by {} at {}, {} after {}", root.request,
-                                        root.name, names.of(root.node),
-                                        to_brief_text(root.truth.start), outcome(), rounded(whole)),
-                  .data = {{"request", std::uint64_t{root.request}},
-                           {"operation", root.name},
-                           {"client", names.of(root.node)},
-                           {"outcome", outcome()},
-                           {"start_ns", root.truth.start - Time{}},
-                           {"duration_ns", whole},
-                           {"spans", command}}};
+    Result result{
+        .headline = formatted("request {}: {} by {} at {}, {} after {}", root.request, root.name,
+                              names.of(root.node), to_microsecond_text(root.truth.start), outcome(),
+                              rounded(whole)),
+        .data = {{"request", std::uint64_t{root.request}},
+                 {"operation", root.name},
+                 {"client", names.of(root.node)},
+                 {"outcome", outcome()},
+                 {"start_ns", root.truth.start - Time{}},
+                 {"duration_ns", whole},
+                 {"spans", command}}};
     add_path(result);
     add_failed_calls(result);
     result.next.push_back({"spans", command});
