@@ -61,22 +61,15 @@ bool Sentence::mentions(Subject subject) const {
 
 std::string Sentence::text(std::uint32_t servers) const {
   std::string out;
-  for (const Part& part : parts_) {
-    if (!part.text.empty()) {
-      out += part.text;
-    } else if (part.node.value <= servers) {
-      out += to_text(part.node);
-    } else {
-      out += 'c';
-      out += std::to_string(part.node.value - servers);
-    }
-  }
+  for (const Part& part : parts_)
+    out += part.text.empty() ? node_id_text(part.node, servers) : part.text;
   return out;
 }
 
-std::string Sentence::brief(std::uint32_t servers) const {
+std::string Sentence::brief(const NodeNames& names) const {
   Sentence shortened = *this;
   for (Part& part : shortened.parts_) {
+    if (part.text.empty()) part.text = names.label(part.node);
     for (const std::string& form : part.short_forms) {
       const bool is_ambiguous = std::ranges::any_of(parts_, [&](const Part& other) {
         return other.text != part.text && std::ranges::count(other.short_forms, form) > 0;
@@ -86,7 +79,7 @@ std::string Sentence::brief(std::uint32_t servers) const {
       break;
     }
   }
-  return shortened.text(servers);
+  return shortened.text();
 }
 
 void Sentence::add(std::string_view text) {

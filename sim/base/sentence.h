@@ -17,6 +17,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/ids.h"
+#include "sim/base/node_names.h"
 #include "sim/base/time.h"
 
 namespace ballast {
@@ -132,8 +133,8 @@ class Sentence {
   // Nodes 1 to `servers` are written n1, n2; the nodes above them are the clients c1, c2.
   std::string text(std::uint32_t servers = ~std::uint32_t{0}) const;
   // The same for people: times are rounded to milliseconds, and hashes have six digits. Two values
-  // that would then look alike get more digits.
-  std::string brief(std::uint32_t servers) const;
+  // that would then look alike get more digits. Nodes are named with their groups.
+  std::string brief(const NodeNames& names) const;
 
  private:
   friend class SentenceArgument;

@@ -291,12 +291,12 @@ MetricValues Checks::measure(Time ended, EventId last) {
 }
 
 // Only recorded runs come here, so an exception must not change the verdict.
-std::vector<Note> Checks::findings(Time ended, std::uint32_t servers) const {
+std::vector<Note> Checks::findings(Time ended, const NodeNames& names) const {
   // A meter may speak of each of thousands of groups.
   constexpr std::size_t max_per_meter = 12;
   std::vector<Note> all;
   for (const Member& each : meters_) {
-    Findings findings(servers);
+    Findings findings(names);
     try {
       static_cast<const Meter&>(*each.listener).tell(findings, ended);
     } catch (const std::exception& error) {

@@ -89,7 +89,7 @@ class Checks {
   // Collects the reports of the meters. Call this once, before release().
   MetricValues measure(Time ended, EventId last);
   // REQUIRES measure().
-  std::vector<Note> findings(Time ended, std::uint32_t servers) const;
+  std::vector<Note> findings(Time ended, const NodeNames& names) const;
 
   // Call either function when the run ends. With `random_faults`, objectives stay undecided.
   void finish(Time at, EventId last, bool random_faults = false);

@@ -73,11 +73,11 @@ std::string messages(const Counters& counters) {
                    if_any(counters.retransmitted, ", {} retransmitted by TCP"));
 }
 
-std::string faults(const RunOutcome& outcome, std::uint32_t servers) {
+std::string faults(const RunOutcome& outcome, const NodeNames& names) {
   std::vector<std::string> shown;
   for (const FaultRecord& each : outcome.faults) {
     if (shown.size() == 4) break;
-    shown.push_back(each.fired ? describe_fault(each.fault, servers)
+    shown.push_back(each.fired ? describe_fault(each.fault, names)
                                : formatted("{} never fired", name_of(each.fault.action)));
   }
   shown.push_back(if_any(outcome.faults.size() - shown.size(), "and {} more"));
@@ -195,7 +195,7 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
       {"nodes", group_legend(scenario)},
       {"happened", activity(outcome)},
       {"messages", messages(outcome.counters)},
-      {"faults", faults(outcome, scenario.server_count())}};
+      {"faults", faults(outcome, scenario.node_names())}};
   const RunMetrics metrics = metrics_of(outcome);
   add_requests(outcome, metrics.requests, lines);
   if (outcome.statistics) {

@@ -65,7 +65,7 @@ ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupt
   end.proves_nothing = outcome.verdict == Verdict::inconclusive &&
                        !(expect && outcome.as_expected && expect->bounds.empty());
   if (!outcome.violations.empty())
-    end.why = outcome.violations.front().sentence.text(scenario.server_count());
+    end.why = outcome.violations.front().sentence.brief(scenario.node_names());
   return {end,
           metrics_of(outcome),
           outcome.statistics,

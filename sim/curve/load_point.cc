@@ -161,7 +161,7 @@ class LoadWindow final : public Recorder, public RunProgress {
 std::string violation_text(const Scenario& s, const RunOutcome& outcome) {
   if (outcome.violations.empty()) return {};
   const Violation& first = outcome.violations.front();
-  return first.property + " is violated: " + first.sentence.brief(s.server_count());
+  return first.property + " is violated: " + first.sentence.brief(s.node_names());
 }
 
 }  // namespace

@@ -131,14 +131,14 @@ Sentence elections_of_group(const std::vector<Tenure>& tenures) {
 
 }  // namespace
 
-std::vector<Note> election_findings(const LeaderTimeline& leaders, std::uint32_t servers) {
+std::vector<Note> election_findings(const LeaderTimeline& leaders, const NodeNames& names) {
   // A sharded service has many groups, whose elections would crowd out the other findings.
   constexpr std::size_t max_groups = 3;
   std::map<std::size_t, std::vector<Tenure>> by_group;
   for (const Tenure& each : leaders.tenures()) {
     if (!each.is_renewal) by_group[each.group].push_back(each);
   }
-  Findings findings(servers);
+  Findings findings(names);
   for (const auto& [group, all] : by_group) {
     if (findings.all().size() == max_groups) break;
     findings.add("leaders_elected", elections_of_group(all))

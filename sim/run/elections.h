@@ -9,7 +9,7 @@
 namespace ballast {
 
 // Returns a finding on who was elected when, for each of the first few groups that had a leader.
-std::vector<Note> election_findings(const LeaderTimeline& leaders, std::uint32_t servers);
+std::vector<Note> election_findings(const LeaderTimeline& leaders, const NodeNames& names);
 
 // Returns a reason why every election may split the vote, if there is one: "all five election
 // timeouts are 300 ms".

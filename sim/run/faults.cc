@@ -106,14 +106,14 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
   return changed;
 }
 
-std::string describe_fault(Fault fault, std::uint32_t servers) {
+std::string describe_fault(Fault fault, const NodeNames& names) {
   std::vector<std::vector<NodeId>> targets;
   for_each_selector(fault.action, [&](Selector& each) { targets.push_back(nodes_of(each)); });
   constexpr std::size_t max_named_nodes = 3;  // A longer list would swamp the sentence.
   const bool names_targets =
       targets.size() == 1 && !targets[0].empty() && targets[0].size() <= max_named_nodes;
   const auto* crash = fault.action.get_if<Crash>();
-  std::string place = names_targets ? Sentence(" of {}", targets[0]).text(servers) : "";
+  std::string place = names_targets ? Sentence(" of {}", targets[0]).brief(names) : "";
   if (const auto* stop = fault.action.get_if<GracefulStop>(); stop && !stop->version.empty())
     place += formatted(" (back as {})", in_quotes(stop->version));
   if (const auto* link = fault.action.get_if<LinkDown>())

@@ -24,7 +24,7 @@ std::vector<FaultPeriod> follow_faults(FaultTimeline& timeline, const Occurrence
 
 // Describes a resolved fault, as in "crash of n2 at 3.000 s for 500 ms". Names the nodes only if
 // there are at most three.
-std::string describe_fault(Fault fault, std::uint32_t servers);
+std::string describe_fault(Fault fault, const NodeNames& names);
 
 // The occurrences that notify_checks() needs for these checks.
 OccurrenceMask occurrences_wanted_by(const Checks& checks);

@@ -103,7 +103,7 @@ class CauseSearch {
     if (!remaining_downtime) return;
     const std::string description =
         is_rollout ? formatted("{} from {} on", RollingRestart::name, to_brief_text(first.at))
-        : firings.size() == 1 ? describe_fault(first, scenario_.server_count())
+        : firings.size() == 1 ? describe_fault(first, scenario_.node_names())
                               : formatted("{} that recurs from {} on", name_of(scheduled.action),
                                           to_brief_text(first.at));
     report_.causes.push_back(

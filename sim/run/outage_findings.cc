@@ -163,8 +163,9 @@ void add_observations(const RunContext& run, const Service& service, OutageRepor
   for (const auto& [node, download] : run.observer.downloads()) {
     if (!service.has_node(node) || !is_during({download.from, download.to})) continue;
     report.observations.push_back(
-        Note("fetching_snapshot", formatted("{} was fetching a snapshot {}", node,
-                                            period_text({download.from, download.to}, now)))
+        Note("fetching_snapshot",
+             formatted("{} was fetching a snapshot {}", run.scenario.node_names().label(node),
+                       period_text({download.from, download.to}, now)))
             .with("node", to_text(node)));
   }
   const auto& [path, length, until] = run.world.counters().longest_hold;
@@ -303,7 +304,7 @@ void report_failing_clients(const RunContext& run) {
       clients.size() > std::min(run.scenario.client_count() / 2, max_named_clients))
     return;
   const std::vector nodes(clients.begin(), clients.end());
-  Findings findings(run.scenario.server_count());
+  Findings findings(run.scenario.node_names());
   outcome.findings.push_back(
       findings.add("few_clients_failed", {"All failed requests were those of {}", nodes})
           .with("clients", findings.names_of(nodes)));

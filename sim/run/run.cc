@@ -292,10 +292,10 @@ class Runner final : public RunExtension {
     sampler_.finish();
     report_metrics(context(), service_metrics_);
     if (options_.recorder != nullptr) {
-      const std::uint32_t servers = scenario_.server_count();
+      const NodeNames names = scenario_.node_names();
       const auto to_findings = std::back_inserter(outcome_.findings);
-      std::ranges::move(election_findings(observer_.leaders(), servers), to_findings);
-      std::ranges::move(observer_.checks().findings(world_.now(), servers), to_findings);
+      std::ranges::move(election_findings(observer_.leaders(), names), to_findings);
+      std::ranges::move(observer_.checks().findings(world_.now(), names), to_findings);
     }
     if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);

@@ -15,6 +15,12 @@ Scenario& Scenario::operator=(const Scenario& other) { return *this = Scenario(o
 Scenario& Scenario::operator=(Scenario&&) noexcept = default;
 Scenario::~Scenario() = default;
 
+NodeNames Scenario::node_names() const {
+  NodeNames names;
+  for (const NodeGroup& group : groups) names.add_group(group.name, group.count);
+  return names;
+}
+
 std::uint32_t Scenario::server_count() const {
   std::uint32_t count = 0;
   for (const NodeGroup& group : groups) count += group.count;

@@ -467,6 +467,7 @@ struct Scenario {
 
   // Nodes are numbered group after group in the order of the file, then the clients.
   std::uint32_t server_count() const;
+  NodeNames node_names() const;
   std::uint32_t client_count() const { return workload ? workload->clients : 0; }
   // Whether one of `groups` has the ability, with its options and on this network.
   bool has(const NodeGroup& group, Ability ability) const;

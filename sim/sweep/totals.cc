@@ -102,7 +102,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     row.code = first.code;
     row.fault_kinds = fired_fault_kinds(outcome, random_faults);
     row.failure = failure_id(cause_of(scenario, outcome));
-    row.sentence = first.sentence.brief(scenario.server_count());
+    row.sentence = first.sentence.brief(scenario.node_names());
   } else if (outcome.verdict == Verdict::inconclusive) {
     row.sentence = outcome.reasons.front().message;
     row.code = outcome.reasons.front().code;

@@ -227,12 +227,12 @@ TEST_CASE("digests and times are cut to what tells them apart") {
   const ValueDigest a{0x12c3'45aa'aaaa'aaaa};
   const ValueDigest b{0x12c3'45bb'bbbb'bbbb};
   const Time at{183'117'142};
-  CHECK(Sentence("{} at {}", a, at).brief(3) == "#12c345 at 0.183 s");
-  CHECK(Sentence("{} {}", at, at + 100_us).brief(3) == "0.183117 s 0.183217 s");
-  CHECK(Sentence("{} {}", Time{3'231'999'000}, Time{1'234'567}).brief(3) == "3.232 s 0.00123 s");
-  CHECK(Sentence("{} {}", a, b).brief(3) == "#12c345aaaaaaaaaa #12c345bbbbbbbbbb");
-  CHECK(Sentence("{} {}", at, at + Duration{1}).brief(3) == "0.183117142 s 0.183117143 s");
-  CHECK(Sentence("plain 0.183117142 s").brief(3) == "plain 0.183117142 s");
+  CHECK(Sentence("{} at {}", a, at).brief({}) == "#12c345 at 0.183 s");
+  CHECK(Sentence("{} {}", at, at + 100_us).brief({}) == "0.183117 s 0.183217 s");
+  CHECK(Sentence("{} {}", Time{3'231'999'000}, Time{1'234'567}).brief({}) == "3.232 s 0.00123 s");
+  CHECK(Sentence("{} {}", a, b).brief({}) == "#12c345aaaaaaaaaa #12c345bbbbbbbbbb");
+  CHECK(Sentence("{} {}", at, at + Duration{1}).brief({}) == "0.183117142 s 0.183117143 s");
+  CHECK(Sentence("plain 0.183117142 s").brief({}) == "plain 0.183117142 s");
 }
 
 TEST_CASE("a story names the nodes in messages and states") {

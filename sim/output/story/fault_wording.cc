@@ -59,7 +59,7 @@ class FaultWords {
     constexpr std::size_t max_named_nodes = 12;
     const std::vector<NodeId> nodes = nodes_of(selector);
     if (nodes.size() > max_named_nodes) return counted(nodes.size(), "node");
-    return names_.of(Sentence("{}", nodes));
+    return names_.brief(Sentence("{}", nodes));
   }
 
   // A node has no link to itself, so a lone sender is not listed among the receivers.
@@ -109,8 +109,9 @@ std::string fault_sentence(const Fault& fault, const Scenario& scenario,
 
 std::string spoiled_pause_sentence(const Fault& pause, NodeId crashed_node, const Names& names) {
   return formatted("A pause of {} was due{}, but a crash of {} ended or prevented it there.",
-                   names.of(Sentence("{}", nodes_of(pause.action.get_if<Pause>()->nodes))),
-                   pause.lasts ? " to last " + rounded(*pause.lasts) : "", names.of(crashed_node));
+                   names.brief(Sentence("{}", nodes_of(pause.action.get_if<Pause>()->nodes))),
+                   pause.lasts ? " to last " + rounded(*pause.lasts) : "",
+                   names.label(crashed_node));
 }
 
 }  // namespace ballast

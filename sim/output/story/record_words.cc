@@ -20,7 +20,7 @@ std::string RecordWords::trigger(const TraceRecord& start) const {
   if (start.name == synced_message) return "on returning from fsync";
   if (start.what == OccurrenceKind::received)
     return formatted("on receiving {} from {}", message_text(start.name, start.json, names_),
-                     names_.of(start.peer));
+                     names_.label(start.peer));
   return start.name == sleep_timer ? "when it woke from a sleep"
                                    : formatted("when its timer \"{}\" fired", start.name);
 }

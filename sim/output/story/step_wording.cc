@@ -35,7 +35,7 @@ class StatementWriter {
         words_(words),
         names_(words.names()),
         outcome_(outcome),
-        node_(record_ == nullptr ? "" : names_.of(record_->node)) {}
+        node_(record_ == nullptr ? "" : names_.label(record_->node)) {}
 
   StepWords operator()(const Statement::Happened& happened) const {
     const std::string why = happened.trigger == nullptr ? "" : words_.trigger(*happened.trigger);
@@ -63,7 +63,7 @@ class StatementWriter {
                                : shows_result ? formatted(" with {}", result.value)
                                               : "";
     return {
-        formatted("{} answered {}'s {}{} of key {}{}.", node_, names_.of(result.request.client),
+        formatted("{} answered {}'s {}{} of key {}{}.", node_, names_.label(result.request.client),
                   name_of(begun->operation),
                   begun->value == 0 ? "" : " " + std::to_string(begun->value), begun->key, answer),
         state_detail()};
@@ -104,8 +104,8 @@ class StatementWriter {
                             fate.copy ? "arrived again after " + rounded(*fate.copy) : ""},
                            " and ");
     return {formatted("{} sent {} to {}, which {}.", node_,
-                      message_text(record_->name, record_->json, names_), names_.of(record_->peer),
-                      what)};
+                      message_text(record_->name, record_->json, names_),
+                      names_.label(record_->peer), what)};
   }
 
   StepWords operator()(const Statement::Crashed& crashed) const {
@@ -142,7 +142,7 @@ class StatementWriter {
 
   StepWords operator()(Statement::UpdateIgnored) const {
     return {formatted("{} received {} from {}, but wrote no record of it.", node_, update_text(),
-                      names_.of(record_->peer))};
+                      names_.label(record_->peer))};
   }
 
   StepWords operator()(Statement::UpdateNeverSent) const {
@@ -150,7 +150,7 @@ class StatementWriter {
   }
 
   StepWords operator()(const Statement::UpdateUndelivered& update) const {
-    const std::string reader = names_.of(record_->peer);
+    const std::string reader = names_.label(record_->peer);
     const std::string fate =
         update.drop != nullptr
             ? formatted("was dropped ({}); {} never got it", update.drop->reason, reader)
@@ -212,7 +212,7 @@ class StatementWriter {
                                  change.empty() ? "acted" : "changed its state (" + change + ")",
                                  words_.trigger(*record_));
     if (message.sender_had_update) {
-      text += formatted(" {} had {} {} when it sent that, at {}.", names_.of(record_->peer),
+      text += formatted(" {} had {} {} when it sent that, at {}.", names_.label(record_->peer),
                         *message.sender_had_update ? "already got" : "not got", update_text(),
                         to_brief_text(message.sending->at));
     }

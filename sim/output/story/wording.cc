@@ -165,7 +165,7 @@ class StoryWriter {
         formatted("received {} from {}",
                   message_text(logged.name, logged.json, names_,
                                selection_.shows_steps ? Detail::full : Detail::brief),
-                  names_.of(logged.peer));
+                  names_.label(logged.peer));
     if (sending != nullptr && (logged.peer != logged.node || !selection_.shows_steps))
       text += ", sent at " + to_microsecond_text(sending->at);
     return text;
@@ -225,7 +225,7 @@ class StoryWriter {
       if (states.size() == max_final_states) break;
       if (names_.is_client(node) || log_.state(node).empty()) continue;
       const std::string state = state_text(log_.state(node), names_, max_final_state_bytes);
-      if (!state.empty()) states.push_back(names_.of(node) + ": " + state);
+      if (!state.empty()) states.push_back(names_.label(node) + ": " + state);
     }
     return states;
   }

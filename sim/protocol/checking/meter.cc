@@ -34,12 +34,10 @@ const MetricValue* MetricValues::find(std::string_view name) const {
 }
 
 Note& Findings::add(NoteCode code, const Sentence& sentence) {
-  return all_.emplace_back(code, sentence.brief(servers_));
+  return all_.emplace_back(code, sentence.brief(names_));
 }
 
-std::string Findings::name_of(NodeId node) const {
-  return Sentence::name_only(node).text(servers_);
-}
+std::string Findings::name_of(NodeId node) const { return names_.id(node); }
 
 std::vector<std::string> Findings::names_of(const std::vector<NodeId>& nodes) const {
   std::vector<std::string> names;

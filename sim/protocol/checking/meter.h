@@ -82,19 +82,18 @@ class MetricValues {
 //   findings.add("aborts", {"{} aborted {} transactions", node, aborts_}).with("count", aborts_);
 class Findings {
  public:
-  // The nodes above `servers` are the clients.
-  explicit Findings(std::uint32_t servers) : servers_(servers) {}
+  explicit Findings(NodeNames names) : names_(std::move(names)) {}
 
   // The result is valid until the next call.
   Note& add(NoteCode code, const Sentence& sentence);
-  // These return the names that a sentence would show, such as "n2" and "c1", for use as values.
+  // These return names without a group, such as "n2" and "c1", for use as values.
   std::string name_of(NodeId node) const;
   std::vector<std::string> names_of(const std::vector<NodeId>& nodes) const;
 
   const std::vector<Note>& all() const { return all_; }
 
  private:
-  std::uint32_t servers_;
+  NodeNames names_;
   std::vector<Note> all_;
 };
 

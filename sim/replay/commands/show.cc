@@ -18,7 +18,9 @@ std::vector<NodeId> shown_nodes(const Arguments& arguments, const Scenario& scen
   std::vector<NodeId> nodes;
   for (const std::string& word : arguments.all("--node")) {
     NodeId node = last;
-    while (node.value > 0 && word != names.of(node) && "n" + word != names.of(node)) --node.value;
+    while (node.value > 0 && word != names.of(node) && word != names.label(node) &&
+           "n" + word != names.of(node))
+      --node.value;
     if (node.value == 0) {
       reject_value("--node", word,
                    "a node from n1 to " + to_text(NodeId{scenario.server_count()}) +

@@ -91,13 +91,14 @@ std::string schedule_text(const Scenario& scenario) {
       const std::string options = std::visit(
           [&](const auto& action) { return members_text(to_json(action), names); }, each.action);
       add(formatted("c{} requests {} ({}){} at {}", each.client, name_of(each.action), options,
-                    each.server ? " from " + names.of(each.server) : "", to_brief_text(each.at)));
+                    each.server ? " from " + names.label(each.server) : "",
+                    to_brief_text(each.at)));
     }
   }
   for (const MessageSpec& each : scenario.network.messages) {
-    std::string item =
-        formatted("the {} {} from {} to {}", ordinal(each.nth), each.message,
-                  names.of(each.from.parts.front().node), names.of(each.to.parts.front().node));
+    std::string item = formatted("the {} {} from {} to {}", ordinal(each.nth), each.message,
+                                 names.label(each.from.parts.front().node),
+                                 names.label(each.to.parts.front().node));
     if (each.lost) item += " is lost";
     if (each.delay) item += names.brief({" takes {}", *each.delay});
     if (each.copy)

@@ -33,10 +33,10 @@ struct PathReport {
   }
 
   std::string sentence(const tracing::PathPart& part) const {
-    const std::string node = names.of(part.node);
+    const std::string node = names.label(part.node);
     switch (part.delay) {
       case tracing::Delay::network:
-        return formatted("{} travels from {} to {}", part.what, node, names.of(part.peer));
+        return formatted("{} travels from {} to {}", part.what, node, names.label(part.peer));
       case tracing::Delay::disk:
         return part.what + " waits for the disk of " + node;
       case tracing::Delay::stalled:
@@ -46,7 +46,7 @@ struct PathReport {
     }
     if (!part.hindrance) return node + " waits for " + part.what;
     const std::string_view fault = part.hindrance->name;
-    return formatted("{} waits for {}{}, until its {}", node, names.of(part.hindrance->node),
+    return formatted("{} waits for {}{}, until its {}", node, names.label(part.hindrance->node),
                      fault == "crash"                  ? ", which is down"
                      : fault == "pause"                ? ", which is paused"
                      : fault == condition::Stall::name ? ", whose disk is stalled"
@@ -96,9 +96,9 @@ struct PathReport {
                       {"reason", failure(call)}});
       if (rows.size() > max_shown) continue;
       result.next.push_back(
-          {"failed",
-           formatted("{} from {} to {} at {}: {}", call.name, names.of(call.node),
-                     names.of(call.peer), to_microsecond_text(call.truth.start), failure(call))});
+          {"failed", formatted("{} from {} to {} at {}: {}", call.name, names.label(call.node),
+                               names.label(call.peer), to_microsecond_text(call.truth.start),
+                               failure(call))});
     }
     if (rows.size() > max_shown)
       result.next.push_back({"failed", counted(rows.size() - max_shown, "more call")});

@@ -187,9 +187,10 @@ struct Report {
     for (const Alert& alert : telemetry.alerts) {
       if (alert.at < incident->from || alert.at > incident->until) continue;
       result.details.push_back(
-          {"page", formatted("{}{} at {}", visible(alert.name),
-                             alert.instance ? " of " + to_text(alert.instance) : "",
-                             to_brief_text(alert.at))});
+          {"page",
+           formatted("{}{} at {}", visible(alert.name),
+                     alert.instance ? " of " + telemetry.node_names.label(alert.instance) : "",
+                     to_brief_text(alert.at))});
     }
   }
 
@@ -207,9 +208,10 @@ struct Report {
                             {"weight", number_cell(fixed_point(each.weight, 3))},
                             {"text", each.text}});
         if (rows.size() >= std::max<std::size_t>(5, ranking.likely)) continue;
-        result.details.push_back({formatted("{}. {}", rows.size() + 1, name),
-                                  formatted("{} from {}: {}", std::exchange(score, "also"),
-                                            to_brief_text(each.from), each.text)});
+        result.details.push_back(
+            {formatted("{}. {}", rows.size() + 1, telemetry.label(suspect.place)),
+             formatted("{} from {}: {}", std::exchange(score, "also"), to_brief_text(each.from),
+                       each.text)});
       }
       rows.push_back({{"place", name},
                       {"score", number_cell(fixed_point(suspect.score, 3))},

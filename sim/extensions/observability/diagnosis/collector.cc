@@ -31,6 +31,7 @@ OccurrenceMask SymptomCollector::wants() const {
 void SymptomCollector::begin(const Scenario& scenario, const World&) {
   limit_ = Time{} + scenario.length();
   telemetry_.servers = scenario.server_count();
+  telemetry_.node_names = scenario.node_names();
   for (const Group& group : scenario.node_groups()) {
     for (std::size_t i = 0; i < group.nodes.size(); ++i)
       telemetry_.programs.emplace_back(group.algorithm);

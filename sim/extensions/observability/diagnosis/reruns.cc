@@ -175,7 +175,7 @@ std::string places_text(const std::vector<Place>& places, const Telemetry& telem
   std::string text;
   for (std::size_t i = 0; i < places.size(); ++i) {
     if (i > 0) text += i + 1 == places.size() ? " and " : ", ";
-    text += (places[i] < telemetry.servers ? "" : "the ") + telemetry.name(places[i]);
+    text += (places[i] < telemetry.servers ? "" : "the ") + telemetry.label(places[i]);
   }
   return text;
 }

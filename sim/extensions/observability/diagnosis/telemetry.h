@@ -11,6 +11,7 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/ids.h"
+#include "sim/base/node_names.h"
 #include "sim/base/time.h"
 
 namespace ballast::diagnosis {
@@ -81,6 +82,12 @@ struct Telemetry {
   std::string tier_of(Place place) const { return place < tiers.size() ? tiers[place] : ""; }
   Place clients() const { return servers; }
   Place network() const { return servers + 1; }
+  NodeNames node_names = {};
+  // Returns the name for sentences, which has the group of a server.
+  std::string label(Place place) const {
+    return place < servers ? node_names.label(NodeId{static_cast<std::uint32_t>(place + 1)})
+                           : name(place);
+  }
   std::string name(Place place) const {
     if (place < servers) return "n" + std::to_string(place + 1);
     return place == clients() ? "clients" : "network";
