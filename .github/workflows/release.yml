@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.2.0: the packages with their checksums, and the guide on
+# Publishes a release for a tag such as v0.3.0: the packages with their checksums, and the guide on
 # GitHub Pages. Once: in the repository's settings, make "GitHub Actions" the source of Pages, and
 # let tags v* deploy to the environment github-pages.
 name: release
