@@ -16,13 +16,28 @@ type (
 	requestID [3]int // client, session, sequence
 )
 
+// An event has the members of a boot, a request, a reply and a message. The guide's page on the
+// protocol explains them.
+type event struct {
+	Event, Type, Operation, Digest, Outcome string
+	Self, From, Value, Expected, Leader     int
+	Key, Work                               uint64
+	Seed                                    int64
+	Members                                 []int
+	Groups                                  map[string][]int
+	Options                                 json.RawMessage
+	Request                                 requestID
+	Body                                    message
+}
+
 func must(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// printLine writes a line at once, so that the lines of two goroutines cannot mix.
+// printLine writes a line at once, so that the lines of two goroutines cannot mix. The line may
+// be any effect of the protocol.
 func printLine(line object) { must(json.NewEncoder(os.Stdout).Encode(line)) }
 
 // send sends a message to a node or a list of nodes. It may be lost, late or duplicated.
@@ -40,19 +55,15 @@ func observe(fact string, fields object) {
 	printLine(object{"do": "observe", "fact": object{fact: fields}})
 }
 
-// serve handles each request and each message in a goroutine of its own.
+// showState sets the state that traces and stories show for this node.
+func showState(state any) { printLine(object{"state": state}) }
+
+// serve handles each event after the boot in a goroutine of its own.
 func serve(hello object) {
 	hello["protocol"] = 1
 	var n *node
 	for in := json.NewDecoder(os.Stdin); ; {
-		var e struct {
-			Event, Type       string
-			Self, From, Value int
-			Seed              int64
-			Members           []int
-			Request           requestID
-			Body              message
-		}
+		var e event
 		err := in.Decode(&e)
 		if err == io.EOF {
 			return
@@ -63,11 +74,9 @@ func serve(hello object) {
 			printLine(hello)
 		case "boot": // each incarnation is a new process
 			rand.Seed(e.Seed) // before Go 1.20, all nodes would draw the same numbers
-			n = boot(e.Self, e.Members)
-		case "request":
-			go func() { reply(e.Request, n.onRequest(e.Value)) }()
-		case "message":
-			go n.onMessage(e.From, e.Type, e.Body)
+			n = boot(e)
+		default:
+			go n.handle(e)
 		}
 	}
 }

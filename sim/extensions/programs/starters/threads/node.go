@@ -38,8 +38,8 @@ type node struct {
 	}
 }
 
-func boot(me int, members []int) *node {
-	n := &node{me: me, members: members}
+func boot(e event) *node {
+	n := &node{me: e.Self, members: e.Members}
 	n.answers, n.done = make(chan answer, 64), make(chan struct{})
 	if data, err := os.ReadFile("state.json"); !os.IsNotExist(err) {
 		must(err)
@@ -61,6 +61,16 @@ func (n *node) save() {
 	must(err)
 	defer folder.Close()
 	must(folder.Sync())
+	showState(n.state)
+}
+
+func (n *node) handle(e event) {
+	switch e.Event {
+	case "request":
+		reply(e.Request, n.onRequest(e.Value))
+	case "message":
+		n.onMessage(e.From, e.Type, e.Body)
+	}
 }
 
 func (n *node) onMessage(sender int, kind string, m message) {

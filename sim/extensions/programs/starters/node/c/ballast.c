@@ -48,8 +48,10 @@ static long number(json object, const char* name) { return atol(get(object, name
 struct request { long client, session, sequence; };
 
 static const char* separator;
-#define EFFECT(format, ...) \
-  (printf("%s{\"do\":" format "}", separator, __VA_ARGS__), separator = ",")
+// Asks for any effect of the protocol, with any of its members. This one cancels a timer:
+//   EFFECT(JSON("timer", "timer":"%s"), "retry");
+#define EFFECT(...) \
+  (printf("%s{\"do\":", separator), printf(__VA_ARGS__), putchar('}'), separator = ",")
 
 // Sends a message to a node. It may be lost, late or duplicated.
 #define SEND(to, type, body, ...) \
@@ -76,32 +78,26 @@ static void reply(struct request to, long value) {
 
 // --- Events ---
 
-// Ballast reuses the process, so nothing may survive a boot.
-static void on_boot(long me, long count, json journal);
-static void on_request(struct request request, long value);
-static void on_message(long sender, json type, json body);
-static void on_timer(void);
+// The node defines these two. It gets each event whole; the guide's page on the protocol lists the
+// members. Ballast reuses the process, so nothing may survive a boot.
+static void on_event(json event);
+static void print_state(void);
 
 static char* members;  // as a JSON list
 
+static struct request request_of(json event) {
+  struct request id;
+  sscanf(get(event, "request"), "[%ld,%ld,%ld]", &id.client, &id.session, &id.sequence);
+  return id;
+}
+
 static void handle(json event) {
-  const json kind = get(event, "event");
-  if (is(kind, "boot")) {
+  if (is(get(event, "event"), "boot")) {
     const json list = get(event, "members");
     free(members);
     members = strndup(list, strcspn(list, "]") + 1);
-    long count = 0;
-    for (json each = first(list); each; each = next(each)) count++;
-    on_boot(number(event, "self"), count, get(event, "journal"));
-  } else if (is(kind, "request")) {
-    struct request id;
-    sscanf(get(event, "request"), "[%ld,%ld,%ld]", &id.client, &id.session, &id.sequence);
-    on_request(id, number(event, "value"));
-  } else if (is(kind, "message")) {
-    on_message(number(event, "from"), get(event, "type"), get(event, "body"));
-  } else if (is(kind, "timer")) {
-    on_timer();
   }
+  on_event(event);
 }
 
 static void serve(const char* hello) {
@@ -114,7 +110,9 @@ static void serve(const char* hello) {
     printf("{\"effects\":[");
     separator = "";
     handle(line);
-    puts("]}");
+    printf("],\"state\":");
+    print_state();
+    puts("}");
   }
   free(line);
 }

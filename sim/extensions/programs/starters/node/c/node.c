@@ -17,16 +17,19 @@ static struct node {
 
 static bool is_majority(unsigned long long set) { return __builtin_popcountll(set) > n.count / 2; }
 
-static void on_boot(long me, long count, json journal) {
-  assert(me < 64);
-  n = (struct node){.me = me, .count = count};
-  for (json record = first(journal); record; record = next(record)) {
+static void on_boot(json event) {
+  n = (struct node){.me = number(event, "self")};
+  assert(n.me < 64);
+  for (json each = first(get(event, "members")); each; each = next(each)) n.count++;
+  for (json record = first(get(event, "journal")); record; record = next(record)) {
     n.promised = number(get(record, "body"), "ballot");
     if (!is(get(record, "type"), "Accepted")) continue;
     n.last_ballot = n.promised;
     n.last_value = number(get(record, "body"), "value");
   }
 }
+
+static void on_timer(void);
 
 static void on_request(struct request request, long value) {
   if (n.chosen) reply(request, n.proposal);
@@ -74,6 +77,25 @@ static void on_message(long sender, json type, json body) {
     OBSERVE("decided", JSON({"slot":1, "value":%ld}), n.proposal);
     for (size_t i = 0; i < n.waiting_count; i++) reply(n.waiting[i], n.proposal);
   }
+}
+
+static void on_event(json event) {
+  const json kind = get(event, "event");
+  if (is(kind, "boot")) {
+    on_boot(event);
+  } else if (is(kind, "request")) {
+    on_request(request_of(event), number(event, "value"));
+  } else if (is(kind, "message")) {
+    on_message(number(event, "from"), get(event, "type"), get(event, "body"));
+  } else if (is(kind, "timer")) {
+    on_timer();
+  }
+}
+
+// Traces, stories and the page of a run show this.
+static void print_state(void) {
+  printf(JSON({"last_ballot":%ld, "last_value":%ld, "promised":%ld}), n.last_ballot, n.last_value,
+         n.promised);
 }
 
 int main(void) {

@@ -13,15 +13,35 @@ type node struct {
 	waiting                         []requestID
 }
 
-func boot(me int, members []int, journal []record) *node {
-	n := &node{me: me, members: members, majority: len(members)/2 + 1}
-	for _, each := range journal {
-		n.promised = each.Body["ballot"]
+// All messages and records of this algorithm hold numbers only. A struct would work too.
+type fields = map[string]int
+
+func boot(e event) *node {
+	n := &node{me: e.Self, members: e.Members, majority: len(e.Members)/2 + 1}
+	for _, each := range e.Journal {
+		body := decode[fields](each.Body)
+		n.promised = body["ballot"]
 		if each.Type == "Accepted" {
-			n.lastBallot, n.lastValue = n.promised, each.Body["value"]
+			n.lastBallot, n.lastValue = n.promised, body["value"]
 		}
 	}
 	return n
+}
+
+func (n *node) handle(e event) {
+	switch e.Event {
+	case "request":
+		n.onRequest(e.Request, e.Value)
+	case "message":
+		n.onMessage(e.From, e.Type, decode[fields](e.Body))
+	case "timer":
+		n.onTimer()
+	}
+}
+
+// state returns what traces, stories and the page of a run show.
+func (n *node) state() any {
+	return fields{"last_ballot": n.lastBallot, "last_value": n.lastValue, "promised": n.promised}
 }
 
 func (n *node) onRequest(request requestID, value int) {

@@ -6,7 +6,7 @@ class Node {
   promised = 0; last = { ballot: 0, value: 0 }; // as an acceptor
   ballot = 0; proposal = 0; chosen = false; waiting = []; // as a proposer
 
-  constructor(me, members, journal) {
+  constructor({ self: me, members, journal }) {
     Object.assign(this, { me, members, majority: Math.floor(members.length / 2) + 1 });
     for (const { type, body } of journal) {
       this.promised = body.ballot;
@@ -14,7 +14,7 @@ class Node {
     }
   }
 
-  onRequest(request, value) {
+  onRequest({ request, value }) {
     if (this.chosen) return reply(request, this.proposal);
     this.waiting.push(request);
     if (this.ballot > 0) return;
@@ -34,7 +34,7 @@ class Node {
     setTimer("retry", "150ms", "300ms");
   }
 
-  onMessage(sender, type, body) {
+  onMessage({ from: sender, type, body }) {
     const { ballot } = body;
     if (type === "Prepare" && ballot >= this.promised) {
       this.promised = ballot;
@@ -58,6 +58,11 @@ class Node {
       observe("decided", { slot: 1, value: this.proposal });
       for (const request of this.waiting) reply(request, this.proposal);
     }
+  }
+
+  // Traces, stories and the page of a run show this.
+  state() {
+    return { last_ballot: this.last.ballot, last_value: this.last.value, promised: this.promised };
   }
 }
 

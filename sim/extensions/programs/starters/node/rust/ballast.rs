@@ -2,52 +2,65 @@
 //! Standard output belongs to the protocol, so log with `eprintln!`. A `HashMap` iterates in random
 //! order, so use a `BTreeMap`.
 use crate::Node;
+use std::fmt::Debug;
 
-/// The body of a message, a record or a fact.
-type Fields<'a> = &'a [(&'a str, i64)];
+/// The members of a body or an effect. `Debug` prints numbers, booleans, plain strings, vectors and
+/// a `Json` as JSON.
+pub type Fields<'a> = &'a [(&'a str, &'a dyn Debug)];
 
 /// The answer to one event.
 #[derive(Default)]
 pub struct Effects(Vec<String>);
 
 impl Effects {
+    /// Asks for any effect of the protocol, such as "request", "exit" or "fail".
+    pub fn effect(&mut self, name: &str, members: Fields) -> &mut Self {
+        self.0.push(format!(r#""do":"{name}""#));
+        self.with(members)
+    }
+
+    /// Adds optional members to the last effect, as in `.with(&[("outcome", &"failed")])`.
+    pub fn with(&mut self, members: Fields) -> &mut Self {
+        for (key, value) in members {
+            *self.0.last_mut().expect("an effect") += &format!(",{key:?}:{value:?}");
+        }
+        self
+    }
+
     /// Sends a message to some nodes. It may be lost, late or duplicated.
-    pub fn send(&mut self, to: &[i64], kind: &str, body: Fields) {
-        let body = object(body);
-        self.add("send", format!(r#""to":{to:?},"type":"{kind}","body":{body}"#));
+    pub fn send(&mut self, to: &[i64], kind: &str, body: Fields) -> &mut Self {
+        self.effect("send", &[("to", &to), ("type", &kind), ("body", &Json(&object(body)))])
     }
 
     /// Writes a record to the journal. Messages, replies and facts wait until it is on disk.
-    pub fn persist(&mut self, kind: &str, body: Fields) {
-        self.add("persist", format!(r#""type":"{kind}","body":{}"#, object(body)));
+    pub fn persist(&mut self, kind: &str, body: Fields) -> &mut Self {
+        self.effect("persist", &[("type", &kind), ("body", &Json(&object(body)))])
     }
 
     /// Fires the timer once, at a random time between the two durations.
     pub fn set_timer(&mut self, name: &str, after: &str, max_after: &str) {
-        let times = format!(r#""after":"{after}","max_after":"{max_after}""#);
-        self.add("timer", format!(r#""timer":"{name}",{times}"#));
+        self.effect("timer", &[("timer", &name), ("after", &after), ("max_after", &max_after)]);
     }
 
-    /// Answers a client.
-    pub fn reply(&mut self, request: &str, value: i64) {
-        self.add("reply", format!(r#""request":{request},"value":{value}"#));
+    /// Answers a client. `request` is the text of the event's member of that name.
+    pub fn reply(&mut self, request: &str, value: impl Debug) -> &mut Self {
+        self.effect("reply", &[("request", &Json(request)), ("value", &value)])
     }
 
     /// States a fact for the checks.
-    pub fn observe(&mut self, fact: &str, fields: Fields) {
-        self.add("observe", format!(r#""fact":{{"{fact}":{}}}"#, object(fields)));
-    }
-
-    fn add(&mut self, effect: &str, members: String) {
-        self.0.push(format!(r#"{{"do":"{effect}",{members}}}"#));
+    pub fn observe(&mut self, fact: &str, fields: Fields) -> &mut Self {
+        let fact = object(&[(fact, &Json(&object(fields)))]);
+        self.effect("observe", &[("fact", &Json(&fact))])
     }
 }
 
-fn object(fields: Fields) -> String {
-    let members: Vec<_> = fields.iter().map(|(key, value)| format!("{key:?}:{value}")).collect();
+pub fn object(fields: Fields) -> String {
+    let members: Vec<_> = fields.iter().map(|(key, value)| format!("{key:?}:{value:?}")).collect();
     format!("{{{}}}", members.join(","))
 }
 
+/// Makes a new node from each boot event, and passes all other events to that node. The guide's
+/// page on the protocol lists their members.
 pub fn serve(hello: &str) {
     let mut node = Node::default();
     for line in std::io::stdin().lines() {
@@ -59,19 +72,11 @@ pub fn serve(hello: &str) {
                 continue;
             }
             // Ballast reuses the process, so nothing may survive a boot.
-            "boot" => {
-                let members = event.get("members").items().map(|id| id.0.parse().unwrap());
-                node = Node::boot(event.number("self"), members.collect(), event.get("journal"));
-            }
-            "request" => node.on_request(event.get("request").0, event.number("value"), out),
-            "message" => {
-                let (kind, body) = (event.get("type").text(), event.get("body"));
-                node.on_message(event.number("from"), kind, body, out);
-            }
-            "timer" => node.on_timer(out),
-            _ => {}
+            "boot" => node = Node::boot(event, out),
+            _ => node.handle(event, out),
         }
-        println!(r#"{{"effects":[{}]}}"#, out.0.join(","));
+        let effects: Vec<_> = out.0.iter().map(|members| format!("{{{members}}}")).collect();
+        println!(r#"{{"effects":[{}],"state":{}}}"#, effects.join(","), node.state());
     }
 }
 
@@ -79,6 +84,12 @@ pub fn serve(hello: &str) {
 /// serde_json instead.
 #[derive(Clone, Copy)]
 pub struct Json<'a>(pub &'a str);
+
+impl Debug for Json<'_> {
+    fn fmt(&self, out: &mut std::fmt::Formatter) -> std::fmt::Result {
+        out.write_str(self.0)
+    }
+}
 
 impl<'a> Json<'a> {
     pub fn number(self, name: &str) -> i64 {
