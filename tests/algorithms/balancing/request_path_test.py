@@ -103,7 +103,9 @@ class AnyGroup(Case):
         self.assertEqual(self.senders_to_clients(), {"n1", "n2"})
 
     def test_a_program_behind_retries_may_write_twice_unless_it_removes_duplicates(self):
-        starter = (ROOT / "sim/extensions/programs/starters/raft/python/node.py").read_text()
+        starters = ROOT / "sim/extensions/programs/starters"
+        starter = (starters / "raft/python/node.py").read_text()
+        (self.folder / "ballast.py").symlink_to(starters / "ballast.py")
         scenario = before("raft", {"retries": 1})
         scenario["nodes"]["store"] = {"count": 3, "program": "python3 node.py"}
         (self.folder / "node.py").write_text(starter)

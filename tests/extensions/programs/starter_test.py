@@ -178,6 +178,7 @@ class Validate(Case):
     def setUp(self):
         super().setUp()
         self.json_of("new", "raft", "x")
+        shutil.copy("x/ballast.py", ".")
         self.source = (self.folder / "x/node.py").read_text(encoding="utf-8")
 
     def talk(self, *options, old="", new="", code=0):
@@ -197,15 +198,16 @@ class Validate(Case):
 
     def test_the_first_mistake_is_explained_after_its_event(self):
         for old, new, event, check, pattern in (
-                ("node = None", "print('up', flush=True)", "hello", "hello", '"up"'),
-                ('timer="heartbeat"', 'timer="hartbeat"', "election", "assertion",
+                ("BATCH = 32", "print('up', flush=True)", "hello", "hello", '"up"'),
+                ('timer("heartbeat"', 'timer("hartbeat"', "election", "assertion",
                  '"hartbeat".*"heartbeat"'),
-                ('record["body"]', 'record["bdy"]', '"journal":[{', "assertion", "KeyError: 'bdy'"),
+                ("record.body", 'record.body["bdy"]', '"journal":[{', "assertion",
+                 "KeyError: 'bdy'"),
                 ("value=result", "value=result // (sequence != 9)", ",0,9]", "assertion",
                  "ZeroDivisionError"),
                 ('"role": self.role', '"pid": __import__("os").getpid()', "boot", "assertion",
                  '"pid".*"pid"'),
-                ('self.observe("proposed", ', "dict(", "request", "validity", "n1")):
+                ('observe("proposed", ', "dict(", "request", "validity", "n1")):
             with self.subTest(new):
                 result = self.talk(old=old, new=new, code=1)
                 self.assertEqual(result["property"], check)
@@ -213,13 +215,13 @@ class Validate(Case):
                 self.assertIn(event, result["exchanges"][-1]["event"])
 
     def test_the_printed_scenario_repeats_the_mistake(self):
-        result = self.talk(old='event["journal"]', new="[]", code=1)
+        result = self.talk(old="boot.journal", new="[]", code=1)
         (self.folder / "again.json").write_text(json.dumps(result["scenario"]), encoding="utf-8")
         self.assertIn("VIOLATED  " + result["property"],
                       self.ballast("run", "again.json", "--allow-programs", code=1).stdout)
 
     def test_a_node_that_serves_nobody_does_not_hold(self):
-        result = self.talk(old="self.on_request(event)", new="pass", code=2)
+        result = self.talk(old='if self.role != "leader":', new="if True:", code=2)
         self.assertEqual(result["verdict"], "inconclusive")
         self.assertRegex(result["sentence"], r"\b0\b")  # the number of served requests
 

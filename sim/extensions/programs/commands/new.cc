@@ -1,6 +1,8 @@
 #include "sim/extensions/programs/commands/new.h"
 
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "sim/base/embedded.h"
 #include "sim/base/json_writer.h"
@@ -98,6 +100,17 @@ ExitCode write_maelstrom_scenario(const Arguments& arguments) {
                          arguments);
 }
 
+// Several starters import the same module, so an earlier one may have written it already. Any other
+// file of that name makes write_starter() refuse.
+void add_python_module(Starter& starter, const std::filesystem::path& source,
+                       const std::filesystem::path& folder) {
+  const std::string text(embedded_files(starters_folder + source.string()).front().text);
+  const std::filesystem::path path = folder / source.filename();
+  std::ostringstream present;
+  present << std::ifstream(path).rdbuf();
+  if (present.str() != text) starter.files.push_back({path, text, ""});
+}
+
 // Allows the servers of the new file, and its client.
 ExitCode write_server_scenario(const ServerStarter& server, const Arguments& arguments) {
   const std::string sources = starters_folder + "servers/";
@@ -106,13 +119,10 @@ ExitCode write_server_scenario(const ServerStarter& server, const Arguments& arg
   for (const EmbeddedFile& file : embedded_files(sources + starter.name + "_"))
     starter.files.push_back(
         {path.parent_path() / file.path.substr(sources.size()), std::string(file.text), ""});
-  // All clients import this module, so an earlier starter may have written it.
-  const std::filesystem::path module = path.parent_path() / "ballast_client.py";
-  std::error_code ignored;
-  if (!embedded_files(sources + starter.name + "_client").empty() &&
-      !std::filesystem::exists(module, ignored))
-    starter.files.push_back(
-        {module, std::string(embedded_files(sources + "ballast_client.py").front().text), ""});
+  if (!embedded_files(sources + starter.name + "_client").empty()) {
+    add_python_module(starter, "ballast.py", path.parent_path());
+    add_python_module(starter, "servers/ballast_client.py", path.parent_path());
+  }
   Problems none;
   Reader r(none, "scenario");
   Value scenario = *parse_json(starter.files.front().text, starter.name, none);
@@ -185,6 +195,7 @@ ExitCode write_node(const std::string& kind, const Arguments& arguments) {
                   kind == "raft" ? "registers, replicated by a small Raft" : "Paxos for one value",
                   language.name};
   copy_files(starter, sources, folder);
+  if (language.name == "python") add_python_module(starter, "ballast.py", folder);
   const std::string scenario(
       embedded_files(starters_folder + kind + "/scenario.json").front().text);
   starter.files.push_back(

@@ -1,9 +1,7 @@
-"""Passes Ballast's requests to a client library. They arrive as lines of JSON on standard input,
-and the library reaches the servers over ordinary sockets."""
-import json
-import os
-import sys
+"""Passes Ballast's requests to a client library, which reaches the servers over sockets."""
 import threading
+
+import ballast
 
 
 class NotSent(Exception):
@@ -18,23 +16,17 @@ def serve(name, read, write, errors):
     Neither function may repeat a write, because the server might then apply it twice."""
     def answer(request):
         try:
-            if request["operation"] == "read":
-                result = {"value": read(request["key"])}
+            if request.operation == "read":
+                ballast.reply(request.id, read(request.key))
             else:
-                write(request["key"], request["value"])
-                result = {"value": 0}
+                write(request.key, request.value)
+                ballast.reply(request.id)
         except (NotSent, *errors) as error:
-            print(repr(error), file=sys.stderr)
-            result = {"outcome": "failed" if isinstance(error, NotSent) else "unknown"}
-        say(do="reply", request=request["request"], **result)
+            print(repr(error))
+            ballast.reply(request.id, outcome="failed" if isinstance(error, NotSent) else "unknown")
 
-    for event in map(json.loads, sys.stdin):
-        if event["event"] == "hello":
-            say(protocol=1, name=name, operations=["read", "write"])
-        elif event["event"] == "request":
-            threading.Thread(target=answer, args=[event]).start()
+    class Client(ballast.Node):
+        def on_request(self, request):
+            threading.Thread(target=answer, args=[request]).start()
 
-
-def say(**members):
-    """Writes a line with a single call, so that the lines of two threads cannot mix."""
-    os.write(1, (json.dumps(members) + "\n").encode())
+    ballast.serve(Client, name=name, operations=["read", "write"])

@@ -1,64 +1,48 @@
 """A node for Ballast: registers, replicated by the Raft of Figure 2 (Ongaro and Ousterhout 2014).
 
-Ballast writes one event per line, and the node answers each with one line of effects. The node has
-no clock, thread, socket or file of its own. Standard output belongs to the protocol: log to
-sys.stderr. Numbers such as 5.2 are sections of the paper.
+The node has no clock, thread, socket or file of its own; ballast.py explains its events and
+effects. Numbers such as 5.2 are sections of the paper.
 """
-import json
-import sys
+import ballast
+from ballast import observe, reply, set_timer
 
-HELLO = {"protocol": 1, "name": "mynode", "timers": ["election", "heartbeat"],
-         "operations": ["read", "write"], "max_timeout": "300ms", "removes_duplicates": True}
 BATCH = 32  # entries per message
 
 
-class Node:
+class Raft(ballast.Node):
     """A node from its boot to its crash."""
 
-    def __init__(self, me, members):
-        self.me = me
-        self.peers = [node for node in members if node != me]
-        self.majority = len(members) // 2 + 1
+    def __init__(self, boot):
+        super().__init__(boot)
+        self.peers = [node for node in self.members if node != self.me]
+        self.majority = len(self.members) // 2 + 1
         self.term, self.voted_for = 0, 0
         self.log = [{"term": 0}]  # real entries count from 1
         self.role, self.leader, self.commit = "follower", 0, 0
         self.votes, self.sent, self.matched = set(), {}, {}
         self.registers, self.sessions = {}, {}
-        self.effects = []
+        for record in boot.journal:
+            self.restore(record.kind, record.body)
+        self.reset_election_timer()
 
     # --- Events and effects ---
 
-    def handle(self, event):
-        self.effects = []
-        if event["event"] == "boot":
-            for record in event["journal"]:
-                self.restore(record["type"], record["body"])
-            self.reset_election_timer()
-        elif event["event"] == "request":
-            self.on_request(event)
-        elif event["event"] == "message":
-            self.on_message(event["from"], event["type"], event["body"])
-        elif event["timer"] == "election":
+    def state(self):
+        return {"role": self.role, "term": self.term, "commit": self.commit}
+
+    def on_timer(self, name):
+        if name == "election":
             self.campaign()
         elif self.role == "leader":
             self.broadcast()
-        # Traces and stories show the state.
-        state = {"role": self.role, "term": self.term, "commit": self.commit}
-        return {"effects": self.effects, "state": state}
-
-    def do(self, effect, **members):
-        self.effects.append({"do": effect, **members})
 
     def send(self, to, kind, **body):
-        self.do("send", to=to, type=kind, body={"term": self.term, **body})
-
-    def observe(self, fact, **fields):
-        """States a fact for the checks. A fact about a record must directly follow the record."""
-        self.do("observe", fact={fact: fields})
+        ballast.send(to, kind, {"term": self.term, **body})
 
     def persist(self, kind, **body):
-        """Changes durable state. Ballast holds messages and replies back until it is on disk."""
-        self.do("persist", type=kind, body=body)
+        """Changes durable state. Ballast holds messages and replies back until it is on disk.
+        A fact about a record must directly follow the record."""
+        ballast.persist(kind, body)
         self.restore(kind, body)
 
     def restore(self, kind, body):
@@ -86,21 +70,21 @@ class Node:
     # --- Elections (5.2) ---
 
     def reset_election_timer(self):
-        self.do("timer", timer="election", after="150ms", max_after="300ms")
+        set_timer("election", after="150ms", max_after="300ms")
 
     def follow(self, leader):
         if self.role != "follower":
-            self.observe("stepped_down", term=self.term)
+            observe("stepped_down", term=self.term)
         self.role, self.leader = "follower", leader
 
     def start_term(self, term):
         self.follow(0)
         self.persist("Vote", term=term, voted_for=0)
-        self.observe("term_started", term=term)
+        observe("term_started", term=term)
 
     def vote(self, candidate):
         self.persist("Vote", term=self.term, voted_for=candidate)
-        self.observe("vote_granted", term=self.term, candidate=candidate)
+        observe("vote_granted", term=self.term, candidate=candidate)
 
     def campaign(self):
         self.reset_election_timer()
@@ -108,7 +92,7 @@ class Node:
             return
         self.start_term(self.term + 1)
         self.role, self.votes = "candidate", set()
-        self.observe("campaigned", term=self.term)
+        observe("campaigned", term=self.term)
         self.vote(self.me)
         for peer in self.peers:
             self.send(peer, "RequestVote", last_index=self.last(), last_term=self.log[-1]["term"])
@@ -126,7 +110,7 @@ class Node:
         self.votes.add(voter)  # a set, because the network may duplicate a message
         if len(self.votes) >= self.majority:
             self.role = "leader"
-            self.observe("elected", term=self.term)
+            observe("elected", term=self.term)
             self.sent = dict.fromkeys(self.peers, self.last())
             self.matched = dict.fromkeys(self.peers, 0)
             self.broadcast()
@@ -138,12 +122,12 @@ class Node:
 
     def append(self, entry):
         self.persist("Entry", **entry)
-        self.observe("appended", index=self.last(), term=entry["term"], value=entry["digest"])
+        observe("appended", index=self.last(), term=entry["term"], value=entry["digest"])
 
     def broadcast(self):
         for peer in self.peers:
             self.replicate(peer)
-        self.do("timer", timer="heartbeat", after="50ms")
+        set_timer("heartbeat", after="50ms")
 
     def replicate(self, peer):
         prev = self.sent[peer]
@@ -164,7 +148,7 @@ class Node:
             index += 1
             if index <= self.last() and self.log[index]["term"] != entry["term"]:
                 self.persist("Truncate", last_kept=index - 1)
-                self.observe("truncated", last_kept=index - 1)
+                observe("truncated", last_kept=index - 1)
             if index > self.last():
                 self.append(entry)
         self.commit_up_to(min(body["commit"], index))
@@ -185,22 +169,22 @@ class Node:
 
     def commit_up_to(self, index):
         if index > self.commit:
-            self.observe("committed", index=index, term=self.term)
+            observe("committed", index=index, term=self.term)
         while self.commit < index:
             self.commit += 1
-            self.observe("decided", slot=self.commit, value=self.log[self.commit]["digest"])
+            observe("decided", slot=self.commit, value=self.log[self.commit]["digest"])
             self.apply(self.log[self.commit])
 
     # --- Clients (8) ---
 
-    def on_request(self, event):
+    def on_request(self, request):
         if self.role != "leader":
-            self.do("reply", request=event["request"], outcome="redirect", leader=self.leader)
+            reply(request.id, outcome="redirect", leader=self.leader)
             return
         # Reads go through the log too: this leader may have been deposed without knowing it.
-        command = {name: event[name] for name in ("request", "operation", "key", "value", "digest")}
-        self.observe("proposed", value=command["digest"])
-        self.append({"term": self.term, **command})
+        observe("proposed", value=request.digest)
+        self.append({"term": self.term, "request": request.id, "operation": request.operation,
+                     "key": request.key, "value": request.value, "digest": request.digest})
         self.broadcast()
         self.advance_commit()
 
@@ -215,18 +199,8 @@ class Node:
                 result = self.registers.get(entry["key"], 0)
             self.sessions[client, session] = sequence, result
         if sequence >= latest and self.role == "leader" and entry["term"] == self.term:
-            self.do("reply", request=entry["request"], value=result)
+            reply(entry["request"], value=result)
 
 
-def main():
-    node = None
-    for line in sys.stdin:
-        event = json.loads(line)
-        if event["event"] == "boot":  # Ballast reuses the process, so nothing may survive a boot
-            node = Node(event["self"], event["members"])
-        answer = HELLO if event["event"] == "hello" else node.handle(event)
-        print(json.dumps(answer), flush=True)
-
-
-if __name__ == "__main__":
-    main()
+ballast.serve(Raft, name="mynode", operations=["read", "write"], timers=["election", "heartbeat"],
+              max_timeout="300ms", removes_duplicates=True)
