@@ -125,6 +125,8 @@ def layers(tree):
         if part(path) not in BELOW:
             yield path, 1, "no such part in the design"
             continue
+        if "/starters/" in path:
+            continue  # A starter is a user's code, and no part of the simulator.
         for number, line in tree.lines(path):
             include = re.match(r'\s*#\s*include\s*"([^"]+)"', line)
             if include and part(include[1]) not in [part(path), *BELOW[part(path)]]:

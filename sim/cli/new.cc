@@ -5,6 +5,7 @@
 
 #include "sim/base/embedded.h"
 #include "sim/base/parts.h"
+#include "sim/cli/catalogue_entries.h"
 #include "sim/cli/commands.h"
 #include "sim/command/shipped.h"
 #include "sim/command/show_result.h"
@@ -16,7 +17,7 @@ namespace ballast {
 namespace {
 
 constexpr std::string_view scenarios_folder = "sim/cli/starters/scenarios/";
-constexpr std::array<std::string_view, 2> core_starter_kinds{"scenario", "node"};
+constexpr std::array<std::string_view, 3> core_starter_kinds{"scenario", "node", "policy"};
 constexpr std::array<std::string_view, 1> core_languages{"cpp"};
 
 std::string unlike_an_option(const std::string& path) {
@@ -31,15 +32,12 @@ bool joins_the_source(const std::string& folder) {
          std::filesystem::exists(parent / "../sim/protocol/algorithm.h", ignored);
 }
 
-void complete_cpp_node(Starter& starter, const std::string& folder) {
+// Adds a CMake project and the step that builds it. Returns the command of the resulting simulator.
+std::string add_cpp_project(Starter& starter, const std::string& folder) {
   const std::string& name = starter.name;
   if (name.find('-') != std::string::npos) reject_value("NAME", name, "a name without -, for C++");
-  if (find_algorithm(name) != nullptr) reject_value("NAME", name, "a name that no algorithm has");
-  if (joins_the_source(folder)) {
-    std::erase_if(starter.files, [](const auto& file) { return !file.path.ends_with(".cc"); });
-    starter.steps = {{"build", "scripts/ballast describe algorithm " + name}};
-    return;
-  }
+  if (joins_the_source(folder)) return "scripts/ballast";
+  copy_files(starter, "sim/cli/starters/project/", folder);
   const std::string build = shell_quoted(folder + "/build");
   const Home home = own_home();
   std::error_code ignored;
@@ -49,13 +47,47 @@ void complete_cpp_node(Starter& starter, const std::string& folder) {
   const std::string install = home.is_build ? formatted("cmake --install {} --prefix {} && ",
                                                         shell_quoted(home.folder), prefix)
                                             : "";
-  const std::string simulator = shell_quoted(formatted("{}/build/{}_sim", folder, name));
-  const std::string scenario = shell_quoted(formatted("{}/{}.json", folder, name));
   starter.steps = {{"build", install + "cmake -S " + shell_quoted(folder) + " -B " + build +
                                  " -DCMAKE_BUILD_TYPE=Release -DCMAKE_PREFIX_PATH=" + prefix +
-                                 " && cmake --build " + build},
-                   {"run", simulator + " run " + scenario},
-                   {"sweep", simulator + " sweep " + scenario}};
+                                 " && cmake --build " + build}};
+  return shell_quoted(formatted("{}/build/{}_sim", folder, name));
+}
+
+Starter cpp_node_starter(const std::string& folder) {
+  const std::string name = node_name_of(folder);
+  if (find_algorithm(name) != nullptr) reject_value("NAME", name, "a name that no algorithm has");
+  Starter starter{name, "Paxos for one value", "cpp"};
+  const std::string simulator = add_cpp_project(starter, folder);
+  copy_files(starter, "sim/cli/starters/node/cpp/", folder);
+  if (joins_the_source(folder)) {
+    std::erase_if(starter.files, [](const auto& file) { return !file.path.ends_with(".cc"); });
+    starter.steps = {{"build", simulator + " describe algorithm " + name}};
+    return starter;
+  }
+  const std::string scenario = shell_quoted(formatted("{}/{}.json", folder, name));
+  starter.steps.push_back({"run", simulator + " run " + scenario});
+  starter.steps.push_back({"sweep", simulator + " sweep " + scenario});
+  return starter;
+}
+
+Starter policy_starter(const std::string& folder) {
+  if (const std::string part = needs_absent_part("balancing"); !part.empty())
+    throw UsageError{ErrorCode::not_in_build, "a policy runs in a balancer" + part};
+  const std::string name = node_name_of(folder);
+  const auto kinds = reference::kinds();
+  const auto policies = std::ranges::find(kinds, "policy", &reference::Kind::one)->entries();
+  if (std::ranges::count(policies, name, &reference::Entry::name) > 0)
+    reject_value("NAME", name, "a name that no policy has");
+  Starter starter{name, "a balancing policy that prefers fast and idle endpoints", "cpp"};
+  const std::string simulator = add_cpp_project(starter, folder);
+  copy_files(starter, "sim/cli/starters/policy/", folder);
+  const std::string scenario = shell_quoted(formatted("{}/{}.json", folder, name));
+  starter.steps.push_back({"run", simulator + " run " + scenario});
+  starter.steps.push_back(
+      {"curve", formatted("{} curve {} --vary policy={},round_robin,least_request,peak_ewma "
+                          "--objective p99=200ms",
+                          simulator, scenario, name)});
+  return starter;
 }
 
 void refuse_to_overwrite(const Starter& starter) {
@@ -95,6 +127,11 @@ Result starter_result(const Starter& starter) {
 ExitCode execute_new(const Arguments& arguments) {
   const std::string kind = arguments.text("KIND");
   parse_choice("KIND", kind, core_starter_kinds);
+  if (kind == "policy") {
+    if (arguments.has("--language") && arguments.text("--language") != "cpp")
+      reject_value("--language", arguments.text("--language"), "cpp, for a policy");
+    return write_starter(policy_starter(node_folder(arguments)), arguments);
+  }
   if (kind == "scenario") {
     refuse_options(arguments, {"--language"}, "a node");
     const std::string name = arguments.text("NAME");
@@ -107,10 +144,7 @@ ExitCode execute_new(const Arguments& arguments) {
     throw UsageError{ErrorCode::not_in_build,
                      "without --language cpp, a node is a program" + needs_absent_part("programs")};
   }
-  Starter starter{node_name_of(folder), "Paxos for one value", "cpp"};
-  copy_files(starter, "sim/cli/starters/node/cpp/", folder);
-  complete_cpp_node(starter, folder);
-  return write_starter(starter, arguments);
+  return write_starter(cpp_node_starter(folder), arguments);
 }
 
 }  // namespace
@@ -183,15 +217,16 @@ ExitCode write_starter(const Starter& starter, const Arguments& arguments) {
 
 CommandSpec new_spec() {
   return {"new",
-          "Write a scenario, or a node in C++, to change",
+          "Write a scenario, or a node or a policy in C++, to change",
           "Examples:\n"
           "  ballast new scenario regions\n"
           "  ballast new node --language cpp mynode\n\n"
           "No file is overwritten.",
-          {{"KIND", "", "A scenario, or a small node", Occurs::once, core_starter_kinds},
+          {{"KIND", "", "A scenario, a small node, or a balancing policy", Occurs::once,
+            core_starter_kinds},
            {"NAME",
             "",
-            "The name of a scenario, or the folder of a node",
+            "The name of a scenario, or the folder of a node or a policy",
             Occurs::at_most_once,
             {},
             scenario_starters},

@@ -106,6 +106,28 @@ class Project(unittest.TestCase):
         self.assertIn("complete -F _gossip_sim gossip_sim",
                       self.shell("build/gossip_sim completion bash", cwd=self.ours))
 
+    def test_a_new_policy_is_set_beside_the_built_in_ones(self):
+        made = simulator.ballast("new", "policy", "sooner", "--json")
+        steps = json.loads(made.stdout)["commands"]
+        self.shell(f"{steps['build']} && {steps['run']}")
+        curve = simulator.call("sh", "-c", steps["curve"] + " --seeds 1 --requests 2000 --no-plot "
+                               "--no-bottleneck --json")
+        capacities = [line["capacity"] for line in json.loads(curve.stdout)["lines"]]
+        # Round robin gives a slow server an eighth, so it ends at 267/s. All servers carry 667/s.
+        self.assertEqual([each > 400 for each in capacities], [True, False, True, True])
+        self.assertEqual(simulator.refusal("new", "policy", "random")["code"], "wrong_value")
+
+    def test_a_double_in_a_policy_is_one_error_that_names_a_type(self):
+        source = (ROOT / "sim/cli/starters/policy/mynode.cc").read_text()
+        for struct, member, kind in (("MyPolicy", "average_latency", "std::vector<double>"),
+                                     ("Options", "window", "double")):
+            changed = re.sub(rf"(struct {struct} .*)", rf"\1 {kind} x;", source)
+            changed = changed.replace(f"&{struct}::{member}", f"&{struct}::x")
+            said = simulator.call(simulator.COMPILER, "-std=c++20", "-fsyntax-only", f"-I{ROOT}",
+                                  "-xc++", "-", input=changed, code=1).stderr
+            error, = [line for line in said.splitlines() if "error:" in line]
+            self.assertIn("Ratio", error)
+
     def test_nothing_is_overwritten(self):
         self.shell("mkdir other; touch other/CMakeLists.txt")
         self.assertIn("CMakeLists.txt", self.shell(self.new + "other", 73))

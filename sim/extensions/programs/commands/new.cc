@@ -19,7 +19,7 @@ namespace ballast {
 namespace {
 
 const std::string starters_folder = "sim/extensions/programs/starters/";
-constexpr std::array<std::string_view, 3> starter_kinds{"scenario", "node", "raft"};
+constexpr std::array<std::string_view, 4> starter_kinds{"scenario", "node", "raft", "policy"};
 
 struct ServerStarter {
   std::string_view name;
@@ -183,6 +183,7 @@ ExitCode write_threaded_node(const Arguments& arguments, const std::string& fold
 ExitCode write_node(const std::string& kind, const Arguments& arguments) {
   const std::string folder = node_folder(arguments);
   if (kind != "node") refuse_options(arguments, {"--threads", "--kit"}, "`new node`");
+  if (kind == "policy") return new_spec().execute(arguments);
   if (arguments.has("--threads") || arguments.has("--kit"))
     return write_threaded_node(arguments, folder);
   const std::string word = arguments.has("--language") ? arguments.text("--language") : "python";
@@ -226,22 +227,25 @@ ExitCode execute_new_with_programs(const Arguments& arguments) {
 CommandSpec new_with_programs_spec() {
   return {
       "new",
-      "Write a scenario, or a node in your language, to change",
+      "Write a scenario, a node or a balancing policy, to change",
       "Examples:\n"
       "  ballast new scenario regions\n"
       "  ballast new scenario service\n"
       "  ballast new scenario redis-sentinel\n"
       "  ballast new scenario maelstrom --workload kafka --program ./node\n"
       "  ballast new node --language go mynode\n"
-      "  ballast new raft --language python myraft\n\n"
+      "  ballast new raft --language python myraft\n"
+      "  ballast new policy mypolicy\n\n"
       "No file is overwritten. Ballast remembers that a new program may start.",
-      {{"KIND", "", "A scenario, a small node, or a whole Raft in Python or Go", Occurs::once,
-        starter_kinds},
+      {{"KIND", "",
+        "A scenario, a small node, a whole Raft in Python or Go, or a balancing policy in C++",
+        Occurs::once, starter_kinds},
        {"NAME",
         "",
         "For a scenario: raft, regions, balancer, curve, platform, maelstrom, service (your own "
         "HTTP service), or a real server: "
-        "consul, etcd, haproxy, nats, nginx, postgres, redis-sentinel, zookeeper. For a node: its "
+        "consul, etcd, haproxy, nats, nginx, postgres, redis-sentinel, zookeeper. Otherwise: the "
+        "new "
         "folder",
         Occurs::at_most_once,
         {},
