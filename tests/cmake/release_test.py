@@ -7,10 +7,12 @@ import shutil
 import subprocess
 import unittest
 import urllib.parse
+import xml.etree.ElementTree
 
 import pytest
 
 import simulator
+from github_job import Job
 from simulator import BUILD, ROOT
 from stranger import Stranger
 
@@ -49,6 +51,7 @@ class Release(unittest.TestCase):
         shutil.rmtree(cls.folder / "made/_CPack_Packages")
         (archive,), (cls.deb,) = (cls.folder.glob(f"made/*.{end}") for end in ("tar.gz", "deb"))
         output("tar", "-xf", archive, "-C", cls.folder)
+        cls.archive = archive
         cls.prefix = cls.folder / archive.name.removesuffix(".tar.gz")
         cls.documents = cls.prefix / "share/ballast"
         cls.version = output(cls.prefix / "bin/ballast", "--version").split()[1]
@@ -68,6 +71,54 @@ class Release(unittest.TestCase):
         runner = shutil.copy(ROOT / "tests/scenarios/run_blocks.py", self.folder)
         self.succeed("python3", runner, "--installed", self.prefix / "bin/ballast",
                      *(self.documents / "scenarios/guide" / name for name in TUTORIALS))
+
+    def test_the_workflow_installs_the_archive_and_always_publishes_junit(self):
+        home = self.user.home
+        simulator.ballast("new", "node", "it's/mine", cwd=home)
+        workflow = simulator.ballast("sweep", "it's/mine/mine.json", "--seeds", "1..3", "--shrink",
+                                     "0s", "--emit", "github", cwd=home).stdout
+        node = home / "it's/mine/node.py"
+        correct = node.read_text()
+        wrong = correct.replace("slot=1, value=self.proposal", "slot=1, value=99999")
+        for source, archive, expected in ((correct, self.archive, set()),
+                                          (wrong, self.archive.as_uri(), {"failure"}),
+                                          ("no Python", self.archive, {"error"})):
+            node.write_text(source)
+            shutil.rmtree(home / "results", ignore_errors=True)
+            job = Job(home, home / "cache", BALLAST_ARCHIVE=archive)
+            job.environment["XDG_CONFIG_HOME"] = str(home / "without consent")
+            job.play(workflow, "sweep")
+            self.assertEqual([job.has_failed, "sweep" in job.artifacts], [bool(expected)] * 2,
+                             job.log)
+            tags = {each.tag for each in
+                    xml.etree.ElementTree.parse(job.artifacts["sweep-junit"]).iter()}
+            self.assertEqual(tags & {"failure", "error"}, expected)
+
+    def test_the_nightly_workflow_builds_a_simulator_against_the_archive(self):
+        simulator.ballast("new", "policy", "mine", cwd=self.user.home)
+        workflow = simulator.ballast("sweep", ROOT / "scenarios/guide/uneven.json", "--emit",
+                                     "github", "--shards", 2).stdout
+        job = Job(self.user.home / "mine", "cache", BALLAST_ARCHIVE=self.archive)
+        job.play(workflow.replace("SIMULATOR: 'ballast'", "SIMULATOR: mine_sim"), "build")
+        self.assertFalse(job.has_failed, job.log)
+        output(job.artifacts["simulator"], "describe", "policy", "mine")
+
+    def test_the_action_builds_once_for_each_version_of_the_sources(self):
+        """The build itself is a stand-in that leaves this build in place."""
+        home, action = self.user.home, ".github/actions/sweep"
+        shutil.copytree(ROOT / action, home / action)
+        simulator.call("sh", "-ec", 'mkdir sim algorithms scenarios scripts build; '
+                       'touch CMakePresets.json; cp /bin/true scripts/ballast; '
+                       'ln -s "$0" build/release', BUILD, cwd=home)
+        has_built = []
+        for number, version in enumerate("aab"):
+            (home / "CMakeLists.txt").write_text(version)
+            job = Job(home / str(number), home / "cache")
+            job.workspace.mkdir()
+            job.play_action(home / action, {"arguments": "scenarios/guide/first.json --seeds 1"})
+            self.assertFalse(job.has_failed, job.log)
+            has_built.append("Build Ballast" in job.steps_run)
+        self.assertEqual(has_built, [True, False, True])
 
     def test_the_first_example_of_the_help(self):
         example = re.search(r"\n +(\S*ballast run .*)", self.succeed("ballast", "run", "--help"))[1]

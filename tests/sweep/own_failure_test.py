@@ -1,16 +1,14 @@
 """A user's failure, from its headline to the regression test."""
 import json
-import os
 import re
 import shlex
-import subprocess
 
 import pytest
 
 import commands
 import copies
 from golden import check_golden
-from simulator import BALLAST, require_violation
+from simulator import require_violation
 
 # The reader, its server, the age of the write, its server, and the write.
 HEADLINE = r"c2 .*n2.* 29\d ms .*n1 .*write 7\b"
@@ -116,13 +114,3 @@ class OwnFailure(Case):
         self.assertFalse(json.loads(self.say(command + " --json", 2))["fixed"])
         self.assertFalse((self.folder / "tests").exists())
         self.say("replay r --keep tests/corpus", 64)
-
-    def test_the_workflow_for_pull_requests_fails_with_the_sweep(self):
-        workflow = self.say("sweep s.json --seeds 1..2 --profile none --emit github", 0)
-        self.assertIn("on: pull_request", workflow)
-        self.assertNotRegex(workflow, r"@\w+@")
-        *_, step = re.findall(r"run: \|\n((?: {10}.*\n)+)", workflow)
-        done = subprocess.run(["bash", "-e"], input=step, text=True, cwd=self.folder, check=False,
-                              env={**os.environ, "SIMULATOR": BALLAST}, capture_output=True)
-        self.assertEqual(done.returncode, 1, done.stderr)
-        self.assertRegex(done.stdout, HEADLINE)

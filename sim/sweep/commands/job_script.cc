@@ -94,6 +94,15 @@ std::string fill_placeholders(std::string_view script_template,
   return text;
 }
 
+// Returns the steps of a workflow up to the first input of Ballast's action. The action comes from
+// the repository that this program was built from or, if that is not on GitHub, from an archive.
+std::string steps_to_use_action() {
+  const std::string_view action = embedded_files("github_action").front().text;
+  const std::string source = action.empty() ? "archive" : "repository";
+  return replaced(std::string(embedded_files("sim/sweep/jobs/github_from_" + source).front().text),
+                  "@action@", action);
+}
+
 }  // namespace
 
 std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
@@ -117,6 +126,8 @@ std::string job_script(const SweepCommand& command, const LoadedPlan& loaded) {
       {"@count@", std::to_string(command.shards)},
       {"@shards@", shards},
       {"@consent@", has_programs ? "BALLAST_ALLOW_PROGRAMS=1 " : ""},
+      {"@has_programs@", has_programs ? "true" : "false"},
+      {"@use_action@\n", steps_to_use_action()},
       {"@program@", shell_quoted(program)},
       {"@program_in_make@", replaced(escaped(program), "#", "\\#")},
       {"@simulator@", escaped(replaced(program.substr(program.rfind('/') + 1), "'", "''"))},

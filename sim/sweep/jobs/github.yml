@@ -1,9 +1,5 @@
 # A nightly sweep in @count@ shards. Save as .github/workflows/sweep.yml.
 #
-# Pin Ballast with two repository variables (a copy of Ballast's own repository needs neither):
-#   gh variable set BALLAST_REPOSITORY --body OWNER/ballast
-#   gh variable set BALLAST_REF --body COMMIT_OR_TAG
-#
 # Each sweep first replays the corpus of earlier failures. To add one, download the artifact
 # "sweep", fix the bug, and run `ballast replay failures/ID --fixed --keep tests/corpus`.
 name: sweep
@@ -26,40 +22,9 @@ jobs:
     container: buildpack-deps:bookworm
     steps:
       - uses: actions/checkout@v4
-      - uses: actions/checkout@v4
-        id: pinned
-        with:
-          repository: ${{ vars.BALLAST_REPOSITORY || github.repository }}
-          ref: ${{ vars.BALLAST_REF || github.sha }}
-          path: .ballast/source
-      - name: Install the compiler and the libraries
-        run: |
-          if [[ ! -e .ballast/source/sim/cmake/install.cmake ]]; then
-            echo '::error::Set the repository variables BALLAST_REPOSITORY and BALLAST_REF.'
-            exit 1
-          fi
-          .ballast/source/scripts/setup
-      - uses: actions/cache@v4
-        id: cache
-        with:
-          path: .ballast/installed
-          key: ballast-${{ runner.arch }}-${{ steps.pinned.outputs.commit }}
-      - name: Build Ballast
-        if: steps.cache.outputs.cache-hit != 'true'
-        run: |
-          .ballast/source/scripts/ballast --version
-          cmake --install .ballast/source/build/release --prefix .ballast/installed
-      - name: Build the simulator
-        run: |
-          if [[ $SIMULATOR == ballast ]]; then
-            cp .ballast/installed/bin/ballast ballast-simulator
-          else
-            cmake -S . -B .ballast/build -G Ninja -DCMAKE_BUILD_TYPE=Release \
-              -DCMAKE_PREFIX_PATH="$PWD/.ballast/installed" \
-              -DCMAKE_RUNTIME_OUTPUT_DIRECTORY="$PWD/.ballast/bin"
-            cmake --build .ballast/build --target "$SIMULATOR"
-            cp ".ballast/bin/$SIMULATOR" ballast-simulator
-          fi
+@use_action@
+          simulator: ${{ env.SIMULATOR }}
+      - run: cp "$(command -v "$SIMULATOR")" ballast-simulator
       - uses: actions/upload-artifact@v4
         with:
           name: simulator
