@@ -37,9 +37,10 @@ inline constexpr OptionSpec file_option{"FILE", "", "Scenario file", Occurs::onc
 inline constexpr OptionSpec files_option{"FILES", "", "Scenario files", Occurs::at_least_once};
 inline constexpr OptionSpec failure_option{
     "PATH", "", "A repro.json, the directory of a run, or a scenario", Occurs::once};
-inline constexpr OptionSpec set_option{
-    "--set", "PATH=VALUE", "Change the scenario, as in network.loss=2% or loss=2%; may be repeated",
-    Occurs::any_number};
+inline constexpr OptionSpec set_option{"--set", "PATH=VALUE",
+                                       "Change the scenario, as in network.loss=2% or loss=2%; "
+                                       "faults.+=JSON adds a fault; may be repeated",
+                                       Occurs::any_number};
 inline constexpr OptionSpec until_option{
     "--until", "TIME", "End each run at this simulated time at the latest, as in 5s"};
 inline constexpr OptionSpec profile_option{

@@ -384,14 +384,22 @@ Value option_value(std::string_view text, Position at, Problems& problems) {
   return std::move(*parsed);
 }
 
-// The child of `parent` for one part of a path; creates a missing member of an object. On failure,
-// sets `why` and returns null.
+// Returns the child of `parent` for one step of a path, or reports why there is none. It creates a
+// missing member of an object. The step "+", or the index after the last, appends to a list.
 Value* child_of(Value& parent, std::string_view name, Position at, Problems& problems) {
   if (name.empty()) {
     problems.add(ErrorCode::syntax, at, "no empty name in a path");
     return nullptr;
   }
+  // A missing list has just been created as an empty object.
+  const bool begins_list = name == "+" || (name == "0" && parent.key == "faults");
+  if (begins_list && parent.is(Value::Kind::object) && parent.children.empty())
+    parent.kind = Value::Kind::array;
   if (parent.is(Value::Kind::array)) {
+    if (name == "+" || name == std::to_string(parent.children.size())) {
+      move_to(parent.children.emplace_back(Value{Value::Kind::object}), at);
+      return &parent.children.back();
+    }
     std::size_t index = 0;
     const auto end = std::from_chars(name.data(), name.data() + name.size(), index);
     if (end.ec == std::errc() && end.ptr == name.data() + name.size() &&
@@ -400,7 +408,8 @@ Value* child_of(Value& parent, std::string_view name, Position at, Problems& pro
     }
     problems.add(ErrorCode::unknown_key, at,
                  "no element " + in_quotes(name) + " in a list of " +
-                     std::to_string(parent.children.size()) + ", numbered from 0");
+                     std::to_string(parent.children.size()) +
+                     ", numbered from 0; \"+\" appends one");
     return nullptr;
   }
   if (!parent.is(Value::Kind::object)) {

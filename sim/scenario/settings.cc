@@ -247,9 +247,14 @@ std::optional<std::string> ScenarioEditor::set(std::string_view assignment, std:
   lengthen_bodies(*path);
   if (!set_value(tree_, *path + std::string(rest), problems, option)) return std::nullopt;
   const Value* assigned = &tree_;
-  for (std::string_view steps = *path; !steps.empty();)
-    assigned = child_at(assigned, take_until(steps, '.'));
-  if (assigned != nullptr) list_given_values(*assigned, *path, assigned_paths_);
+  std::vector<std::string> steps;
+  for (std::string_view left = *path; !left.empty();) {
+    std::string& step = steps.emplace_back(take_until(left, '.'));
+    if (step == "+") step = step_to(*assigned, assigned->children.size() - 1);
+    assigned = child_at(assigned, step);
+  }
+  path = joined(steps, ".");
+  list_given_values(*assigned, *path, assigned_paths_);
   return path;
 }
 

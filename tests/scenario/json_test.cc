@@ -265,7 +265,7 @@ TEST_CASE("an option with an unknown path is an error") {
     table.add(assignment, text.substr(0, text.find('\n')));
     return codes_of(problems);
   };
-  CHECK(error("a.c.1=2") == "unknown_key");
+  CHECK(error("a.c.2=2") == "unknown_key");
   CHECK(error("a.c.x=2") == "unknown_key");
   CHECK(error("a.c.-1=2") == "unknown_key");
   CHECK(error("a.b.c=2") == "unknown_key");
