@@ -1,10 +1,12 @@
-// Says which value was chosen, in a run of any algorithm that states the shared facts.
+// Says which value was chosen and which votes were split, in a run of any algorithm that states the
+// shared facts.
 #include <algorithm>
 #include <map>
 #include <optional>
 
 #include "sim/base/text.h"
 #include "sim/check/ballot_quorums.h"
+#include "sim/check/voters.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/checking/per_node.h"
 
@@ -93,6 +95,87 @@ class ChoiceNarrator final : public Narrator {
   bool has_proposals_ = false;
 };
 const RegisterNarrator<ChoiceNarrator> choice_narrator("choice", {});
+
+// A vote is split if nobody wins the term, although the votes of several candidates together are a
+// quorum. Too few votes, as in the minority of a partition, are therefore no split vote.
+class SplitVoteNarrator final : public Narrator {
+ public:
+  explicit SplitVoteNarrator(std::span<const Group> groups)
+      : group_of_(group_indices(groups)), voters_(groups.begin(), groups.end()) {}
+
+  void subscribe(Subscriptions& to) override {
+    to.subscribe<VoteGranted, Elected, Reconfigured, SnapshotInstalled>(this);
+  }
+  void on(const Reconfigured&, const StatedFact& heard) { voters_of(heard.node).hear(heard); }
+  void on(const SnapshotInstalled&, const StatedFact& heard) { voters_of(heard.node).hear(heard); }
+  void on(const Elected& elected, const StatedFact& heard) {
+    terms_[{group_of_[heard.node], elected.term}].has_winner = true;
+  }
+  void on(const VoteGranted& vote, const StatedFact& heard) {
+    TermVotes& term = terms_[{group_of_[heard.node], vote.term}];
+    if (std::ranges::count(term.voters, heard.node) > 0) return;
+    if (term.voters.empty()) term.began = heard.at;
+    std::vector<NodeId>& supporters = term.supporters[vote.candidate];
+    for (std::vector<NodeId>* nodes : {&term.voters, &supporters})
+      nodes->insert(std::ranges::lower_bound(*nodes, heard.node), heard.node);
+    const Voters& voters = voters_of(heard.node);
+    term.has_winner |= voters.is_quorum(Phase::one, supporters, vote.candidate);
+    term.has_quorum_voted |= voters.is_quorum(Phase::one, term.voters, vote.candidate);
+  }
+
+  void tell(Findings& findings, Time) const override {
+    std::vector<const Terms::value_type*> splits;
+    for (const auto& each : terms_) {
+      if (is_split(each)) splits.push_back(&each);
+    }
+    if (splits.empty()) return;
+    const auto& [key, first] =
+        *std::ranges::min(splits, {}, [](auto* each) { return each->second.began; });
+    std::vector<NodeId> candidates;
+    std::vector<std::size_t> votes;
+    std::string score;
+    for (const auto& [candidate, supporters] : first.supporters) {
+      candidates.push_back(candidate);
+      votes.push_back(supporters.size());
+      score = joined({score, std::to_string(supporters.size())}, ":");
+    }
+    Sentence words("The vote of term {} was split {} between {}, so nobody won", key.second, score,
+                   candidates);
+    if (splits.size() > 1)
+      words += Sentence("; {} ended likewise", counted(splits.size() - 1, "more term"));
+    findings.add("split_vote", words)
+        .with("term", key.second)
+        .with("candidates", findings.names_of(candidates))
+        .with("votes", votes)
+        .with("terms", splits.size());
+  }
+
+ private:
+  struct TermVotes {
+    Time began;
+    std::vector<NodeId> voters;
+    std::map<NodeId, std::vector<NodeId>> supporters;  // by candidate
+    bool has_winner = false;  // The winner need not have heard of its votes.
+    bool has_quorum_voted = false;
+  };
+  using Terms = std::map<std::pair<std::size_t, Term>, TermVotes>;  // by group and term
+
+  Voters& voters_of(NodeId node) { return voters_[group_of_[node]]; }
+
+  // The last term of a run may still be won, unless every node has voted.
+  bool is_split(const Terms::value_type& term) const {
+    const auto& [key, votes] = term;
+    const auto next = terms_.upper_bound(key);
+    const bool is_over = (next != terms_.end() && next->first.first == key.first) ||
+                         votes.voters.size() == voters_[key.first].members().size();
+    return is_over && votes.has_quorum_voted && !votes.has_winner;
+  }
+
+  PerNode<std::size_t> group_of_;
+  std::vector<Voters> voters_;  // by group
+  Terms terms_;
+};
+const RegisterNarrator<SplitVoteNarrator> split_vote_narrator("split_votes", {});
 
 }  // namespace
 }  // namespace ballast

@@ -87,22 +87,30 @@ bool has_safety_result(const RunOutcome& outcome) {
   });
 }
 
-// Explains why a run without clients proves nothing. A scenario that needs no clients, such as one
-// about elections, must name its checks, and each check must have judged something.
+bool has_judged_elections(const RunOutcome& outcome) {
+  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
+    return tally.decided > 0 && tally.property == "election_safety";
+  });
+}
+
+// Explains why a run without clients proves nothing. A scenario that needs no clients must be about
+// elections, or else name its checks, each of which must then have judged something.
 std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunOutcome& outcome) {
   // The checks of `role` and `term` read the nodes' state, and so need no facts.
   if (outcome.counters.facts == 0 && !has_safety_result(outcome))
     return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
-  if (!scenario.check.safety) {
+  if (!scenario.check.selects_safety_checks()) {
+    if (elections_only_note(scenario) && has_judged_elections(outcome)) return {};
     return Note("no_workload",
-                "no operation was asked for: the scenario has no \"workload\"; one that needs none "
-                "names its checks, as in \"check\": [\"election_safety\"]");
+                "no client sent a request: add a \"workload\" or, to judge elections alone, "
+                "\"check\": [\"election_safety\"]");
   }
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided == 0)
-      return Note("check_needs_workload",
-                  formatted("no operation was asked for, and {} decided nothing", tally.property))
+      return Note("check_needs_workload", formatted("the check {} had nothing to judge: add a "
+                                                    "\"workload\", or take it out of \"check\"",
+                                                    tally.property))
           .with("check", tally.property);
   }
   return {};
@@ -227,6 +235,17 @@ void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
 
 }  // namespace
 
+std::optional<Note> elections_only_note(const Scenario& scenario) {
+  const bool has_bounds = scenario.expect && !scenario.expect->bounds.empty();
+  const bool is_staged =
+      !scenario.faults.empty() || !scenario.network.messages.empty() || has_bounds;
+  if (scenario.workload || scenario.has_random_faults || !is_staged || !serves_clients(scenario) ||
+      scenario.check.selects_safety_checks())
+    return {};
+  return Note("elections_only", "the scenario has no workload, so no answer to a client is checked",
+              "workload");
+}
+
 void detect_vacuous_run(const Scenario& scenario, const World& world, bool checked,
                         RunOutcome& outcome) {
   require_faults_fired(scenario, outcome);
@@ -247,6 +266,7 @@ void detect_vacuous_run(const Scenario& scenario, const World& world, bool check
   if (no_leader) mark_inconclusive(scenario, *no_leader, outcome);
   if (idle) mark_inconclusive(scenario, *idle, outcome);
   if (no_leader || idle || !outcome.violations.empty()) return;
+  if (const auto note = elections_only_note(scenario)) outcome.notes.push_back(*note);
   if (scenario.workload) require_success_of_each_operation(*scenario.workload, outcome);
   require_mandatory_goals(outcome);
   if (!checked) {

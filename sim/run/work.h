@@ -10,4 +10,9 @@ namespace ballast {
 void detect_vacuous_run(const Scenario& scenario, const World& world, bool checked,
                         RunOutcome& outcome);
 
+// A scenario without a workload can hold by its elections alone if it stages something: it has
+// faults, scripted messages or bounds of its own. For such a scenario, this returns the note that
+// says what the verdict leaves out. A bare cluster has more likely just lost its workload.
+std::optional<Note> elections_only_note(const Scenario& scenario);
+
 }  // namespace ballast

@@ -8,6 +8,7 @@
 #include "sim/output/files/invocation.h"
 #include "sim/output/grid_table.h"
 #include "sim/run/metrics.h"
+#include "sim/run/work.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
@@ -90,6 +91,8 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
     cell.notes.push_back(*note);
   if (const std::optional<Note> note =
           profile ? options_not_varied(scenario, *profile) : std::nullopt)
+    cell.notes.push_back(*note);
+  if (const auto note = elections_only_note(scenario); note && !profile)
     cell.notes.push_back(*note);
   if (profile) add_notes_on_commands(scenario, *profile, cell.notes);
   cell.has_own_faults = !scenario.faults.empty();

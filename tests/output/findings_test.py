@@ -25,6 +25,33 @@ class Findings(Case):
     def near(self, value, expected):
         self.assertAlmostEqual(value / expected, 1, delta=0.006)
 
+    def test_split_votes_are_the_terms_in_which_a_quorum_voted_in_vain(self):
+        self.tell("guide/split_vote")
+        self.find("split_vote", term=1, candidates=["n1", "n4"], votes=[2, 2], terms=1)
+        self.assertIn("elections_only", codes_of(self.summary()["notes"]))
+        self.command("replay out", 0)
+        for seed in range(1, 9):
+            self.tell("guide/split_vote", seed=seed, duration="20s", faults=[
+                {"at": "0s", "loss": "30%", "for": "9s"},
+                {"at": "0s", "latency": {"add": "150ms"}, "for": "9s"}])
+            terms = collections.defaultdict(collections.Counter)
+            for vote in self.facts("vote_granted"):
+                terms[vote["fields"]["term"]][vote["fields"]["candidate"]] += 1
+            split = [term for term, votes in terms.items()
+                     if max(votes.values()) < 3 <= sum(votes.values())]
+            told = [(each["values"]["term"], each["values"]["terms"]) for each in self.told
+                    if each["code"] == "split_vote"]
+            self.assertEqual(told, [(split[0], len(split))] if split else [])
+
+    def test_a_vote_that_is_still_open_is_not_split(self):
+        self.tell("guide/split_vote", code=2, duration="105ms", faults=[
+            {"at": "100ms", "fire_timer": {"nodes": [1, 2, 3], "timer": "election"}}])
+        self.assertNotIn("split_vote", codes_of(self.told))
+
+    def test_a_sentence_names_the_group_and_its_values_do_not(self):
+        self.tell("guide/uneven")
+        self.assertIn("slow/" + self.find("speeds_differ")["slowest"], self.shown)
+
     def test_the_leaders_and_the_outage_between_them(self):
         # An outage begins with a request, so frequent requests make it as long as the gap.
         self.tell("quick/raft_leader_crash", duration="6s",

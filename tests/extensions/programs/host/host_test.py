@@ -402,7 +402,7 @@ class Threads(Case):
         self.assertIn("stall_thread", drawn)
 
     def test_only_a_program_under_the_host_has_a_thread_to_stall(self):
-        self.play({"nodes": {"server": {"count": 3, "algorithm": "raft"}}}, 2,
+        self.play({"nodes": {"server": {"count": 3, "algorithm": "raft"}}}, 0,
                   faults=self.STALLS[:1])
         require_note(self.summary(), "no_effect", '"threads"')
 
