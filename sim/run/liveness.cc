@@ -42,6 +42,15 @@ std::uint64_t WaitCost::bytes_exchanged() const {
   return bytes;
 }
 
+Note weaker_liveness_note() {
+  return {"weaker_liveness",
+          R"(if the system promises less, say so in the list "check": {"liveness":{"heal":"all"}} )"
+          R"(demands only half of the usual throughput once every node is back, )"
+          R"({"liveness":{"within":"60s"}} sets the time limit, and {"except":"liveness"} demands )"
+          "no progress at all",
+          "check.liveness"};
+}
+
 Duration liveness_limit(const Scenario& scenario) {
   return scenario.check.liveness->limit(inactivity_timeout_of(scenario));
 }

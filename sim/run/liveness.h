@@ -33,6 +33,9 @@ class WaitCost {
   std::uint64_t bytes_before_;
 };
 
+// Tells the reader of a violation how a scenario demands less.
+Note weaker_liveness_note();
+
 // These REQUIRE that the scenario asks for the check.
 Duration liveness_limit(const Scenario& scenario);
 std::unique_ptr<RunCheck> make_scheduled_liveness(const RunContext& run);

@@ -6,6 +6,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/text.h"
 #include "sim/run/elections.h"
+#include "sim/run/liveness.h"
 #include "sim/run/metrics.h"
 #include "sim/run/outage_causes.h"
 #include "sim/run/outage_findings.h"
@@ -321,6 +322,10 @@ class Runner final : public RunExtension {
     outcome_.prefixes = prefix_hasher_.take();
     if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
     conclude(scenario_, world_, options_.check, outcome_);
+    const bool is_expected = scenario_.expect && outcome_.as_expected;
+    if (!is_expected &&
+        std::ranges::count(outcome_.violations, Liveness::name, &Violation::property) > 0)
+      outcome_.notes.push_back(weaker_liveness_note());
   }
 
   const Scenario& scenario_;

@@ -8,6 +8,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/output/grid_table.h"
+#include "sim/run/liveness.h"
 #include "sim/run/program_notes.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/notes.h"
@@ -260,6 +261,9 @@ std::vector<Note> notes_of_cells(const SweepPlan& plan) {
 std::vector<Note> reservations(const SweepResult& result) {
   const CellTotals& sum = result.sum();
   std::vector<Note> notes;
+  if (!result.as_expected() &&
+      std::ranges::count(result.totals().kinds, Liveness::name, &FailureKind::property) > 0)
+    notes.push_back(weaker_liveness_note());
   mention_undecided_checks(result, notes);
   mention_unstated_decisions(result, notes);
   mention_program_notes(result, notes);
