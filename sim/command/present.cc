@@ -99,9 +99,12 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
                : "",
            fixed_point(static_cast<std::int64_t>((outcome.throughput.milli() + 50) / 100), 1))});
   if (latency.requests == 0) return;
+  // With too few requests, a high percentile is only another name for the maximum.
   lines.push_back(
-      {"latency", formatted("p50 {}, p99 {}, p999 {}, max {}", rounded(latency.p50),
-                            rounded(latency.p99), rounded(latency.p999), rounded(latency.max))});
+      {"latency", joined({"p50 " + rounded(latency.p50),
+                          latency.requests < 100 ? "" : "p99 " + rounded(latency.p99),
+                          latency.requests < 1000 ? "" : "p999 " + rounded(latency.p999),
+                          "max " + rounded(latency.max)})});
   if (latency.failed == 0) return;
   lines.push_back({"latency", std::string(failures_count)});
   lines.push_back({"latency", p99_of_successes(requests)});
@@ -114,14 +117,22 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
            outcome.are_open_failures_estimated ? "may never be answered" : "would fail later")});
 }
 
-// Leaves out a zero and a full availability, unless the user has asked for that metric.
-void add_values(const RunMetrics& metrics, std::span<const Metric> asked,
+// Whether a metric tells the reader of this run nothing. summary.json has it all the same.
+bool says_nothing(const MetricValue& metric, const RunOutcome& outcome) {
+  const std::string_view name = metric.info.name;
+  // The cost in messages means something only beside that of another run.
+  if (is_shown_on_request(name) || name == "messages_per_operation") return true;
+  if (name == "availability") return metric.value == scale_of(metric.info.unit);
+  // If nothing went wrong, the longest wait for a success is an ordinary latency.
+  const bool is_calm = outcome.faults.empty() && outcome.failures.count() == 0;
+  return metric.value == 0 || (name == "longest_outage" && is_calm);
+}
+
+void add_values(const RunOutcome& outcome, const RunMetrics& metrics, std::span<const Metric> asked,
                 std::vector<ResultLine>& lines) {
-  for (const auto& [info, value] : metrics.others.all()) {
-    const bool is_hidden_by_default =
-        is_shown_on_request(info.name) ||
-        value == (info.name == "availability" ? scale_of(info.unit) : 0);
-    if (is_hidden_by_default && index_of(asked, info.name) == asked.size()) continue;
+  for (const MetricValue& metric : metrics.others.all()) {
+    const auto& [info, value] = metric;
+    if (says_nothing(metric, outcome) && index_of(asked, info.name) == asked.size()) continue;
     lines.push_back({"metrics", joined({std::string(info.name), metric_words(info.unit, value),
                                         std::string(info.per)},
                                        " ")});
@@ -205,7 +216,7 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
   if (outcome.recovery_time)
     lines.push_back(
         {"recovery", rounded(*outcome.recovery_time) + " from healing to the first answer"});
-  add_values(metrics, asked, lines);
+  add_values(outcome, metrics, asked, lines);
   for (const Note& each : outcome.findings)
     lines.push_back({"findings", visible(each.message) + "."});
   add_checks(scenario, outcome, lines);

@@ -176,10 +176,14 @@ Result frontier_result(const Frontier& frontier, const Range& range, const Scena
   }
   const auto& [holds, breaks] = *frontier.bracket;
   const FrontierProbe& broken = frontier.probes.at(breaks);
-  result.headline =
-      formatted("frontier: holds at {} (failure probability {}), breaks at {} ({} of {})",
-                range.text(holds), probability_text(frontier.probes.at(holds)), range.text(breaks),
-                with_commas(broken.violated), counted(broken.runs, "run"));
+  const FrontierProbe& held = frontier.probes.at(holds);
+  result.headline = formatted("frontier: {} of {} broke at {}, and none of {} at {}",
+                              with_commas(broken.violated), counted(broken.runs, "run"),
+                              range.text(breaks), with_commas(held.runs), range.text(holds));
+  result.explanation.push_back(
+      {"", formatted(
+               "Up to {} of all runs may still break at {}. Leave a margin, or give more --seeds.",
+               percent(failure_probability(0, held.runs).high, Bound::upper), range.text(holds))});
   result.data.push_back({"holds_at", range.text(holds)});
   result.data.push_back({"breaks_at", range.text(breaks)});
   for (const std::int64_t value : frontier.holds_again) {

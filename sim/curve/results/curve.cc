@@ -67,9 +67,15 @@ std::string bottleneck_text(const CurveLine& line) {
                                       : upgrade_text(*line.bottleneck());
 }
 
-// "CPU x2: +96 %; disk, max_batch x2: under 5 %"
-std::string gains_text(const CurveLine& line, bool names_groups) {
-  std::vector<std::string> parts, useless;
+// Returns a row for each upgrade that adds capacity, unless upgrading fewer groups does as well.
+// The last row has those that add none.
+std::vector<std::string> gain_rows(const CurveLine& line, bool names_groups) {
+  const auto row = [](const std::string& gain, const std::string& what) {
+    constexpr std::size_t width = sizeof "+100 %";
+    return formatted("{}{}  {}", std::string(width - std::min(width, gain.size()), ' '), gain,
+                     what);
+  };
+  std::vector<std::string> rows, useless;
   for (const CapacityGain& gain : line.gains) {
     const auto does_as_well = [&](const CapacityGain& other) {
       return other.what == gain.what && other.groups.size() < gain.groups.size() &&
@@ -78,18 +84,15 @@ std::string gains_text(const CurveLine& line, bool names_groups) {
     if (gain.percent == 0) {
       useless.push_back(gain.what);
     } else if (std::ranges::none_of(line.gains, does_as_well)) {
-      parts.push_back(
-          formatted("{} x2: +{} %", names_groups ? upgrade_text(gain) : gain.what, gain.percent));
+      rows.push_back(
+          row(formatted("+{} %", gain.percent), names_groups ? upgrade_text(gain) : gain.what));
     }
   }
-  if (!useless.empty()) {
-    parts.push_back(formatted("{} x2: under {} %",
-                              !names_groups   ? joined(useless, ", ")
-                              : parts.empty() ? "anything"
-                                              : "anything else",
-                              CapacityGain::least_percent));
-  }
-  return joined(parts, "; ");
+  if (useless.empty()) return rows;
+  const std::string rest = rows.empty() ? "anything" : "anything else";
+  rows.push_back(
+      row(formatted("< {} %", CapacityGain::least_percent), names_groups ? rest : joined(useless)));
+  return rows;
 }
 
 // A metric at a throughput, between the neighbouring points; nothing beyond the heaviest.
@@ -360,11 +363,13 @@ Result curve_result(const Curves& curves) {
     const std::string label = curves.lines.size() == 1 ? "" : curves.labels[i];
     result.tables.push_back(
         {.key = "", .rows = point_rows(curves, i), .page_title = curves.labels[i]});
-    if (!line.gains.empty() && result.explanation.empty())
-      result.explanation.push_back({"", "The capacity that you gain by doubling something:"});
-    if (!line.gains.empty())
+    if (!line.gains.empty()) {
       result.explanation.push_back(
-          {"", joined({label, gains_text(line, curves.variants[i].groups.size() > 1)}, ": ")});
+          {"", formatted("The capacity {} by doubling one thing:",
+                         label.empty() ? "gained" : "that " + label + " gains")});
+    }
+    for (const std::string& row : gain_rows(line, curves.variants[i].groups.size() > 1))
+      result.explanation.push_back({"", row});
     if (line.gain_in_order > 0) {
       const std::string gain = formatted("the capacity is {} % higher", line.gain_in_order);
       result.notes.push_back(reordering_note(gain).labelled(label));

@@ -41,8 +41,8 @@ void add_corpus(const SweepPart& part, const std::string& consent_flags,
   }
 }
 
-// Counts the coverage goals that were reached, and lists the others.
-void add_coverage(const CellTotals& sum, std::vector<ResultLine>& lines) {
+// Counts the coverage goals that were reached, and perhaps lists the others.
+void add_coverage(const CellTotals& sum, bool lists_missed, std::vector<ResultLine>& lines) {
   std::size_t reached = 0;
   std::vector<std::string> missed;
   for (const GoalTotal& goal : sum.goals) {
@@ -52,7 +52,8 @@ void add_coverage(const CellTotals& sum, std::vector<ResultLine>& lines) {
   if (reached + missed.size() > 0)
     lines.push_back(
         {"coverage", formatted("{} of {} goals reached", reached, reached + missed.size())});
-  if (!missed.empty()) lines.push_back({"coverage", "never reached: " + joined(missed)});
+  if (lists_missed && !missed.empty())
+    lines.push_back({"coverage", "never reached: " + joined(missed)});
 }
 
 std::vector<ResultLine> sweep_details(const SweepResult& result, const std::string& consent_flags) {
@@ -67,7 +68,9 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"runs", SeedList::parse(result.plan().seeds).single_seed_hint()});
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
-  if (result.plan().reports_coverage()) add_coverage(sum, lines);
+  // A scenario's own faults do not aim at the goals, so missing some of them is no news.
+  const bool lists_missed = result.plan().has_random_faults() || result.misses_required_goals();
+  if (result.plan().reports_coverage()) add_coverage(sum, lists_missed, lines);
   if (const Histogram& recoveries = sum.recoveries; recoveries.count() > 0) {
     lines.push_back(
         {"recovery",

@@ -224,7 +224,7 @@ struct Report {
     lines.push_back(
         {"reruns", has_tests() ? formatted("that {} by {}, in pairs with the same random choices:",
                                            symptom(), to_brief_text(reruns->until))
-                               : "none: no fault preceded the incident"});
+                               : "none, because no fault had begun when the incident did"});
     auto& rows = result.tables.emplace_back(ResultTable{"reruns"}).rows;
     for (const FaultTest& test : reruns->tests) {
       const Interval interval = failure_probability(test.without, test.pairs);
