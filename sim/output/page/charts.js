@@ -88,7 +88,8 @@ function loadStrip(run) {
   const stops = ({ node }, range) => run.bands[node].within(range).filter((band) => band.stops);
   return {
     height: head + 6 + rows.length * step,
-    captions: (top) => rows.map((row, i) => [row[0].name, top + head + (i + 0.5) * step])
+    captions: (top) => rows.map((row, i) =>
+      [run.labels[row[0].node], top + head + (i + 0.5) * step])
       .filter((_, i) => i % Math.ceil(12 / step) === 0),
     draw(pen, top) {
       const length = Math.ceil(pen.width / 5);
@@ -109,12 +110,12 @@ function loadStrip(run) {
         means[i].forEach((mean, c) =>
           pen.box(x(c), y + room, x(c + 1) - x(c), (-room * mean) / high, "accent"));
       });
-      legendLine(pen, top + 9, [[`requests in flight per server, 0 to ${high}`, "ink"]]);
+      legendLine(pen, top + 9, [[`answers awaited from each server, 0 to ${high}`, "ink"]]);
       legendLine(pen, top + 23,
         [["■ marked down", "bad"], ["▨ crashed, paused or cut off", "muted"]]);
     },
     describe: (time, y) => (rows[Math.floor((y - head) / step)] ?? []).map((queue) => [
-      `${queue.name}: ${rounded(run.queueLength(queue, time, time))} in flight`,
+      `${run.labels[queue.node]}: ${rounded(run.queueLength(queue, time, time))} in flight`,
       ...stops(queue, { from: time, to: time }).map((band) => band.label),
       ...queue.markedDown.within({ from: time, to: time }).slice(0, 1).map(() => "marked down"),
     ].join(", ")).join("; "),
@@ -122,7 +123,7 @@ function loadStrip(run) {
 }
 
 // Each tier has a chart of its load and, if requests have waited there, one of its queue.
-function tierStrips({ tierIntervals }) {
+function tierStrips({ tierIntervals }, height) {
   return [...new Set(tierIntervals.map((row) => row.tier))].flatMap((tier) => {
     const metrics = tierIntervals.filter((row) => row.tier === tier);
     const load = { offered: (row) => perSecond(row.attempts, row),
@@ -130,12 +131,13 @@ function tierStrips({ tierIntervals }) {
     return [{ name: `load of ${tier}`, format: (value) => `${rounded(value)}/s`, series: load },
       { name: `queue of ${tier}`, format: (value) => `${rounded(value)}`,
         series: { waiting: (row) => Number(row.max_queued) } },
-    ].map((chart) => chartStrip(chart, [{ metrics }], 50));
+    ].map((chart) => chartStrip(chart, [{ metrics }], height));
   });
 }
 
-export const stripsOf = (runs, followed) => [
-  ...CHARTS.map((chart) => chartStrip(chart, runs, followed.story ? 42 : 60)),
-  ...tierStrips(followed),
+// Without the lanes below them, the charts have more room.
+export const stripsOf = (runs, followed, areAlone) => [
+  ...CHARTS.map((chart) => chartStrip(chart, runs, areAlone ? 130 : followed.story ? 42 : 60)),
+  ...tierStrips(followed, areAlone ? 80 : 50),
   followed.queues.length > 0 && loadStrip(followed),
 ].filter(Boolean);

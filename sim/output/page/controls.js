@@ -3,39 +3,50 @@ import { shifted, zoomed } from "./axis.js";
 import { button, element, fill } from "./dom.js";
 import { tipPanel } from "./panels.js";
 
-const hasScenes = (view) => view.opening.scenes.length > 0;
-
 // An action has a key and perhaps a button. Shift reverses its direction. A label may be a
-// function of the view.
-const ACTIONS = [
+// function of the view. These actions stand in the toolbar.
+const MAIN_ACTIONS = [
   { key: "k", label: (view) => (view.playing ? "Pause" : "Play"),
     act: (view) => (view.playing ? view.pause() : view.play()) },
-  { key: "j", label: "◂ Step", act: (view) => view.nextScene(-1), needs: hasScenes },
-  { key: "l", label: "Step ▸", act: (view, way) => view.nextScene(way), needs: hasScenes },
-  { key: "p", label: "◂ Event", act: (view) => view.nextEvent(-1) },
-  { key: "n", label: "Event ▸", act: (view, way) => view.nextEvent(way) },
-  { key: "m", label: "Message", act: (view, way) => view.nextMessage(way) },
-  { key: "f", label: "Fault", act: (view, way) => view.nextFault(way),
-    needs: (view) => view.runs.some((run) => run.firedFaults.length > 0) },
-  { key: "v", label: "Violation", act: (view, way) => view.nextViolation(way),
-    needs: (view) => view.run.story },
-  { key: "c", label: "Cause", act: (view) => view.pick(view.run.trace.causeOf(view.focus)) },
-  { key: "s", label: "Slowest", act: (view) => view.showRequest(view.run.slowest),
-    needs: (view) => view.run.slowest },
-  { key: "o", label: "Other run", act: (view) => view.switchSide(),
-    needs: (view) => view.divergence },
-  { key: "e", label: (view) => (view.byEvents ? "Axis: events" : "Axis: time"),
-    act: (view) => view.switchAxis() },
-  { key: "+", label: "In", act: (view) => view.zoom(0.5) },
-  { key: "=", act: (view) => view.zoom(0.5) },
-  { key: "-", label: "Out", act: (view) => view.zoom(2) },
+  { key: "j", label: "◂ Step", act: (view) => view.nextScene(-1) },
+  { key: "l", label: "Step ▸", act: (view, way) => view.nextScene(way) },
+  { key: "+", label: "Zoom in", act: (view) => view.zoom(0.5) },
+  { key: "-", label: "Zoom out", act: (view) => view.zoom(2) },
+  { key: "d", label: (view) => (view.showsMessages ? "Hide messages" : "Show messages"),
+    act: (view) => view.showMessages(!view.showsMessages), needs: (view) => view.hasChartsMode },
+];
+
+// Wraps an action that would show nothing in the charts alone.
+const inDiagram = (act) => (view, way) => {
+  view.showMessages(true);
+  act(view, way);
+};
+
+const MENU_ACTIONS = [
   { key: "0", label: "Whole run", act: (view) => view.setRange(view.limits) },
-  { key: "r", label: "Reset", act: (view) => view.restore({}) },
+  { key: "r", label: "Back to the opening", act: (view) => view.restore({}) },
+  { key: "p", label: "Previous event", act: inDiagram((view) => view.nextEvent(-1)) },
+  { key: "n", label: "Next event", act: inDiagram((view, way) => view.nextEvent(way)) },
+  { key: "m", label: "Next message", act: inDiagram((view, way) => view.nextMessage(way)) },
+  { key: "f", label: "Next fault", act: inDiagram((view, way) => view.nextFault(way)),
+    needs: (view) => view.runs.some((run) => run.firedFaults.length > 0) },
+  { key: "v", label: "Next violation", act: (view, way) => view.nextViolation(way),
+    needs: (view) => view.run.story },
+  { key: "c", label: "Cause of this event",
+    act: inDiagram((view) => view.pick(view.run.trace.causeOf(view.focus))) },
+  { key: "s", label: "Slowest request", needs: (view) => view.run.slowest,
+    act: inDiagram((view) => view.showRequest(view.run.slowest)) },
+  { key: "o", label: "Follow the other run", act: (view) => view.switchSide(),
+    needs: (view) => view.divergence },
+  { key: "e", label: (view) => (view.byEvents ? "Draw time to scale" : "Space events evenly"),
+    act: inDiagram((view) => view.switchAxis()) },
+  { key: "=", act: (view) => view.zoom(0.5) },
   { key: "arrowleft", act: (view) => view.pan(-0.2) },
   { key: "arrowright", act: (view) => view.pan(0.2) },
 ];
-const actionsOf = (view) => ACTIONS.filter(({ needs }) => !needs || needs(view));
-const buttonsOf = (view) => actionsOf(view).filter(({ label }) => label);
+const actionsOf = (view, actions = [...MAIN_ACTIONS, ...MENU_ACTIONS]) =>
+  actions.filter(({ needs }) => !needs || needs(view));
+const buttonsOf = (view, actions) => actionsOf(view, actions).filter(({ label }) => label);
 
 export function pressKey(view, event) {
   if (event.key === "Escape") closeMenus();
@@ -75,19 +86,23 @@ function filterMenu(view, key, title, all, usual = all) {
   };
   count();
   summary.onclick = makeBoxes;
-  return element(`details.menu.${key}`, summary, list);
+  return element(`details.${key}`, summary, list);
 }
 
 export function toolbar(view) {
   const union = (list) => [...new Set(view.runs.flatMap(list))];
   const names = (lanes) => lanes.map((lane) => lane.name);
-  return [
-    buttonsOf(view).map(({ key, act }) => button("action",
-      (event) => act(view, event.shiftKey ? -1 : 1), element("span"), " ", element("kbd", key))),
+  const buttons = (actions) => buttonsOf(view, actions).map(({ key, act }) => button("action",
+    (event) => act(view, event.shiftKey ? -1 : 1), element("span"), " ", element("kbd", key)));
+  const filters = view.showsMessages && [
     filterMenu(view, "nodes", "Nodes", names(view.allLanes), names(view.usualLanes)),
     filterMenu(view, "kinds", "Kinds", union((run) => run.trace.kinds.map((k) => k.label)).sort()),
     filterMenu(view, "terms", view.run.hasBallots ? "Ballots" : "Terms",
       union((run) => run.terms.map(String)))];
+  const help = element("p.muted", "Drag or press ← → to move. Ctrl and the wheel zoom. Click a " +
+    "message again and again for its causes. With Shift, a key goes backwards.");
+  return [buttons(MAIN_ACTIONS), element("details.menu", element("summary", "More"),
+    element("div", buttons(MENU_ACTIONS), filters, help))];
 }
 
 export function labelButtons(view) {

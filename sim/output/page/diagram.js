@@ -14,7 +14,7 @@ const OUTCOME_COLOURS = { ok: "accent", fail: "bad", info: "term1", open: "plain
 // The more messages are in view, the less each one shows, so that the picture stays legible. Arrows
 // first lose their labels, then their heads, and at last give way to shading. Pixels are counted
 // along the time axis.
-const PIXELS_PER_LABELLED_ARROW = { alone: 12, besideStrongArrows: 24 };
+const PIXELS_PER_LABELLED_ARROW = { alone: 12, besideStrongArrows: 48 };
 const PIXELS_PER_ARROW_WITH_HEAD = 6;
 const MAX_ARROWS_PER_PIXEL = 0.6;
 // A client's operations also give way to shading if each has less room than this.
@@ -73,17 +73,44 @@ export class Diagram {
     const { view } = this;
     this.drawAxis();
     for (const strip of this.strips) strip.draw(this.pen, strip.top);
+    if (view.showsMessages) this.drawSpaceAndTime();
+    else this.markFaultsInCharts();
+    if (view.playhead !== undefined) this.fadeFuture();
+    this.drawCaptions();
+  }
+
+  drawSpaceAndTime() {
+    const { view } = this;
+    this.drawGaps();
     if (this.shadesMessages) view.layers.forEach((layer, side) => this.shadeTraffic(layer, side));
     view.layers.forEach((layer, side) => this.drawLanes(layer, side));
     if (!this.shadesMessages) this.drawMessages();
     this.drawMarks();
     for (const label of this.minorLabels) this.pen.label(...label);
-    if (view.playhead !== undefined) this.fadeFuture();
-    this.drawCaptions();
+  }
+
+  // Tints the times in which faults act, and numbers the steps above the charts. A fault without a
+  // duration is a thin line.
+  markFaultsInCharts() {
+    const { pen, view: { run, opening } } = this;
+    const isFaulty = new Float64Array(Math.ceil(pen.width / 2));
+    for (const { time, lasts } of run.firedFaults) {
+      const [from, to] = [Number(time), Math.min(Number(time) + Number(lasts), run.end)]
+        .map((each) => pen.range.share(each) * isFaulty.length);
+      if (to >= 0) isFaulty.fill(1, Math.max(from, 0), to + 1);
+    }
+    pen.shade(isFaulty, AXIS_HEIGHT, this.lanesTop - AXIS_HEIGHT, "term1", () => 0.15);
+    for (const { time, number } of opening.scenes) {
+      const x = pen.x(time);
+      if (x < pen.left || x > pen.right) continue;
+      pen.line([[x, AXIS_HEIGHT + 18], [x, this.lanesTop]],
+        { colour: "ink", alpha: 0.4, dash: [2, 3] });
+      pen.label(number, x, AXIS_HEIGHT + 10, "paper", "ink");
+    }
   }
 
   drawAxis() {
-    const { pen, view: { run } } = this;
+    const { pen } = this;
     const { times, digits } = (this.view.byEvents ? unevenTicks : ticks)(pen.range,
       Math.ceil(pen.width / PIXELS_PER_TICK));
     for (const time of times) {
@@ -91,6 +118,10 @@ export class Diagram {
       pen.box(x, AXIS_HEIGHT - 4, 1, pen.height, "line", 0.5);
       if (x > pen.left + 4 * digits + 10) pen.label(seconds(time, digits), x, 8, "muted");
     }
+  }
+
+  drawGaps() {
+    const { pen, view: { run } } = this;
     const gaps = [...run.recorded, { from: run.end }]
       .map((next, i) => ({ from: run.recorded[i - 1]?.to ?? 0, to: next.from }));
     for (const gap of gaps) {
@@ -114,7 +145,8 @@ export class Diagram {
     const fits = (text) => pen.widthOf(text) <= pen.left - 2;
     pen.box(0, 0, pen.left, pen.height, "paper");
     for (const [text, y] of this.strips.flatMap((strip) => strip.captions(strip.top))) {
-      pen.text(text, pen.left - 4, y, "muted", "right");
+      const withoutGroup = text.replace(/.*\/(?=n\d+$)/, "");
+      pen.text(fits(` ${text}`) ? text : withoutGroup, pen.left - 4, y, "muted", "right");
     }
     for (const { name, caption, y, rows } of this.lanes) {
       pen.text(name, 0, y - 6, "ink");

@@ -27,9 +27,10 @@ function serverLaneHeight({ lanes, run }) {
   return 2 * Math.round(Math.min(Math.max(share, MIN_LANE_HEIGHT), MAX_LANE_HEIGHT) / 2);
 }
 
-function widthOfCaptions(lanes, canvasWidth) {
+function widthOfCaptions(run, lanes, canvasWidth) {
   const letters = lanes.flatMap(({ caption, rows }) =>
-    [caption.length, ...rows.map(({ key }) => key.length + 1)]);
+    [caption.length, ...rows.map(({ key }) => key.length + 1)])
+    .concat(run.queues.map(({ node }) => run.labels[node].length));
   const wanted = LETTER_WIDTH * Math.max(...letters) + 4;
   const allowed = canvasWidth / CANVAS_TO_CAPTIONS_RATIO;
   return Math.round(Math.max(MIN_CAPTIONS_WIDTH, Math.min(wanted, allowed)));
@@ -45,10 +46,11 @@ export function layOutDiagram(view, canvasWidth) {
     bottom += height;
     return top;
   };
+  if (!view.showsMessages && opening.scenes.length > 0) reserve(FAULT_PINS_HEIGHT);
   const strips = view.strips.map((strip) => ({ ...strip, top: reserve(strip.height) }));
   reserve(LANES_MARGIN);
   const lanesTop = bottom;
-  if (opening.scenes.some((scene) => !scene.node)) reserve(FAULT_PINS_HEIGHT);
+  if (view.showsMessages && opening.scenes.some((scene) => !scene.node)) reserve(FAULT_PINS_HEIGHT);
   const serverHeight = serverLaneHeight(view);
   const lanes = view.lanes.map((lane, i) => {
     const { node } = layer.lanes[i];
@@ -63,6 +65,6 @@ export function layOutDiagram(view, canvasWidth) {
     return { ...lane, caption, height, y, role: state?.role, rows };
   });
   reserve(LANES_MARGIN);
-  const captionsWidth = widthOfCaptions(lanes, canvasWidth);
+  const captionsWidth = widthOfCaptions(run, lanes, canvasWidth);
   return { strips, lanes, lanesTop, captionsWidth, height: bottom };
 }

@@ -2,7 +2,7 @@
 // `picked` and `request`, and the filters `nodes`, `kinds` and `terms`. An absent filter hides
 // nothing. The address holds the moments of all views; the keys of the second end with "2".
 
-const NUMBER_KEYS = ["event", "from", "to", "picked", "request", "side", "byEvents"];
+const NUMBER_KEYS = ["event", "from", "to", "picked", "request", "side", "byEvents", "messages"];
 const LIST_KEYS = ["nodes", "kinds", "terms"];
 const keyOfView = (key, view) => (view === 0 ? key : `${key}${view + 1}`);
 

@@ -86,6 +86,10 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   }
   w.end_array().key("places").begin_array();
   for (const std::string& place : places) w.value(place);
+  w.end_array().key("labels").begin_array();
+  const Names names(scenario);
+  for (NodeId node{1}; node.value <= scenario.server_count(); ++node.value)
+    w.value(names.label(node));
   w.end_array().member("metrics", recording.metrics_csv());
   if (!outcome.tiers.empty())
     w.key("tiers").raw(list_cell(tier_intervals(outcome.tiers).rows).json);
@@ -95,6 +99,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
     if (!each.fired) continue;
     w.begin_object().member("time", each.fault.at.ns).member("kind", name_of(each.fault.action));
     w.member("options", options_text(each.fault.action, scenario));
+    if (each.fault.after_event) w.member("after_event", *each.fault.after_event);
     w.member("lasts", each.fault.lasts.value_or(Duration{}).ns).end_object();
   }
   w.end_array().key("leaders").begin_array();
@@ -104,7 +109,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   }
   w.end_array().key("request_times").raw(recording.request_times_json());
   if (story != nullptr) write_json(w.key("story"), *story);
-  page.records = recording.packed().write(w.key("trace"), Names(scenario));
+  page.records = recording.packed().write(w.key("trace"), names);
   w.end_object();
   return page;
 }

@@ -1,12 +1,15 @@
 // The text around the diagram. Each function returns elements for a view as it is now.
 import { badge, bar, button, command, element, table } from "./dom.js";
 import { cursorOf, entryRemark, violationsOf } from "./story.js";
-import { commas, counted, duration, inWords, rowsOf, seconds, shellQuoted, shortened }
+import { briefSeconds, commas, counted, duration, inWords, rowsOf, seconds, shellQuoted, shortened }
   from "./text.js";
+
+const SHOWN_FINDINGS = 4;
 
 const mainClause = ({ node, text }) => `${node} ${text}`.trim();
 
 function omissions(view) {
+  if (!view.showsMessages) return [];
   const { summary, contents, recorded, nodes } = view.run;
   const { level, records, left_out } = summary.trace;
   const periods = recorded.length > 3 ? `of ${recorded.length} periods around faults and the end`
@@ -18,7 +21,7 @@ function omissions(view) {
       `${contents.outline_complete ? "" : "the first 100,000 changes of "}faults and roles. ` +
       `For everything, use ballast run with --trace-cap ${records + left_out}.`,
     nodes.length > view.usualLanes.length && `The diagram starts with ${view.usualLanes.length} ` +
-      `of ${counted(nodes.length, "node")}. The menu "Nodes" has the others.`,
+      `of ${counted(nodes.length, "node")}. "Nodes" in the menu "More" has the others.`,
   ].filter(Boolean);
 }
 
@@ -51,9 +54,9 @@ export function headPanel(view) {
     (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
     (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
   const { hasBallots, description } = view.run;
-  const lead = summary.findings.find(({ code }) =>
-    (hasBallots ? code === "value_chosen" : operations.invoked === 0));
-  const findings = messages(summary.findings.filter((finding) => finding !== lead));
+  const finding = (wanted) => summary.findings.find(({ code }) => code === wanted);
+  const lead = hasBallots ? finding("value_chosen")
+    : operations.invoked === 0 ? finding("split_vote") ?? summary.findings[0] : undefined;
   const sentence = story?.sentence ?? summary.violations[0]?.sentence ??
     (summary.missed && messages(summary.missed).join("; ")) ??
     (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact.message}`
@@ -65,8 +68,16 @@ export function headPanel(view) {
     story && element("p", "The property ", element("b", story.property), `: ${story.summary} `,
       story.source && element("span.muted", `(${story.source})`)),
     !story && description && element("p.muted", description),
-    !story && findings.length > 0 && element("p", `${findings.join(". ")}.`),
     notes];
+}
+
+export function findingsPanel({ run, divergence }) {
+  const items = run.summary.findings.map(({ message }) => element("li", `${message}.`));
+  if (run.story || divergence || items.length === 0) return [];
+  const rest = items.splice(SHOWN_FINDINGS);
+  return [element("h2", "Findings"), element("ul", items),
+    rest.length > 0 && element("details", element("summary", `${rest.length} more`),
+      element("ul", rest))];
 }
 
 // Shows the logs from index `low` on. Each box is an entry, with the term that created it.
@@ -95,14 +106,14 @@ export function scenesPanel(view) {
   const lastStep = view.opening.scenes.findLast((scene) => !scene.isFault);
   const replicas = view.run.replicasWith(trace.node[lastStep?.record]);
   const sentence = (scene, row) => element("span",
-    row.time > scene.time && element("span.muted", `${seconds(row.time, 3)}: `),
+    row.time > scene.time && element("span.muted", `${briefSeconds(row.time)}: `),
     element(scene.isFault ? "span" : "b", shortened(mainClause(row), 300)),
     element("span.muted", shortened(row.detail, 300)));
   const remark = (said) => said && element(said.bad ? "b.bad" : "span", said.text);
   const classes = ({ clashes, decides, explanation }) => ["scene", clashes && "clashes",
     decides && "decides", explanation?.length > 160 && "long"].filter(Boolean).join(".");
   const card = (scene) => button(classes(scene), () => view.visit(scene),
-    element("span", element("b.number", scene.number), seconds(scene.time, 3),
+    element("span", element("b.number", scene.number), briefSeconds(scene.time),
       scene.clashes && element("b.bad", " · in conflict")),
     withLogs && !scene.isFault && view.run.periodAt(scene.time) &&
       logsTable(view, replicas, cursorOf(trace, scene), story.entry - 2, 4),
@@ -173,7 +184,7 @@ function checkList({ run, cursor }) {
     violations.find((each) => each.property === name && cursorOf(run.trace, each) <= cursor);
   const held = [...names].filter((name) => !broken(name));
   return element("div.checks", [...names].filter(broken).map((name) =>
-    element("div.bad", `✗ ${name}: violated at ${seconds(broken(name).time, 3)}`)),
+    element("div.bad", `✗ ${name}: violated at ${briefSeconds(broken(name).time)}`)),
   held.length > 0 && element("details",
     element("summary", `✓ ${counted(held.length, "check")} without a violation so far`),
     held.join(", ")));

@@ -49,6 +49,7 @@ export class Run {
     this.groupOf = [-1].concat(run.groups.flatMap((count, group) => Array(count).fill(group)));
     this.servers = this.groupOf.length - 1;
     this.places = [""].concat(run.places);
+    this.labels = [""].concat(run.labels);
     this.contents = run.trace;
     this.metrics = parseCsv(run.metrics);
     this.tierIntervals = run.tiers ?? [];
@@ -72,6 +73,16 @@ export class Run {
     const showsRole = ({ id }) => trace.lastStep(id, trace.last)?.after?.role !== undefined;
     this.states = this.story || this.nodes.slice(0, 12).some(showsRole)
       ? stateBands(this, Number(this.story?.time ?? this.end)) : [];
+  }
+
+  // Such a run is better told by charts than by its messages.
+  get isAboutLoad() {
+    return !this.story && (this.queues.length > 0 || this.tierIntervals.length > 0);
+  }
+
+  // Puts the group before each plain name of a server, as the simulator's own sentences do.
+  withGroups(text) {
+    return text.replace(/(?<![\w/.])n(\d+)\b(?![/.]\S)/g, (name, id) => this.labels[id] ?? name);
   }
 
   // Returns the recorded period that has this time, or undefined.

@@ -35,16 +35,19 @@ function stopSteps(run) {
   });
 }
 
-// Any other fault has a step for its start, and one for its end.
+// Any other fault has a step for its start, and one for its end. It has no record of its own, so
+// its `order` places it before the events of its instant, or after the event that triggered it.
 function faultSteps(run) {
-  const step = (time, text, detail) =>
-    ({ record: run.trace.lastAtTime(time), time, node: "", text, detail, causes: [] });
+  const { trace } = run;
+  const step = (time, text, detail, trigger) => ({
+    record: trace.lastAtTime(time), time, node: "", text, detail, causes: [],
+    order: trigger ? trace.lastOfEvent(trigger) + 0.5 : -1 });
   return run.firedFaults.filter(({ kind }) => !["crash", "restart", "pause"].includes(kind))
-    .slice(0, MAX_TOLD).flatMap(({ time, kind, options, lasts }) => {
+    .slice(0, MAX_TOLD).flatMap(({ time, kind, options, lasts, after_event }) => {
       const name = kind.replaceAll("_", " ");
       const [from, to] = [Number(time), Number(time) + Number(lasts)];
       const detail = [options, from < to && `for ${duration(lasts)}`].filter(Boolean).join(", ");
-      return [step(from, `Fault: ${name}`, detail),
+      return [step(from, `Fault: ${name}`, detail, after_event),
         ...(from < to && to < run.end ? [step(to, `Fault ends: ${name}`, options)] : [])];
     }).concat(stopSteps(run)).sort((a, b) => a.time - b.time);
 }
@@ -195,9 +198,44 @@ function electionDetail({ trace }, record) {
   return voters.length > 1 ? `${listed(voters)} had voted for it.` : "";
 }
 
+// Tells the split vote of the findings: its candidates, its result, and the election that ends it.
+function splitVoteSteps(run) {
+  const { trace } = run;
+  const split = run.summary.findings.find(({ code }) => code === "split_vote")?.values;
+  if (!split) return [];
+  const group = run.groupOf[run.nodes.find(({ name }) => name === split.candidates[0]).id];
+  const termOf = (record) => trace.fields(record).term;
+  const facts = (name) => [...trace.facts(name)]
+    .filter((record) => run.groupOf[trace.node[record]] === group);
+  const votes = facts("vote_granted").filter((record) => termOf(record) === split.term);
+  // A long trace may have left some of the votes out.
+  if (votes.length < split.votes.reduce((sum, count) => sum + count)) return [];
+
+  const campaign = (record) => stepAt(run, record, `stood for election in term ${termOf(record)}`,
+    electionDetail(run, record));
+  const tally = split.candidates.map((candidate) => `${listed(votes
+    .filter((vote) => inWords(trace.fields(vote).candidate, trace.nodes) === candidate)
+    .map((vote) => trace.nameAt(vote)))} voted for ${candidate}`);
+  const result = stepAt(run, votes.at(-1), `The vote is split ${split.votes.join(":")}`,
+    `${tally.join("; ")}. A node votes once in a term, and no candidate has a quorum.`,
+    votes.flatMap((vote) => trace.chain(vote, 3)));
+  const steps = [...facts("campaigned").filter((record) => termOf(record) === split.term)
+    .map(campaign), { ...result, node: "" }];
+
+  const won = facts("elected").find((record) => termOf(record) > split.term);
+  if (won === undefined) return steps;
+  const isOfWinner = (record) =>
+    termOf(record) === termOf(won) && trace.node[record] === trace.node[won];
+  return [...steps, ...facts("campaigned").filter(isOfWinner).map(campaign),
+    stepAt(run, won, `was elected leader of term ${termOf(won)}`, electionDetail(run, won),
+      trace.chain(won, 4))];
+}
+
 // Returns the first milestones of a period. Those that differ only in their numbers count once.
 function milestoneSteps(run, from, to = Infinity) {
   const { trace } = run;
+  const split = splitVoteSteps(run).filter(({ time }) => from <= time && time < to);
+  if (split.length > 0) return split;
   const pattern = (text) => text.replace(/\d+/g, "");
   const steps = [];
   for (const { record, text } of run.contents.milestones) {
@@ -233,12 +271,13 @@ function requestSteps(run, operation) {
 
 function generalSteps(run) {
   const faults = faultSteps(run);
-  if (faults.length === 0 && run.queues.length > 0) return [];
+  if (faults.length === 0 && run.isAboutLoad) return [];
   const answered = run.operations.flatMap(({ items }) => items)
     .filter(({ outcome }) => outcome === "ok").sort((a, b) => a.end - b.end);
   if (faults.length === 0) {
-    return [...milestoneSteps(run, run.recorded[0]?.from, answered[0]?.to).slice(-2),
-      ...(answered.length > 0 ? requestSteps(run, answered[0]) : [])];
+    const milestones = milestoneSteps(run, run.recorded[0]?.from, answered[0]?.to);
+    return answered.length === 0 ? milestones
+      : [...milestones.slice(-2), ...requestSteps(run, answered[0])];
   }
   const outage = run.summary.outages.find(({ to }) => Number(to) > faults[0].time);
   const again = outage && answered.find(({ to }) => to === Number(outage.to));
@@ -253,7 +292,7 @@ export function stepsOf(run) {
   const isDuel = run.hasBallots && run.recorded.length === 1 && run.periodAt(0) &&
     !run.meantToFail;
   const steps = (isDuel ? ballotSteps(run) : generalSteps(run))
-    .sort((a, b) => a.time - b.time || a.record - b.record)
+    .sort((a, b) => a.time - b.time || (a.order ?? a.record) - (b.order ?? b.record))
     .map((step, i) => ({ ...step, number: i + 1, event: run.trace.event[step.record] }));
   return steps.filter((_, i) =>
     (isDuel ? i < MAX_TOLD / 2 || i >= steps.length - MAX_TOLD : i < MAX_TOLD));

@@ -43,12 +43,13 @@ export const NO_SCENES = { scenes: [], frames: [], strong: [], byEvents: false }
 function heldOpening(run) {
   const { trace } = run;
   const steps = stepsOf(run);
-  const scenes = steps.map((step) => (
-    { ...step, main: [{ ...step, detail: "" }], explanation: step.detail }));
+  const scenes = steps.map((step) => ({ ...step, explanation: run.withGroups(step.detail),
+    main: [{ ...step, node: "", text: run.withGroups(`${step.node} ${step.text}`), detail: "" }],
+  }));
   const strong = [...new Set(steps.flatMap((step) => step.causes))];
   const [from, to] = [trace.time[trace.sending[steps[0]?.record]] ?? steps[0]?.time,
     steps.at(-1)?.time];
-  const isWhole = run.queues.length > 0 || !(run.periodAt(from) && from < to);
+  const isWhole = run.isAboutLoad || !(run.periodAt(from) && from < to);
   const range = isWhole ? padded(0, run.end) : padded(from, to);
   return { scenes, frames: [], strong, range, byEvents: !isWhole,
     cursor: steps[0]?.record ?? run.slowest?.record ?? trace.first };

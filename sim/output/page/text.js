@@ -20,10 +20,16 @@ export const commas = (number) => String(number).replace(/\B(?=(\d{3})+$)/g, ","
 export const counted = (count, noun) => `${commas(count)} ${noun}${count === 1 ? "" : "s"}`;
 export const shortened = (text, most) => (text.length > most ? `${text.slice(0, most)}…` : text);
 
-// Cuts off further digits, as the stories do.
+// Cuts off further digits, as the timelines do.
 export function seconds(ns, digits = 6) {
   const text = String(Math.round(ns)).padStart(10, "0");
   return `${text.slice(0, -9)}${digits > 0 ? "." : ""}${text.slice(-9).slice(0, digits)} s`;
+}
+
+// Rounds a time as the simulator's sentences do: to milliseconds, but to at least three digits.
+export function briefSeconds(ns) {
+  const rounded = ns < 1e8 ? Number(Number(ns).toPrecision(3)) : Math.round(ns / 1e6) * 1e6;
+  return seconds(rounded, 9).replace(/0{0,6} s$/, " s");
 }
 
 export function duration(ns) {

@@ -7,8 +7,9 @@ import { Diagram } from "./diagram.js";
 import { layOutDiagram } from "./diagram_layout.js";
 import { element, fill } from "./dom.js";
 import { Layer } from "./layer.js";
-import { commandsPanel, eventPanel, headPanel, requestPanel, scenesPanel, statePanel, storyPanel }
-  from "./panels.js";
+import { legendOf, legendPanel } from "./legend.js";
+import { commandsPanel, eventPanel, findingsPanel, headPanel, requestPanel, scenesPanel, statePanel,
+  storyPanel } from "./panels.js";
 import { NO_SCENES, cursorOf, opening, violationsOf } from "./story.js";
 
 const USUAL_LANES = { servers: 32, clients: 8 };
@@ -25,7 +26,7 @@ export class View {
     this.parts = {};
     this.root = element("section.view", part("head", "header"), part("board"), part("tools", "nav"),
       element("div.stage", element("div", part("diagram", "canvas"), part("legend", "p")),
-        element("aside", part("event"), part("states")), part("tip")),
+        element("aside", part("event"), part("states")), part("findings"), part("tip")),
       element("div.below", element("div", part("request"), part("story")), part("commands")));
     const { diagram, event, tip } = this.parts;
     Object.assign(diagram, { tabIndex: 0, role: "img",
@@ -50,6 +51,7 @@ export class View {
   }
 
   get run() { return this.runs[this.side]; }
+  get hasChartsMode() { return this.run.isAboutLoad && !this.divergence; }
   get layer() { return this.layers[this.side]; }
   get time() { return this.run.trace.time[this.cursor] ?? this.run.end; }
   get shownNodes() { return this.run.nodes.filter(({ id }) => this.layer.laneOf[id] >= 0); }
@@ -58,17 +60,20 @@ export class View {
   get moment() {
     return { event: this.run.trace.event[this.cursor], ...this.range, ...this.filters,
       picked: this.picked, request: this.request?.record, side: this.side || undefined,
-      byEvents: Number(this.byEvents) };
+      byEvents: Number(this.byEvents), messages: Number(this.showsMessages) };
   }
 
   // The opening supplies the parts that the moment lacks.
-  restore({ event, from, to, picked, request, side, byEvents, ...filters }) {
+  restore({ event, from, to, picked, request, side, byEvents, messages, ...filters }) {
     this.pause();
     this.side = this.runs[side] ? side : 0;
     const { run, run: { trace }, parts } = this;
     this.opening = { ...opening(run), ...(this.divergence && this.openingAtDivergence()) };
     this.byEvents = Boolean(byEvents ?? this.opening.byEvents);
-    this.strips = this.opening.frames.length > 0 || run.hasBallots ? [] : stripsOf(this.runs, run);
+    this.showsMessages = Boolean(messages) || !this.hasChartsMode;
+    this.root.classList.toggle("only-charts", !this.showsMessages);
+    const hasStrips = !this.showsMessages || (this.opening.frames.length === 0 && !run.hasBallots);
+    this.strips = hasStrips ? stripsOf(this.runs, run, !this.showsMessages) : [];
     this.setFilters(filters);
     const slow = !run.story && !this.divergence && run.queues.length > 0 ? run.slowest : undefined;
     const operations = run.operations[trace.node[request]]?.items;
@@ -80,6 +85,7 @@ export class View {
     if (picked >= 0 && trace.event[picked] === event) this.pick(picked);
     if (from < to) this.setRange({ from, to });
     fill(parts.head, headPanel(this));
+    fill(parts.findings, findingsPanel(this));
     fill(parts.board, scenesPanel(this));
     fill(parts.tools, toolbar(this));
     fill(parts.story, storyPanel(this));
@@ -108,6 +114,11 @@ export class View {
     const marks = [...scenes.map(({ time }) => time), ...strong.map((i) => trace.time[i])]
       .sort((a, b) => a - b);
     return Scale.byEvents(range, marks.length > 0 ? [trace.time, marks, marks] : [trace.time]);
+  }
+
+  // A page about load opens with its charts alone. This adds the lanes, or takes them away again.
+  showMessages(messages) {
+    if (messages !== this.showsMessages) this.restore({ ...this.moment, messages });
   }
 
   switchAxis() {
@@ -146,6 +157,7 @@ export class View {
     this.filters = filters;
     this.lanes = filters.nodes ? this.allLanes.filter((lane) => filters.nodes.includes(lane.name))
       : this.usualLanes;
+    if (!this.showsMessages) this.lanes = [];
     const names = this.lanes.map((lane) => lane.name);
     this.layers = this.runs.map((run) => new Layer(run, names, filters));
     this.redraw(true);
@@ -216,8 +228,13 @@ export class View {
       : scenes.findLastIndex(({ event }) => event <= this.run.trace.event[this.cursor]);
   }
 
+  // A run without numbered steps goes from event to event.
   nextScene(direction) {
     const { scenes } = this.opening;
+    if (scenes.length === 0) {
+      this.showMessages(true);
+      return this.nextEvent(direction);
+    }
     this.visit(scenes.at(Math.max(this.sceneIndex + direction, -1) % scenes.length));
     this.playhead = this.visited.time;
   }
@@ -295,7 +312,7 @@ export class View {
   }
 
   draw() {
-    const { parts, run } = this;
+    const { parts } = this;
     cancelAnimationFrame(this.frame);
     this.frame = undefined;
     if (this.stalePanels) {
@@ -310,25 +327,9 @@ export class View {
     labelButtons(this);
     this.diagram = new Diagram(parts.diagram, this, layOutDiagram(this, parts.diagram.clientWidth));
     this.diagram.draw();
-    const legend = [
-      this.diagram.shadesMessages ? "Shades are messages; zoom in for arrows."
-        : "Arrows are messages.",
-      this.divergence && "Faint arrows are the same in both runs.",
-      this.strong.length > 0 &&
-        `Strong arrows are ${this.strong === this.path ? "one request" : "the causes"}.`,
-      this.byEvents && "The axis spaces events evenly, so it is not to scale.",
-      run.terms.length > 0 && (run.hasBallots ? "A colour is a ballot: hollow while a node " +
-        "prepares it, thick once it proposes a value, thin for a promise."
-        : "A colour is a term: thick for its leader, hollow for a candidate, grey if nobody won."),
-      run.states.some((bands) => bands.rows.length > 0) &&
-        "The rows below a server are fields of its state.",
-      this.opening.frames.length > 0 && "A frame joins a conflicting operation and its server.",
-      run.summary.operations.invoked > 0 &&
-        "Bars of clients are operations: grey if still open, with ? if the client gave up.",
-      "Drag or ← → to move, Ctrl and wheel to zoom, click again and again for causes. " +
-        "With Shift, a key goes backwards.",
-    ].filter(Boolean).join(" ");
-    if (legend !== parts.legend.textContent) fill(parts.legend, legend);
+    const legend = legendOf(this);
+    if (String(legend) !== String(this.legend)) fill(parts.legend, legendPanel(legend));
+    this.legend = legend;
     this.onMove();
   }
 }

@@ -165,6 +165,7 @@ class Pages(PageCase):
             self.assertIn(focus, self.focus())
         pictures = [self.picture()]
         self.browser.mouse(*place, "Wheel", deltaX=0, deltaY=-200)
+        self.js("document.querySelector('.menu > summary').click()")
         for menu, value in (("nodes", "n3"), ("kinds", "AppendEntries"), ("terms", "3")):
             pictures.append(self.picture())
             for selector in ("summary", f'[value="{value}"]'):
@@ -281,12 +282,18 @@ class Pages(PageCase):
     def test_balancing_has_queues_and_a_slow_request(self):
         self.show(SCENARIOS / "balancing/endpoint_crashes.json", "--until", "3500ms",
                   "--set", "on_marked_down=end_requests", code=2)
+        self.assertEqual(self.js("views[0].diagram.lanes"), [])
+        self.assertEqual(self.texts(".findings li"), [
+            each["message"] + "." for each in self.read("my run/summary.json")["findings"]])
+        self.js("document.querySelector('nav > .action:last-of-type').click()")
+        self.browser.next_frame()
+        self.assertEqual(self.js("views[0].diagram.lanes[0].name"), "n1")
         self.assertRegex("\n".join(self.texts(".request td")), "(?m)^Request.*n1.*n4.*down$")
         rows = self.js("[0, 1, 2].map(row => views[0].strips[2].describe(3.4e9, 40 + 28 * row))")
         # The crashed endpoint has two further remarks: its band, and the balancer's verdict on it.
         self.assertEqual([row.count(", ") for row in rows], [0, 0, 2])
         band = self.js("views[0].run.bands[4].items.find(band => band.name === 'down').label")
-        self.assertRegex(rows[2], rf"^n4\D+0\D*, {re.escape(band)}, ")
+        self.assertRegex(rows[2], rf"/n4\D+0\D*, {re.escape(band)}, ")
         reds = self.js("""[0, 1, 2, 3, 4].map(row => { const { pen, strips } = views[0].diagram;
           return pen.context.getImageData(pen.x(3.28e9), strips[2].top + 45 + 28 * row, 1, 1)
             .data[0]; })""")
@@ -296,6 +303,17 @@ class Pages(PageCase):
                    if count]
         self.assertEqual(self.js("document.querySelector('.checks details').lastChild.data"),
                          ", ".join(decided))
+
+    def test_a_split_vote_follows_the_fault_that_caused_it(self):
+        self.show(SCENARIOS / "guide/split_vote.json")
+        self.assertIn("2:2", self.texts("h1")[0])
+        scenes = self.js("views[0].opening.scenes.map(({ node, time }) => [node, time / 1e6])")
+        self.assertEqual([node for node, _ in scenes[:4]], ["", "n1", "n4", ""])
+        self.assertEqual([time for _, time in scenes[:3]], [100] * 3)
+        self.assertRegex(self.texts(".scene")[3], r"2:2n1\D+n2\D+n1; n3\D+n4\D+n4")
+        self.assertEqual(self.js("[...document.querySelectorAll('nav button')].filter(each => "
+                                 "each.checkVisibility()).map(each => each.lastChild.textContent)"),
+                         list("kjl+-"))
 
     def test_the_page_says_what_it_lacks(self):
         self.show(DUEL, "--trace=facts")
