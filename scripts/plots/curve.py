@@ -84,15 +84,15 @@ def legend(fig, axes, lines):
     fig.get_layout_engine().set(rect=(0, bottom, 1, 1 - bottom))
 
 
-def picture(results, wanted=None):
+def picture(results, wanted=None, narrow=False):
     summary = results.curve
     lines = [line for line in summary.get("lines", []) if line["capacity"]]
     if not lines:
         raise NoData("curve: takes the results of `ballast curve`, with a load that was sustained")
     names = list(dict.fromkeys([*(wanted or results.asked), "throughput"]))
-    rows = -(-len(names) // 3)
-    fig, grid = style.figure(rows, -(-len(names) // rows), squeeze=False,
-                             figsize=(11, 1.2 + 3.2 * rows))
+    rows = len(names) if narrow else -(-len(names) // 3)
+    size = (style.PHONE_INCHES, 2 + 2.3 * rows) if narrow else (11, 1.2 + 3.2 * rows)
+    fig, grid = style.figure(rows, -(-len(names) // rows), squeeze=False, figsize=size)
     for ax, name in zip(grid.flat, names):
         draw_panel(ax, summary, lines, name)
     for ax in grid.flat[len(names):]:

@@ -23,6 +23,7 @@ MARKERS = ["o", "s", "^", "D", "v", "P", "X", "*"]
 MAX_LINES = len(COLOURS)
 LATENCY = "latency; failed requests count as their timeout"
 LATENCY_UPWARDS = LATENCY.replace(" count", "\ncount")  # beside an axis there is less room
+PHONE_INCHES = 4.2  # At this width, the text of a picture stays legible on a phone.
 DRAWN_BY = "ballast plot"
 FORMATS = {  # The metadata name the creator, and leave out the date.
     "png": {"Software": DRAWN_BY},

@@ -9,16 +9,31 @@ function resultPicture(path) {
   const picture = Object.assign(element("img"), { src: path, alt: "The tables as a picture" });
   picture.onerror = () =>
     picture.replaceWith(element("p.muted", "For a picture, run ballast plot on this folder."));
-  return element("div.scrolls", picture);
+  // Only a curve is also drawn for phones. Any other picture scrolls sideways there.
+  if (!path.endsWith("curve.svg")) return element("div.scrolls", picture);
+  const forPhones = Object.assign(element("source"),
+    { media: "(max-width: 600px)", srcset: path.replace(/\.svg$/, "-narrow.svg") });
+  return element("picture", forPhones, picture);
+}
+
+// The first table answers the question. Those with a title hold its details.
+function resultTable({ title, rows: [headings, ...rows], footnotes }, index) {
+  if (!headings) return null;
+  const content = [table("rows.grid", headings, rows),
+    footnotes.map((text) => element("p.muted", text))];
+  return title && index > 0 ? element("details.table", element("summary", title), content)
+    : [title && element("h2", title), content];
 }
 
 export function resultPanel({ result, tables, explanation, picture }) {
+  const explained = explanation.map((text) => element(text[0] === " " ? "p.item" : "p", text));
+  // A list would push the picture off the screen.
+  const isList = Boolean(picture) && explanation.some((text) => text[0] === " ");
+  const [answer, ...details] = tables.map(resultTable);
   return [
     element("p", element("b", result.scenario), element("span.muted", ` · ${result.method}`)),
-    element("h1", result.headline), explanation.map((text) => element("p", text)),
+    element("h1", result.headline), !isList && explained,
     [...result.warnings, ...result.notes].map((note) => element("p.note", note.message)),
     picture && resultPicture(picture), drawings.map((draw) => draw(result)),
-    tables.map(({ title, rows: [headings, ...rows], footnotes }) => headings && [
-      title && element("h2", title), table("rows.grid", headings, rows),
-      footnotes.map((text) => element("p.muted", text))])];
+    answer, isList && explained, details];
 }
