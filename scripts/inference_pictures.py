@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the pictures of scenarios/guide/inference.md; `scripts/update` copies them there."""
+"""Draws the pictures of the guide's page on inference; `scripts/update` copies them there."""
 import argparse
 import importlib.util
 import json

@@ -12,7 +12,7 @@ list(FILTER embedded EXCLUDE REGEX "__pycache__|/README[.]md$")
 list(TRANSFORM embedded PREPEND sim/)
 file(GLOB plots CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
   ${PROJECT_SOURCE_DIR}/scripts/plots/*.py)
-list(APPEND embedded ${plots} scenarios/guide/glossary.md)
+list(APPEND embedded ${plots} scenarios/guide/reference/glossary.md)
 list(SORT embedded)
 include(cmake/origin.cmake)
 ballast_action_of(action ${PROJECT_SOURCE_DIR})

@@ -313,7 +313,7 @@ endforeach()
 # --- Documents: their commands print what they show -----------------------------------------------
 
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
-  ../README.md ../scenarios/guide/*.md ../results/*.md cli/wording/*.md)
+  ../README.md ../scenarios/guide/*/*.md ../results/*.md cli/wording/*.md)
 foreach(file IN LISTS files)
   file(STRINGS ../${file} has_blocks REGEX "^```(console|json)")
   ballast_marker(words ../${file})

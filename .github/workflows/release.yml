@@ -24,9 +24,10 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but CMakeLists.txt says $version."
             exit 1
           fi
-          sed -n "/^## $version\$/,/^## /{/^## /!p}" scenarios/guide/changelog.md >notes.md
+          sed -n "/^## $version\$/,/^## /{/^## /!p}" \
+            scenarios/guide/reference/changelog.md >notes.md
           if [[ ! -s notes.md ]]; then
-            echo "::error::scenarios/guide/changelog.md has no section $version."
+            echo "::error::scenarios/guide/reference/changelog.md has no section $version."
             exit 1
           fi
       - name: Build, and test the packages

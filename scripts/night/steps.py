@@ -261,12 +261,12 @@ def diagnosis(night, job):
 
 @step(10 * MINUTE)
 def routers(night, job):
-    """the pictures and console blocks of scenarios/guide/inference.md"""
+    """the pictures and console blocks of scenarios/guide/explanation/inference.md"""
     install(job, "--plot")
     job.run("scripts/inference_pictures.py", "--ballast", night.ballast,
             "--out", night.out / "routers")
     job.run("python3", "tests/scenarios/run_blocks.py", night.ballast,
-            "scenarios/guide/inference.md")
+            "scenarios/guide/explanation/inference.md")
 
 
 @step(20 * MINUTE)

@@ -1,7 +1,7 @@
 // The kinds of error that a program can tell apart, whatever their wording.
 //
 // Scripts of users compare these names, so a name never changes. A new code also needs a row in
-// scenarios/guide/results.md.
+// scenarios/guide/reference/results.md.
 #pragma once
 
 #include <array>

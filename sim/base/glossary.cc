@@ -8,7 +8,7 @@ namespace {
 
 // Returns the lines of the page. An indented line is joined to the one before it.
 std::vector<std::string> glossary_lines() {
-  std::string_view text = embedded_files("scenarios/guide/glossary.md").front().text;
+  std::string_view text = embedded_files("scenarios/guide/reference/glossary.md").front().text;
   std::vector<std::string> lines;
   while (!text.empty()) {
     const std::string_view line = take_line(text);

@@ -1,4 +1,5 @@
-// The tables of a run whose services call each other. scenarios/guide/services.md defines them.
+// The tables of a run whose services call each other. scenarios/guide/how-to/services.md defines
+// them.
 #pragma once
 
 #include <vector>

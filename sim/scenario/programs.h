@@ -1,5 +1,5 @@
-// The groups of a scenario that programs run; see scenarios/guide/other-languages.md. This is all
-// that the core knows of programs. An extension starts them and talks to them.
+// The groups of a scenario that programs run; see scenarios/guide/reference/protocol.md. This is
+// all that the core knows of programs. An extension starts them and talks to them.
 #pragma once
 
 #include <memory>

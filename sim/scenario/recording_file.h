@@ -1,5 +1,5 @@
-// Reads the requests of a CSV file or an access log; scenarios/guide/scenario-file.md has the
-// rules.
+// Reads the requests of a CSV file or an access log; scenarios/guide/reference/scenario-rules.md
+// has the rules.
 #pragma once
 
 #include <optional>

@@ -57,6 +57,6 @@ def test_the_guide_lists_every_code():
     header = (ROOT / "sim/base/error_code.h").read_text()
     codes = re.findall(r"(?m)^  (\w+),", header)
     assert codes and codes == re.findall(r'"(\w+)"', header)
-    guide = (ROOT / "scenarios/guide/results.md").read_text()
+    guide = (ROOT / "scenarios/guide/reference/results.md").read_text()
     section = guide.split("\n## Errors as JSON\n")[1].split("\n## ")[0]
     assert re.findall(r"(?m)^\| `(\w+)` \|", section) == codes

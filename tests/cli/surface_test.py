@@ -38,10 +38,10 @@ class Help(Case):
 
     @pytest.mark.needs("balancing")
     def test_the_reference_is_what_the_program_prints(self):
-        pages = list((ROOT / "scenarios/guide/reference").glob("*.md"))
+        pages = {path: found[1] for path in (ROOT / "scenarios/guide/reference").glob("*.md")
+                 if (found := re.search(r"`ballast ([a-z ]*--markdown)`", path.read_text()))}
         self.assertGreater(len(pages), 6)
-        for path in pages:
-            command = re.search(r"`ballast (.*?--markdown)`", path.read_text())[1]
+        for path, command in pages.items():
             printed = ballast(*command.split()).stdout
             self.assertTrue(path.read_text(encoding="utf-8") == printed,
                             f"{path} is outdated; run scripts/update reference")

@@ -70,7 +70,7 @@ class Release(unittest.TestCase):
     def test_the_tutorials(self):
         runner = shutil.copy(ROOT / "tests/scenarios/run_blocks.py", self.folder)
         self.succeed("python3", runner, "--installed", self.prefix / "bin/ballast",
-                     *(self.documents / "scenarios/guide" / name for name in TUTORIALS))
+                     *(self.documents / "scenarios/guide/tutorials" / name for name in TUTORIALS))
 
     def test_the_workflow_installs_the_archive_and_always_publishes_junit(self):
         home = self.user.home
@@ -137,10 +137,11 @@ class Release(unittest.TestCase):
 
     def test_the_change_log_and_the_installation_name_this_version(self):
         guide = self.documents / "scenarios/guide"
-        self.assertIn(f"\n## {self.version}\n", (guide / "changelog.md").read_text("utf-8"))
+        self.assertIn(f"\n## {self.version}\n",
+                      (guide / "reference/changelog.md").read_text("utf-8"))
         for name in (f"{self.prefix.name}.tar.gz", self.deb.name):
             self.assertIn(re.sub("x86_64.*|a(arch|md|rm)64.*", "", name),
-                          (guide / "install.md").read_text("utf-8"))
+                          (guide / "how-to/install.md").read_text("utf-8"))
 
     @on_debian_12
     def test_the_notices(self):

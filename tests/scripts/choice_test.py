@@ -80,7 +80,7 @@ class Choice(simulator.Case):
         listed = simulator.call("ctest", "--test-dir", "build/release/tests", "-N").stdout
         # The step `routers` of the night runs this page.
         chosen = [*self.chosen(), *self.chosen("--long"), *self.chosen("--small"),
-                  "scenarios/guide/inference.md"]
+                  "scenarios/guide/explanation/inference.md"]
         self.assertCountEqual(chosen, re.findall(r"Test +#\d+: (\S+)", listed))
 
     def test_an_unknown_area_or_commit_is_refused(self):

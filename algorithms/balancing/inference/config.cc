@@ -3,8 +3,9 @@
 namespace ballast::balancing {
 namespace {
 
-// scenarios/guide/inference.md says which costs are fitted to vLLM, and how the others are derived.
-// The blocks, of 16 tokens, are those of BLIS (github.com/inference-sim/inference-sim).
+// scenarios/guide/explanation/inference.md says which costs are fitted to vLLM, and how the others
+// are derived. The blocks, of 16 tokens, are those of BLIS
+// (github.com/inference-sim/inference-sim).
 //
 // A transfer sends layers * KV heads * 128 dimensions * 4 bytes for each token, at 50 bytes per ns.
 constexpr Hardware presets[] = {

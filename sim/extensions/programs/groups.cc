@@ -428,7 +428,7 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
   std::vector<FieldInfo> all{
       FieldInfo::optional("program", type_info<std::string>(),
                           "In place of an algorithm: the command that starts a program in any "
-                          "language; see scenarios/guide/other-languages.md."),
+                          "language; see scenarios/guide/how-to/other-languages.md."),
       FieldInfo::optional("directory", type_info<std::string>(),
                           "The program's working directory, relative to the scenario's file; "
                           "\"$PWD/node\" is relative to where Ballast is started.",
@@ -451,7 +451,7 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           "false"),
       FieldInfo::optional("server", type_info<std::string>(),
                           "In place of an algorithm: the command of an unmodified server, such as "
-                          "your own service or etcd; see scenarios/guide/servers.md.")};
+                          "your own service or etcd; see scenarios/guide/tutorials/servers.md.")};
   std::ranges::copy(type_info<external::ServerSpec>().fields, std::back_inserter(all));
   return all;
 }

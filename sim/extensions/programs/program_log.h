@@ -1,4 +1,4 @@
-// The log of the exchanges with programs; see scenarios/guide/other-languages.md.
+// The log of the exchanges with programs; see scenarios/guide/reference/protocol.md.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,5 @@
 // The trace of a run as JSON Lines: one record for each occurrence, in order, each with the event
-// that caused it. scenarios/guide/results.md documents the fields.
+// that caused it. scenarios/guide/reference/results.md documents the fields.
 #pragma once
 
 #include <cstdint>

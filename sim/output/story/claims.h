@@ -1,5 +1,5 @@
 // States what a step of a story says as data, so that a test can check it against the trace.
-// scenarios/guide/results.md lists the kinds of claims.
+// scenarios/guide/reference/results.md lists the kinds of claims.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-"""Speaks protocol 1 (scenarios/guide/other-languages.md) for the programs of the benchmark."""
+"""Speaks protocol 1 (scenarios/guide/reference/protocol.md) for the programs of the benchmark."""
 import json
 import sys
 

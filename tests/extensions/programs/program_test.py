@@ -1,4 +1,4 @@
-"""Programs as algorithms: scenarios/guide/other-languages.md."""
+"""Programs as algorithms: scenarios/guide/reference/protocol.md."""
 import json
 import os
 import pathlib

@@ -25,7 +25,7 @@ class Schema(Case):
 
     def test_right_lines(self):
         VALIDATOR.check_schema(SCHEMA)
-        self.accepts((ROOT / "scenarios/guide/other-languages.md").read_text())
+        self.accepts((ROOT / "scenarios/guide/reference/protocol.md").read_text())
         self.service(operations=("write", "work"), faults=CRASHES[:1], duration="500ms", nodes={
             "front": {"program": SERVICE, "members": ["back"]},
             "back": {"algorithm": "endpoint", "config": {"service": "1ms"}}})

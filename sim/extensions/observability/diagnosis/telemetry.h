@@ -16,7 +16,8 @@
 
 namespace ballast::diagnosis {
 
-// scenarios/guide/diagnosis.md defines each signal and names its counterpart in production.
+// scenarios/guide/explanation/diagnosis.md defines each signal and names its counterpart in
+// production.
 BALLAST_ENUM(Signal, down, restarts, campaigns, load, clock_step, flush_time, upstream_time,
              upstream_errors, transit_time, lost, duplicated, rejected, cpu_busy, nic_busy,
              disk_busy, queue_time, open_calls, retries, new_calls, blocked_share);

@@ -1,5 +1,5 @@
-// Tells the programs and libraries on this machine from data. scenarios/guide/servers.md states the
-// rule for users.
+// Tells the programs and libraries on this machine from data. scenarios/guide/tutorials/servers.md
+// states the rule for users.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The "config" of a group of Maelstrom nodes; see scenarios/guide/other-languages.md.
+// The "config" of a group of Maelstrom nodes; see scenarios/guide/how-to/maelstrom.md.
 #pragma once
 
 #include <any>
