@@ -15,18 +15,72 @@ markdown_extensions:
   - toc: { permalink: true }
 nav:
   - README.md
-  - Start: [install.md, 1-replay.md, 2-sweep-in-ci.md, 3-curves.md, servers.md,
-      what-results-prove.md]
-  - Common questions: [lose-a-region.md, choose-a-policy.md, safe-retries.md, services.md,
-      rolling-restart.md, rolling-upgrade.md, choose-timeouts.md, three-or-five.md,
-      figure-for-a-paper.md]
-  - Describe your system: [scenario-file.md, zones.md, faults.md, checks.md, consensus.md]
-  - Find bugs: [sweeps.md, failures.md, page.md]
-  - Test your own code: [other-languages.md, your-own-raft.md, cpp.md]
-  - Plan for load: [curves.md, balancing.md, proxies.md, load-effects.md, inference.md]
-  - Build a platform: [detection.md, replication.md, sharding.md, locks.md, recovery.md]
-  - Operate it: [monitoring.md, tracing.md, diagnosis.md, platform.md]
-  - Take results elsewhere: [results.md, exports.md]
-  - Reference: [glossary.md, reference/commands.md, reference/keys.md, reference/algorithms.md,
-      reference/faults.md, reference/checks.md, reference/metrics.md, reference/policies.md,
-      changelog.md]
+  - Tutorials:
+      - tutorials/1-replay.md
+      - tutorials/2-sweep-in-ci.md
+      - tutorials/3-curves.md
+      - tutorials/servers.md
+      - tutorials/your-own-raft.md
+  - How to:
+      - how-to/install.md
+      - how-to/lose-a-region.md
+      - how-to/choose-a-policy.md
+      - how-to/choose-timeouts.md
+      - how-to/three-or-five.md
+      - how-to/safe-retries.md
+      - how-to/services.md
+      - how-to/rolling-restart.md
+      - how-to/rolling-upgrade.md
+      - how-to/what-to-buy.md
+      - how-to/other-languages.md
+      - how-to/cpp.md
+      - how-to/threads.md
+      - how-to/maelstrom.md
+      - how-to/own-policy.md
+      - how-to/proxies.md
+      - how-to/check-a-history.md
+      - how-to/ci.md
+      - how-to/failures.md
+      - how-to/page.md
+      - how-to/figure-for-a-paper.md
+      - how-to/exports.md
+  - Explanation:
+      - explanation/scenario-file.md
+      - explanation/faults.md
+      - explanation/checks.md
+      - explanation/sweeps.md
+      - explanation/curves.md
+      - explanation/what-results-prove.md
+      - explanation/consensus.md
+      - explanation/zones.md
+      - explanation/balancing.md
+      - explanation/load-effects.md
+      - explanation/inference.md
+      - explanation/detection.md
+      - explanation/replication.md
+      - explanation/sharding.md
+      - explanation/locks.md
+      - explanation/recovery.md
+      - explanation/monitoring.md
+      - explanation/tracing.md
+      - explanation/diagnosis.md
+      - explanation/platform.md
+  - Reference:
+      - reference/glossary.md
+      - reference/commands.md
+      - reference/keys.md
+      - reference/algorithms.md
+      - reference/faults.md
+      - reference/checks.md
+      - reference/metrics.md
+      - reference/policies.md
+      - reference/scenario-rules.md
+      - reference/fault-rules.md
+      - reference/check-rules.md
+      - reference/sweep-rules.md
+      - reference/curve-rules.md
+      - reference/host.md
+      - reference/protocol.md
+      - reference/results.md
+      - reference/changelog.md
+      - reference/stability.md
