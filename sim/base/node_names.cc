@@ -17,6 +17,7 @@ void NodeNames::add_group(std::string name, std::uint32_t count) {
 }
 
 std::string NodeNames::label(NodeId node) const {
+  if (groups_.empty()) return to_text(node);  // Without a scenario, no node is known as a client.
   if (groups_.size() < 2 || !node || node.value > servers()) return id(node);
   const auto group = std::ranges::lower_bound(groups_, node.value, {}, &NamedGroup::last_node);
   return visible(group->name) + "/" + id(node);

@@ -52,8 +52,8 @@ bool is_judged(const ClientOperation& op, history::Model model) {
 // Converts operations for the checker: interns their values, and numbers their keys and sessions.
 class Converter {
  public:
-  Converter(history::Values& values, history::Model model, std::uint32_t servers)
-      : values_(values), model_(model), servers_(servers) {}
+  Converter(history::Values& values, history::Model model, const NodeNames& names)
+      : values_(values), model_(model), names_(names) {}
 
   history::RecordedOperation convert(const ClientOperation& seen) {
     history::RecordedOperation op;
@@ -97,7 +97,7 @@ class Converter {
     const std::uint32_t session = sessions_.insert(request.client.value, request.session, fresh);
     if (session == fresh) {
       const Sentence name("session {} of {}", request.session, request.client);
-      owners_.push_back(values_.text(name.text(servers_)));
+      owners_.push_back(values_.text(name.brief(names_)));
     }
     return owners_[session];
   }
@@ -137,7 +137,7 @@ class Converter {
 
   history::Values& values_;
   history::Model model_;
-  std::uint32_t servers_;
+  NodeNames names_;
   history::WordTable keys_;
   history::PairTable sessions_;
   std::vector<history::Word> owners_;  // by session
@@ -146,12 +146,12 @@ class Converter {
 // Builds the history that the checker reads, and knows the nodes behind its operations.
 class RunHistory final : public history::Participants {
  public:
-  RunHistory(std::deque<ClientOperation> operations, history::Model model, std::uint32_t servers,
+  RunHistory(std::deque<ClientOperation> operations, history::Model model, const NodeNames& names,
              std::span<const Downtime> downtimes, history::History& history)
       : Participants(history),
         history_(history),
-        converter_(history_.values, model, servers),
-        servers_(servers),
+        converter_(history_.values, model, names),
+        names_(names),
         downtimes_(downtimes) {
     history_.operations.reserve(operations.size());
     origins_.reserve(operations.size());
@@ -206,11 +206,11 @@ class RunHistory final : public history::Participants {
     history_.operations.back().line = static_cast<std::uint32_t>(origins_.size());
     succeeded_ += seen.succeeded();
   }
-  std::string name(NodeId node) const { return Sentence("{}", node).text(servers_); }
+  std::string name(NodeId node) const { return names_.label(node); }
 
   history::History& history_;
   Converter converter_;
-  std::uint32_t servers_;
+  NodeNames names_;
   std::span<const Downtime> downtimes_;
   std::uint64_t succeeded_ = 0;
   std::vector<Origin> origins_;                                 // in the order of the input
@@ -271,7 +271,7 @@ class Lookahead {
 // Applies operations to their objects, in an order that claims to be a linearization.
 class Linearization {
  public:
-  explicit Linearization(history::Model model) : model_(model), converter_(values_, model, 0) {}
+  explicit Linearization(history::Model model) : model_(model), converter_(values_, model, {}) {}
 
   // Returns false if the operation contradicts real time or the model at this point. An operation
   // of unknown outcome that the model refuses has no effect.
@@ -391,10 +391,11 @@ std::optional<LinearizabilityResult> check_in_log_order(
 
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                          std::uint64_t budget, history::Model model,
-                                         std::uint32_t servers, std::span<const Downtime> downtimes,
+                                         const NodeNames& names,
+                                         std::span<const Downtime> downtimes,
                                          const volatile int* interrupted) {
   history::History history;
-  const RunHistory recorded(std::move(operations), model, servers, downtimes, history);
+  const RunHistory recorded(std::move(operations), model, names, downtimes, history);
   history::LinearizabilityCheck::Limits limits;
   limits.nodes = budget;
   history::LinearizabilityCheck check(history, model, limits);
@@ -424,7 +425,7 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
 
 LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
                                         std::string_view promise, std::uint64_t budget,
-                                        history::Model model, std::uint32_t servers) {
+                                        history::Model model, const NodeNames& names) {
   LinearizabilityResult result;
   result.answer = Linearizability::unknown;
   std::optional<history::WantedConsistency> wanted = history::parse_consistency(promise);
@@ -435,7 +436,7 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
   }
   wanted->writes = history::WriteOrder::any;  // no weaker model promises the order of real time
   history::History history;
-  const RunHistory recorded(std::move(operations), model, servers, {}, history);
+  const RunHistory recorded(std::move(operations), model, names, {}, history);
   const auto verdict = history::judge_consistency(history, model, *wanted, {.nodes = budget});
   result.succeeded = recorded.succeeded();
   if (verdict.answer == history::Holds::yes) {

@@ -49,20 +49,19 @@ std::optional<LinearizabilityResult> check_in_log_order(
 // `budget` limits the configurations that the search visits for one key. All keys together get
 // three times as many, or some 200 for each operation. The function frees the
 // operations as it reads them, because a long run has no memory for a second copy.
-// `servers` names clients and servers as Sentence::text does.
 // A long search ends as `unknown` when *interrupted is not 0.
 // Ignores the operations that failed, and those that the model does not define.
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                          std::uint64_t budget,
                                          history::Model model = history::Model::cas_register,
-                                         std::uint32_t servers = ~std::uint32_t{0},
+                                         const NodeNames& names = {},
                                          std::span<const Downtime> downtimes = {},
                                          const volatile int* interrupted = nullptr);
 
 // The same for a weaker model, named as in Support::consistency. Each session is a process.
 LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
                                         std::string_view promise, std::uint64_t budget,
-                                        history::Model model, std::uint32_t servers);
+                                        history::Model model, const NodeNames& names);
 
 // Whether the first of these codes of anomalies says all that the second says, and more. A lost
 // write does not count as a sharper stale read: removing the reads that refute a loss proves none.

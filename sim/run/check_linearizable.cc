@@ -260,10 +260,10 @@ class LinearizableCheck final : public RunCheck {
   }
   LinearizabilityResult search_for_valid_order(const Store& store, Operations operations,
                                                std::uint64_t budget) const {
-    const std::uint32_t servers = run_.scenario.server_count();
+    const NodeNames names = run_.scenario.node_names();
     if (promises_weaker_model(store))
-      return check_consistency(std::move(operations), store.promise, budget, model_, servers);
-    return check_linearizable(std::move(operations), budget, model_, servers,
+      return check_consistency(std::move(operations), store.promise, budget, model_, names);
+    return check_linearizable(std::move(operations), budget, model_, names,
                               run_.observer.downtimes(), run_.options.interrupted);
   }
 

@@ -1,6 +1,7 @@
 #include "sim/scenario/cross_validation.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "sim/base/similar_names.h"
@@ -372,6 +373,7 @@ class CrossValidator {
       if (by_role && part.role == Role::balancer && is_group(name_of(Role::balancer))) {
         part.group = name_of(Role::balancer);
       }
+      resolve_label(part);
       if (!part.node && is_node_word(part.group)) {
         const auto number = static_cast<std::uint32_t>(
             std::min<unsigned long>(std::stoul("0" + part.group.substr(1, 8)), 99'999'999));
@@ -548,6 +550,18 @@ class CrossValidator {
     }
     check_group("client", scenario_.client_count(), /*may_show_log=*/false,
                 /*may_have_leader=*/false);
+  }
+
+  // A target may be pasted from the output, which names a node with its group: "db/n5".
+  void resolve_label(Selector::Part& part) const {
+    const std::size_t slash = part.group.rfind("/n");
+    if (slash == std::string::npos || is_group(part.group) || is_zone(part.group)) return;
+    NodeId node;
+    std::from_chars(part.group.data() + slash + 2, part.group.data() + part.group.size(),
+                    node.value);
+    if (scenario_.node_names().label(node) != part.group) return;
+    part.node = node;
+    part.group.clear();
   }
 
   void check_one_node(const Fault& fault, const Selector& selector) {

@@ -33,7 +33,10 @@ ClientOperation ending(ClientOperation o, Completion outcome, std::int64_t ms) {
 struct Headlines {
   std::string anomaly(const std::deque<ClientOperation>& operations,
                       Model model = Model::cas_register, const std::vector<Downtime>& down = {}) {
-    const LinearizabilityResult result = check_linearizable(operations, 100'000, model, 3, down);
+    NodeNames names;
+    names.add_group("server", 3);
+    const LinearizabilityResult result =
+        check_linearizable(operations, 100'000, model, names, down);
     for (const ClientOperation& o : operations) {
       texts += Sentence("  {}: {} to {}, {} {} -> {} {}\n", o.invoked, o.request.client, o.server,
                         o.operation, o.value, o.outcome, o.result)

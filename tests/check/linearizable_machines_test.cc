@@ -217,8 +217,10 @@ TEST_CASE("a model knows exactly what the machine of its name serves") {
 TEST_CASE("a violation names the holder of a lock as a client") {
   const Operations both{seen(Operation::acquire, 0, 1, 0, 1, 1),
                         seen(Operation::acquire, 0, 2, 2, 3, 2)};
+  NodeNames names;
+  names.add_group("server", 7);
   const std::string why =
-      check_linearizable(both, 1000, history::Model::fenced_lock, 7).explanation;
+      check_linearizable(both, 1000, history::Model::fenced_lock, names).explanation;
   CHECK(figures_in(why).include("session 1, c2, token 1"));
 }
 

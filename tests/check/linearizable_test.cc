@@ -260,7 +260,7 @@ TEST_CASE("the search in a counter's history counts all its work, and can be int
         all.back().key = key;
       }
     }
-    return check_linearizable(all, steps, history::Model::counter, 1, {}, &interrupted);
+    return check_linearizable(all, steps, history::Model::counter, {}, {}, &interrupted);
   };
   CHECK(search(1, budget, 0).answer == Linearizability::no);
   const auto interrupted = search(1, budget, 1);

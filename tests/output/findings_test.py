@@ -51,6 +51,10 @@ class Findings(Case):
     def test_a_sentence_names_the_group_and_its_values_do_not(self):
         self.tell("guide/uneven")
         self.assertIn("slow/" + self.find("speeds_differ")["slowest"], self.shown)
+        self.tell("guide/uneven", faults=[{"at": "19s", "crash": "slow/n9"}])
+        self.assertEqual([each["node"] for each in self.lines("trace.jsonl")
+                          if each.get("what") == "crashed"], ["n9"])
+        self.play(shipped("guide/uneven"), 65, faults=[{"at": "1s", "crash": "fast/n9"}])
 
     def test_the_leaders_and_the_outage_between_them(self):
         # An outage begins with a request, so frequent requests make it as long as the gap.

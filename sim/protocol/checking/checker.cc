@@ -39,7 +39,7 @@ void Checker::raise(const StatedFact& heard, std::string_view code, const Senten
 }
 
 void Checker::undecided(NoteCode code, const Sentence& why) const {
-  if (!decisions_->why_undecided) decisions_->why_undecided = Note(code, why.text());
+  if (!decisions_->why_undecided) decisions_->why_undecided = Note(code, why.brief({}));
 }
 
 std::span<const CheckInfo> checks() { return all_checks(); }
