@@ -112,13 +112,14 @@ class SplitVoteNarrator final : public Narrator {
     terms_[{group_of_[heard.node], elected.term}].has_winner = true;
   }
   void on(const VoteGranted& vote, const StatedFact& heard) {
+    const Voters& voters = voters_of(heard.node);
+    if (std::ranges::count(voters.members(), vote.candidate) == 0) return;  // A program may err.
     TermVotes& term = terms_[{group_of_[heard.node], vote.term}];
     if (std::ranges::count(term.voters, heard.node) > 0) return;
     if (term.voters.empty()) term.began = heard.at;
     std::vector<NodeId>& supporters = term.supporters[vote.candidate];
     for (std::vector<NodeId>* nodes : {&term.voters, &supporters})
       nodes->insert(std::ranges::lower_bound(*nodes, heard.node), heard.node);
-    const Voters& voters = voters_of(heard.node);
     term.has_winner |= voters.is_quorum(Phase::one, supporters, vote.candidate);
     term.has_quorum_voted |= voters.is_quorum(Phase::one, term.voters, vote.candidate);
   }
@@ -139,8 +140,8 @@ class SplitVoteNarrator final : public Narrator {
       votes.push_back(supporters.size());
       score = joined({score, std::to_string(supporters.size())}, ":");
     }
-    Sentence words("The vote of term {} was split {} between {}, so nobody won", key.second, score,
-                   candidates);
+    Sentence words("At {}, the vote of term {} was split {} between {}, so nobody won", first.began,
+                   key.second, score, candidates);
     if (splits.size() > 1)
       words += Sentence("; {} ended likewise", counted(splits.size() - 1, "more term"));
     findings.add("split_vote", words)

@@ -294,9 +294,13 @@ class Runner final : public RunExtension {
     report_metrics(context(), service_metrics_);
     if (options_.recorder != nullptr) {
       const NodeNames names = scenario_.node_names();
-      const auto to_findings = std::back_inserter(outcome_.findings);
-      std::ranges::move(election_findings(observer_.leaders(), names), to_findings);
-      std::ranges::move(observer_.checks().findings(world_.now(), names), to_findings);
+      std::vector<Note> findings = election_findings(observer_.leaders(), names);
+      std::ranges::move(observer_.checks().findings(world_.now(), names),
+                        std::back_inserter(findings));
+      // A split vote is told before the election that settles it.
+      std::ranges::stable_partition(findings,
+                                    [](const Note& each) { return each.code == "split_vote"; });
+      std::ranges::move(findings, std::back_inserter(outcome_.findings));
     }
     if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);

@@ -87,10 +87,25 @@ bool has_safety_result(const RunOutcome& outcome) {
   });
 }
 
-bool has_judged_elections(const RunOutcome& outcome) {
-  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
-    return tally.decided > 0 && tally.property == "election_safety";
-  });
+// Bounds and scripted messages may concern the election at the boot, whereas a later fault cannot.
+bool stages_first_election(const Scenario& scenario) {
+  return !scenario.network.messages.empty() ||
+         (scenario.expect && !scenario.expect->bounds.empty());
+}
+
+// Whether the checks have judged an election that the scenario has staged.
+bool has_judged_elections(const Scenario& scenario, const RunOutcome& outcome) {
+  Time staged_from = stages_first_election(scenario) ? Time{} : Time::max();
+  for (const FaultRecord& each : outcome.faults) {
+    if (each.fired) staged_from = std::min(staged_from, each.fault.at);
+  }
+  const auto is_staged = [&](const Tenure& each) {
+    return !each.is_renewal && each.from >= staged_from;
+  };
+  return std::ranges::any_of(outcome.leaders.tenures(), is_staged) &&
+         std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
+           return tally.decided > 0 && tally.property == "election_safety";
+         });
 }
 
 // Explains why a run without clients proves nothing. A scenario that needs no clients must be about
@@ -101,7 +116,7 @@ std::optional<Note> why_idle_without_workload(const Scenario& scenario, const Ru
     return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.selects_safety_checks()) {
-    if (elections_only_note(scenario) && has_judged_elections(outcome)) return {};
+    if (elections_only_note(scenario) && has_judged_elections(scenario, outcome)) return {};
     return Note("no_workload",
                 "no client sent a request: add a \"workload\" or, to judge elections alone, "
                 "\"check\": [\"election_safety\"]");
@@ -236,9 +251,7 @@ void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
 }  // namespace
 
 std::optional<Note> elections_only_note(const Scenario& scenario) {
-  const bool has_bounds = scenario.expect && !scenario.expect->bounds.empty();
-  const bool is_staged =
-      !scenario.faults.empty() || !scenario.network.messages.empty() || has_bounds;
+  const bool is_staged = !scenario.faults.empty() || stages_first_election(scenario);
   if (scenario.workload || scenario.has_random_faults || !is_staged || !serves_clients(scenario) ||
       scenario.check.selects_safety_checks())
     return {};

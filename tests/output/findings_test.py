@@ -43,6 +43,12 @@ class Findings(Case):
                     if each["code"] == "split_vote"]
             self.assertEqual(told, [(split[0], len(split))] if split else [])
 
+    def test_without_a_workload_a_fault_must_lead_to_an_election(self):
+        idle = {"duration": "3s", "nodes": {"db": {"count": 3, "algorithm": "raft"}}}
+        for target, code in (("all", 2), ("follower", 2), ("leader", 0)):
+            self.sweep(idle, 3, code, faults=[{"at": "1s", "crash": target}])
+        self.assertIn("elections_only", codes_of(self.summary()["reservations"]))
+
     def test_a_vote_that_is_still_open_is_not_split(self):
         self.tell("guide/split_vote", code=2, duration="105ms", faults=[
             {"at": "100ms", "fire_timer": {"nodes": [1, 2, 3], "timer": "election"}}])

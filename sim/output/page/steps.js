@@ -235,7 +235,6 @@ function splitVoteSteps(run) {
 function milestoneSteps(run, from, to = Infinity) {
   const { trace } = run;
   const split = splitVoteSteps(run).filter(({ time }) => from <= time && time < to);
-  if (split.length > 0) return split;
   const pattern = (text) => text.replace(/\d+/g, "");
   const steps = [];
   for (const { record, text } of run.contents.milestones) {
@@ -244,7 +243,10 @@ function milestoneSteps(run, from, to = Infinity) {
     if (trace.time[record] < from || trace.time[record] >= to || isTold) continue;
     steps.push(stepAt(run, record, text, electionDetail(run, record), trace.chain(record, 4)));
   }
-  return steps.slice(0, 4);
+  const isInSplit = ({ record }) =>
+    split.some((step) => trace.event[step.record] === trace.event[record]);
+  return [...split, ...steps.slice(0, 4).filter((step) => !isInSplit(step))]
+    .sort((a, b) => a.record - b.record);
 }
 
 // "term 1 → 2, role follower → candidate"

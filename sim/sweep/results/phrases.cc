@@ -95,6 +95,17 @@ void mention_unstated_decisions(const SweepResult& result, std::vector<Note>& no
   }
 }
 
+// Such a note of a cell becomes a reservation, which even a quiet sweep shows.
+bool limits_verdict(const Note& note) { return note.code == "elections_only"; }
+
+void mention_limits_of_cells(const SweepPlan& plan, std::vector<Note>& notes) {
+  for (const SweepCell& cell : plan.cells) {
+    for (const Note& note : cell.notes) {
+      if (limits_verdict(note) && std::ranges::count(notes, note) == 0) notes.push_back(note);
+    }
+  }
+}
+
 void mention_program_notes(const SweepResult& result, std::vector<Note>& notes) {
   const CellTotals& sum = result.sum();
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
@@ -255,7 +266,9 @@ std::vector<Note> notes_of_cells(const SweepPlan& plan) {
     // Each label takes a pass over all cells, and most cells have no note that needs one.
     notes.push_back({cell.notes.empty() ? "" : cell_label(plan, cell), cell.notes});
   }
-  return distinct_notes(notes);
+  std::vector<Note> distinct = distinct_notes(notes);
+  std::erase_if(distinct, limits_verdict);
+  return distinct;
 }
 
 std::vector<Note> reservations(const SweepResult& result) {
@@ -264,6 +277,7 @@ std::vector<Note> reservations(const SweepResult& result) {
   if (!result.as_expected() &&
       std::ranges::count(result.totals().kinds, Liveness::name, &FailureKind::property) > 0)
     notes.push_back(weaker_liveness_note());
+  mention_limits_of_cells(result.plan(), notes);
   mention_undecided_checks(result, notes);
   mention_unstated_decisions(result, notes);
   mention_program_notes(result, notes);

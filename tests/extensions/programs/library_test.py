@@ -136,3 +136,10 @@ class ShardedStore(simulator.Case):
 
     def test_it_can_refuse_its_options(self):
         self.play(self.scenario(wrong=1), 65, "the option wrong is refused")
+
+    def test_a_vote_for_a_stranger_does_not_end_the_simulator(self):
+        scenario = self.scenario(durable=True)
+        boot = "super().__init__(boot)"
+        (self.folder / "store.py").write_text(
+            SHARDED.replace(boot, f"{boot}; ballast.observe('vote_granted', term=1, candidate=4)"))
+        self.play(scenario, (0, 1))
