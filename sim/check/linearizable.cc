@@ -402,19 +402,23 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
   const auto unknown = [](Sentence why) {
     return LinearizabilityResult{Linearizability::unknown, 0, std::move(why), {}, {}, {}, {}};
   };
+  constexpr std::string_view remedy =
+      "; unanswered requests make it hard, so try a lower rate or a longer timeout";
   while (check.advance(std::uint64_t{1} << 14) && check.answer() != Linearizability::no) {
     if (interrupted != nullptr && *interrupted != 0)
       return unknown("linearizable: the search was interrupted");
     if (budget > 0 && check.nodes() / 3 > std::max(budget, 64 * recorded.succeeded()))
-      return unknown("linearizable: the search budget of all keys together was spent");
+      return unknown("linearizable: the search budget of all keys together was spent" +
+                     std::string(remedy));
   }
   LinearizabilityResult result{check.answer(), recorded.succeeded(), {}, {}, {}, {}, {}};
   if (result.answer == Linearizability::yes) return result;
   for (const history::ObjectVerdict& verdict : check.objects()) {
     if (verdict.answer != result.answer) continue;
     if (result.answer == Linearizability::unknown) {
-      result.sentence = Sentence("linearizable: the search budget of {} steps for key {} was spent",
-                                 with_commas(budget), recorded.key_of(verdict.object));
+      result.sentence =
+          Sentence("linearizable: the search budget of {} steps for key {} was spent{}",
+                   with_commas(budget), recorded.key_of(verdict.object), remedy);
     } else {
       describe_violation(history, recorded, model, verdict, result);
     }

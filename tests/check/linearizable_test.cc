@@ -250,13 +250,14 @@ TEST_CASE("each key is a separate register") {
 }
 
 TEST_CASE("the search in a counter's history counts all its work, and can be interrupted") {
-  // No subset of even numbers has an odd sum.
+  // No subset of even numbers has an odd sum. They are negative, because a counter that only rises
+  // needs no search.
   const auto search = [](std::uint64_t keys, std::uint64_t steps, int interrupted) {
     Operations all;
     for (std::uint64_t key = 0; key < keys; ++key) {
       for (std::int64_t i = 1; i <= 15; ++i) {
-        all.push_back(i < 15 ? op(Operation::add, i, 0, false) : read(209, 20, 30));
-        all.back().value = 2 * i;
+        all.push_back(i < 15 ? op(Operation::add, i, 0, false) : read(-209, 20, 30));
+        all.back().value = -2 * i;
         all.back().key = key;
       }
     }

@@ -286,4 +286,25 @@ TEST_CASE("random reads of positive and negative additions agree with the plain 
                   [](Values&, Stream& random) { return static_cast<Word>(random.below(14)) - 4; });
 }
 
+TEST_CASE("the sums of a rising counter decide most histories as the plain search does") {
+  std::uint64_t proved = 0;
+  std::uint64_t refuted = 0;
+  for (std::uint64_t seed = 0; seed < rounds(); ++seed) {
+    const Shape shape{.values = seed % 4, .wrong = 6, .answers = true};
+    const History history = RandomHistory(Model::counter, shape, seed).make();
+    std::vector<std::uint32_t> all(history.operations.size());
+    std::iota(all.begin(), all.end(), 0U);
+    const Direct direct = linearize_rising_counter(history, all);
+    if (direct.answer == SearchStatus::running) continue;
+    INFO(to_text(history));
+    const bool is_proved = direct.answer == SearchStatus::yes;
+    REQUIRE(is_proved == plainly_linearizable(history, Model::counter));
+    std::vector<std::uint8_t> marks;
+    if (is_proved)
+      REQUIRE(refute_witness(history, Model::counter, all, direct.witness, marks).empty());
+    ++(is_proved ? proved : refuted);
+  }
+  CHECK(std::min(proved, refuted) > rounds() / 20);
+}
+
 }  // namespace ballast::history

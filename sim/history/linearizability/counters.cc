@@ -1,5 +1,6 @@
-// Refutes a counter history by lower and upper bounds on each read.
+// Decides the history of a counter by bounds on each read, or by the sums that additions return.
 #include <algorithm>
+#include <tuple>
 
 #include "sim/history/linearizability/direct.h"
 
@@ -54,7 +55,111 @@ bool is_small(const History& history, const std::vector<std::uint32_t>& operatio
   return true;
 }
 
+// An answered operation has taken the counter from one sum to another. A read leaves it as it is.
+struct SeenSums {
+  Word before;
+  Word after;
+  std::uint32_t operation;
+  std::uint32_t earliest_return = never;  // among this operation and all that follow it
+  Word gap = 0;  // Unknown additions must account for this much since the previous operation.
+  std::vector<std::uint32_t> filling = {};
+};
+
+// Moves unknown additions that sum to the gap, and were called in time, to its filling. Returns
+// false if there are none. It prefers old ones, because a later gap may need the others.
+bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>& unknown) {
+  const auto amount_of = [&](std::uint32_t addition) {
+    return static_cast<std::size_t>(history.operations[addition].argument);
+  };
+  const auto wanted = static_cast<std::size_t>(seen.gap);
+  std::vector<std::uint32_t> last_addition(wanted + 1, never);  // of a subset with this sum
+  for (const std::uint32_t each : unknown) {
+    if (history.operations[each].called > seen.earliest_return || last_addition[wanted] != never)
+      break;
+    for (std::size_t sum = wanted; sum >= amount_of(each); --sum) {
+      const std::size_t rest = sum - amount_of(each);
+      if (last_addition[sum] == never && (rest == 0 || last_addition[rest] != never))
+        last_addition[sum] = each;
+    }
+  }
+  if (last_addition[wanted] == never) return false;
+  seen.filling.clear();
+  for (std::size_t sum = wanted; sum > 0; sum -= amount_of(seen.filling.back())) {
+    seen.filling.push_back(last_addition[sum]);
+    std::erase(unknown, seen.filling.back());
+  }
+  return true;
+}
+
+// Fills the gaps one by one. If the others have left nothing for a gap, it chooses first in the
+// next attempt. A gap that cannot be filled even then refutes the history.
+SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
+                       const std::vector<std::uint32_t>& unknown) {
+  // These bound the work. Beyond them, the search takes over, which does not mind large amounts.
+  constexpr Word max_attempts = 32;
+  constexpr Word max_gap_per_addition = 1 << 12;
+  constexpr Word max_table_steps = 1 << 24;
+  Word sum_of_gaps = 0;
+  std::vector<SeenSums*> gaps;
+  for (SeenSums& each : answered) {
+    if (each.gap > 0) gaps.push_back(&each);
+    sum_of_gaps += each.gap;
+  }
+  const Word additions = std::ssize(unknown) + 1;
+  if (sum_of_gaps > max_gap_per_addition * additions) return SearchStatus::running;
+  const Word attempts = std::min(max_attempts, max_table_steps / additions / (sum_of_gaps + 1));
+  for (Word attempt = 0; attempt < attempts; ++attempt) {
+    std::vector<std::uint32_t> left = unknown;
+    auto gap = gaps.begin();
+    while (gap != gaps.end() && fill_gap(history, **gap, left)) ++gap;
+    if (gap == gaps.end()) return SearchStatus::yes;
+    if (gap == gaps.begin()) return SearchStatus::no;
+    std::rotate(gaps.begin(), gap, gap + 1);
+  }
+  return SearchStatus::running;
+}
+
 }  // namespace
+
+Direct linearize_rising_counter(const History& history,
+                                const std::vector<std::uint32_t>& operations) {
+  const Word initial = history.initial_of(operations);
+  const Word first = initial == nil ? 0 : initial;
+  if (!is_small(history, operations, first)) return {};
+  std::vector<SeenSums> answered;
+  std::vector<std::uint32_t> unknown;
+  for (const std::uint32_t each : operations) {
+    const RecordedOperation& op = history.operations[each];
+    const bool adds = op.action == Action::add;
+    if (adds && (op.argument <= 0 || (op.known() && op.result == nil))) return {};
+    const Word seen = op.result == nil ? 0 : op.result;
+    if (seen < 0 || seen > Values::max_integer) return {};
+    if (op.known()) answered.push_back({seen - (adds ? op.argument : 0), seen, each});
+    if (!op.known() && adds) unknown.push_back(each);
+  }
+  const auto call_of = [&](std::uint32_t each) { return history.operations[each].called; };
+  std::ranges::stable_sort(unknown, {}, call_of);
+  std::ranges::stable_sort(answered, {}, [&](const SeenSums& each) {
+    return std::tuple(each.after, each.before, call_of(each.operation));
+  });
+
+  std::uint32_t earliest_return = never;
+  for (std::size_t i = answered.size(); i-- > 0;) {
+    const RecordedOperation& op = history.operations[answered[i].operation];
+    answered[i].gap = answered[i].before - (i == 0 ? first : answered[i - 1].after);
+    if (earliest_return < op.called || answered[i].gap < 0) return Direct::no();
+    answered[i].earliest_return = earliest_return = std::min(earliest_return, op.returned);
+  }
+  if (const SearchStatus filled = fill_gaps(history, answered, unknown);
+      filled != SearchStatus::yes)
+    return {filled, {}, {}};
+  std::vector<std::uint32_t> order;
+  for (const SeenSums& each : answered) {
+    order.insert(order.end(), each.filling.begin(), each.filling.end());
+    order.push_back(each.operation);
+  }
+  return Direct::yes(std::move(order));
+}
 
 Direct refute_counter(const History& history, const std::vector<std::uint32_t>& operations) {
   const Word initial = history.initial_of(operations);

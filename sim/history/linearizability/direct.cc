@@ -43,8 +43,11 @@ Direct decide_directly(const History& history, Model model,
     }
     case Model::consensus:
       return linearize_consensus(history, operations);
-    case Model::counter:
-      return refute_counter(history, operations);
+    case Model::counter: {
+      Direct by_bounds = refute_counter(history, operations);
+      if (by_bounds.answer == SearchStatus::no) return by_bounds;
+      return linearize_rising_counter(history, operations);
+    }
     case Model::append_list:
     case Model::multi_register:
     case Model::bank:

@@ -55,4 +55,10 @@ Direct linearize_consensus(const History& history, const std::vector<std::uint32
 // additions between them. Never answers yes: only a search can tell which sums are reachable.
 Direct refute_counter(const History& history, const std::vector<std::uint32_t>& operations);
 
+// Counters that only rise, and whose answered additions return the new sum. The sums then give the
+// only possible order of the answered operations, and unknown additions must fill the gaps between
+// them. Sharing those out is NP-hard, so the search decides if some greedy attempts fail.
+Direct linearize_rising_counter(const History& history,
+                                const std::vector<std::uint32_t>& operations);
+
 }  // namespace ballast::history
