@@ -255,7 +255,9 @@ std::string BalancerConfig::validate(const Peers& peers) const {
            " needs the mode proxy: in the mode direct the balancer sees no answers";
   }
   const std::size_t endpoints = endpoints_of(peers).size();
-  if (endpoints == 0) return "policy has no endpoint to pick: members names no group but its own";
+  if (endpoints == 0)
+    return R"(policy has no endpoint to pick; name their groups beside "algorithm", )"
+           R"(as in "members": ["web"])";
   const std::string disabling_option = autoscale          ? "autoscale"
                                        : backups > 0      ? "backups"
                                        : disabled.empty() ? ""

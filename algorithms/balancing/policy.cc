@@ -87,7 +87,9 @@ std::vector<std::string_view> policy_names() {
 
 bool read(const Value& v, PolicyChoice& out, Reader& r, const Limits&) {
   const std::string expected = "the name of a policy (see `ballast list policies`)";
-  const std::optional<NamedBody> named = read_named(v, expected, r);
+  const std::optional<NamedBody> named = read_named(
+      v, expected + R"(, or one with its options, as in {"least_request": {"choices": 2}})", r,
+      ExampleFrom::caller);
   if (!named) return false;
   const Alias resolved = resolve_policy(named->name);
   const PolicyEntry* entry = find_policy(resolved.policy);

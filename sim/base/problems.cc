@@ -152,8 +152,9 @@ std::string Problems::to_text() const {
   std::string out;
   const std::vector<Problem> all = sorted();
   std::set<std::string> given_help;  // Similar errors need their help only once.
-  const auto add_help = [&](std::string_view label, const std::string& text) {
-    if (!text.empty() && given_help.insert(text).second) out += wrap(label, visible(text), 4);
+  const auto add_help = [&](std::string_view label, std::string_view text) {
+    if (!given_help.emplace(text).second) return;
+    while (!text.empty()) out += wrap(label, visible(take_line(text)), 4);
   };
   for (const Problem& problem : all) {
     append(out, problem);

@@ -42,6 +42,8 @@ std::string within(std::string_view what, Duration min, Duration max) {
 }
 
 bool read_duration(const Value& v, Duration& out, Reader& r, const Limits& limits) {
+  // A list may be meant as all options of the surrounding object, so it gets that example too.
+  if (v.is(Value::Kind::array)) return r.wrong(v, a_duration);
   if (!v.is(Value::Kind::string)) return r.wrong(v, a_duration, ExampleFrom::caller);
   const Parsed<Duration> parsed = parse_duration(v.text);
   if (!parsed.value) return r.wrong(v, form(a_duration, parsed.limit), ExampleFrom::caller);

@@ -260,7 +260,9 @@ std::string kind_text(const TypeInfo& info) {
       std::vector<std::string> parts;
       for (const std::string_view word : info.allowed_words()) parts.push_back(in_quotes(word));
       for (const TypeInfo& part : info.parts) {
-        if (!only_shortens(part, info.parts)) parts.push_back(to_text(part));
+        const std::string text = to_text(part);
+        if (!only_shortens(part, info.parts) && std::ranges::count(parts, text) == 0)
+          parts.push_back(text);
       }
       return alternatives_text(parts);
     }

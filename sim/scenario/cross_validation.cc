@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include "sim/base/similar_names.h"
@@ -684,7 +685,9 @@ class CrossValidator {
       for (const Selector::Part& part : group.parts) {
         Selector one;
         one.parts.push_back(part);
-        for (const NodeId node : members_of(one)) {
+        // A group and its zone may have the same name, which then names each node once.
+        const std::vector<NodeId> named = members_of(one);
+        for (const NodeId node : std::set(named.begin(), named.end())) {
           if (std::find(seen.begin(), seen.end(), node) != seen.end()) {
             wrong(ErrorCode::duplicate, part.at,
                   "the partition names node " + std::to_string(node.value) + " twice");

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 
+#include "sim/base/escape.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/type_info.h"
 #include "sim/scenario/programs.h"
@@ -34,6 +35,11 @@ constexpr std::array written_examples{
     WrittenExample{"disk.flush", R"("flush": "2ms")"},
     WrittenExample{"nodes.NAME.disk.flush", R"("flush": "2ms")"},
     WrittenExample{"workload.arrivals", R"("arrivals": {"poisson": "50/s"})"},
+    WrittenExample{"workload.keys", R"("keys": 1000, "popularity": {"zipf": 0.99})"},
+    WrittenExample{"workload.value_size", R"("value_size": 1024)"},
+    WrittenExample{"workload.arrivals.curve.points",
+                   R"("points": [{"at": "0s", "rate": "10/s"}, {"at": "5s", "rate": "90/s"}])"},
+    WrittenExample{"nodes.NAME.config.policy", R"("policy": {"least_request": {"choices": 2}})"},
     WrittenExample{"workload.popularity", R"("popularity": {"zipf": 0.99})"},
     WrittenExample{"faults[].partition", R"("partition": [[1, 2], [3, 4, 5]])"},
     WrittenExample{"faults[].administer",
@@ -209,6 +215,23 @@ bool is_key_of_programs_only(std::string_view key) {
   return std::ranges::count(fields, key, &FieldInfo::name) > 0;
 }
 
+// Returns the place of "closed" if the document has "closed" or {"closed": ...} here.
+std::vector<FormatPlace> chosen_alternative(const FormatPlace& place) {
+  static const Value no_options{Value::Kind::object};
+  const Value& choice = *place.value;
+  FormatPlace body =
+      step_into(place, choice.children.empty() ? choice.text : choice.children[0].key);
+  if (body.type == nullptr || body.field == nullptr) return {};
+  if (body.value == nullptr) body.value = &no_options;
+  return {body};
+}
+
+// Whether the document gives only the first option of an alternative, as in {"poisson": "50/s"}.
+bool is_shortened(const FormatPlace& place) {
+  return place.type != nullptr && is_compound(*place.type) && place.value != nullptr &&
+         !place.value->is(Value::Kind::object);
+}
+
 // Returns the places directly below this one, without the elements of lists. A fault has dozens of
 // alternatives, so only one that the document has chosen has places below it.
 std::vector<FormatPlace> places_below(const FormatPlace& place) {
@@ -220,8 +243,10 @@ std::vector<FormatPlace> places_below(const FormatPlace& place) {
       if (!is_comment_key(member.key)) places.push_back(step_into(place, member.key));
     }
   }
-  if (place.value != nullptr && type->kind == Shape::one_of && !type->parts.empty())
+  if (place.value != nullptr && type->kind == Shape::one_of && !type->parts.empty()) {
+    if (type->parts[0].name.empty()) return chosen_alternative(place);
     type = &type->parts[0];
+  }
   const bool is_built_in = place.pattern == "nodes.NAME" && !member_at_place(place, "program") &&
                            !member_at_place(place, "server");
   for (const FieldInfo& field : type->fields) {
@@ -229,6 +254,7 @@ std::vector<FormatPlace> places_below(const FormatPlace& place) {
     if (FormatPlace inner = step_into(place, field.name); inner.type != nullptr)
       places.push_back(std::move(inner));
   }
+  if (is_shortened(place) && !places.empty()) places.front().value = place.value;
   return places;
 }
 
@@ -239,6 +265,8 @@ std::vector<FormatPlace> settings_in(std::vector<FormatPlace> parents, int depth
   for (; depth > 0; --depth) {
     std::vector<FormatPlace> level;
     for (std::size_t i = 0; i < parents.size(); ++i) {
+      // The options of a feature that is off, such as workload.inference, are unlikely to be meant.
+      if (parents[i].value == nullptr && parents[i].type->may_be_null) continue;
       for (FormatPlace& each : places_below(parents[i]))
         (each.field == nullptr ? parents : level).push_back(std::move(each));
     }
@@ -288,13 +316,17 @@ std::optional<FormatPlace> setting_elsewhere(const Value& document, const Format
   const auto is_here = [&](const FormatPlace& each) {
     return each.path == joined({here.path, each.field->name}, ".");
   };
-  const SettingMatch below = best_setting(key, settings_in(places_below(here), 1));
-  if (below.likeness > of_key_here && below.likeness >= Likeness::synonym) return below.place;
+  const SettingMatch below =
+      best_setting(key, settings_in(places_below(here), here.pattern == "workload" ? 2 : 1));
+  const bool wins_tie = below.likeness == of_key_here && here.pattern == "faults[]";
+  if ((below.likeness > of_key_here || wins_tie) && below.likeness >= Likeness::synonym)
+    return below.place;
 
   // Deep in a document, a key of another place is more often a wrong word than a wrong place.
-  const bool is_in_list = here.pattern.find('[') != std::string::npos;
-  const bool is_in_options = here.pattern.find(".config") != std::string::npos;
-  if (!is_in_list && of_key_here <= (is_in_options ? Likeness::none : Likeness::shared_words)) {
+  const bool is_in_options = here.pattern == "nodes.NAME.config";
+  const bool is_shallow = is_in_options || here.pattern == "nodes.NAME" ||
+                          here.pattern.find_first_of(".[") == std::string::npos;
+  if (is_shallow && of_key_here <= (is_in_options ? Likeness::none : Likeness::shared_words)) {
     std::vector<FormatPlace> all = all_settings(document);
     std::erase_if(all, is_here);
     // The settings of the own group come before those of the others.
@@ -302,7 +334,8 @@ std::optional<FormatPlace> setting_elsewhere(const Value& document, const Format
     std::ranges::stable_partition(
         all, [&](const FormatPlace& each) { return each.path.starts_with(own); });
     const SettingMatch far = best_setting(key, all);
-    if (far.likeness >= Likeness::synonym) return far.place;
+    const bool is_plausible = here.pattern != "expect" || far.place.pattern == "check";
+    if (is_plausible && far.likeness >= Likeness::synonym) return far.place;
   }
   // A weak likeness suffices for the options of a group or a fault, which are often misplaced.
   const bool has_options = here.pattern == "nodes.NAME" || here.pattern == "faults[]";
@@ -312,7 +345,7 @@ std::optional<FormatPlace> setting_elsewhere(const Value& document, const Format
 std::string meaning_of(const FormatPlace& setting) {
   if (setting.type == nullptr || setting.field == nullptr) return {};
   const std::string example = example_at(setting);
-  return formatted("{}: {}{}", setting.path, first_sentence(setting.field->doc),
+  return formatted("{}: {}{}", visible(setting.path), first_sentence(setting.field->doc),
                    example.empty() ? "" : " For example: " + example);
 }
 
@@ -345,11 +378,42 @@ std::string options_of_group(const FormatPlace& group) {
                    joined(options));
 }
 
+// Returns a line for each key of a small object, so that a reader can choose by meaning.
+std::string meanings_of_keys(const FormatPlace& object) {
+  constexpr std::size_t max_lines = 8;
+  std::vector<std::string> lines;
+  for (const FormatPlace& each : places_below(object)) {
+    if (each.field != nullptr)
+      lines.push_back(formatted("{}: {}", each.field->name, first_sentence(each.field->doc)));
+  }
+  return lines.size() > max_lines ? "" : joined(lines, "\n");
+}
+
+// People also put an option of a fault beside `at`. The kind of that fault may be misnamed too.
+std::string options_of_fault(const FormatPlace& fault) {
+  if (fault.value == nullptr) return {};
+  for (const Value& member : fault.value->children) {
+    const auto [kind, likeness] = best_match(member.key, AnyFault::names);
+    const bool is_other_key = member.key != kind && step_into(fault, member.key).type != nullptr;
+    if (likeness < Likeness::misspelled || is_other_key) continue;
+    FormatPlace options = step_into(fault, std::string(kind));
+    options.value = &member;
+    return formatted("The options of a fault go inside it, as in {}. They are:\n{}",
+                     example_at(options), meanings_of_keys(options));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string ScenarioHints::example(std::string_view path) const {
   const FormatPlace place = place_at(document_, path);
-  return place.type != nullptr && is_compound(*place.type) ? example_at(place) : "";
+  if (place.type == nullptr) return {};
+  const bool is_written =
+      std::ranges::count(written_examples, place.pattern, &WrittenExample::path) > 0;
+  if (is_written || is_compound(*place.type)) return example_at(place);
+  const FormatPlace parent = place_at(document_, path.substr(0, path.rfind('.')));
+  return is_shortened(parent) ? example_at(parent) : "";
 }
 
 void ScenarioHints::advise(std::string_view path, const Value& member, Problem& error) const {
@@ -381,13 +445,23 @@ void ScenarioHints::advise(std::string_view path, const Value& member, Problem& 
       error.sentence += "; the scenario already sets " + setting->path;
     }
     help.meaning = meaning_of(*setting);
+    // An object such as "health_check" may stand for several options.
+    if (here.pattern == "nodes.NAME" && member.is(Value::Kind::object) &&
+        !is_compound(*setting->type))
+      help.meaning += "\n" + options_of_group(here);
   } else if (!error.suggestion.empty()) {
     help.meaning = meaning_of(step_into(here, error.suggestion));
   } else if (here.pattern == "nodes.NAME") {
     help.meaning = options_of_group(here);
-  } else if (here.pattern.starts_with("faults[].")) {
-    help.meaning = meaning_of(here);
+  } else if (here.pattern == "faults[]") {
+    help.meaning = options_of_fault(here);
+  } else if (here.pattern == "expect") {
+    help.meaning = R"(A bound stands directly in "expect", as in "p99": "<200ms".)";
+  } else {
+    help.meaning = meanings_of_keys(here);
   }
+  if (lower(member.key).starts_with("rtt"))
+    error.sentence += "; a latency is one way, so give half of the round trip";
 }
 
 }  // namespace ballast

@@ -149,9 +149,14 @@ void note_groups(const Scenario& s, const Notes& notes) {
                   std::string(algorithm.name) + " keeps nothing on disk");
     }
     if (is_never_called(s, group, is_named)) {
-      notes.add("group_gets_no_requests", "nodes." + group.name,
-                "gets no requests: workload.target is " + in_quotes(s.workload->target) +
-                    ", and no group names this one in its members or options");
+      notes.add(
+          "group_gets_no_requests", "nodes." + group.name,
+          "gets no requests: workload.target is " + in_quotes(s.workload->target) +
+              ", and no group names this one in its members or options" +
+              (group.algorithm == s.workload_target().algorithm && group.traits().election_timeout
+                   ? ". Each group is a cluster of its own; for one cluster in several regions, "
+                     "use one group and network.zones"
+                   : ""));
     }
   }
   if (!uses_common_disk) {
@@ -520,6 +525,12 @@ class IdleFault {
   std::string of(const Administer& order) const {
     if (!order.node && order.command != Administration::transfer_leadership)
       return "the command " + std::string(name_of(order.command)) + " needs a \"node\"";
+    const auto is_client = [&](const Selector::Part& each) {
+      return each.node.value > s_.server_count();
+    };
+    if (order.node && std::ranges::any_of(order.node->parts, is_client))
+      return R"(its "node" is a client; a server that joins later must be in its group's )"
+             R"(count, and not among the first "voters")";
     return {};
   }
 

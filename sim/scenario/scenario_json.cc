@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "sim/base/escape.h"
+#include "sim/base/parts.h"
+#include "sim/base/similar_names.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/hardware.h"
@@ -224,7 +226,12 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
                    Liveness::name);
   }
   if (std::find(names.begin(), names.end(), named->name) == names.end()) {
-    return r.unknown(named->name_at, named->name, names);
+    if (!needs_absent_part(named->name).empty())
+      return r.unknown(named->name_at, named->name, names);
+    return r.error(ErrorCode::unknown_name, named->name_at,
+                   formatted("no check is called {}; `ballast list checks` has them all",
+                             in_quotes(named->name)),
+                   closest(named->name, names));
   }
   if (named->body != nullptr) {
     return r.error(ErrorCode::unknown_key, named->name_at,

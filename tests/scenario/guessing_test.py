@@ -73,6 +73,21 @@ def test_a_guess_leads_to_a_valid_file(guess, value, meant):
     assert (advised_path(guess, error), after) == (meant, [])
 
 
+def test_advice_follows_the_alternative_that_the_file_has_chosen():
+    [think], [wait], [deep] = errors_of([
+        {**BASE, "workload": {"target": "lb", "arrivals": "closed", "think_time": "1ms"}},
+        {**BASE, "faults": [{"at": "1s", "rolling_restart": "db", "interval": "1s"}]},
+        with_setting("nodes.lb.config.autoscale.max", 9)])
+    assert think["move_to"] == "workload.arrivals.closed.think"
+    assert wait["move_to"] == "faults[0].rolling_restart.wait"
+    assert "move_to" not in deep  # workload.backoff.max has nothing to do with it.
+
+
+def test_a_zone_may_be_named_after_its_group():
+    assert errors_of([{**with_setting("network.zones", [{"name": "db", "nodes": [1, 2, 3]}]),
+                       "faults": [{"at": "1s", "partition": [["db"], ["web"]]}]}]) == [[]]
+
+
 def synonyms():
     """Maps each of Ballast's names in the glossary's table to the names in other tools."""
     glossary = (ROOT / "scenarios/guide/reference/glossary.md").read_text()

@@ -81,7 +81,7 @@ ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const 
     const ExitCode of_run = exit_code(scenario.expect, end.verdict, end.as_expected);
     if (of_run == ExitCode::held) continue;
     if (std::exchange(code, worse(code, of_run)) != ExitCode::held) continue;
-    Note warning("unexpected_verdict", formatted("{}, seed {}: {}", label, seeds[s], end.why));
+    Note warning("unexpected_verdict", formatted("with {}, seed {}: {}", label, seeds[s], end.why));
     warning.with("variant", label).with("seed", seeds[s]).with("verdict", end.verdict);
     if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
     result.warnings.push_back(std::move(warning));
