@@ -451,8 +451,9 @@ export class Diagram {
       const y = node ? this.lanes.find((lane) => lane.name === node)?.y : this.lanesTop + 36;
       if (y === undefined || x < pen.left || x > pen.right) continue;
       const colour = clashes ? "bad" : decides ? "good" : "ink";
+      const action = node ? text.replace(run.withGroups(`${node} `), "") : text;
       const title = (clashes || !node) && text.length <= MAX_PIN_TITLE_LETTERS
-        ? `${number}  ${text.replace(`${node} `, "")}` : number;
+        ? `${number}  ${action}` : number;
       const place = (label) => (node ? NODE_PIN_OFFSETS : FAULT_PIN_OFFSETS).find((by) =>
         y + by > AXIS_HEIGHT && y + by < pen.height - 7 &&
         pen.label(label, x, y + by, "paper", colour));

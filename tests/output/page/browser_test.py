@@ -307,6 +307,8 @@ class Pages(PageCase):
     def test_a_split_vote_follows_the_fault_that_caused_it(self):
         self.show(SCENARIOS / "guide/split_vote.json")
         self.assertIn("2:2", self.texts("h1")[0])
+        self.js(LAYOUT)
+        self.assertIn("4  " + self.js("views[0].opening.scenes[3].text"), self.js("drawn"))
         scenes = self.js("views[0].opening.scenes.map(({ node, time }) => [node, time / 1e6])")
         self.assertEqual([node for node, _ in scenes[:4]], ["", "n1", "n4", ""])
         self.assertEqual([time for _, time in scenes[:3]], [100] * 3)
