@@ -269,6 +269,13 @@ def routers(night, job):
             "scenarios/guide/explanation/inference.md")
 
 
+@step(10 * MINUTE)
+def curves(night, job):
+    """the console blocks of scenarios/guide/how-to/what-to-buy.md"""
+    job.run("python3", "tests/scenarios/run_blocks.py", night.ballast,
+            "scenarios/guide/how-to/what-to-buy.md")
+
+
 @step(20 * MINUTE)
 def paper(night, job):
     """published numbers, with the trials of the papers"""

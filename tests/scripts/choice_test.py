@@ -78,9 +78,10 @@ class Choice(simulator.Case):
 
     def test_each_test_belongs_to_the_gate_or_to_the_night(self):
         listed = simulator.call("ctest", "--test-dir", "build/release/tests", "-N").stdout
-        # The step `routers` of the night runs this page.
+        # The steps `routers` and `curves` of the night run these pages.
         chosen = [*self.chosen(), *self.chosen("--long"), *self.chosen("--small"),
-                  "scenarios/guide/explanation/inference.md"]
+                  "scenarios/guide/explanation/inference.md",
+                  "scenarios/guide/how-to/what-to-buy.md"]
         self.assertCountEqual(chosen, re.findall(r"Test +#\d+: (\S+)", listed))
 
     def test_an_unknown_area_or_commit_is_refused(self):
