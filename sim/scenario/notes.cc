@@ -8,6 +8,7 @@
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
+#include "sim/scenario/fault_notes.h"
 #include "sim/scenario/mentions.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/peer_views.h"
@@ -379,30 +380,6 @@ void note_messages(const Scenario& s, const Notes& notes) {
   }
 }
 
-// Says why a fault or an option does nothing without this ability.
-std::string why_lacking(Ability ability) {
-  switch (ability) {
-    case Ability::disk:
-      return "its nodes keep nothing on disk";
-    case Ability::threads:
-      return R"(its nodes run no program with "threads")";
-    case Ability::commands:
-      return "its nodes do not serve the operation administer";
-    case Ability::named_timers:
-      return "its nodes keep their timers to themselves";
-    case Ability::gray_failures:
-      return "its nodes are no endpoints";
-    case Ability::tcp:
-      return R"(the network needs "transport": "tcp")";
-    case Ability::datagrams:
-      return "TCP removes duplicates";
-    case Ability::routes:
-      return "a full mesh has no routes; choose a topology";
-    default:
-      return "its nodes do not support it";
-  }
-}
-
 void note_network_options(const Scenario& s, const Notes& notes) {
   struct Option {
     const char* key;
@@ -470,174 +447,7 @@ void note_network(const Scenario& s, const Notes& notes) {
   }
 }
 
-// --- Faults --------------------------------------------------------------------------------------
-
-// Explains why a fault cannot act; returns an empty string if it may.
-class IdleFault {
- public:
-  explicit IdleFault(const Scenario& s) : s_(s) {}
-
-  std::string why(const Fault& fault) {
-    begins_ = fault.at;
-    return fault.action.visit([&](const auto& each) {
-      const std::optional<Ability> needed = each.properties.ability;
-      return needed && !finds_ability(each, *needed) ? why_lacking(*needed) : of(each);
-    });
-  }
-
- private:
-  template <class T>
-  bool finds_ability(const T& fault, Ability ability) const {
-    if constexpr (requires { requires std::same_as<decltype(fault.nodes), Selector>; }) {
-      return may_hit(fault.nodes, [&](const NodeGroup& group) { return s_.has(group, ability); });
-    } else {
-      return s_.any_has(ability);
-    }
-  }
-
-  // These overloads find the options with which a fault does nothing, even to able nodes.
-  template <class T>
-  std::string of(const T& fault) const {
-    if constexpr (requires { fault.acts(); }) {
-      return fault.acts() ? "" : "its options leave every message as it is";
-    } else {
-      return {};
-    }
-  }
-  std::string of(const SlowNode& slow) const {
-    const auto has_costs = [&](const NodeGroup& group) {
-      return s_.cpu_of(group).has_costs() || s_.has(group, Ability::gray_failures);
-    };
-    const bool is_idle = slow.factor && !slow.service && !may_hit(slow.nodes, has_costs);
-    return is_idle ? "its nodes have no cpu costs for the factor to multiply" : "";
-  }
-  std::string of(const FailRequests& failure) const {
-    return failure.share.is_zero() ? "share is 0" : "";
-  }
-  std::string of(const ClockJump& jump) const { return jump.by == Duration{} ? "by is 0" : ""; }
-  std::string of(const ClockStrobe& strobe) const {
-    return strobe.by == Duration{} ? "by is 0" : "";
-  }
-  std::string of(const LateTimers& timers) const {
-    return timers.delay == Distribution{} ? "delay is 0" : "";
-  }
-
-  std::string of(const Administer& order) const {
-    if (!order.node && order.command != Administration::transfer_leadership)
-      return "the command " + std::string(name_of(order.command)) + " needs a \"node\"";
-    const auto is_client = [&](const Selector::Part& each) {
-      return each.node.value > s_.server_count();
-    };
-    if (order.node && std::ranges::any_of(order.node->parts, is_client))
-      return R"(its "node" is a client; a server that joins later must be in its group's )"
-             R"(count, and not among the first "voters")";
-    return {};
-  }
-
-  std::string of(const RateChange& change) const {
-    if (!may_hit_client(change.clients)) return "it names no client";
-    const Workload& workload = *s_.workload;
-    if (workload.stop && begins_ >= Time{} + *workload.stop)
-      return "the workload has stopped by then";
-    if (workload.script) return "workload.script fixes the time of every request";
-    if (const std::string recording = RecordedRequests::of(workload).setting; !recording.empty()) {
-      return recording + " fixes the time of every request";
-    }
-    const auto* closed = std::get_if<Closed>(&workload.arrivals);
-    if (closed != nullptr && closed->think == Distribution{})
-      return "in a closed loop it scales the think time, which is 0";
-    return {};
-  }
-
-  std::string of(const LinkDuplicate& fault) const { return of_copies(fault); }
-  std::string of(const LinkReplay& fault) const { return of_copies(fault); }
-  std::string of_copies(const OnLinks& links) const {
-    const auto has_servers = [&](const std::optional<Selector>& end) {
-      return !end || may_hit(*end, [](const NodeGroup&) { return true; });
-    };
-    const bool joins_servers = s_.server_count() > 1 && has_servers(links.nodes) &&
-                               has_servers(links.from) && has_servers(links.to);
-    if (joins_servers || !s_.workload || !s_.workload->has_retries_off()) return {};
-    return "the clients' retries are off, so no link repeats their requests";
-  }
-
-  std::string of(const DoubleSubmit& twice) const {
-    if (!may_hit_client(twice.clients)) return "it names no client";
-    if (const ClientDialect* dialect = s_.dialect())
-      return "a client of " + std::string(dialect->name()) + " sends each request once";
-    return twice.share.is_zero() ? "share is 0" : "";
-  }
-
-  static bool has_role(const Selector& selector) {
-    return std::any_of(selector.parts.begin(), selector.parts.end(),
-                       [](const Selector::Part& part) { return !part.node && part.group.empty(); });
-  }
-
-  // Whether the selector may pick a server of a group with this quality. A role may pick any
-  // server.
-  template <class Test>
-  bool may_hit(const Selector& selector, Test has_quality) const {
-    const std::vector<NodeId> named = named_nodes(selector, groups_);
-    for (std::size_t i = 0; i < s_.groups.size(); ++i) {
-      const auto is_inside = [&](NodeId node) {
-        return node >= groups_[i].nodes.front() && node <= groups_[i].nodes.back();
-      };
-      if (has_quality(s_.groups[i]) &&
-          (has_role(selector) || std::any_of(named.begin(), named.end(), is_inside)))
-        return true;
-    }
-    return false;
-  }
-
-  bool may_hit_client(const Selector& selector) const {
-    const std::vector<NodeId> named = named_nodes(selector, groups_);
-    const auto is_client = [&](NodeId node) { return node.value > s_.server_count(); };
-    return s_.workload &&
-           (has_role(selector) || std::any_of(named.begin(), named.end(), is_client));
-  }
-
-  const Scenario& s_;
-  const std::vector<Group> groups_ = s_.named_groups();
-  Time begins_;  // at the earliest
-};
-
-// Roles select nodes of the first group, and neither a balancer nor a service has a leader.
-bool selects_role_of_front_end(const Scenario& s, FaultAction action) {
-  bool found = false;
-  for_each_selector(action, [&](const Selector& selector) {
-    for (const Selector::Part& part : selector.parts) {
-      found = found || part.is(Role::leader) || part.is(Role::follower) || part.is(Role::candidate);
-    }
-  });
-  return found && (s.groups.front().forwards() ||
-                   (has_tiers(s) && s.groups.front().traits().independent_nodes));
-}
-
-void note_faults(const Scenario& s, const Notes& notes) {
-  IdleFault idle(s);
-  for (std::size_t i = 0; i < s.faults.size(); ++i) {
-    const FaultAction& action = s.faults[i].action;
-    const std::string setting = formatted("faults.{}.{}", i, name_of(action));
-    if (!selects_role_of_front_end(s, action)) {
-      if (const std::string why = idle.why(s.faults[i]); !why.empty())
-        notes.no_effect(setting, why);
-    } else if (s.groups.front().forwards()) {
-      notes.no_effect(setting,
-                      "roles select nodes of the first group, and a balancer has no leader; list "
-                      "the store first, and name the balancer in workload.target");
-    } else {
-      notes.add("role_of_service", setting,
-                "selects a role in the first group, which is no store; list the store first, and "
-                "name the front end in workload.target");
-    }
-    if (const auto* crash = action.get_if<Crash>(); crash != nullptr && crash->refuse) {
-      const std::string path = formatted("faults.{}.crash", i);
-      notes.within(path, *crash)
-          .unused({"unflushed", "torn"},
-                  "a kill keeps all that was written; remove \"refuse\" for a power loss");
-    }
-  }
-}
+// --- Random faults -------------------------------------------------------------------------------
 
 // Returns the notes that may depend on which kinds of faults the scenario has.
 std::vector<Note> fault_dependent_notes(const Scenario& s) {
@@ -730,6 +540,10 @@ std::vector<Note> distinct_notes(std::span<const LabelledNotes> scenarios) {
     if (labels[note].size() < scenarios.size()) note = note.labelled(first_few(labels[note]));
   }
   return distinct;
+}
+
+std::string setting_of_recording(const Workload& workload) {
+  return RecordedRequests::of(workload).setting;
 }
 
 Duration end_of_recording(const Workload& workload) {

@@ -37,4 +37,7 @@ std::vector<Note> distinct_notes(std::span<const LabelledNotes> scenarios);
 // 0 without a recording.
 Duration end_of_recording(const Workload& workload);
 
+// Returns the path of the setting that holds the recorded requests, or "" if there are none.
+std::string setting_of_recording(const Workload& workload);
+
 }  // namespace ballast

@@ -1,0 +1,304 @@
+#include "sim/scenario/fault_problems.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "sim/base/similar_names.h"
+#include "sim/base/text.h"
+#include "sim/scenario/programs.h"
+
+namespace ballast {
+namespace {
+
+class FaultValidator {
+ public:
+  FaultValidator(const Scenario& scenario, std::vector<Problem>& problems)
+      : scenario_(scenario), problems_(problems) {}
+
+  void check_fault(const Fault& fault, bool has_valid_names) {
+    if (fault.at > Time{} + scenario_.duration) {
+      wrong(ErrorCode::conflict, fault.where,
+            "a fault begins at " + to_text(fault.at - Time{}) + ", after the end of the run at " +
+                to_text(scenario_.duration));
+    }
+    check_trigger(fault);
+    if (!has_valid_names) return;
+    if (const auto* partition = fault.action.get_if<Partition>()) {
+      check_partition(fault, *partition);
+    } else if (const auto* flap = fault.action.get_if<Flap>()) {
+      if (flap->between.size() != 2) {
+        wrong(ErrorCode::wrong_value, fault.where,
+              "flap: between takes two ends, got " + std::to_string(flap->between.size()));
+      }
+    } else if (const auto* bridge = fault.action.get_if<Bridge>()) {
+      check_one_node(fault, bridge->node);
+    } else if (const auto* star = fault.action.get_if<Star>()) {
+      check_one_node(fault, star->center);
+    } else if (const auto* election = fault.action.get_if<ConstrainedElection>()) {
+      check_one_node(fault, election->center);
+    } else if (const auto* swizzle = fault.action.get_if<Swizzle>()) {
+      check_spans(fault, *swizzle);
+    } else if (const auto* rate = fault.action.get_if<RateChange>()) {
+      if (rate->factor < Ratio{1, 1000})
+        wrong(ErrorCode::wrong_value, fault.where, "rate: the factor is below 1/1000");
+    } else if (const auto* crash = fault.action.get_if<Crash>()) {
+      check_for_each(fault, "offsets", crash->offsets.size(), crash->nodes);
+    } else if (const auto* rot = fault.action.get_if<BitRot>()) {
+      check_for_each(fault, "records", rot->records.size(), rot->nodes);
+    } else if (const auto* write = fault.action.get_if<MisdirectedWrite>()) {
+      check_for_each(fault, "records", write->records.size(), write->nodes);
+      check_for_each(fault, "onto", write->onto.size(), write->nodes);
+      if (write->records.size() != write->onto.size()) {
+        wrong(ErrorCode::missing_key, fault.where,
+              "misdirected_write: \"records\" and \"onto\" go together");
+      }
+    } else if (const auto* fire = fault.action.get_if<FireTimer>()) {
+      check_timer(fault, *fire);
+    } else if (const auto* rolling = fault.action.get_if<RollingRestart>()) {
+      check_rolling_restart(fault, *rolling);
+      check_version(fault, rolling->nodes, rolling->version);
+    } else if (const auto* stop = fault.action.get_if<GracefulStop>()) {
+      check_version(fault, stop->nodes, stop->version);
+    } else if (const auto* restart = fault.action.get_if<Restart>()) {
+      for (const Selector::Part& part : restart->nodes.parts) {
+        const bool by_role = !part.node && part.group.empty();
+        const bool is_random = part.role >= Role::any && part.role <= Role::random;
+        if (!by_role || is_random || part.role == Role::trigger) continue;
+        wrong(ErrorCode::wrong_value, part.at,
+              "restart: a " + std::string(name_of(part.role)) +
+                  " is up; name nodes, or \"any\" of those that are down, or \"all\"");
+      }
+    }
+  }
+
+ private:
+  void wrong(ErrorCode code, Position at, std::string sentence, std::string_view suggestion = {}) {
+    problems_.push_back({code, at, std::move(sentence), std::string(suggestion)});
+  }
+
+  std::uint32_t nodes() const { return scenario_.server_count() + scenario_.client_count(); }
+
+  // Returns the nodes that a selector may pick. REQUIRES that it does not have the role trigger.
+  std::vector<NodeId> candidates_of(Selector selector) const {
+    for (Selector::Part& part : selector.parts) {
+      if (!part.node && part.group.empty()) part.group = scenario_.groups.front().name;
+    }
+    return named_nodes(selector, scenario_.named_groups());
+  }
+
+  void check_version(const Fault& fault, const Selector& nodes, const std::string& version) {
+    if (version.empty()) return;
+    const std::string subject =
+        formatted("{}: the version {}", name_of(fault.action), in_quotes(version));
+    if (std::ranges::any_of(nodes.parts, [](const auto& part) { return part.is(Role::trigger); })) {
+      wrong(ErrorCode::conflict, fault.where,
+            subject + " cannot go to the trigger, whose group is unknown; name nodes or a group");
+      return;
+    }
+    std::vector<NodeId> targets = candidates_of(nodes);
+    std::uint32_t last = 0;
+    for (const NodeGroup& group : scenario_.groups) {
+      last += group.count;
+      if (std::erase_if(targets, [&](NodeId node) { return node.value <= last; }) == 0) continue;
+      std::vector<std::string_view> known;
+      if (group.program)
+        known.assign(group.program->versions.begin(), group.program->versions.end());
+      if (std::ranges::count(known, version) > 0) continue;
+      wrong(ErrorCode::wrong_value, fault.where,
+            formatted("{} is not in nodes.{}.versions; {}", subject, group.name,
+                      known.empty() ? R"(a group with "server" can declare it, as in )"
+                                      R"("versions": {"new": {"server": "./new"}})"
+                                    : "expected " + one_of(known)),
+            closest(version, known));
+    }
+    if (!targets.empty())
+      wrong(ErrorCode::conflict, fault.where, subject + " cannot go to a client");
+  }
+
+  void refuse_catch_up(const Fault& fault, const std::string& subject) {
+    wrong(ErrorCode::conflict, fault.where,
+          "rolling_restart: " + subject +
+              " shows no replicated log, so wait_until cannot be caught_up; use ready, and a wait "
+              "such as 5s",
+          name_of(RestartGate::ready));
+  }
+
+  // Only a run can tell what a program states, or which node triggers a fault.
+  void check_rolling_restart(const Fault& fault, const RollingRestart& rolling) {
+    Selector named = rolling.nodes;
+    std::erase_if(named.parts, [](const Selector::Part& part) { return part.is(Role::trigger); });
+    if (named.parts.empty() && rolling.wait_until == RestartGate::caught_up &&
+        !scenario_.any_has(Ability::visible_log))
+      return refuse_catch_up(fault, "the scenario");
+    const std::vector<NodeId> targets = candidates_of(named);
+    std::uint32_t first = 1;
+    const auto check_group = [&](std::string_view name, std::uint32_t count, bool may_show_log,
+                                 bool may_have_leader) {
+      const bool is_hit = std::ranges::any_of(
+          targets, [&](NodeId node) { return node.value >= first && node.value < first + count; });
+      first += count;
+      if (is_hit && rolling.wait_until == RestartGate::caught_up && !may_show_log)
+        refuse_catch_up(fault, in_quotes(name));
+      // A sweep draws orders for any group, and marks its faults as optional.
+      if (is_hit && rolling.asks_for_leader() && !may_have_leader && !fault.optional) {
+        wrong(ErrorCode::conflict, fault.where,
+              "rolling_restart: " + in_quotes(name) +
+                  " has no leader; use the order ascending or descending");
+      }
+    };
+    for (const NodeGroup& group : scenario_.groups) {
+      check_group(group.name, group.count, scenario_.has(group, Ability::visible_log),
+                  !group.traits().independent_nodes && !group.forwards());
+    }
+    check_group("client", scenario_.client_count(), /*may_show_log=*/false,
+                /*may_have_leader=*/false);
+  }
+
+  void check_one_node(const Fault& fault, const Selector& selector) {
+    const Selector::Part& part = selector.parts.front();
+    const bool one =
+        part.node || (part.group.empty() && part.role != Role::all && part.role != Role::minority &&
+                      part.role != Role::majority && part.role != Role::random);
+    if (selector.parts.size() == 1 && one) return;
+    wrong(ErrorCode::wrong_value, fault.where,
+          std::string(name_of(fault.action)) + ": takes exactly one node");
+  }
+
+  void check_spans(const Fault& fault, const Swizzle& swizzle) {
+    if (!swizzle.spans) return;
+    for (const ClogSpan& span : *swizzle.spans) {
+      if (span.node.value > nodes() || span.to.value > nodes() || span.node == span.to ||
+          span.end <= span.begin) {
+        wrong(ErrorCode::wrong_value, fault.where,
+              "swizzle: a span names one node or the link between two, and ends after it begins");
+      }
+    }
+  }
+
+  // A list with one entry per node requires explicit nodes.
+  void check_for_each(const Fault& fault, std::string_view list, std::size_t size,
+                      const Selector& nodes) {
+    if (size == 0) return;
+    const std::string what = std::string(name_of(fault.action)) + ": " + in_quotes(list);
+    if (fault.per_node) {
+      return wrong(ErrorCode::conflict, fault.where,
+                   what + " has one entry per node, so it cannot be combined with \"per_node\"");
+    }
+    for (const Selector::Part& part : nodes.parts) {
+      if (part.node) continue;
+      wrong(ErrorCode::wrong_value, part.at,
+            what + " has one entry per node: name the nodes by number");
+      return;
+    }
+    if (size == nodes.parts.size()) return;
+    wrong(ErrorCode::wrong_value, fault.where,
+          what + " has " + std::to_string(size) + " entries for " +
+              std::to_string(nodes.parts.size()) + " nodes");
+  }
+
+  void check_timer(const Fault& fault, const FireTimer& fire) {
+    if (fire.timer.empty()) return;
+    std::vector<std::string> known;
+    for (const NodeGroup& group : scenario_.groups) {
+      if (is_unstarted(group)) return;
+      const auto process = group.algorithm->make(group.config);
+      for (std::uint32_t timer = 0; timer < process->timer_count(); ++timer) {
+        known.emplace_back(process->timer_name(timer));
+      }
+    }
+    if (const AlgorithmInfo* detector = scenario_.detector.algorithm) {
+      for (const std::string_view timer : detector->timers) known.emplace_back(timer);
+    }
+    if (std::find(known.begin(), known.end(), fire.timer) != known.end()) return;
+    const std::vector<std::string_view> words(known.begin(), known.end());
+    wrong(ErrorCode::unknown_name, fault.where,
+          "fire_timer: there is no timer " + in_quotes(fire.timer) + "; expected " + one_of(words),
+          closest(fire.timer, words));
+  }
+
+  // `key` is "when" or "until".
+  void check_event(const Fault& fault, const std::string& key, const When& event) {
+    if (event.node && event.what >= TriggerEvent::uncommitted) {
+      wrong(ErrorCode::unknown_key, fault.where,
+            key + ": " + in_quotes(name_of(event.what)) +
+                " is a state of the whole group, so it has no \"node\"");
+    }
+    if (event.of.empty()) return;
+    constexpr std::array named{TriggerEvent::received,  TriggerEvent::sent,
+                               TriggerEvent::dropped,   TriggerEvent::fired,
+                               TriggerEvent::persisted, TriggerEvent::stated};
+    if (std::find(named.begin(), named.end(), event.what) == named.end()) {
+      return wrong(ErrorCode::unknown_key, fault.where,
+                   key + ": " + in_quotes(name_of(event.what)) +
+                       " has no \"of\"; messages, timers, records and facts have one");
+    }
+    if (event.what != TriggerEvent::stated) return;
+    std::vector<std::string_view> names;
+    for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
+    if (std::find(names.begin(), names.end(), event.of) != names.end()) return;
+    wrong(
+        ErrorCode::unknown_name, fault.where,
+        key + ": there is no fact " + in_quotes(event.of) + "; `ballast list facts` shows them all",
+        closest(event.of, names));
+  }
+
+  void check_trigger(const Fault& fault) {
+    if (fault.when) check_event(fault, "when", *fault.when);
+    if (fault.until) check_event(fault, "until", fault.until->as_when());
+    const auto named = [&](std::string_view id) {
+      return std::count_if(scenario_.faults.begin(), scenario_.faults.end(),
+                           [&](const Fault& other) { return other.id == id; });
+    };
+    if (!fault.id.empty() && named(fault.id) > 1) {
+      wrong(ErrorCode::duplicate, fault.where, "two faults have the id " + in_quotes(fault.id));
+    }
+    if (!fault.after || named(fault.after->fault) > 0) return;
+    std::vector<std::string_view> ids;
+    for (const Fault& other : scenario_.faults) {
+      if (!other.id.empty()) ids.push_back(other.id);
+    }
+    wrong(
+        ErrorCode::unknown_name, fault.where,
+        "after: no fault has the id " + in_quotes(fault.after->fault) + "; ids are set with \"id\"",
+        closest(fault.after->fault, ids));
+  }
+
+  void check_partition(const Fault& fault, const Partition& partition) {
+    if (partition.groups.size() < 2) {
+      wrong(
+          ErrorCode::wrong_value, fault.where,
+          "a partition needs at least two groups, got " + std::to_string(partition.groups.size()));
+    }
+    std::vector<NodeId> seen;
+    for (const Selector& group : partition.groups) {
+      for (const Selector::Part& part : group.parts) {
+        Selector one;
+        one.parts.push_back(part);
+        // A group and its zone may have the same name, which then names each node once.
+        const std::vector<NodeId> named = named_nodes(one, scenario_.named_groups());
+        for (const NodeId node : std::set(named.begin(), named.end())) {
+          if (std::find(seen.begin(), seen.end(), node) != seen.end()) {
+            wrong(ErrorCode::duplicate, part.at,
+                  "the partition names node " + std::to_string(node.value) + " twice");
+          }
+          seen.push_back(node);
+        }
+      }
+    }
+  }
+
+  const Scenario& scenario_;
+  std::vector<Problem>& problems_;
+};
+
+}  // namespace
+
+std::vector<Problem> fault_problems(const Scenario& scenario, const Fault& fault,
+                                    bool has_valid_names) {
+  std::vector<Problem> problems;
+  FaultValidator(scenario, problems).check_fault(fault, has_valid_names);
+  return problems;
+}
+
+}  // namespace ballast
