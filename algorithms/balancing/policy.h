@@ -14,9 +14,9 @@
 //   };
 //   const RegisterPolicy<Random> registered;
 //
-// A policy with options derives from PolicyOf<Self, Options> and inherits its constructor; see
-// policies/first.cc. The class Policy lists the optional hooks. Mark each with `override`, so that
-// the compiler rejects a misspelt one.
+// A policy with options derives from PolicyOf<Self, Options> and inherits its constructor.
+// `ballast new policy` writes an example. The class Policy lists the optional hooks. Mark each with
+// `override`, so that the compiler rejects a misspelt one.
 #pragma once
 
 #include <any>

@@ -21,7 +21,7 @@ class NodeNames {
   std::uint32_t servers() const { return groups_.empty() ? 0 : groups_.back().last_node; }
   std::string id(NodeId node) const { return node_id_text(node, servers()); }
   // Returns the name in sentences. If there are several groups, a server's name begins with that of
-  // its group, as in "db/n5".
+  // its group, as in "db/n5". Before any group is added, every node is named as a server.
   std::string label(NodeId node) const;
 
  private:

@@ -155,11 +155,12 @@ class SplitVoteNarrator final : public Narrator {
   struct TermVotes {
     Time began;
     std::vector<NodeId> voters;
-    std::map<NodeId, std::vector<NodeId>> supporters;  // by candidate
+    std::map<NodeId, std::vector<NodeId>> supporters;  // The key is the candidate.
     bool has_winner = false;  // The winner need not have heard of its votes.
     bool has_quorum_voted = false;
   };
-  using Terms = std::map<std::pair<std::size_t, Term>, TermVotes>;  // by group and term
+  // The key is the index of a group, and one of its terms.
+  using Terms = std::map<std::pair<std::size_t, Term>, TermVotes>;
 
   Voters& voters_of(NodeId node) { return voters_[group_of_[node]]; }
 
@@ -173,7 +174,7 @@ class SplitVoteNarrator final : public Narrator {
   }
 
   PerNode<std::size_t> group_of_;
-  std::vector<Voters> voters_;  // by group
+  std::vector<Voters> voters_;  // There is one for each group.
   Terms terms_;
 };
 const RegisterNarrator<SplitVoteNarrator> split_vote_narrator("split_votes", {});

@@ -60,7 +60,8 @@ struct SeenSums {
   Word before;
   Word after;
   std::uint32_t operation;
-  std::uint32_t earliest_return = never;  // among this operation and all that follow it
+  // This is the earliest return of this operation and all that follow it.
+  std::uint32_t earliest_return = never;
   Word gap = 0;  // Unknown additions must account for this much since the previous operation.
   std::vector<std::uint32_t> filling = {};
 };
@@ -72,7 +73,8 @@ bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>
     return static_cast<std::size_t>(history.operations[addition].argument);
   };
   const auto wanted = static_cast<std::size_t>(seen.gap);
-  std::vector<std::uint32_t> last_addition(wanted + 1, never);  // of a subset with this sum
+  // For each sum, this holds the last addition of some subset that has this sum.
+  std::vector<std::uint32_t> last_addition(wanted + 1, never);
   for (const std::uint32_t each : unknown) {
     if (history.operations[each].called > seen.earliest_return || last_addition[wanted] != never)
       break;

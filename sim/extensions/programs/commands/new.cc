@@ -245,8 +245,7 @@ CommandSpec new_with_programs_spec() {
         "For a scenario: raft, regions, balancer, curve, platform, maelstrom, service (your own "
         "HTTP service), or a real server: "
         "consul, etcd, haproxy, nats, nginx, postgres, redis-sentinel, zookeeper. Otherwise: the "
-        "new "
-        "folder",
+        "new folder",
         Occurs::at_most_once,
         {},
         all_scenario_starters},

@@ -77,7 +77,7 @@ class Stepper {
   long long counted_since_ = 0;
   long long logged_at_ = 0;
   std::string buffer_ = std::string(std::size_t{max_deferred_bytes} + max_attachment, '\0');
-  std::string_view attached_;  // the bytes after the last question
+  std::string_view attached_;  // These bytes came with the last question.
   std::string directory_;      // The host runs in this real folder.
   std::vector<std::string> read_files_;
   std::set<std::string> unknown_calls_;
