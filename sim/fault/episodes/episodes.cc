@@ -89,7 +89,7 @@ class EpisodePacker : FaultDraws {
         seed_(seed),
         rows_(weighted_rows(profile, context)) {
     SIM_ASSERT(!rows_.empty(), "a run of episodes has a kind of episode");
-    if (chance(PackingOdds::single_kind)) rows_ = {&any_row()};
+    if (chance(PackingOdds::single_kind)) rows_.assign(1, &any_row());
   }
 
   std::vector<EpisodeKind> kinds() const {
