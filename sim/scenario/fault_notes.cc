@@ -152,6 +152,44 @@ bool selects_role_of_front_end(const Scenario& s, FaultAction action) {
                    (has_tiers(s) && s.groups.front().traits().independent_nodes));
 }
 
+// Whether the fault draws one node, and leaves it up, so that a later fault may draw it again.
+bool draws_node_that_stays_up(const Fault& fault, Role role) {
+  FaultAction action = fault.action;
+  if (!has_duration(action) || action.get_if<Crash>() || action.get_if<GracefulStop>())
+    return false;
+  std::vector<Selector> selectors;
+  for_each_selector(action, [&](const Selector& each) { selectors.push_back(each); });
+  return selectors == std::vector{Selector::of(role)};
+}
+
+// Whoever slows a follower twice at the same time probably means two followers.
+void note_coinciding_targets(const Scenario& s, Role role, const Notes& notes) {
+  std::vector<std::size_t> drawing;
+  for (std::size_t i = 0; i < s.faults.size(); ++i) {
+    const Fault& fault = s.faults[i];
+    const bool has_known_times = !fault.has_trigger() && !fault.until && !fault.random_duration;
+    if (has_known_times && draws_node_that_stays_up(fault, role)) drawing.push_back(i);
+  }
+  std::ranges::stable_sort(drawing, {}, [&](std::size_t i) {
+    return std::pair(name_of(s.faults[i].action), s.faults[i].at);
+  });
+  const auto first = std::ranges::adjacent_find(drawing, [&](std::size_t a, std::size_t b) {
+    const Fault& earlier = s.faults[a];
+    const std::optional<Duration> lasts =
+        earlier.lasts ? earlier.lasts : own_duration(earlier.action);
+    return name_of(earlier.action) == name_of(s.faults[b].action) &&
+           (!lasts || s.faults[b].at - earlier.at < *lasts);
+  });
+  if (first == drawing.end()) return;
+  const std::size_t second = *std::next(first);
+  const std::string word = in_quotes(name_of(role));
+  notes.add("targets_may_coincide",
+            formatted("faults.{}.{}", second, name_of(s.faults[second].action)),
+            formatted("may pick the same node as faults.{}, because each fault draws on its own; "
+                      "only the roles of one list, as in [{}, {}], pick different nodes",
+                      *first, word, word));
+}
+
 }  // namespace
 
 std::string why_lacking(Ability ability) {
@@ -178,6 +216,7 @@ std::string why_lacking(Ability ability) {
 }
 
 void note_faults(const Scenario& s, const Notes& notes) {
+  for (const Role role : {Role::follower, Role::any}) note_coinciding_targets(s, role, notes);
   IdleFault idle(s);
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
     const FaultAction& action = s.faults[i].action;

@@ -241,6 +241,19 @@ class NotesAreTrue(NotesCase):
                  "nodes.store.config.services.0.updates.0")]:
             require_note(self.validated(changed(scenario, settings)), code, setting=full(setting))
 
+    def test_two_faults_get_a_note_exactly_if_they_can_hit_one_node_at_once(self):
+        def scenario(kind, target, second_at):
+            return cluster("raft", 5) | {"faults": [
+                {"at": at, kind: target, "for": "500ms"} for at in (second_at, "1s")]}
+
+        for kind, role in ("isolate", "follower"), ("pause", "any"):
+            self.assertEqual(self.noted(scenario(kind, role, "1499ms"), "targets_may_coincide"),
+                             [f"faults.0.{kind}"])
+            self.assertEqual(self.notes(scenario(kind, role, "1500ms")), [])
+        # A role picks among the nodes that are up, and there is only one leader.
+        self.assertEqual(self.notes(scenario("crash", "follower", "1s")), [])
+        self.assertEqual(self.notes(scenario("isolate", "leader", "1s")), [])
+
     def test_a_noted_fault_leaves_the_history_as_it_is(self):
         for scenario, settings, fault in IDLE_FAULTS:
             with self.subTest(fault=fault, settings=settings):
