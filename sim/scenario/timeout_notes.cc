@@ -81,6 +81,24 @@ class DelayMeter {
     return *slowest;
   }
 
+  // Returns the two ends of the slowest link of a path, among the hops that also have a faster
+  // link. The result is empty if the choice of nodes makes no difference.
+  std::vector<NodeId> slowest_avoidable_link(const MessagePath& path) {
+    std::pair<Duration, std::vector<NodeId>> of_path;
+    for (std::size_t i = 1; i < path.size(); ++i) {
+      Duration fastest = Duration::max();
+      std::pair<Duration, std::vector<NodeId>> slowest;
+      for_each_pair(path[i - 1], path[i], [&](NodeId from, NodeId to) {
+        const std::optional<Duration> delay = between(from, to);
+        if (!delay) return;
+        fastest = std::min(fastest, *delay);
+        if (*delay > slowest.first) slowest = {*delay, {std::min(from, to), std::max(from, to)}};
+      });
+      if (slowest.first > std::max(fastest, of_path.first)) of_path = slowest;
+    }
+    return of_path.second;
+  }
+
  private:
   Duration flush_of(const NodeGroup& group) const {
     return group.algorithm->writes ? capped_percentile(scenario_.disk_of(group).flush, percent_)
@@ -153,11 +171,11 @@ class TimeoutJudge {
       path.back().clear();
     }
     const Duration needed = along(path, peers) + client_delays;
-    note("workload.timeout", workload.timeout, needed);
+    note("workload.timeout", workload.timeout, needed, path);
     const bool has_only_jobs =
         !workload.script && workload.operations.work == workload.operations.total();
     if (!workload.has_retries_off() && (!has_only_jobs || workload.attempts > 1))
-      note("workload.retry_after", *workload.retry_after, needed);
+      note("workload.retry_after", *workload.retry_after, needed, path);
   }
 
  private:
@@ -177,8 +195,11 @@ class TimeoutJudge {
         sending > Duration{}
             ? formatted("; sending one value to all peers takes {}", rounded(sending))
             : "";
+    const MessagePath path = timeout.path.empty()
+                                 ? MessagePath{peers.own().nodes, awaited_servers(group, peers)}
+                                 : timeout.path;
     note(prefix + std::string(timeout.option), timeout.shortest_wait,
-         timeout.sent_after + needed + sending, cause);
+         timeout.sent_after + needed + sending, path, cause);
   }
 
   // Estimates the 99th percentile of a path's delay, or its excess over that of a fast message. The
@@ -197,15 +218,22 @@ class TimeoutJudge {
     return total + Duration{static_cast<std::int64_t>(fixed::square_root(squares))};
   }
 
-  void note(const std::string& setting, Duration timeout, Duration needed,
+  // A quorum may do without a far node, so the note names the link that its figure assumes.
+  void note(const std::string& setting, Duration timeout, Duration needed, const MessagePath& path,
             std::string_view cause = {}) {
     if (needed < timeout || !noted_.insert(setting).second) return;
-    notes_.adopt(setting_note("short_timeout", setting,
-                              formatted("may decide the results: a node gives up after {}, but "
-                                        "may have to wait {} without any fault{}",
-                                        rounded(timeout), rounded(needed), cause))
-                     .with("timeout_ns", timeout)
-                     .with("needed_ns", needed));
+    const NodeNames names = scenario_.node_names();
+    const std::vector<NodeId> link = slow_.slowest_avoidable_link(path);
+    const std::string assumption =
+        link.empty() ? ""
+                     : Sentence("; this assumes the slowest link, between {}", link).brief(names);
+    Note note = setting_note("short_timeout", setting,
+                             formatted("may decide the results: a node gives up after {}, but "
+                                       "may have to wait {} without any fault{}{}",
+                                       rounded(timeout), rounded(needed), assumption, cause));
+    note.with("timeout_ns", timeout).with("needed_ns", needed);
+    if (!link.empty()) note.with("slowest_link", std::vector{names.id(link[0]), names.id(link[1])});
+    notes_.adopt(note);
   }
 
   const Scenario& scenario_;

@@ -106,5 +106,6 @@ def test_the_note_has_the_round_trip_of_the_longest_path():
     ring = {"latency": "30ms", "topology": "ring"}
     note = require_note(run({"server": {"count": 7, "algorithm": "raft"}}, ring), CODE,
                         setting="nodes.server.config.election_timeout")
+    assert note["values"].pop("slowest_link") == ["n1", "n4"]
     assert note["values"] == pytest.approx(
         {"timeout_ns": 150e6, "needed_ns": 2 * (3 * 30e6 + 199e3)}, abs=10)

@@ -241,6 +241,20 @@ class NotesAreTrue(NotesCase):
                  "nodes.store.config.services.0.updates.0")]:
             require_note(self.validated(changed(scenario, settings)), code, setting=full(setting))
 
+    def test_a_short_timeout_names_the_slowest_link_only_if_there_are_faster_ones(self):
+        def link_in(network):
+            file = self.validated(cluster("quorum_store") | {"network": network})
+            note, = [each for each in file["notes"] if each["setting"] == full(".timeout")]
+            return note["values"].get("slowest_link")
+
+        self.assertEqual(link_in({"links": [{"from": 2, "to": 3, "latency": "150ms"}]}),
+                         ["n2", "n3"])
+        # The tail of a latency decides, and not its median.
+        self.assertEqual(link_in({"links": [
+            {"from": 1, "to": 2, "latency": "30ms"},
+            {"from": 2, "to": 3, "latency": {"exponential": "40ms"}}]}), ["n2", "n3"])
+        self.assertIsNone(link_in({"latency": "150ms"}))
+
     def test_two_faults_get_a_note_exactly_if_they_can_hit_one_node_at_once(self):
         def scenario(kind, target, second_at):
             return cluster("raft", 5) | {"faults": [
