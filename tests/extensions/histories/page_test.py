@@ -36,6 +36,8 @@ PROBE = """(()=>{
    bands:[...c.querySelectorAll('.band text')].map(e=>e.textContent),
    dots:c.querySelectorAll('.dot').length,core:c.querySelectorAll('.op.core').length,
    rows:[...c.querySelectorAll('.names text:not(.tick)')].map(e=>e.textContent),
+   legend_is_complete:['.op.core','.op.unknown','.dot','.arrow','.shade'].every(q=>
+    !c.querySelector(q)===!c.parentNode.querySelector('.legend '+q)),
    stuck:c.querySelectorAll('.op.stuck').length,
    failure_in_sight:!here||(here.getBoundingClientRect().left>shown.left&&
     here.getBoundingClientRect().left<shown.right)}});
@@ -132,6 +134,7 @@ class Page(Case):
                 self.assertEqual(chart[wrong], 0, wrong)
             self.assertGreater(chart["ticks"], 1)
             self.assertTrue(chart["failure_in_sight"])
+            self.assertTrue(chart["legend_is_complete"])
         return seen
 
     def check(self, text, code=1):

@@ -175,27 +175,35 @@ function historyChart(section, byId, unit) {
   return chart;
 }
 
+// The marks have the classes of the chart itself, so they cannot come to look different.
+function historyLegend({ operations, core, order, arrows, bands }) {
+  const entry = (name, classes, ...shapes) => element("span",
+    svg("svg", { width: 28, height: 22 }, svg(`g.${classes}`, {}, shapes)), name);
+  const box = (kind) => svg(`rect.${kind}`, { x: 2, y: 2, width: 22, height: CHART.bar, rx: 3 });
+  return element("p.legend",
+    entry("operation, from call to return", "op", box("bar")),
+    operations.some((op) => !op.known) && entry("unknown outcome", "op.unknown", box("bar")),
+    core.length > 0 && entry("in conflict", "op.core", box("bar")),
+    order.length > 0 && entry(core.length > 0 ? "longest valid order" : "a valid order", "",
+      svg("polyline.order", { points: "0,11 26,11" }), svg("circle.dot", { cx: 13, cy: 11, r: 5 })),
+    arrows.length > 0 && entry("must come before", "arrow", svg("path", { d: "M0,11 H18" }),
+      svg("polygon", { points: "26,11 15,16 15,6" })),
+    bands.length > 0 && entry("fault", "", box("shade")));
+}
+
 function historySection(section, { noun, unit }) {
   const { name, headline, sentence, states, core, count, operations } = section;
   const byId = new Map(operations.map((op) => [op.id, op]));
-  const legend = ["A bar is an operation, from its call to its return.",
-    operations.some((op) => !op.known) &&
-      "A dashed bar has an unknown outcome, and ends where its client gave up.",
-    core.length > 0 && "The bars with a thick border contradict each other.",
-    section.order.length > 0 && (core.length > 0
-      ? "The dots give the longest order that explains what came before."
-      : "The dots give an order that explains all operations."),
-    section.arrows.length > 0 && "An arrow points at what must come later.",
-    section.bands.length > 0 && "A shaded band is a fault.",
-    operations.length < count && `${operations.length} of ${commas(count)} operations are drawn, ` +
-      (core.length > 0 ? "those nearest to the failure." : "those that came last.")];
+  const omission = operations.length < count &&
+    `${operations.length} of ${commas(count)} operations are drawn, ` +
+      (core.length > 0 ? "those nearest to the failure." : "those that came last.");
   return element("section", name && element("h2", `${noun} ${name}`),
     headline && element("p", element("b", `${headline}.`)),
     sentence && element("p.why", `${sentence}.`),
     table("", [], core.map((id) => byId.get(id)).map((op) => [op.row, op.text, periodOf(op)])),
     states && element("p.muted", `Possible where the order stops: ${states}.`),
-    operations.length > 0 && historyChart(section, byId, unit),
-    element("p.legend", legend.filter(Boolean).join(" ")));
+    operations.length > 0 && [historyChart(section, byId, unit), historyLegend(section)],
+    omission && element("p.muted", omission));
 }
 
 drawings.push((result) => {
