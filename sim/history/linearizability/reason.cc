@@ -162,9 +162,8 @@ class Reason {
                (first_ == nil ? ", and which nothing had deleted"
                               : "; nothing had restored the initial value");
       }
-      return name(read) + " returned " + value(read.result) + ", but " + name(*last) +
-             " was the last write of this value, and " + name(other) + " came after that and" +
-             completed;
+      return name(read) + " is stale: " + name(*last) + " was the last write of this value, and " +
+             name(other) + " came after that and" + completed;
     }
     return "";
   }
@@ -356,13 +355,13 @@ class Reason {
     if (sum_of(read) >= before + least && sum_of(read) <= before + most) return "";
     const std::string added =
         std::to_string(least) + (least == most ? "" : " to " + std::to_string(most));
-    std::string sentence = name(read) + " returned " + value(read.result) + ", but ";
+    std::string sentence = name(read) + " is impossible: ";
     if (earlier == nullptr) {
       return sentence + (first == 0 ? "" : "it was " + std::to_string(first) + " at first, and ") +
              "the additions until then sum to " + added;
     }
-    sentence += name(*earlier) + " was over before it began and had returned " +
-                value(earlier->result) + ", and the additions in between sum to " + added;
+    sentence +=
+        name(*earlier) + " was over before it began, and the additions in between sum to " + added;
     return sentence;
   }
 
