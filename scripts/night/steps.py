@@ -129,7 +129,7 @@ def mutants(night, job):
     listed = json.loads(subprocess.run([night.ballast, "bugs", "list", "--json"],
                                        stdout=subprocess.PIPE, check=True, timeout=MINUTE).stdout)
     random.Random(night.first).shuffle(listed)
-    found = {1: 0, 21: 0}
+    found, failures = {1: 0, 21: 0}, []
     for trials, shrink in ((1, 0), (21, 10)):
         for mutant in listed:
             # A trial may need ten times the events of its class; a harmless mutant needs all 10^7.
@@ -137,9 +137,14 @@ def mutants(night, job):
             seconds = 10 ** min(4 + rarity, 7) / SLOW_EVENTS_PER_SECOND
             longest = seconds * trials / min(trials, night.jobs) + shrink
             if longest < job.left() and (rarity < 4 or trials > 1):
-                job.run(night.ballast, "bugs", "run", mutant["id"], "--trials", trials,
-                        "--jobs", night.jobs, *(("--shrink", f"{shrink}s") if shrink else ()))
+                try:
+                    job.run(night.ballast, "bugs", "run", mutant["id"], "--trials", trials,
+                            "--jobs", night.jobs, *(("--shrink", f"{shrink}s") if shrink else ()))
+                except Failed as failure:
+                    failures.append(f"{mutant['id']} with --trials {trials}: {failure}")
                 found[trials] += 1
+    if failures:
+        raise Failed("\n  ".join(failures))
     if not found[1]:
         raise Failed("no mutant ran")
     return f"of {len(listed)} mutants, {found[1]} ran once and {found[21]} ran 21 times"
