@@ -331,7 +331,9 @@ struct AutoscaleOptions {
   Ratio tolerance{1, 10};
   static constexpr std::string_view name = "autoscale";
   static constexpr auto fields = Fields{
-      field("min", &AutoscaleOptions::min, "The fewest endpoints in use.").at_least(1),
+      field("min", &AutoscaleOptions::min,
+            "The fewest endpoints in use; the most is the count of the balancer's members.")
+          .at_least(1),
       field("initial", &AutoscaleOptions::initial, "How many are in use at first.").at_least(1),
       field("target", &AutoscaleOptions::target,
             "The desired number of concurrent requests per endpoint. The autoscaler asks for "

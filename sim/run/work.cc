@@ -197,6 +197,14 @@ std::optional<Note> why_history_proves_nothing(const RunOutcome& outcome) {
   return !why || has_safety_result(outcome) ? std::nullopt : why;
 }
 
+std::string advice_on_unjudged(const Store& store) {
+  if (!store.promise.empty()) return "ask only for the operations of one model";
+  // The promise of a built-in store follows from its options, so the user cannot state one.
+  return store.groups.front()->abilities.has(Ability::own_checks)
+             ? "choose options that promise a model, give its own checks both reads and writes"
+             : R"(let it promise a model, as in "consistency": "sequential")";
+}
+
 // Returns a reason if no check has looked at the answers of some data store, unless the scenario
 // has chosen so. A built-in algorithm is exempt if a safety check has verified something instead.
 std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome& outcome) {
@@ -209,11 +217,8 @@ std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome
     const NodeGroup& group = *store.groups.front();
     if (!store.promise.empty() && (check.linearizable || usual_linearizable(scenario))) continue;
     if (group.abilities.has(Ability::own_checks) && has_safety_result(outcome)) continue;
-    return "no check judged the answers of " + in_quotes(group.name) +
-           (store.promise.empty()
-                ? "; let it promise a model, as in \"consistency\": \"sequential\""
-                : "; ask only for the operations of one model") +
-           ", or say \"check\": [{\"except\": \"linearizable\"}]";
+    return "no check judged the answers of " + in_quotes(group.name) + "; " +
+           advice_on_unjudged(store) + ", or say \"check\": [{\"except\": \"linearizable\"}]";
   }
   return {};
 }
