@@ -149,7 +149,7 @@ def over_time(results):
                      markersize=2.5, linewidth=1, label=name)
     latency_line(upper, rows, "max_ns", color=style.COLOURS[2], label="max", **MAXIMUM)
     latency_axis(upper)
-    for i, (name, label) in enumerate((("invoked", "begun"), ("ok", "ok"), ("fail", "refused"),
+    for i, (name, label) in enumerate((("invoked", "begun"), ("ok", "ok"), ("fail", "errors"),
                                        ("info", "unanswered"))):
         rates = per_second(rows, name)
         if name in ("fail", "info") and not any(rates):

@@ -92,7 +92,7 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
       {"operations",
        formatted(
            "{} failed: {} ok{}{}{}{}; {} ok/s", share_text(latency.failed, latency.requests),
-           with_commas(outcome.ok), if_any(outcome.fail, ", {} refused"),
+           with_commas(outcome.ok), outcome.fail == 0 ? "" : ", " + counted(outcome.fail, "error"),
            if_any(outcome.info, ", {} unanswered"), if_any(outcome.open, ", {} open at the end"),
            is_backlog(outcome.open, outcome.invoked)
                ? formatted(" ({})", share_text(outcome.open, outcome.invoked))

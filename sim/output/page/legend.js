@@ -21,7 +21,7 @@ export function legendOf(view) {
     hasBand(false) && ["degraded", "another fault"],
     run.states.some((bands) => bands.rows.length > 0) && ["field", "field of the state"],
     view.opening.frames.length > 0 && ["frame", "conflicting operation"],
-    ok > 0 && ["answered", "operation"], fail > 0 && ["refused", "refused"],
+    ok > 0 && ["answered", "operation"], fail > 0 && ["failed", "error"],
     info > 0 && ["unanswered", "unanswered"], open > 0 && ["pending", "still open"],
     view.byEvents && ["uneven", "time is not to scale"],
   ].filter(Boolean);
