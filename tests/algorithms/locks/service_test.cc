@@ -378,6 +378,20 @@ TEST_CASE("with checkpoints, a session ends although the master keeps changing")
   CHECK(refuses("chubby", "nodes.cell.config.lease_checkpoint=2s", {"config.lease_checkpoint"}));
 }
 
+// The first isolation leaves a checkpoint with little time. The clients then renew their leases,
+// and still trust them when a new master reads the log.
+TEST_CASE("a renewal clears the checkpoint of its session") {
+  Settings settings{R"(faults=[{"at": "20s", "isolate": "app", "for": "15s"},
+                               {"at": "45s", "isolate": "app"},
+                               {"at": "45s", "crash": "cell", "for": "100ms"}])",
+                    R"(nodes.cell.config={"style": "zookeeper", "lease": "24s",
+                                          "master_timeout": "1s", "lease_checkpoint": "1s"})",
+                    "nodes.app.config.job.steps=200"};
+  CHECK(run(example("holder_crash", settings)).violations.empty());
+  settings.emplace_back("nodes.cell.config.bug=checkpoint_outlives_renewal");
+  CHECK(broken(run(example("holder_crash", settings))) == "lease_order");
+}
+
 TEST_CASE("oracle: a write waits one lease for a reader that has just crashed") {
   const std::string script =
       R"({"at": "10s", "client": 1, "read": 0}, {"at": "20s", "client": 2, "write": 5})";
