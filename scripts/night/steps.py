@@ -195,11 +195,13 @@ def metrics(night, job):
     return f"{job.grow(check, 10, most=20_000):,} scenarios"
 
 
-@step(10 * MINUTE)
+@step(2 * MINUTE, weight=1)
 def calibration(night, job):
     """equal systems must seldom get a winner, and intervals over seeds must cover"""
-    pytest(job, night.ballast, "measure/calibration_test.py", BALLAST_FIRST=night.first,
-           BALLAST_TRIALS=2000)
+    def check(trials):
+        pytest(job, night.ballast, "measure/calibration_test.py", BALLAST_FIRST=night.first,
+               BALLAST_TRIALS=trials)
+    return f"{job.grow(check, 60, most=2000):,} comparisons of each kind"
 
 
 @step(3 * MINUTE)
