@@ -27,7 +27,8 @@ bool LivelockDetector::is_livelock() const {
   return state_changes_ > 1 && state_changes_ / visits_by_state_.size() >= min_visits_for_livelock;
 }
 
-Sentence LivelockDetector::describe_activity() const {
+std::optional<Sentence> LivelockDetector::describe_activity() const {
+  if (state_changes_ == 0) return std::nullopt;
   // A sample may miss changes, so it cannot show that the nodes are stuck.
   if (events_per_sample_ > 1) {
     return Sentence("a sample of one in {} events showed {} of the nodes, {} of them different{}",
@@ -35,7 +36,7 @@ Sentence LivelockDetector::describe_activity() const {
                     with_commas(visits_by_state_.size()), is_livelock() ? ": a livelock" : "");
   }
   // A program need not show its state at all, so this does not prove that the nodes are stuck.
-  if (state_changes_ <= 1) return "no node showed a change of its state meanwhile";
+  if (state_changes_ == 1) return "towards the end, no node showed a change of its state";
   if (is_livelock()) {
     return "meanwhile the nodes went through " + with_commas(visits_by_state_.size()) + " states " +
            with_commas(state_changes_) +

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "sim/base/sentence.h"
 #include "sim/kernel/world.h"
@@ -16,7 +17,8 @@ class LivelockDetector {
   void record_state(const World& world, std::uint32_t servers);
   // Returns whether the recorded states repeat, as opposed to standing still or moving on.
   bool is_livelock() const;
-  Sentence describe_activity() const;
+  // Returns nothing if no state was recorded, because the nodes may have done anything then.
+  std::optional<Sentence> describe_activity() const;
 
  private:
   static constexpr std::size_t max_states_kept = 1 << 16;

@@ -379,18 +379,19 @@ class CoreLiveness final : public RunCheck {
     judged_count_ = 1;
     std::vector<NodeId> servers = core_.nodes;
     std::erase_if(servers, [&](NodeId node) { return node.value > server_count_; });
-    const Sentence sentence =
-        stuck
-            ? Sentence("the core {} was healed at {} with all clients, but {}", servers, healed_at_,
-                       request_classes_.describe_unanswered(*stuck))
-            : Sentence(
-                  "the core {} was healed at {} with all clients; of {} operations {}, {} were "
-                  "answered, and none for {}; {}",
-                  servers, healed_at_,
-                  requests_since_healing_ > 0 ? requests_since_healing_
-                                              : run_.observer.history().open_count(),
-                  requests_since_healing_ > 0 ? "begun since" : "under way", answers_since_healing_,
-                  deadline.time_without_answer(), livelock_.describe_activity());
+    Sentence sentence =
+        stuck ? Sentence("the core {} was healed at {} with all clients, but {}", servers,
+                         healed_at_, request_classes_.describe_unanswered(*stuck))
+              : Sentence(
+                    "the core {} was healed at {} with all clients; of {} operations {}, {} were "
+                    "answered, and none for {}",
+                    servers, healed_at_,
+                    requests_since_healing_ > 0 ? requests_since_healing_
+                                                : run_.observer.history().open_count(),
+                    requests_since_healing_ > 0 ? "begun since" : "under way",
+                    answers_since_healing_, deadline.time_without_answer());
+    if (const auto activity = livelock_.describe_activity(); activity && !stuck)
+      sentence += Sentence("; {}", *activity);
     raise(stuck ? "class_unanswered" : "no_answer", sentence, deadline.deadline(),
           std::move(evidence));
   }

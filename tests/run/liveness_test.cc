@@ -5,6 +5,7 @@
 
 #include "sim/output/files/repro.h"
 #include "sim/run/core.h"
+#include "sim/run/livelock.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/trials/random_faults.h"
@@ -434,6 +435,10 @@ TEST_CASE("recurring states are not a livelock if another seed escapes them") {
   REQUIRE(coincide.verdict == Verdict::violated);
   CHECK(coincide.stall.value().is_livelock);
   check_golden("run/livelock", coincide.violations.front().sentence.text());
+}
+
+TEST_CASE("nothing is claimed about states that were never recorded") {
+  CHECK_FALSE(LivelockDetector().describe_activity().has_value());
 }
 
 TEST_CASE("the states of a large stalled cluster are reported as a sample") {
