@@ -158,13 +158,16 @@ void rates(int repeats) {
 }
 
 // The marginal cost of a request: the extra time of a longer run, divided by its extra requests.
-double cost(const std::string& policy, unsigned endpoints, std::uint64_t requests, int repeats) {
+// On a busy machine, the longer run may even be the faster one.
+std::string cost(const std::string& policy, unsigned endpoints, std::uint64_t requests,
+                 int repeats) {
   const Scenario once = scenario(policy, endpoints, "0s", requests);
   const Scenario twice = scenario(policy, endpoints, "0s", 2 * requests);
   const bench::Timed first = bench::best_of(repeats, once, true);
   const bench::Timed both = bench::best_of(repeats, twice, true);
-  return (both.seconds - first.seconds) * 1e9 /
-         static_cast<double>(both.outcome.ok - first.outcome.ok);
+  if (both.seconds <= first.seconds) return "lost in noise";
+  const auto extra_ns = static_cast<std::uint64_t>((both.seconds - first.seconds) * 1e9);
+  return with_commas(extra_ns / (both.outcome.ok - first.outcome.ok)) + " ns";
 }
 
 void growth(int repeats) {
@@ -172,19 +175,17 @@ void growth(int repeats) {
   std::puts("|---|---|---|---|");
   for (const unsigned endpoints : {10u, 100u, 1'000u, 10'000u, 100'000u}) {
     const std::uint64_t requests = std::max<std::uint64_t>(500'000, 5 * endpoints);
-    const double two = cost("power_of_d_choices", endpoints, requests, repeats);
+    const std::string two = cost("power_of_d_choices", endpoints, requests, repeats);
     // Skip the largest pool: at 0.1 ms per request, a run long enough for answers takes far too
     // long.
     std::string scan = "not measured";
     if (endpoints <= 10'000) {
       const std::uint64_t scans =
           std::max<std::uint64_t>(2 * endpoints, std::min(200'000'000 / endpoints, 500'000u));
-      const double ns = cost("least_loaded", endpoints, scans, 1);
-      scan = with_commas(static_cast<std::uint64_t>(ns)) + " ns";
+      scan = cost("least_loaded", endpoints, scans, repeats);
     }
-    std::printf("| %s | %s ns | %s | %.0f ns |\n", with_commas(endpoints).c_str(),
-                with_commas(static_cast<std::uint64_t>(two)).c_str(), scan.c_str(),
-                1e3 / best_plain_loop(repeats, endpoints, 2 * requests));
+    std::printf("| %s | %s | %s | %.0f ns |\n", with_commas(endpoints).c_str(), two.c_str(),
+                scan.c_str(), 1e3 / best_plain_loop(repeats, endpoints, 2 * requests));
     std::fflush(stdout);
   }
 }
