@@ -255,7 +255,7 @@ class NotesAreTrue(NotesCase):
             {"from": 2, "to": 3, "latency": {"exponential": "40ms"}}]}), ["n2", "n3"])
         self.assertIsNone(link_in({"latency": "150ms"}))
 
-    def test_two_faults_get_a_note_exactly_if_they_can_hit_one_node_at_once(self):
+    def test_two_faults_of_one_kind_get_a_note_if_they_can_draw_one_node_at_once(self):
         def scenario(kind, target, second_at):
             return cluster("raft", 5) | {"faults": [
                 {"at": at, kind: target, "for": "500ms"} for at in (second_at, "1s")]}
