@@ -222,7 +222,10 @@ const RegisterMutant<RetryExecutedAgain> retry_executed_again("retry_executed_ag
 struct UnseenNotRecovered final : Mutant<UnseenNotRecovered, Epaxos> {
   using Mutant::Mutant;
   bool may_need_recovery(const Instance& instance) const override {
-    return cells_.find(instance) != nullptr && Epaxos::may_need_recovery(instance);
+    // A cell alone does not count, because a peer that asks for the instance leaves an empty one.
+    const auto* known = cells_.find(instance);
+    return known != nullptr && known->entry.status != Status::unknown &&
+           Epaxos::may_need_recovery(instance);
   }
 };
 const RegisterMutant<UnseenNotRecovered> unseen_not_recovered("unseen_not_recovered");

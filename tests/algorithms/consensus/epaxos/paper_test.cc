@@ -308,6 +308,15 @@ TEST_CASE("epaxos, 4.7: if nobody has seen the command, a no-op is accepted") {
   CHECK(done.fact<InstanceExecuted>().instance == at(n3, 1));
 }
 
+TEST_CASE("epaxos, 4.7: an unseen dependency is recovered, also after a peer has asked for it") {
+  for (const Bug bug : {Bug{}, Bug{"unseen_not_recovered"}}) {
+    EpaxosBench node(n1, of_counters(bug));
+    node.receive(n3, commit(at(n3, 1), add(7, 2), after({0, 1, 0, 0, 0}, 2)));
+    node.receive(n3, Ask{at(n2, 1)});
+    CHECK(node.recover().messages<Prepare>() == (bug == Bug{} ? 4 : 0));
+  }
+}
+
 TEST_CASE("epaxos, 4.7: a command whose instance was filled with a no-op is put into another") {
   EpaxosBench node(n1);
   node.ask(add(7, 1));
