@@ -307,4 +307,40 @@ TEST_CASE("the sums of a rising counter decide most histories as the plain searc
   CHECK(std::min(proved, refuted) > rounds() / 20);
 }
 
+TEST_CASE("a rising counter with a hundred unanswered additions seldom needs the search") {
+  constexpr std::uint64_t histories = 40;
+  std::uint64_t proved = 0;
+  for (std::uint64_t seed = 0; seed < histories; ++seed) {
+    Stream random(seed, Purpose::operation, 0);
+    History history;
+    history.objects = {""};
+    Word sum = 0;
+    Word all_amounts = 0;
+    // All additions overlap. Half of them get no answer, and a fifth of those have no effect.
+    for (Word process = 0; process < 200; ++process) {
+      RecordedOperation op;
+      op.action = Action::add;
+      op.process = op.owner = process;
+      op.argument = 1 + static_cast<Word>(random.below(300));
+      op.invoked = Time{op.argument};
+      op.ended = Time{1000};
+      op.outcome = random.below(2) == 0 ? Observed::ok : Observed::unknown;
+      all_amounts += op.argument;
+      if (op.known() || random.below(5) > 0) sum += op.argument;
+      if (op.known()) op.result = sum;
+      history.operations.push_back(op);
+    }
+    put_in_order(history);
+    const std::vector<std::uint32_t> all = by_object(history).front();
+    proved += linearize_rising_counter(history, all).answer == SearchStatus::yes;
+
+    // No choice of additions explains a sum above their total.
+    const auto last = std::ranges::max_element(
+        history.operations, {}, [](const auto& op) { return op.known() ? op.result : 0; });
+    last->result = all_amounts + 1;
+    CHECK(linearize_rising_counter(history, all).answer == SearchStatus::no);
+  }
+  CHECK(proved >= histories * 9 / 10);
+}
+
 }  // namespace ballast::history

@@ -63,11 +63,31 @@ struct SeenSums {
   // This is the earliest return of this operation and all that follow it.
   std::uint32_t earliest_return = never;
   Word gap = 0;  // Unknown additions must account for this much since the previous operation.
+  std::size_t candidates = 0;  // So many unknown additions were called in time for the gap.
   std::vector<std::uint32_t> filling = {};
 };
 
+// Counts the candidates of each gap. Returns false if some gap and those before it need more than
+// all their candidates add. `unknown` is ordered by call.
+bool count_candidates(const History& history, std::vector<SeenSums>& answered,
+                      const std::vector<std::uint32_t>& unknown) {
+  std::size_t called = 0;
+  Word surplus = 0;
+  for (SeenSums& each : answered) {
+    for (; called < unknown.size(); ++called) {
+      const RecordedOperation& addition = history.operations[unknown[called]];
+      if (addition.called > each.earliest_return) break;
+      surplus += addition.argument;
+    }
+    each.candidates = called;
+    surplus -= each.gap;
+    if (surplus < 0) return false;
+  }
+  return true;
+}
+
 // Moves unknown additions that sum to the gap, and were called in time, to its filling. Returns
-// false if there are none. It prefers old ones, because a later gap may need the others.
+// false if there are none. It prefers those at the front of `unknown`.
 bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>& unknown) {
   const auto amount_of = [&](std::uint32_t addition) {
     return static_cast<std::size_t>(history.operations[addition].argument);
@@ -76,8 +96,8 @@ bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>
   // For each sum, this holds the last addition of some subset that has this sum.
   std::vector<std::uint32_t> last_addition(wanted + 1, never);
   for (const std::uint32_t each : unknown) {
-    if (history.operations[each].called > seen.earliest_return || last_addition[wanted] != never)
-      break;
+    if (last_addition[wanted] != never) break;
+    if (history.operations[each].called > seen.earliest_return) continue;
     for (std::size_t sum = wanted; sum >= amount_of(each); --sum) {
       const std::size_t rest = sum - amount_of(each);
       if (last_addition[sum] == never && (rest == 0 || last_addition[rest] != never))
@@ -96,7 +116,8 @@ bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>
 // Fills the gaps one by one. If the others have left nothing for a gap, it chooses first in the
 // next attempt. A gap that cannot be filled even then refutes the history.
 SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
-                       const std::vector<std::uint32_t>& unknown) {
+                       std::vector<std::uint32_t> unknown) {
+  if (!count_candidates(history, answered, unknown)) return SearchStatus::no;
   // These bound the work. Beyond them, the search takes over, which does not mind large amounts.
   constexpr Word max_attempts = 32;
   constexpr Word max_gap_per_addition = 1 << 12;
@@ -110,6 +131,12 @@ SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
   const Word additions = std::ssize(unknown) + 1;
   if (sum_of_gaps > max_gap_per_addition * additions) return SearchStatus::running;
   const Word attempts = std::min(max_attempts, max_table_steps / additions / (sum_of_gaps + 1));
+  // The gaps with the least choice go first. As in bin packing, they take large amounts, because
+  // the small ones fit into more of the remaining gaps.
+  std::ranges::stable_sort(
+      gaps, {}, [](const SeenSums* each) { return std::tuple(each->candidates, each->gap); });
+  std::ranges::stable_sort(unknown, {},
+                           [&](std::uint32_t each) { return -history.operations[each].argument; });
   for (Word attempt = 0; attempt < attempts; ++attempt) {
     std::vector<std::uint32_t> left = unknown;
     auto gap = gaps.begin();
@@ -152,7 +179,7 @@ Direct linearize_rising_counter(const History& history,
     if (earliest_return < op.called || answered[i].gap < 0) return Direct::no();
     answered[i].earliest_return = earliest_return = std::min(earliest_return, op.returned);
   }
-  if (const SearchStatus filled = fill_gaps(history, answered, unknown);
+  if (const SearchStatus filled = fill_gaps(history, answered, std::move(unknown));
       filled != SearchStatus::yes)
     return {filled, {}, {}};
   std::vector<std::uint32_t> order;
