@@ -35,6 +35,14 @@ class Compare(Case):
             self.assertAlmostEqual(value / (mean[each["of"]] - mean[each["minus"]]), 1, delta=0.05)
             self.assertEqual(each["significant"], not low <= 0 <= high)
 
+    def test_a_long_value_is_printed_once_and_saved_whole(self):
+        faults = '[{"at":"100ms","crash":"n2","for":"100ms"}]'
+        shown = self.ballast("compare", "equal.json", "--until", "500ms", "--seeds", "1..2",
+                             "--vary", f"faults=[],{faults}", "--out", "saved").stdout
+        self.assertEqual(shown.count(faults), 1)
+        saved = json.loads((self.folder / "saved/summary.json").read_text())
+        self.assertEqual([each["of"] for each in saved["values"]], ["[]", faults])
+
     def test_chosen_metrics_do_not_hide_a_backlog(self):
         words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",
                  "nodes.endpoint.count=2,10", "--metrics")

@@ -73,15 +73,16 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
 }
 
 // Warns of the first run that did not end as expected, and returns the worst exit code of the runs.
-ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const SeedList& seeds,
-                      const VariantTotals& runs, Result& result) {
+// The variant is called `label` in the warning's data, and `name` in its sentence.
+ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const std::string& name,
+                      const SeedList& seeds, const VariantTotals& runs, Result& result) {
   ExitCode code = ExitCode::held;
   for (std::size_t s = 0; s < seeds.size(); ++s) {
     const RunVerdict& end = runs.verdicts[s];
     const ExitCode of_run = exit_code(scenario.expect, end.verdict, end.as_expected);
     if (of_run == ExitCode::held) continue;
     if (std::exchange(code, worse(code, of_run)) != ExitCode::held) continue;
-    Note warning("unexpected_verdict", formatted("with {}, seed {}: {}", label, seeds[s], end.why));
+    Note warning("unexpected_verdict", formatted("with {}, seed {}: {}", name, seeds[s], end.why));
     warning.with("variant", label).with("seed", seeds[s]).with("verdict", end.verdict);
     if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
     result.warnings.push_back(std::move(warning));
@@ -178,7 +179,8 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
   warn_of_scenarios(setup.grid, totals, result);
   ExitCode code = ExitCode::held;
   for (std::size_t v = 0; v < variants.size(); ++v)
-    code = worse(code, warn_of_runs(variants[v], axis.values[v], seeds, *totals[v], result));
+    code = worse(code, warn_of_runs(variants[v], axis.values[v], value_in_sentence(axis, v), seeds,
+                                    *totals[v], result));
   return code;
 }
 
@@ -226,7 +228,7 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
     const Choice::Setting& setting = choice.settings[v];
     const VariantTotals& runs = setting.latest().variants[0];
     if (!runs.is_violated() && v != choice.chosen && v != choice.closest) continue;
-    const ExitCode of_runs = warn_of_runs(variants[v], labels[v],
+    const ExitCode of_runs = warn_of_runs(variants[v], labels[v], labels[v],
                                           setting.fresh ? choice.fresh_seeds : seeds, runs, result);
     if (runs.is_violated()) code = worse(code, of_runs);
   }

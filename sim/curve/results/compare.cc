@@ -11,14 +11,24 @@
 namespace ballast {
 namespace {
 
+std::string setting_of(const GridAxis& axis) { return axis.path.substr(axis.path.rfind('.') + 1); }
+
+// Returns what the table calls a value. A long list or object gets its position, as in "#2".
+std::string short_name(const GridAxis& axis, std::size_t index) {
+  constexpr std::size_t max_width = 32;  // The other columns need the rest of a terminal's line.
+  const std::string& value = axis.values[index];
+  const bool is_long_json =
+      value.size() > max_width && (value.ends_with(']') || value.ends_with('}'));
+  return is_long_json ? formatted("#{}", index + 1) : value;
+}
+
 class ComparisonReport {
  public:
   ComparisonReport(const GridAxis& axis, const PairedComparison& compared,
                    std::span<const Metric> asked)
-      : names_(axis.values),
-        setting_(axis.path.substr(axis.path.rfind('.') + 1)),
-        all_(compared),
-        asked_(asked) {}
+      : axis_(axis), all_(compared), asked_(asked) {
+    for (std::size_t v = 0; v < axis.values.size(); ++v) names_.push_back(short_name(axis, v));
+  }
 
   struct Answer {
     std::string sentence;
@@ -55,7 +65,7 @@ class ComparisonReport {
     const auto add = [&](std::string_view metric, std::string_view name, ResultCell value,
                          const std::string& difference = {}, std::string_view remark = {}) {
       table.rows.push_back({{"", "metric", metric},
-                            {"", setting_, name},
+                            {"", setting_of(axis_), name},
                             {"", "value", std::move(value)},
                             {"", "against the best", difference},
                             {"", " ", remark}});
@@ -78,6 +88,8 @@ class ComparisonReport {
       }
     }
     for (std::size_t v = 0; v < names_.size(); ++v) {
+      if (names_[v] != axis_.values[v])
+        table.footnotes.push_back(formatted("{} is {}", names_[v], axis_.values[v]));
       const VariantTotals& each = all_.variants[v];
       const std::string remarks = joined(
           {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", failover_remark(each),
@@ -105,7 +117,7 @@ class ComparisonReport {
     ResultTable table{"values"};
     for (std::size_t v = 0; v < names_.size(); ++v) {
       ResultRow row = variant_columns(all_, v);
-      row.insert(row.begin(), {"of", names_[v]});
+      row.insert(row.begin(), {"of", axis_.values[v]});
       table.rows.push_back(std::move(row));
     }
     return table;
@@ -117,8 +129,8 @@ class ComparisonReport {
       for (const Difference& pair : each.differences) {
         table.rows.push_back(
             {{"metric", each.metric.name},
-             {"of", names_[pair.a]},
-             {"minus", names_[pair.b]},
+             {"of", axis_.values[pair.a]},
+             {"minus", axis_.values[pair.b]},
              {"difference", estimate_cell(each.metric.unit, pair.estimate)},
              {"significant", pair.is_significant},
              {"variance_ratio",
@@ -216,13 +228,9 @@ class ComparisonReport {
     };
     const bool wins = level.empty() && safer.empty() && unknown.empty();
     const bool is_failures = metric.name == "failed";
-    // A number or a truth value needs the name of its setting: "retries=1 wins".
-    const bool is_bare = setting_ != "file" && (names_[best].find_first_of("0123456789") == 0 ||
-                                                names_[best] == "true" || names_[best] == "false");
-    const std::string subject = (is_bare ? setting_ + "=" : "") + names_[best];
     const std::string lead =
-        formatted("{} {} the {} {}, {}{}.", subject, wins ? "wins with" : "has",
-                  metric.higher_is_better ? "highest" : "lowest",
+        formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
+                  wins ? "wins with" : "has", metric.higher_is_better ? "highest" : "lowest",
                   is_failures ? "share of failed requests" : metric.name, value(best),
                   is_failures || all_.variants[best].requests.failed.count() == 0
                       ? ""
@@ -234,16 +242,22 @@ class ComparisonReport {
                     about("A violation rules out {}.", violated),
                     about("The runs of {} have no such value.", unknown)},
                    " "),
-            wins ? std::optional(names_[best]) : std::nullopt};
+            wins ? std::optional(axis_.values[best]) : std::nullopt};
   }
 
-  const std::vector<std::string>& names_;
-  std::string setting_;
+  const GridAxis& axis_;
+  std::vector<std::string> names_;  // These are for people. Files and JSON have the whole values.
   const PairedComparison& all_;
   std::span<const Metric> asked_;
 };
 
 }  // namespace
+
+std::string value_in_sentence(const GridAxis& axis, std::size_t index) {
+  const std::string name = short_name(axis, index);
+  const bool is_bare = name.find_first_of("0123456789[{") == 0 || name == "true" || name == "false";
+  return is_bare && axis.path != "file" ? formatted("{}={}", setting_of(axis), name) : name;
+}
 
 std::vector<std::string> VariantGrid::labels() const {
   std::vector<std::string> all;

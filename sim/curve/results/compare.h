@@ -25,6 +25,10 @@ struct VariantGrid {
   std::vector<std::string> labels() const;
 };
 
+// Returns a value of the axis as the sentences of comparison_result() name it. One that says
+// nothing by itself comes with its setting, as in "retries=1".
+std::string value_in_sentence(const GridAxis& axis, std::size_t index);
+
 // Shows the `asked` metrics, or all without any. The first of them, or else p99, decides: a value
 // *beats* another if it is significantly better and does not fail significantly more. The winner
 // beats all others. A value that violates a property cannot win.
