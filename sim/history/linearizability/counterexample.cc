@@ -85,7 +85,13 @@ class Relaxed {
     return judgement;
   }
   // Whether the history is proved not linearizable within the budget.
-  bool fails() { return judge(false).answer == SearchStatus::no; }
+  bool fails() {
+    const SearchStatus answer = judge(false).answer;
+    has_given_up_ |= answer != SearchStatus::yes && answer != SearchStatus::no;
+    return answer == SearchStatus::no;
+  }
+  // Whether fails() has ever returned false for want of a proof either way.
+  bool has_given_up() const { return has_given_up_; }
   bool exhausted() const { return spent_ >= budget_; }
 
   // The state that operations leave, in this order.
@@ -240,6 +246,7 @@ class Relaxed {
   std::vector<std::uint8_t> alive_;
   std::uint64_t budget_;
   std::uint64_t spent_ = 0;
+  bool has_given_up_ = false;
 };
 
 // The shortest failing prefix, with the results of checking it before and at its last return.
@@ -405,7 +412,7 @@ Explanation explain(const History& history, Model model, const ObjectVerdict& ve
   }
   reduce(relaxed);
   reduce_whole(relaxed, whole, prefix.because);
-  explanation.irreducible = !relaxed.exhausted();
+  explanation.irreducible = !relaxed.exhausted() && !relaxed.has_given_up();
   list_core(relaxed, explanation);
   Because because = reason(history, model, verdict.operations, explanation);
   explanation.sentence = std::move(because.sentence);

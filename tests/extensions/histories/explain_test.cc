@@ -206,6 +206,29 @@ TEST_CASE("every core fails by itself and is minimal") {
   }
 }
 
+TEST_CASE("a core is not called minimal if the search gave up on a smaller one") {
+  // Two additions return the same sum, which is plainly wrong. Either is wrong by itself too, since
+  // the sum is odd and all amounts are even, but the search would have to try 2^40 subsets.
+  History history;
+  history.objects = {""};
+  Stream random(1, Purpose::operation, 0);
+  for (Word process = 0; process < 42; ++process) {
+    RecordedOperation& op = history.operations.emplace_back();
+    op.action = Action::add;
+    op.process = op.owner = process;
+    op.argument = 2 + 2 * static_cast<Word>(random.below(1'000'000));
+    op.ended = Time{1 + process};
+    op.outcome = process < 2 ? Observed::ok : Observed::unknown;
+    if (op.known()) op.result = 20'000'001;
+  }
+  put_in_order(history);
+  LinearizabilityCheck check(history, Model::counter, {});
+  check.finish();
+  REQUIRE(check.answer() == Linearizability::no);
+  const Explanation why = explain(history, Model::counter, check.objects()[0]);
+  CHECK(why.irreducible == (why.core.size() == 1));
+}
+
 TEST_CASE("two swapped dequeues among thousands of operations give a small core") {
   std::uint64_t longest = 0;
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
