@@ -79,11 +79,11 @@ std::vector<NameWords> translations_of(const NameWords& name) {
   }();
   std::vector<NameWords> translations;
   for (const auto& [theirs, ours] : synonyms) {
-    const auto found = std::ranges::search(name, theirs);
-    if (found.empty()) continue;
-    NameWords& translated = translations.emplace_back(name.begin(), found.begin());
+    const auto found = std::search(name.begin(), name.end(), theirs.begin(), theirs.end());
+    if (theirs.empty() || found == name.end()) continue;
+    NameWords& translated = translations.emplace_back(name.begin(), found);
     translated.insert(translated.end(), ours.begin(), ours.end());
-    translated.insert(translated.end(), found.end(), name.end());
+    translated.insert(translated.end(), found + std::ssize(theirs), name.end());
   }
   return translations;
 }

@@ -298,8 +298,8 @@ class Runner final : public RunExtension {
       std::ranges::move(observer_.checks().findings(world_.now(), names),
                         std::back_inserter(findings));
       // A split vote is told before the election that settles it.
-      std::ranges::stable_partition(findings,
-                                    [](const Note& each) { return each.code == "split_vote"; });
+      std::stable_partition(findings.begin(), findings.end(),
+                            [](const Note& each) { return each.code == "split_vote"; });
       std::ranges::move(findings, std::back_inserter(outcome_.findings));
     }
     if (options_.check && observer_.violations().empty()) {

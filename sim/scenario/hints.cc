@@ -331,8 +331,8 @@ std::optional<FormatPlace> setting_elsewhere(const Value& document, const Format
     std::erase_if(all, is_here);
     // The settings of the own group come before those of the others.
     const std::string own = here.path.substr(0, here.path.find(".config")) + ".";
-    std::ranges::stable_partition(
-        all, [&](const FormatPlace& each) { return each.path.starts_with(own); });
+    std::stable_partition(all.begin(), all.end(),
+                          [&](const FormatPlace& each) { return each.path.starts_with(own); });
     const SettingMatch far = best_setting(key, all);
     const bool is_plausible = here.pattern != "expect" || far.place.pattern == "check";
     if (is_plausible && far.likeness >= Likeness::synonym) return far.place;
