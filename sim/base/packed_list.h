@@ -106,7 +106,9 @@ TypeInfo make_type_info(Type<SharedList<T>>, const Limits& limits) {
 }  // namespace ballast
 
 // Instantiates the JSON functions of SharedList<T>. Use it in namespace ballast.
+// NOLINTBEGIN(bugprone-macro-parentheses): a type cannot stand in parentheses.
 #define BALLAST_SHARED_LIST(T)                                              \
   template bool read(const Value&, SharedList<T>&, Reader&, const Limits&); \
   template void write_json(JsonWriter&, const SharedList<T>&);              \
   template TypeInfo make_type_info(Type<SharedList<T>>, const Limits&)
+// NOLINTEND(bugprone-macro-parentheses)

@@ -27,6 +27,7 @@ double distance(double a, double b) { return 2 * (a - b) / (a + b); }
 double moved(double x, double by) {
   const double d = std::clamp(by, -1.0, 1.0);
   const double exact = std::clamp(x * (2 + d) / (2 - d), 1.0, 1e15);
+  // NOLINTNEXTLINE(bugprone-incorrect-roundings): in this range, adding a half rounds correctly.
   return static_cast<double>(static_cast<std::int64_t>(exact + 0.5));
 }
 

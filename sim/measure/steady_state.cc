@@ -149,7 +149,7 @@ SteadyState::FoundWarmup SteadyState::find_warmup(std::size_t full) const {
 std::uint64_t SteadyState::mean_in_flight(std::size_t full) const {
   Wide found = 0;
   for (std::size_t i = 0; i < full; ++i) found += cells_[i].found;
-  return full == 0 ? 0 : static_cast<std::uint64_t>(found / (full * cell_size()));
+  return full == 0 ? 0 : static_cast<std::uint64_t>(found / full / cell_size());
 }
 
 // The correlation time, in operations, of the number in flight: the variance of its batch means

@@ -81,7 +81,7 @@ class HealAllLiveness final : public RunCheck {
     run_.injector.freeze();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
     if (core.why_no_quorum) return undecided(*core.why_no_quorum);
-    heal(with_reserves(core), scenario.server_count(), /*may_disrupt=*/true, run_.world);
+    heal(with_reserves(core), scenario.server_count(), /*may_unhealed_disrupt=*/true, run_.world);
     run_.observer.listen(*this);
     run_.observer.metrics().stop_statistics();
     const Duration period = liveness_limit(scenario);

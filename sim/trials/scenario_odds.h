@@ -73,7 +73,7 @@ struct ClientOdds {
   static constexpr Ratio spread_reads{1, 2};
   static constexpr Ratio skips_read_back{1, 3};
   // A client may begin at a dead server, so its timeout must allow this many attempts for each one.
-  static constexpr std::uint32_t attempts_per_server = 2;
+  static constexpr std::int64_t attempts_per_server = 2;
   // Impatient clients retry sooner, but still leave a healthy server the time to answer.
   static constexpr Ratio impatient{1, 2};
   static constexpr std::int64_t max_retry_speedup = 16;

@@ -70,7 +70,7 @@ class UsedSets {
 
   std::uint64_t bytes() const {
     return items_.capacity() * sizeof(Item) + spans_.capacity() * sizeof(Span) + steps_.bytes() +
-           buckets_.size() * sizeof(buckets_[0]) + spans_.size() * 8;
+           buckets_.size() * sizeof(std::vector<std::uint32_t>) + spans_.size() * 8;
   }
 
  private:

@@ -72,8 +72,10 @@ std::optional<HttpMessage> take_http(std::string& bytes, bool has_ended) {
   } while (message.status / 100 == 1);
   const std::string_view length = message.header("content-length");
   if (message.header("transfer-encoding").ends_with("chunked")) {
-    for (; const std::uint32_t size = leading_number(cursor.until(), 16); cursor.until())
+    while (const std::uint32_t size = leading_number(cursor.until(), 16)) {
       message.body += cursor.take(size);
+      cursor.until();  // Each chunk ends with a line break.
+    }
     while (!cursor.until().empty()) continue;  // trailers
   } else if (message.status != 204 && message.status != 304) {
     const bool lasts_to_end = length.empty() && message.status != 0;

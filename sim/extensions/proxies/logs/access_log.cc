@@ -10,14 +10,19 @@
 namespace ballast::logs {
 namespace {
 
-// The formats httplog and tcplog, which syslog may cut short; Envoy's default, and Istio's.
+// This matches Envoy's default format, and Istio's.
+constexpr std::string_view envoy_format =
+    R"([$start_time] "$request" $status $_ $duration $upstream_service_time "$_" "$_" "$_" "$_" )"
+    R"("$upstream_host"$_)";
+
+// HAProxy's formats httplog and tcplog come first. Syslog may cut their lines short.
 constexpr std::string_view standard_formats[] = {
     R"(%ci:%cp [%tr] %ft %b/%s %TR/%Tw/%Tc/%Tr/%Ta %other"%r"%other)",
     R"(%ci:%cp [%tr] %ft %b/%s %TR/%Tw/%Tc/%Tr/%Ta %other"%r)",
     "%ci:%cp [%tr] %ft %b/%s %TR/%Tw/%Tc/%Tr/%Ta %other",
     "%ci:%cp [%t] %ft %b/%s %Tw/%Tc/%Tt %other",
-    R"([$start_time] "$request" $status $_ $duration $upstream_service_time "$_" "$_" "$_" "$_" )"
-    R"("$upstream_host"$_)"};
+    envoy_format,
+};
 
 struct NginxField {
   std::string_view name;
