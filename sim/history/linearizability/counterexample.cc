@@ -57,7 +57,7 @@ class Relaxed {
     std::uint32_t stuck = never;
     std::vector<std::uint32_t> because;  // the likely culprits; see Direct
   };
-  Judgement judge(bool track) {
+  Judgement judge(bool track, std::uint64_t nodes = max_nodes) {
     Judgement judgement;
     if (exhausted()) return judgement;
     std::vector<std::uint32_t> rest = alive();
@@ -72,8 +72,7 @@ class Relaxed {
       return {quick.answer, std::move(quick.witness), {}, never, std::move(quick.because)};
     }
     const std::unique_ptr<AnySearch> search = make_search(part_, model_, rest, track);
-    judgement.answer =
-        search->run(std::min(max_nodes, budget_ - std::min(budget_, spent_)), max_bytes);
+    judgement.answer = search->run(std::min(nodes, budget_ - std::min(budget_, spent_)), max_bytes);
     spent_ += search->nodes();
     if (judgement.answer == SearchStatus::yes) judgement.order = search->witness();
     if (judgement.answer == SearchStatus::no && track) {
@@ -86,7 +85,7 @@ class Relaxed {
   }
   // Whether the history is proved not linearizable within the budget.
   bool fails() {
-    const SearchStatus answer = judge(false).answer;
+    const SearchStatus answer = judge(false, std::min(max_nodes, budget_ / min_attempts)).answer;
     has_given_up_ |= answer != SearchStatus::yes && answer != SearchStatus::no;
     return answer == SearchStatus::no;
   }
@@ -237,6 +236,8 @@ class Relaxed {
   }
 
   static constexpr std::uint64_t max_nodes = 100'000;
+  // One hopeless attempt to shrink the core must leave budget for the others.
+  static constexpr std::uint64_t min_attempts = 20;
   static constexpr std::uint64_t max_bytes = std::uint64_t{1} << 29;
 
   Model model_;
