@@ -308,6 +308,9 @@ TEST_CASE("the sums of a rising counter decide most histories as the plain searc
 }
 
 TEST_CASE("a rising counter with a hundred unanswered additions seldom needs the search") {
+  bool loses_only_replies = false;
+  SUBCASE("a fifth of them are lost, and the others take effect in any order") {}
+  SUBCASE("all take effect in the order of their calls") { loses_only_replies = true; }
   constexpr std::uint64_t histories = 40;
   std::uint64_t proved = 0;
   for (std::uint64_t seed = 0; seed < histories; ++seed) {
@@ -316,17 +319,17 @@ TEST_CASE("a rising counter with a hundred unanswered additions seldom needs the
     history.objects = {""};
     Word sum = 0;
     Word all_amounts = 0;
-    // All additions overlap. Half of them get no answer, and a fifth of those have no effect.
+    // Half of the additions get no answer.
     for (Word process = 0; process < 200; ++process) {
       RecordedOperation op;
       op.action = Action::add;
       op.process = op.owner = process;
       op.argument = 1 + static_cast<Word>(random.below(300));
-      op.invoked = Time{op.argument};
-      op.ended = Time{1000};
+      op.invoked = Time{loses_only_replies ? process : op.argument};
+      op.ended = Time{loses_only_replies ? process + 20 : 1000};
       op.outcome = random.below(2) == 0 ? Observed::ok : Observed::unknown;
       all_amounts += op.argument;
-      if (op.known() || random.below(5) > 0) sum += op.argument;
+      if (op.known() || loses_only_replies || random.below(5) > 0) sum += op.argument;
       if (op.known()) op.result = sum;
       history.operations.push_back(op);
     }

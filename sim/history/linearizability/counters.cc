@@ -115,6 +115,20 @@ bool fill_gap(const History& history, SeenSums& seen, std::vector<std::uint32_t>
 
 // Fills the gaps one by one. If the others have left nothing for a gap, it chooses first in the
 // next attempt. A gap that cannot be filled even then refutes the history.
+SearchStatus fill_greedily(const History& history, std::vector<SeenSums*> gaps,
+                           const std::vector<std::uint32_t>& unknown, Word attempts) {
+  for (Word attempt = 0; attempt < attempts; ++attempt) {
+    std::vector<std::uint32_t> left = unknown;
+    auto gap = gaps.begin();
+    while (gap != gaps.end() && fill_gap(history, **gap, left)) ++gap;
+    if (gap == gaps.end()) return SearchStatus::yes;
+    if (gap == gaps.begin()) return SearchStatus::no;
+    std::rotate(gaps.begin(), gap, gap + 1);
+  }
+  return SearchStatus::running;
+}
+
+// Shares the unknown additions, which are ordered by call, among the gaps.
 SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
                        std::vector<std::uint32_t> unknown) {
   if (!count_candidates(history, answered, unknown)) return SearchStatus::no;
@@ -131,21 +145,17 @@ SearchStatus fill_gaps(const History& history, std::vector<SeenSums>& answered,
   const Word additions = std::ssize(unknown) + 1;
   if (sum_of_gaps > max_gap_per_addition * additions) return SearchStatus::running;
   const Word attempts = std::min(max_attempts, max_table_steps / additions / (sum_of_gaps + 1));
-  // The gaps with the least choice go first. As in bin packing, they take large amounts, because
-  // the small ones fit into more of the remaining gaps.
+  // Often only the replies were lost, and the additions took effect in the order of their calls.
+  if (const SearchStatus by_age = fill_greedily(history, gaps, unknown, attempts);
+      by_age != SearchStatus::running)
+    return by_age;
+  // Otherwise the gaps with the least choice go first. As in bin packing, they take large amounts,
+  // because the small ones fit into more of the remaining gaps.
   std::ranges::stable_sort(
       gaps, {}, [](const SeenSums* each) { return std::tuple(each->candidates, each->gap); });
   std::ranges::stable_sort(unknown, {},
                            [&](std::uint32_t each) { return -history.operations[each].argument; });
-  for (Word attempt = 0; attempt < attempts; ++attempt) {
-    std::vector<std::uint32_t> left = unknown;
-    auto gap = gaps.begin();
-    while (gap != gaps.end() && fill_gap(history, **gap, left)) ++gap;
-    if (gap == gaps.end()) return SearchStatus::yes;
-    if (gap == gaps.begin()) return SearchStatus::no;
-    std::rotate(gaps.begin(), gap, gap + 1);
-  }
-  return SearchStatus::running;
+  return fill_greedily(history, std::move(gaps), unknown, attempts);
 }
 
 }  // namespace
