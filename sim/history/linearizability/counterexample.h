@@ -17,7 +17,7 @@ struct Explanation {
   std::vector<std::uint32_t> core;
   // Operations of unknown outcome whose values occur in the core.
   std::vector<std::uint32_t> maybe;
-  bool irreducible = true;   // false if the budget ended first
+  bool irreducible = true;   // This is false if any attempt to shrink the core was undecided.
   std::string headline;      // set by judge() if the anomaly has a name; see headline.h
   std::string_view anomaly;  // judge() sets this code together with the headline.
   std::string sentence;

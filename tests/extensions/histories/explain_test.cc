@@ -226,7 +226,7 @@ TEST_CASE("a core is not called minimal if the search gave up on a smaller one")
   check.finish();
   REQUIRE(check.answer() == Linearizability::no);
   const Explanation why = explain(history, Model::counter, check.objects()[0]);
-  CHECK(why.irreducible == (why.core.size() == 1));
+  CHECK((why.core.size() == 1 || !why.irreducible));
 }
 
 TEST_CASE("two swapped dequeues among thousands of operations give a small core") {
