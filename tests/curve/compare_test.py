@@ -35,13 +35,22 @@ class Compare(Case):
             self.assertAlmostEqual(value / (mean[each["of"]] - mean[each["minus"]]), 1, delta=0.05)
             self.assertEqual(each["significant"], not low <= 0 <= high)
 
-    def test_a_long_value_is_printed_once_and_saved_whole(self):
+    def test_a_long_value_leaves_the_table_narrow_and_is_saved_whole(self):
         faults = '[{"at":"100ms","crash":"n2","for":"100ms"}]'
         shown = self.ballast("compare", "equal.json", "--until", "500ms", "--seeds", "1..2",
                              "--vary", f"faults=[],{faults}", "--out", "saved").stdout
-        self.assertEqual(shown.count(faults), 1)
+        table, legend, _ = shown.partition(f"#2 is {faults}")
+        self.assertTrue(legend)
+        self.assertNotIn(faults, table)
         saved = json.loads((self.folder / "saved/summary.json").read_text())
         self.assertEqual([each["of"] for each in saved["values"]], ["[]", faults])
+
+    def test_a_warning_names_the_setting_of_a_bare_number(self):
+        told = json.loads(self.ballast(
+            "compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--json", "--vary",
+            "nodes.endpoint.count=10,11", "--set", 'expect={"verdict":"violated"}', code=2).stdout)
+        first, *_ = (each for each in told["warnings"] if each["code"] == "unexpected_verdict")
+        self.assertRegex(first["message"], r"count=10.*: \w")
 
     def test_chosen_metrics_do_not_hide_a_backlog(self):
         words = ("compare", "equal.json", "--until", "500ms", "--seeds", "1..2", "--vary",

@@ -82,7 +82,8 @@ ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const 
     const ExitCode of_run = exit_code(scenario.expect, end.verdict, end.as_expected);
     if (of_run == ExitCode::held) continue;
     if (std::exchange(code, worse(code, of_run)) != ExitCode::held) continue;
-    Note warning("unexpected_verdict", formatted("with {}, seed {}: {}", name, seeds[s], end.why));
+    const std::string why = end.why.empty() ? "the verdict is not the expected one" : end.why;
+    Note warning("unexpected_verdict", formatted("with {}, seed {}: {}", name, seeds[s], why));
     warning.with("variant", label).with("seed", seeds[s]).with("verdict", end.verdict);
     if (!end.reason_code.empty()) warning.with("reason", end.reason_code);
     result.warnings.push_back(std::move(warning));
@@ -228,7 +229,9 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
     const Choice::Setting& setting = choice.settings[v];
     const VariantTotals& runs = setting.latest().variants[0];
     if (!runs.is_violated() && v != choice.chosen && v != choice.closest) continue;
-    const ExitCode of_runs = warn_of_runs(variants[v], labels[v], labels[v],
+    const std::vector<GridAxis>& axes = setup.grid.axes;
+    const std::string name = axes.size() == 1 ? value_in_sentence(axes.front(), v) : labels[v];
+    const ExitCode of_runs = warn_of_runs(variants[v], labels[v], name,
                                           setting.fresh ? choice.fresh_seeds : seeds, runs, result);
     if (runs.is_violated()) code = worse(code, of_runs);
   }

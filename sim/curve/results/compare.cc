@@ -26,9 +26,7 @@ class ComparisonReport {
  public:
   ComparisonReport(const GridAxis& axis, const PairedComparison& compared,
                    std::span<const Metric> asked)
-      : axis_(axis), all_(compared), asked_(asked) {
-    for (std::size_t v = 0; v < axis.values.size(); ++v) names_.push_back(short_name(axis, v));
-  }
+      : axis_(axis), names_(axis.values), all_(compared), asked_(asked) {}
 
   struct Answer {
     std::string sentence;
@@ -80,16 +78,16 @@ class ComparisonReport {
         const Difference pair = each.between(v, each.best);
         const std::string amount =
             (pair.estimate.value > 0 ? "+" : "") + estimate_cell(metric.unit, pair.estimate).text;
-        add(v == 0 ? metric.name : "", names_[v], estimate_cell(metric.unit, each.values[v]),
-            v == each.best ? "best" : amount,
+        add(v == 0 ? metric.name : "", short_name(axis_, v),
+            estimate_cell(metric.unit, each.values[v]), v == each.best ? "best" : amount,
             pair.estimate.runs == 0 ? ""
             : pair.is_significant   ? "significant"
                                     : "not significant");
       }
     }
     for (std::size_t v = 0; v < names_.size(); ++v) {
-      if (names_[v] != axis_.values[v])
-        table.footnotes.push_back(formatted("{} is {}", names_[v], axis_.values[v]));
+      const std::string name = short_name(axis_, v);
+      if (name != names_[v]) table.footnotes.push_back(formatted("{} is {}", name, names_[v]));
       const VariantTotals& each = all_.variants[v];
       const std::string remarks = joined(
           {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", failover_remark(each),
@@ -101,7 +99,7 @@ class ComparisonReport {
                ? share_text(each.open, each.invoked) + " of the requests were still open at the end"
                : ""},
           "; ");
-      if (!remarks.empty()) table.footnotes.push_back(formatted("{}: {}", names_[v], remarks));
+      if (!remarks.empty()) table.footnotes.push_back(formatted("{}: {}", name, remarks));
     }
     table.add_caveats_of_cells();
     if (std::ranges::any_of(all_.of("failed").values, &MetricEstimate::value))
@@ -117,7 +115,7 @@ class ComparisonReport {
     ResultTable table{"values"};
     for (std::size_t v = 0; v < names_.size(); ++v) {
       ResultRow row = variant_columns(all_, v);
-      row.insert(row.begin(), {"of", axis_.values[v]});
+      row.insert(row.begin(), {"of", names_[v]});
       table.rows.push_back(std::move(row));
     }
     return table;
@@ -129,8 +127,8 @@ class ComparisonReport {
       for (const Difference& pair : each.differences) {
         table.rows.push_back(
             {{"metric", each.metric.name},
-             {"of", axis_.values[pair.a]},
-             {"minus", axis_.values[pair.b]},
+             {"of", names_[pair.a]},
+             {"minus", names_[pair.b]},
              {"difference", estimate_cell(each.metric.unit, pair.estimate)},
              {"significant", pair.is_significant},
              {"variance_ratio",
@@ -242,11 +240,11 @@ class ComparisonReport {
                     about("A violation rules out {}.", violated),
                     about("The runs of {} have no such value.", unknown)},
                    " "),
-            wins ? std::optional(axis_.values[best]) : std::nullopt};
+            wins ? std::optional(names_[best]) : std::nullopt};
   }
 
   const GridAxis& axis_;
-  std::vector<std::string> names_;  // These are for people. Files and JSON have the whole values.
+  const std::vector<std::string>& names_;
   const PairedComparison& all_;
   std::span<const Metric> asked_;
 };
@@ -254,7 +252,7 @@ class ComparisonReport {
 }  // namespace
 
 std::string value_in_sentence(const GridAxis& axis, std::size_t index) {
-  const std::string name = short_name(axis, index);
+  const std::string& name = axis.values[index];
   const bool is_bare = name.find_first_of("0123456789[{") == 0 || name == "true" || name == "false";
   return is_bare && axis.path != "file" ? formatted("{}={}", setting_of(axis), name) : name;
 }
