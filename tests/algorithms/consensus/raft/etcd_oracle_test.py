@@ -13,7 +13,7 @@ from differential import Record, chosen_cases, for_each, misses, row
 from etcd_cases import KNOWN_MISSES, PUBLISHED, RULES, random_case
 from simulator import ROOT
 
-pytestmark = pytest.mark.area
+pytestmark = [pytest.mark.area, pytest.mark.heavy]
 
 RECORD = Record(pathlib.Path(__file__).with_name("etcd_recorded.json"))
 TO_RECORD = os.environ.get("BALLAST_RECORD_CASES")
