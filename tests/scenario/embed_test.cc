@@ -124,7 +124,7 @@ TEST_CASE("a recording that is missing, empty or of something else is refused") 
   CHECK(has_tokens(without.problems.sorted().back().sentence, {"\"service\""}));
 }
 
-TEST_CASE("a replayed key that does not exist is refused") {
+TEST_CASE("a replayed key that does not exist is refused" * needs({"balancing"})) {
   Recorded recorded("at,service,key\n1ms,1ms,10\n");
   CHECK(!recorded.read());
   CHECK(codes_of(recorded.problems) == "invalid_config");
