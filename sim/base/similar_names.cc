@@ -47,13 +47,13 @@ std::string without_plural(std::string word) {
 // Splits a name in snake_case, kebab-case or camelCase. "maxRetries" has "max" and "retry".
 NameWords words_of_name(std::string_view name) {
   NameWords words(1);
-  char previous = ' ';
+  bool follows_lowercase = false;
   for (const char c : name) {
     const bool separates = c == '_' || c == '-' || c == '.' || c == ' ';
-    const bool is_hump = c >= 'A' && c <= 'Z' && previous >= 'a' && previous <= 'z';
+    const bool is_hump = follows_lowercase && c >= 'A' && c <= 'Z';
     if (separates || is_hump) words.emplace_back();
     if (!separates) words.back() += c;
-    previous = c;
+    follows_lowercase = c >= 'a' && c <= 'z';
   }
   std::erase(words, "");
   for (std::string& word : words) word = without_plural(lower(word));
