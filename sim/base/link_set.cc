@@ -92,7 +92,10 @@ std::vector<LinkSet::IndexEntry> LinkSet::index_of(std::span<const LinkBlock> bl
 }
 
 LinkSet LinkSet::between(const NodeSet& a, const NodeSet& b) {
-  return a == b ? LinkSet(a, b) : LinkSet(std::vector{LinkBlock{a, b}, LinkBlock{b, a}});
+  if (a == b) {
+    return {a, b};
+  }
+  return LinkSet(std::vector{LinkBlock{a, b}, LinkBlock{b, a}});
 }
 
 bool LinkSet::contains(NodeId from, NodeId to) const {
