@@ -164,7 +164,9 @@ class FullDisk(OutputCase):
 
     def require_resumed(self, stopped, resumed):
         """The second sweep begins by naming the number of runs that the first one has kept."""
-        kept = re.search(r"--resume\D+(\d+)", stopped.stderr.splitlines()[-1])[1]
+        # In the build for coverage, the limit also hits LLVM's profile, which complains at exit.
+        lines = [line for line in stopped.stderr.splitlines() if not line.startswith("LLVM ")]
+        kept = re.search(r"--resume\D+(\d+)", lines[-1])[1]
         self.assertIn(kept, re.findall(r"\d+", resumed.stderr.splitlines()[0]))
 
     def test_progress_is_kept_at_every_stage(self):
