@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/curve/results/compare.h"
 #include "sim/measure/latency.h"
+#include "sim/output/files/statistics.h"
 #include "sim/output/grid_table.h"
 #include "sim/trials/interval.h"
 
