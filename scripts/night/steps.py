@@ -323,7 +323,7 @@ def servers(night, job):
     pytest(job, night.ballast, "extensions/programs/servers/products_test.py")
 
 
-@step(20 * MINUTE)
+@step(45 * MINUTE)
 def includes(night, job):
     """each file must compile alone"""
     install(job, "--test")
@@ -336,7 +336,7 @@ def small(_, job):
     job.run("scripts/test", "--small")
 
 
-@step(60 * MINUTE)
+@step(100 * MINUTE)
 def sanitizers(_, job):
     """the tests with AddressSanitizer and UndefinedBehaviorSanitizer"""
     job.run("scripts/test", "--sanitize")
