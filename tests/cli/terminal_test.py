@@ -92,6 +92,13 @@ class Texts(Case):
         self.assertRegex(progress, r"50000\.000 s.* \d+ s\b.*\Z")  # the duration and the time left
         self.assertRegex(result, "^small ")
 
+    def test_a_sweep_has_no_more_time_left_than_its_limit(self):
+        estimate = re.compile(r", ([\d,]+) s\b")
+        shown = self.on_terminal(
+            [BALLAST, "sweep", self.small, "--seeds", "1..9999999", "--for", "50s", "--jobs", "1"],
+            lambda text, _, sweep: estimate.search(text) and not sweep.send_signal(signal.SIGINT))
+        self.assertLessEqual(int(estimate.search(shown)[1].replace(",", "")), 50)
+
     def test_trying_a_fix_shows_its_progress(self):
         self.write("copies.py", copies.node("not __import__('time').sleep(0.2)"))
         self.write("s.json", json.dumps(copies.SCENARIO))

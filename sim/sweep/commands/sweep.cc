@@ -15,6 +15,8 @@ namespace {
 
 class SweepProgressLine final : public ProgressDisplay {
  public:
+  explicit SweepProgressLine(std::optional<std::uint64_t> deadline) : deadline_(deadline) {}
+
   void update(const SweepProgress& progress) override {
     if (!line_.is_due(progress.milliseconds)) return;
     std::string text = formatted("{} of {} runs, {}/s, {} events/s, {} violated",
@@ -26,10 +28,7 @@ class SweepProgressLine final : public ProgressDisplay {
       text += formatted("; seed {} has run for {} s", progress.oldest_run_seed,
                         with_commas(progress.oldest_run_age_ms / 1000));
     } else if (progress.new_runs > 0) {
-      text += ", " +
-              with_commas((progress.planned_runs - progress.runs) * progress.milliseconds /
-                          progress.new_runs / 1000) +
-              " s left";
+      text += formatted(", {} s left", with_commas(milliseconds_left(progress) / 1000));
     }
     line_.show(text);
   }
@@ -39,6 +38,16 @@ class SweepProgressLine final : public ProgressDisplay {
   // on, the line names the run instead of estimating the time left.
   static constexpr std::uint64_t slow_run_ms = 3'000;
 
+  // The sweep ends after its last run or at the deadline of --for, whichever comes first.
+  std::uint64_t milliseconds_left(const SweepProgress& progress) const {
+    const std::uint64_t until_last_run =
+        (progress.planned_runs - progress.runs) * progress.milliseconds / progress.new_runs;
+    if (!deadline_) return until_last_run;
+    const std::uint64_t now = wall_milliseconds();
+    return now < *deadline_ ? std::min(until_last_run, *deadline_ - now) : 0;
+  }
+
+  std::optional<std::uint64_t> deadline_;  // This is a value of wall_milliseconds().
   ProgressLine line_;
 };
 
@@ -85,14 +94,14 @@ std::vector<std::string> inputs_of(const SweepCommand& command, const SweepPlan&
 SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
                                const Corpus& corpus, const std::string& command_line,
                                ResultDirectory& directory, AbandonedRuns& abandoned) {
-  SweepProgressLine progress;
-  EngineOptions engine{.jobs = command.jobs,
-                       .deadline = std::nullopt,
-                       .interrupted = interrupted(),
-                       .display = command.quiet ? nullptr : &progress,
-                       .abandoned = &abandoned};
-  if (command.time_limit)
-    engine.deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
+  std::optional<std::uint64_t> deadline;
+  if (command.time_limit) deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
+  SweepProgressLine progress(deadline);
+  const EngineOptions engine{.jobs = command.jobs,
+                             .deadline = deadline,
+                             .interrupted = interrupted(),
+                             .display = command.quiet ? nullptr : &progress,
+                             .abandoned = &abandoned};
   return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
                       {engine, command.shard, command.shrink_milliseconds, command_line},
                       directory);
