@@ -154,8 +154,10 @@ class FrontierSearch {
   }
 
   // Returns the largest of 1, 10, 20, 50, 100, 200 and so on steps that fits into the distance.
-  // It skips 2 and 5, because a count of servers should not be rounded to an even number.
-  std::int64_t resolution_for(std::int64_t distance) const {
+  // It skips 2 and 5, because a count of servers should not be rounded to an even number. It is
+  // also finer than the value that holds, which would otherwise be rounded to 0.
+  std::int64_t resolution_for(std::int64_t holding, std::int64_t breaking) const {
+    const std::int64_t distance = std::min(std::abs(holding - breaking), std::abs(holding) - step_);
     std::int64_t decade = step_;
     while (decade <= distance / 10) decade *= 10;
     if (decade == step_) return step_;
@@ -165,14 +167,14 @@ class FrontierSearch {
   // Retreats from `holding` over ever rounder values until one is confirmed. There is no bracket if
   // even the safe end of the range breaks with a fresh seed.
   void settle(std::int64_t holding, std::int64_t breaking) {
-    std::int64_t resolution = resolution_for(std::abs(holding - breaking));
+    std::int64_t resolution = resolution_for(holding, breaking);
     while (!trials_.out_of_time()) {
       if (resolution > step_)
         holding =
             std::clamp(round_towards(towards_safety_, holding, resolution), lowest_, highest_);
       if (is_confirmed(holding)) break;
       if (holding == safe_end()) return;
-      resolution = resolution_for(std::abs(holding - breaking));
+      resolution = resolution_for(holding, breaking);
       holding = moved(holding, towards_safety_ * step_);
     }
     frontier_.bracket = {holding, first_break_after(holding, resolution)};

@@ -63,6 +63,14 @@ def test_a_frontier_holds_for_other_seeds_and_is_round(folder, first_seed):
     assert others["missed"] <= 0.075 * others["runs"]
 
 
+@pytest.mark.parametrize("first_seed", [1, 101, 201])
+def test_a_blurred_frontier_is_not_rounded_to_zero(folder, first_seed):
+    # Runs begin to break at about 5 %, but only at twice that loss do all of them.
+    found = ask(folder, simulator.shipped("guide/first"), "frontier", "--require", "p99<=600ms",
+                "--vary", "network.loss=0%:60%", "--seeds", f"{first_seed}..{first_seed + 4}")
+    assert float(found["holds_at"].removesuffix("%")) > 0
+
+
 def test_a_looser_objective_allows_no_less_load(folder):
     loads = [ask(folder, queue(1), "curve", "--objective", objective, "--no-plot",
                  "--no-bottleneck")["lines"][0]["within_objective"]
