@@ -133,8 +133,9 @@ void add_values(const RunOutcome& outcome, const RunMetrics& metrics, std::span<
   for (const MetricValue& metric : metrics.others.all()) {
     const auto& [info, value] = metric;
     if (says_nothing(metric, outcome) && index_of(asked, info.name) == asked.size()) continue;
-    lines.push_back({"metrics", joined({std::string(info.name), metric_words(info.unit, value),
-                                        std::string(info.per)},
+    const bool is_lower_bound = info.name == "failover_time" && outcome.ends_in_failover;
+    lines.push_back({"metrics", joined({std::string(info.name), is_lower_bound ? "at least" : "",
+                                        metric_words(info.unit, value), std::string(info.per)},
                                        " ")});
   }
   for (const Metric& each : asked) {

@@ -196,7 +196,20 @@ std::string other_requests_text(const OutageReport& report) {
   return formatted("{}; {} had an outage too", words, counted(report.other_affected_sets, noun));
 }
 
-std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics) {
+// Tells of the earliest failover that has not ended. There must be one.
+Note lack_of_leader(const RunContext& run, const Service& service) {
+  Time from = Time::max();
+  for (const Failover& each : service.failovers()) {
+    if (!each.is_complete) from = std::min(from, each.from);
+  }
+  const std::string subject = run.scenario.groups.size() > 1 ? "a group is " : "";
+  Note note("leaderless",
+            formatted("{}without a leader from {} on", subject, rounded(from - Time{})));
+  return note.with("from", from);
+}
+
+std::optional<Note> impact_of(const RunContext& run, const Service& service,
+                              const MetricValues& metrics) {
   const RunOutcome& outcome = run.outcome;
   if (outcome.ends_in_outage) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
@@ -207,6 +220,8 @@ std::optional<Note> impact_of(const RunContext& run, const MetricValues& metrics
     }
     return impact.with("from", from);
   }
+  // Without clients, no outage shows that the service is down.
+  if (outcome.ends_in_failover && !run.scenario.workload) return lack_of_leader(run, service);
   for (const OutageReport& each : outcome.outages) {
     if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
       return Note("partial_outage", outage_text(run.scenario, each) + other_requests_text(each));
@@ -255,7 +270,7 @@ void observe_outages(const RunContext& run, const Service& service, const Metric
   if (run.outcome.ends_in_outage) add(clients.outages().ongoing(now));
   if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
   for (OutageReport& each : reports) add_observations(run, service, each);
-  run.outcome.impact = impact_of(run, metrics);
+  run.outcome.impact = impact_of(run, service, metrics);
 }
 
 void report_outages(const Scenario& scenario, RunOutcome& outcome) {

@@ -49,6 +49,16 @@ class Findings(Case):
             self.sweep(idle, 3, code, faults=[{"at": "1s", "crash": target}])
         self.assertIn("elections_only", codes_of(self.summary()["reservations"]))
 
+    def test_without_a_workload_the_verdict_tells_of_a_lasting_lack_of_a_leader(self):
+        for target, impact in (("all", "leaderless"), ("leader", None)):
+            self.tell("guide/split_vote", duration="9s", expect={"elections": ">= 1"},
+                      faults=[{"at": "4s", "crash": target}])
+            self.assertEqual(self.summary().get("impact", {}).get("code"), impact)
+        group = {"count": 3, "algorithm": "raft"}
+        self.play({"nodes": {"a": group, "b": group}, "expect": {"elections": ">= 1"}}, 0,
+                  faults=[{"at": "2s", "crash": "b"}, {"at": "6s", "crash": "a"}])
+        self.assertEqual(self.summary()["impact"]["values"]["from"], 2 * 10**9)
+
     def test_a_vote_that_is_still_open_is_not_split(self):
         self.tell("guide/split_vote", code=2, duration="105ms", faults=[
             {"at": "100ms", "fire_timer": {"nodes": [1, 2, 3], "timer": "election"}}])
