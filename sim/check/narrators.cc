@@ -140,8 +140,8 @@ class SplitVoteNarrator final : public Narrator {
       votes.push_back(supporters.size());
       score = joined({score, std::to_string(supporters.size())}, ":");
     }
-    Sentence words("At {}, the vote of term {} was split {} between {}, so nobody won", first.began,
-                   key.second, score, candidates);
+    Sentence words("The vote of term {}, begun at {}, was split {} between {}, so nobody won",
+                   key.second, first.began, score, candidates);
     if (splits.size() > 1)
       words += Sentence("; {} ended likewise", counted(splits.size() - 1, "more term"));
     findings.add("split_vote", words)
