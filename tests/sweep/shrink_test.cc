@@ -223,7 +223,7 @@ TEST_CASE("a crash at a late write does not keep the writes before it") {
     const auto* crash = action.get_if<CrashAtWrite>();
     CHECK((crash != nullptr ? crash->nth : action.get<WriteError>().nth) == 1);
     CHECK(shrunk.after.operations <= 2);
-    schedules += formatted("> {}\n{}\n", kind, schedule_text(shrunk.scenario));
+    schedules += formatted("> {}\n{}\n", kind, schedule_text(shrunk));
   }
   check_golden("sweep/first_write_schedules", schedules);
 }

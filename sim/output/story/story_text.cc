@@ -1,6 +1,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/story/story.h"
+#include "sim/run/liveness.h"
 
 namespace ballast {
 namespace {
@@ -91,6 +92,9 @@ std::string violation_md(const Scenario& scenario, const Story& story, std::stri
   if (!story.explanation.empty()) text += "In detail: " + markdown(story.explanation) + ".\n\n";
   text += "The property: " + markdown(story.summary);
   if (!story.source.empty()) text += " (" + markdown(story.source) + ")";
+  const bool is_expected = scenario.expect && scenario.expect->verdict == Verdict::violated;
+  if (story.property == Liveness::name && !is_expected)
+    text += "\n\nNote: " + markdown(weaker_liveness_note().message) + ".";
   text += formatted("\n\nScenario \"{}\", seed {}, at {}, {}.\n", markdown(scenario.name),
                     scenario.seed, to_brief_text(story.at),
                     story.event ? "event " + with_commas(story.event.value)

@@ -36,8 +36,8 @@ void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scen
   // A relative path keeps the files identical across directories and shards.
   const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
   if (!failing.all_have(Ability::visible_steps)) kind.story = story;
-  kind.shrunk_schedule = schedule_text(shrunk.scenario) +
-                         (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
+  kind.shrunk_schedule =
+      schedule_text(shrunk) + (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
   if (failing.has_random_faults && shrunk.complete)
     kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
 }

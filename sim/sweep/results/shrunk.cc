@@ -1,5 +1,7 @@
 #include "sim/sweep/results/shrunk.h"
 
+#include <algorithm>
+
 #include "sim/base/escape.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
@@ -29,12 +31,19 @@ std::string fault_text(const Fault& fault, const Scenario& scenario) {
                    to_brief_text(fault.at), duration_suffix(fault.lasts));
 }
 
+// Even a run without faults can have unreachable nodes, because the check of liveness cuts them
+// off.
+std::string empty_schedule_text(const ShrinkResult& shrunk) {
+  const std::optional<Liveness>& liveness = shrunk.scenario.check.liveness;
+  if (liveness && liveness->heal == Heal::core &&
+      std::ranges::count(shrunk.outcome.violations, Liveness::name, &Violation::property) > 0)
+    return "no faults before the check of liveness, which may cut off the nodes outside its core";
+  return "no faults, only the random choices of seed " + std::to_string(shrunk.scenario.seed);
+}
+
 std::string smallest_schedule_md(const ShrinkResult& shrunk, const std::string& path_stem) {
   std::string text = "\nSmallest schedule found (" + to_text(shrunk.after, shrunk.before) + ")";
-  const std::string schedule = schedule_text(shrunk.scenario);
-  text += schedule.empty() ? ": no faults, only the random choices of seed " +
-                                 std::to_string(shrunk.scenario.seed) + ".\n"
-                           : ": " + markdown(schedule) + ".\n";
+  text += ": " + markdown(schedule_text(shrunk)) + ".\n";
   if (!shrunk.ablation.empty()) {
     text += "\n| item | without it |\n|---|---|\n";
     for (const Ablation& ablation : shrunk.ablation) {
@@ -76,7 +85,8 @@ std::string to_text(const Ablation& ablation) {
   return text;
 }
 
-std::string schedule_text(const Scenario& scenario) {
+std::string schedule_text(const ShrinkResult& shrunk) {
+  const Scenario& scenario = shrunk.scenario;
   const Names names(scenario);
   std::string text;
   const auto add = [&](const std::string& item) { text += (text.empty() ? "" : "; ") + item; };
@@ -105,7 +115,7 @@ std::string schedule_text(const Scenario& scenario) {
       item += std::string(each.delay ? " and" : "") + " arrives again after " + to_text(*each.copy);
     add(item);
   }
-  return text;
+  return text.empty() ? empty_schedule_text(shrunk) : text;
 }
 
 ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_stem) {

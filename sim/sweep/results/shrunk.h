@@ -34,8 +34,8 @@ std::vector<std::string> record_shrunk(const ShrinkResult& shrunk, const PageRun
                                        const std::string& path);
 
 // Lists the faults, the scripted requests and the scripted messages in one line, separated
-// by semicolons.
-std::string schedule_text(const Scenario& scenario);
+// by semicolons. If there are none, the line says so.
+std::string schedule_text(const ShrinkResult& shrunk);
 
 // The verdict without this item, such as "holds", and any items that are needed jointly with it.
 std::string to_text(const Ablation& ablation);
