@@ -32,11 +32,18 @@ std::string profile_name(const SweepPlan& plan) {
   return {};
 }
 
+// Names the runs of which failures are a share. If most runs were inconclusive, that share is far
+// higher than the share of all runs.
+std::string conclusive_runs_text(const CellTotals& totals) {
+  const bool are_all = totals.conclusive_runs() == totals.runs();
+  return counted(totals.conclusive_runs(), are_all ? "run" : "conclusive run");
+}
+
 std::string failure_probability_claim(const SweepResult& result) {
   const CellTotals& totals = result.sum();
   if (totals.conclusive_runs() == 0) return "no run came to a verdict";
   const Interval interval = failure_probability(totals.violated, totals.conclusive_runs());
-  const std::string bound = percent(interval.high, Bound::upper) + " per run, at 95 % confidence";
+  const std::string bound = percent(interval.high, Bound::upper);
   const std::string runs = counted(totals.conclusive_runs(), "run");
   // Such runs differ only in their timing, so they say nothing about other faults.
   if (totals.violated == 0 && !result.plan().has_random_faults()) {
@@ -47,8 +54,10 @@ std::string failure_probability_claim(const SweepResult& result) {
   if (totals.violated == 0 && totals.conclusive_runs() < min_runs_for_upper_bound)
     return formatted("0 violations in {}, too few to estimate a failure probability", runs);
   if (totals.violated == 0)
-    return formatted("0 violations in {}: failure probability < {}", runs, bound);
-  return formatted("{} of {}: failure probability {} to {}", with_commas(totals.violated), runs,
+    return formatted("0 violations in {}: failure probability < {} per run, at 95 % confidence",
+                     runs, bound);
+  return formatted("{} of {}: failure probability {} to {}, at 95 % confidence",
+                   with_commas(totals.violated), conclusive_runs_text(totals),
                    percent(interval.low, Bound::lower), bound);
 }
 
@@ -256,7 +265,7 @@ std::string headline_claim(const SweepResult& result) {
 std::string failure_share_text(const FailureKind& kind, const CellTotals& all) {
   const Interval interval = failure_probability(kind.runs, all.conclusive_runs());
   return formatted("{} of {} (95 % interval {} to {})", with_commas(kind.runs),
-                   counted(all.conclusive_runs(), "run"), percent(interval.low, Bound::lower),
+                   conclusive_runs_text(all), percent(interval.low, Bound::lower),
                    percent(interval.high, Bound::upper));
 }
 
