@@ -338,7 +338,7 @@ class CrossValidator {
       if (!resolve_names(zone.nodes, false)) continue;
       for (const NodeId node : members_of(zone.nodes)) {
         std::string& taken = zone_of[node.value];
-        if (!taken.empty()) {
+        if (!taken.empty() && taken != zone.zone) {
           wrong(ErrorCode::conflict, zone.nodes.parts.front().at,
                 "node " + std::to_string(node.value) + " is in two zones, " + in_quotes(taken) +
                     " and " + in_quotes(zone.zone));
@@ -395,6 +395,7 @@ class CrossValidator {
       } else if (!part.group.empty()) {
         if (part.group == "client" || is_group(part.group) || is_zone(part.group)) continue;
         std::vector<std::string_view> words = group_names();
+        words.emplace_back("client");
         for (const ZoneSpec& zone : scenario_.network.zones) words.push_back(zone.zone);
         for (const std::string_view role : enumerators(Role{})) words.push_back(role);
         object(ErrorCode::unknown_name, part.at,
