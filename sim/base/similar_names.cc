@@ -69,16 +69,26 @@ bool has_all_words(const NameWords& whole, const NameWords& part) {
       part, [&](const std::string& word) { return std::ranges::count(whole, word) > 0; });
 }
 
-// Returns each name that results from replacing one synonym within this name.
-std::vector<NameWords> translations_of(const NameWords& name) {
+// Returns the glossary's pairs of another tool's name and Ballast's.
+const std::vector<std::pair<NameWords, NameWords>>& synonym_words() {
   static const auto synonyms = [] {
     std::vector<std::pair<NameWords, NameWords>> all;
     for (const Synonym& each : glossary_synonyms())
       all.emplace_back(words_of_name(each.theirs), words_of_name(each.ours));
     return all;
   }();
+  return synonyms;
+}
+
+bool is_in_glossary(const NameWords& name) {
+  return std::ranges::any_of(
+      synonym_words(), [&](const auto& each) { return each.first == name || each.second == name; });
+}
+
+// Returns each name that results from replacing one synonym within this name.
+std::vector<NameWords> translations_of(const NameWords& name) {
   std::vector<NameWords> translations;
-  for (const auto& [theirs, ours] : synonyms) {
+  for (const auto& [theirs, ours] : synonym_words()) {
     const auto found = std::search(name.begin(), name.end(), theirs.begin(), theirs.end());
     if (theirs.empty() || found == name.end()) continue;
     NameWords& translated = translations.emplace_back(name.begin(), found);
@@ -152,8 +162,9 @@ NameMatch best_match(std::string_view name, std::span<const std::string_view> ca
     if (const auto ours = with_same_words(each, known); !ours.empty())
       return {ours, Likeness::synonym};
   }
-  if (const auto spelling = closest_spelling(name, candidates); !spelling.empty())
-    return {spelling, Likeness::misspelled};
+  // A word of the glossary is no typing error: whoever writes "threads" does not mean "reads".
+  const std::string_view spelling = closest_spelling(name, candidates);
+  if (!spelling.empty() && !is_in_glossary(words)) return {spelling, Likeness::misspelled};
 
   const std::string_view related = with_shared_words(words, known);
   return {related, related.empty() ? Likeness::none : Likeness::shared_words};

@@ -43,9 +43,14 @@ void read_until(const Value& v, ObjectReader& object, Fault& out, Reader& r) {
   if (until == nullptr || until->text.empty() || until->text[0] < '0' || until->text[0] > '9') {
     return read_trigger(object, out.until, r);
   }
+  const std::string on_repeats =
+      v.find("every") ? R"(; "every" repeats to the end of the run, so to stop earlier, )"
+                        "write an entry for each time"
+                      : "";
   r.error(ErrorCode::wrong_value, object.take("until")->at,
           R"(a fault's "until" is an event, such as {"what": "stated", "of": "elected"}; )"
-          R"("for" gives a duration)");
+          R"("for" gives a duration)" +
+              on_repeats);
   object.fail();
 }
 
@@ -115,8 +120,9 @@ bool validate_trigger_role(Fault& fault, Reader& r) {
 }
 
 void report_needless_end(std::string_view kind, const Value& end, Reader& r) {
-  const std::string advice =
-      kind == Restart::name ? R"(; to take a node down for a while, use "stop" or "crash")" : "";
+  std::string advice;
+  if (kind == Restart::name) advice = R"(; to take a node down for a while, use "stop" or "crash")";
+  if (kind == ClockJump::name) advice = "; the clock stays wrong until another jump sets it back";
   r.error(ErrorCode::unknown_key, end.key_at,
           in_quotes(kind) + " ends by itself and takes no " + in_quotes(end.key) + advice);
 }
@@ -209,10 +215,13 @@ bool read(const Value& v, Fault& out, Reader& r, const Limits&) {
   } else if (v.is(Value::Kind::object)) {
     // Report a misspelt key first: it is the likely reason why no fault was named.
     const bool all_keys_known = object.finish();
-    if (all_keys_known)
-      r.error(
-          ErrorCode::missing_key, v.at,
-          std::string(r.path()) + " says when, but not what: expected " + one_of(AnyFault::names));
+    if (!all_keys_known) return false;
+    // "delay" is the time from a trigger to the fault, but is often meant as that of messages.
+    const bool means_latency = v.find("delay") && !v.find("when") && !v.find("after");
+    const std::string advice = means_latency ? R"(; the fault that delays messages is "latency")"
+                                             : ": expected " + one_of(AnyFault::names);
+    r.error(ErrorCode::missing_key, v.at,
+            std::string(r.path()) + " says when, but not what" + advice);
     return false;
   }
   return object.finish();

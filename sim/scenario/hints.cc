@@ -4,10 +4,12 @@
 #include <array>
 #include <charconv>
 #include <optional>
+#include <span>
 
 #include "sim/base/escape.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/type_info.h"
+#include "sim/scenario/metrics.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/scenario.h"
 
@@ -37,6 +39,9 @@ constexpr std::array written_examples{
     WrittenExample{"workload.arrivals", R"("arrivals": {"poisson": "50/s"})"},
     WrittenExample{"workload.keys", R"("keys": 1000, "popularity": {"zipf": 0.99})"},
     WrittenExample{"workload.value_size", R"("value_size": 1024)"},
+    WrittenExample{"workload.arrivals.closed", R"("closed": {"think": "10ms"})"},
+    WrittenExample{"workload.arrivals.curve",
+                   R"("curve": [{"at": "0s", "rate": "10/s"}, {"at": "5s", "rate": "90/s"}])"},
     WrittenExample{"workload.arrivals.curve.points",
                    R"("points": [{"at": "0s", "rate": "10/s"}, {"at": "5s", "rate": "90/s"}])"},
     WrittenExample{"nodes.NAME.config.policy", R"("policy": {"least_request": {"choices": 2}})"},
@@ -47,7 +52,7 @@ constexpr std::array written_examples{
     WrittenExample{"cpu", R"("cpu": {"receive": "20us"})"},
     WrittenExample{"disk", R"("disk": {"flush": "2ms"})"},
     WrittenExample{"network", R"("network": {"latency": "5ms", "loss": "1%"})"},
-    WrittenExample{"network.zones", R"("zones": [{"name": "east", "nodes": [1, 2]}])"},
+    WrittenExample{"network.zones", R"("zones": [{"name": "east", "nodes": [1, 2, "client"]}])"},
     WrittenExample{"network.zones[]", R"({"name": "east", "nodes": [1, 2]})"},
     WrittenExample{"network.zone_latency",
                    R"("zone_latency": [{"between": ["east", "west"], "latency": "35ms"}])"},
@@ -318,7 +323,10 @@ std::optional<FormatPlace> setting_elsewhere(const Value& document, const Format
   };
   const SettingMatch below =
       best_setting(key, settings_in(places_below(here), here.pattern == "workload" ? 2 : 1));
-  const bool wins_tie = below.likeness == of_key_here && here.pattern == "faults[]";
+  // An option of the chosen fault or arrival process is more specific than a key beside it.
+  const bool wins_tie =
+      below.likeness == of_key_here &&
+      (here.pattern == "faults[]" || below.place.pattern.starts_with("workload.arrivals.closed."));
   if ((below.likeness > of_key_here || wins_tie) && below.likeness >= Likeness::synonym)
     return below.place;
 
@@ -347,6 +355,53 @@ std::string meaning_of(const FormatPlace& setting) {
   const std::string example = example_at(setting);
   return formatted("{}: {}{}", visible(setting.path), first_sentence(setting.field->doc),
                    example.empty() ? "" : " For example: " + example);
+}
+
+// Explains a setting that is suggested for `key`. The key may also name one of the setting's
+// alternatives, as "phases" names the arrival process "curve".
+std::string meaning_for_key(const FormatPlace& setting, std::string_view key) {
+  if (setting.type == nullptr || setting.type->kind != Shape::one_of) return meaning_of(setting);
+  std::vector<std::string_view> names;
+  for (const TypeInfo& part : setting.type->parts) {
+    for (const FieldInfo& each : part.fields) names.push_back(each.name);
+  }
+  const auto [alternative, likeness] = best_match(key, names);
+  if (likeness < Likeness::synonym) return meaning_of(setting);
+  return meaning_of(setting) + "\n" + meaning_of(step_into(setting, std::string(alternative)));
+}
+
+// Returns an empty string unless every scenario has a metric of this name.
+std::string meaning_of_metric(std::string_view name) {
+  using Metrics = std::span<const MetricInfo>;
+  for (const Metrics metrics : {Metrics(request_metrics), Metrics(service_metrics)}) {
+    const auto found = std::ranges::find(metrics, name, &MetricInfo::name);
+    if (found != metrics.end())
+      return formatted("expect.{}: {}", name, first_sentence(std::string(found->summary)));
+  }
+  return {};
+}
+
+std::string meanings_of_service_metrics() {
+  std::vector<std::string> lines;
+  for (const MetricInfo& each : service_metrics) lines.push_back(meaning_of_metric(each.name));
+  return joined(lines, "\n");
+}
+
+// Explains the suggested key. If that only shares a word with the unknown one, so may others:
+// "failures" is as near to "consecutive_failures" as to "failure_rate". They are explained too.
+std::string meanings_of_match(const FormatPlace& here, std::string_view key, const NameMatch& match,
+                              const std::vector<std::string>& valid_keys) {
+  const auto meaning = [&](std::string_view name) {
+    return here.pattern == "expect" ? meaning_of_metric(name)
+                                    : meaning_for_key(step_into(here, std::string(name)), key);
+  };
+  std::string text = meaning(match.name);
+  if (match.likeness != Likeness::shared_words) return text;
+  for (const std::string_view other : valid_keys) {
+    if (other != match.name && best_match(key, {&other, 1}).likeness == Likeness::shared_words)
+      text = joined({text, meaning(other)}, "\n");
+  }
+  return text;
 }
 
 // An option is common if it stands under no topic, as in `ballast describe`. The scenario itself
@@ -383,10 +438,57 @@ std::string meanings_of_keys(const FormatPlace& object) {
   constexpr std::size_t max_lines = 8;
   std::vector<std::string> lines;
   for (const FormatPlace& each : places_below(object)) {
-    if (each.field != nullptr)
-      lines.push_back(formatted("{}: {}", each.field->name, first_sentence(each.field->doc)));
+    if (each.field == nullptr) continue;
+    lines.push_back(formatted("{}: {}", each.field->name, first_sentence(each.field->doc)));
+    if (each.field->name == "nodes" && object.pattern.starts_with("faults[]"))
+      lines.back() += " Give a group, a zone, a role, or nodes, numbered from 1 across all groups.";
   }
   return lines.size() > max_lines ? "" : joined(lines, "\n");
+}
+
+bool is_kind_of_fault(std::string_view key) { return std::ranges::count(AnyFault::names, key) > 0; }
+
+bool has_kind_of_fault(const FormatPlace& place) {
+  return place.pattern == "faults[]" && place.value != nullptr &&
+         std::ranges::any_of(place.value->children, is_kind_of_fault, &Value::key);
+}
+
+// Other tools give the kind of a fault as a value, as in {"type": "crash", "node": 1}. Returns the
+// advice for such an entry, or an empty string for any other place.
+std::string advice_on_kind_as_value(const FormatPlace& fault) {
+  if (fault.pattern != "faults[]" || fault.value == nullptr || has_kind_of_fault(fault)) return {};
+  for (const std::string_view key : {"type", "kind", "action", "fault", "event"}) {
+    const Value* value = member_at_place(fault, key);
+    const std::string_view kind = value == nullptr ? "" : closest(value->text, AnyFault::names);
+    if (kind.empty()) continue;
+    return "The kind of a fault is a key, and its options go inside it.\n" +
+           meaning_of(step_into(fault, std::string(kind)));
+  }
+  return {};
+}
+
+// Returns the valid key of this place that an unknown one most likely stands for.
+NameMatch best_key_here(std::string_view key, const FormatPlace& here,
+                        const std::vector<std::string>& valid_keys) {
+  std::vector<std::string_view> keys(valid_keys.begin(), valid_keys.end());
+  if (member_at_place(here, "algorithm") != nullptr) std::erase_if(keys, is_key_of_programs_only);
+  const NameMatch match = best_match(key, keys);
+  // An entry cannot have a second kind.
+  if (has_kind_of_fault(here) && is_kind_of_fault(match.name)) return {};
+  // In "max_failover", the first word is the direction of the bound, and not the metric "max".
+  constexpr std::string_view max = "max";
+  const std::size_t max_at = lower(key).find(max);
+  const bool shares_only_max = match.name == max && match.likeness == Likeness::shared_words;
+  if (here.pattern != "expect" || !shares_only_max || max_at == std::string::npos) return match;
+  return best_match(std::string(key).erase(max_at, max.size()), keys);
+}
+
+// What looks like an option of a fault may be another fault, as in {"crash": 1, "wipe_disk": true}.
+std::string other_kind_of_fault(const FormatPlace& fault, std::string_view key) {
+  const std::string_view kind = closest(key, AnyFault::names);
+  if (kind.empty() || member_at_place(fault, kind) != nullptr) return {};
+  return formatted("If you mean the fault {}, give it an entry of its own: {}", in_quotes(kind),
+                   first_sentence(step_into(fault, std::string(kind)).field->doc));
 }
 
 // People also put an option of a fault beside `at`. The kind of that fault may be misnamed too.
@@ -394,7 +496,8 @@ std::string options_of_fault(const FormatPlace& fault) {
   if (fault.value == nullptr) return {};
   for (const Value& member : fault.value->children) {
     const auto [kind, likeness] = best_match(member.key, AnyFault::names);
-    const bool is_other_key = member.key != kind && step_into(fault, member.key).type != nullptr;
+    // "delay" is a key of every entry, but means "latency" in one without a kind.
+    const bool is_other_key = member.key != kind && has_kind_of_fault(fault);
     if (likeness < Likeness::misspelled || is_other_key) continue;
     FormatPlace options = step_into(fault, std::string(kind));
     options.value = &member;
@@ -402,6 +505,42 @@ std::string options_of_fault(const FormatPlace& fault) {
                      example_at(options), meanings_of_keys(options));
   }
   return {};
+}
+
+// Points from an unknown key to the setting at another place that it stands for.
+void advise_to_move(const FormatPlace& here, const Value& member, const FormatPlace& setting,
+                    Problem& error) {
+  KeyHelp& help = error.help;
+  error.suggestion.clear();
+  // Moving the name to "check" would leave the scenario with fewer checks than it has now.
+  if (here.pattern == "expect" && setting.pattern == "check") {
+    help.meaning =
+        R"(By default, all safety checks of the algorithm run. The list "check", at the top )"
+        R"(level, selects among them or adds others. To expect a violation of one, name it in )"
+        "expect.property.";
+    return;
+  }
+  if (setting.value == nullptr || member.key_at.line == 0) {
+    help.move_to = setting.path;
+  } else {
+    error.sentence += "; the scenario already sets " + setting.path;
+  }
+  help.meaning = meaning_for_key(setting, member.key);
+  // An object such as "health_check" may stand for several options.
+  if (here.pattern == "nodes.NAME" && member.is(Value::Kind::object) && !is_compound(*setting.type))
+    help.meaning += "\n" + options_of_group(here);
+}
+
+// Renaming is not enough for some keys of other tools, because their value means something else.
+void explain_conversion(const FormatPlace& here, std::string_view key, Problem& error) {
+  if (key.starts_with("rtt"))
+    error.sentence += "; a latency is one way, so give half of the round trip";
+  if (error.suggestion == "for" && (key.starts_with("end") || key.ends_with("at")))
+    error.sentence += R"(; a fault has a duration, so subtract "at" from this time)";
+  if (key.starts_with("jitter") && here.pattern.starts_with("network")) {
+    error.help.meaning =
+        R"(Jitter is part of the latency, as in "latency": {"uniform": ["1ms", "5ms"]}.)";
+  }
 }
 
 }  // namespace
@@ -429,39 +568,36 @@ void ScenarioHints::advise(std::string_view path, const Value& member, Problem& 
     error.sentence += "; a scenario has one seed, and `sweep --seeds 1..100` runs it with many";
     return;
   }
+  if (member.key == "requests" && path == "workload" && member.is(Value::Kind::number)) {
+    error.sentence += R"(; their number follows from "arrivals" and the scenario's "duration")";
+    return;
+  }
   const FormatPlace here = place_at(document_, path == "scenario" ? "" : path);
   if (here.type == nullptr) return;
   KeyHelp& help = error.help;
   put_common_keys_first(help.valid_keys, here);
-  std::vector<std::string_view> keys(help.valid_keys.begin(), help.valid_keys.end());
-  if (member_at_place(here, "algorithm") != nullptr) std::erase_if(keys, is_key_of_programs_only);
-  const NameMatch match = best_match(member.key, keys);
+  const NameMatch match = best_key_here(member.key, here, help.valid_keys);
   error.suggestion = match.name;
-  if (const auto setting = setting_elsewhere(document_, here, member.key, match.likeness)) {
+  const std::string on_kind = advice_on_kind_as_value(here);
+  if (!on_kind.empty() && (match.likeness < Likeness::synonym || is_kind_of_fault(match.name))) {
     error.suggestion.clear();
-    if (setting->value == nullptr || member.key_at.line == 0) {
-      help.move_to = setting->path;
-    } else {
-      error.sentence += "; the scenario already sets " + setting->path;
-    }
-    help.meaning = meaning_of(*setting);
-    // An object such as "health_check" may stand for several options.
-    if (here.pattern == "nodes.NAME" && member.is(Value::Kind::object) &&
-        !is_compound(*setting->type))
-      help.meaning += "\n" + options_of_group(here);
+    help.meaning = on_kind;
+  } else if (const auto setting = setting_elsewhere(document_, here, member.key, match.likeness)) {
+    advise_to_move(here, member, *setting, error);
   } else if (!error.suggestion.empty()) {
-    help.meaning = meaning_of(step_into(here, error.suggestion));
+    help.meaning = meanings_of_match(here, member.key, match, help.valid_keys);
   } else if (here.pattern == "nodes.NAME") {
     help.meaning = options_of_group(here);
   } else if (here.pattern == "faults[]") {
-    help.meaning = options_of_fault(here);
+    help.meaning = joined({other_kind_of_fault(here, member.key), options_of_fault(here)}, "\n");
   } else if (here.pattern == "expect") {
-    help.meaning = R"(A bound stands directly in "expect", as in "p99": "<200ms".)";
+    help.meaning = R"(A bound is written as in "p99": "<200ms". The metrics of the service are:)"
+                   "\n" +
+                   meanings_of_service_metrics();
   } else {
     help.meaning = meanings_of_keys(here);
   }
-  if (lower(member.key).starts_with("rtt"))
-    error.sentence += "; a latency is one way, so give half of the round trip";
+  explain_conversion(here, lower(member.key), error);
 }
 
 }  // namespace ballast

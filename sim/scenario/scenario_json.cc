@@ -197,6 +197,20 @@ bool read_except(const NamedBody& named, CheckSpec& check, Reader& r) {
   return good;
 }
 
+// What a user asks for as a check may be a metric, as "no_lost_writes" is.
+bool report_unknown_check(const NamedBody& named, const std::vector<std::string_view>& checks,
+                          Reader& r) {
+  std::string sentence =
+      formatted("no check is called {}; `ballast list checks` has them all", in_quotes(named.name));
+  std::vector<std::string_view> metrics;
+  for (const MetricInfo& each : service_metrics) metrics.push_back(each.name);
+  const std::string_view check = closest(named.name, checks);
+  const std::string_view metric = closest(named.name, metrics);
+  if (check.empty() && !metric.empty())
+    sentence += formatted(R"(, and "expect" can bound the metric {})", in_quotes(metric));
+  return r.error(ErrorCode::unknown_name, named.name_at, sentence, check);
+}
+
 bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   std::vector<std::string_view> names = check_names();
   names.push_back("except");
@@ -228,10 +242,7 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   if (std::find(names.begin(), names.end(), named->name) == names.end()) {
     if (!needs_absent_part(named->name).empty())
       return r.unknown(named->name_at, named->name, names);
-    return r.error(ErrorCode::unknown_name, named->name_at,
-                   formatted("no check is called {}; `ballast list checks` has them all",
-                             in_quotes(named->name)),
-                   closest(named->name, names));
+    return report_unknown_check(*named, names, r);
   }
   if (named->body != nullptr) {
     return r.error(ErrorCode::unknown_key, named->name_at,
@@ -287,7 +298,7 @@ bool read_bound(const Value& v, const Metric& metric, ExpectSpec& expect, Reader
   return true;
 }
 
-// The groups say which metrics there are, so without them the further keys stay unread.
+// The groups say which metrics there are, so without them only the common metrics are read.
 bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   const Reader::Level level = r.enter("expect");
   ExpectSpec& expect = s.expect.emplace();
@@ -296,8 +307,7 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   object.may_have("property", expect.property);
   if (expect.property) expect.property = present_property_name(*expect.property);
   if (expect.property && !is_property(v, *expect.property, r)) object.fail();
-  if (!nodes_known) return false;
-  std::vector<Metric> metrics = metrics_for(s);
+  std::vector<Metric> metrics = nodes_known ? metrics_for(s) : metrics_for(Scenario{});
   for (const Value& member : v.children) {
     if (const auto metric = find_metric(member.key, metrics)) add_metrics(metrics, {&*metric, 1});
   }
@@ -307,7 +317,7 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
     if (!read_bound(*bound, each, expect, r)) object.fail();
     s.asked_metrics.push_back(each);
   }
-  return object.finish();
+  return nodes_known && object.finish();
 }
 
 // The preset comes first, so that the other keys say what differs from it.

@@ -67,6 +67,9 @@ def advised_path(path, error):
     ("pre_vote", True, "nodes.db.config.pre_vote"),
     ("faults.0.duration", "1s", "faults.0.for"),
     ("faults.0.service", "1ms", "faults.0.slow_node.service"),
+    ("faults.0.recover_after", "1s", "faults.0.for"),
+    ("expect.max_failover", "<1s", "expect.failover_time"),
+    ("expect.max_latency", "<1s", "expect.max"),
     ("expect.error_rate", "<1%", "expect.failed")])
 def test_a_guess_leads_to_a_valid_file(guess, value, meant):
     [error], after = errors_of([with_setting(guess, value), with_setting(meant, value)])
@@ -83,9 +86,53 @@ def test_advice_follows_the_alternative_that_the_file_has_chosen():
     assert "move_to" not in deep  # workload.backoff.max has nothing to do with it.
 
 
+def test_a_chance_likeness_is_not_suggested():
+    for errors in errors_of([with_setting("nodes.db.config.threads", 1),
+                             with_setting("faults.0.probability", 1),
+                             with_setting("faults.0.network_delay", "5ms"),
+                             with_setting("expect.max_lag", "<1s"),
+                             {**BASE, "faults": [{"at": "1s", "type": "crash", "node": 1}]}]):
+        assert errors and not any("suggestion" in each for each in errors)
+
+
+def test_the_clients_are_among_the_suggested_targets():
+    zone = {"name": "east", "nodes": [1, "clients"]}
+    [[error]] = errors_of([with_setting("network.zones", [zone])])
+    zone["nodes"][1] = error["suggestion"]
+    assert errors_of([with_setting("network.zones", [zone])]) == [[]]
+
+
+@pytest.mark.parametrize("guess, explained", [
+    ("workload.think_time", "workload.arrivals.closed:"),
+    ("workload.phases", "workload.arrivals.curve:"),
+    ("expect.recovery_time", "expect.last_failure:"),
+    ("nodes.lb.config.breaker.failures", "breaker.consecutive_failures:"),
+    ("faults.0.wipe_disk", '"wipe"')])
+def test_an_error_explains_the_setting_that_the_guess_names(folder, guess, explained):
+    (folder / "s.json").write_text(json.dumps(with_setting(guess, 1)))
+    assert explained in ballast("validate", "s.json", code=65).stderr
+
+
 def test_a_zone_may_be_named_after_its_group():
     assert errors_of([{**with_setting("network.zones", [{"name": "db", "nodes": [1, 2, 3]}]),
                        "faults": [{"at": "1s", "partition": [["db"], ["web"]]}]}]) == [[]]
+
+
+@pytest.mark.parametrize("fault", [
+    {"at": "1s", "clock_jump": {"nodes": "db", "by": "1s"}},
+    {"at": "1s", "slow_node": {"nodes": "db", "service": "9ms"}},
+    {"every": {"exponential": "3s"}, "per_node": True, "crash": "db", "for": "10ms"}])
+def test_a_fault_strikes_once_if_its_target_is_both_a_group_and_a_zone(folder, fault):
+    def fingerprint(zone):
+        scenario = with_setting("network.zones", [{"name": zone, "nodes": "db"}])
+        (folder / "s.json").write_text(json.dumps({**scenario, "faults": [fault]}))
+        return json.loads(ballast("run", "s.json", "--json", "--trace=none").stdout)["fingerprint"]
+    assert fingerprint("db") == fingerprint("east")
+
+
+def test_a_wrong_bound_is_reported_together_with_a_wrong_group():
+    [errors] = errors_of([{**with_setting("nodes.db.xyzzy", 1), "expect": {"p99": {"max": "1s"}}}])
+    assert len(errors) == 2
 
 
 def synonyms():
@@ -108,6 +155,8 @@ def test_no_advice_leads_to_another_unknown_key():
     assert len(advised) > 50
     for path, errors in zip(advised, errors_of([with_setting(each, 1) for each in advised])):
         assert not any("valid_keys" in each for each in errors), path
+        if path.startswith("faults.0."):  # The entry must not get a second kind.
+            assert "conflict" not in [each["code"] for each in errors], path
 
 
 def test_common_keys_come_first():
