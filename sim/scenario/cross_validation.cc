@@ -326,6 +326,18 @@ class CrossValidator {
     }
   }
 
+  // A target names a group or a zone, so the two may share a name only if they have the same nodes.
+  void check_name_of_zone(const ZoneSpec& zone) {
+    if (!is_group(zone.zone)) return;
+    const std::vector<Group> groups = scenario_.node_groups();
+    std::vector<NodeId> in_zone = named_nodes(zone.nodes, groups);
+    sort_ascending(in_zone);
+    if (in_zone == std::ranges::find(groups, zone.zone, &Group::name)->nodes) return;
+    wrong(ErrorCode::conflict, places_.network,
+          "the zone " + in_quotes(zone.zone) +
+              " has the name of a group, but other nodes; give the zone another name");
+  }
+
   void check_zones(NetworkSpec& network) {
     std::vector<std::string_view> names;
     std::vector<std::string> zone_of(nodes() + 1);
@@ -336,6 +348,7 @@ class CrossValidator {
       }
       names.push_back(zone.zone);
       if (!resolve_names(zone.nodes, false)) continue;
+      check_name_of_zone(zone);
       for (const NodeId node : members_of(zone.nodes)) {
         std::string& taken = zone_of[node.value];
         if (!taken.empty() && taken != zone.zone) {

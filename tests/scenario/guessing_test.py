@@ -118,6 +118,12 @@ def test_a_zone_may_be_named_after_its_group():
                        "faults": [{"at": "1s", "partition": [["db"], ["web"]]}]}]) == [[]]
 
 
+@pytest.mark.parametrize("nodes", [[1, 2], ["db", "client"], "web"])
+def test_a_name_cannot_stand_for_two_sets_of_nodes(nodes):
+    [[error]] = errors_of([with_setting("network.zones", [{"name": "db", "nodes": nodes}])])
+    assert error["code"] == "conflict"
+
+
 @pytest.mark.parametrize("fault", [
     {"at": "1s", "clock_jump": {"nodes": "db", "by": "1s"}},
     {"at": "1s", "slow_node": {"nodes": "db", "service": "9ms"}},
