@@ -1,8 +1,9 @@
 // Resolves the targets of a fault when it fires.
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
-#include "sim/base/sort.h"
 #include "sim/fault/act.h"
 
 namespace ballast {
@@ -33,69 +34,115 @@ void keep_random(std::vector<NodeId>& nodes, std::size_t count, Stream& random) 
   nodes.resize(count);
 }
 
-// Some roles compare a node with all others. Comparing it with the best of them gives the same
-// answer, and spares a comparison for each pair. Returns that node, if there is one.
-std::vector<NodeId> strongest_rival(Role role, const std::vector<NodeId>& eligible,
-                                    const SelectorContext& context) {
-  const RoleTracker& roles = context.roles;
-  if (eligible.empty()) return {};
-  if (role == Role::shortest_log)
-    return {std::ranges::min(eligible, {}, [&](NodeId node) { return roles.log_length(node); })};
-  if (role == Role::last_booted)
-    return {std::ranges::max(eligible, {}, [&](NodeId node) { return roles.booted_at(node); })};
-  if (const NodeId leader = roles.leader(context.groups.front().nodes)) return {leader};
-  return {};
-}
+// Resolves the parts of one selector in order. A role takes nodes that no earlier part has taken.
+//
+// A mass crash of the default profile lists "follower" thousands of times. So the holders of a role
+// are listed once, and each node leaves the lists when it is taken.
+class SelectorResolver {
+ public:
+  SelectorResolver(const SelectorContext& context, bool roles_pick_down_nodes, Stream& random)
+      : context_(context),
+        members_(context.groups.front().nodes),
+        roles_pick_down_nodes_(roles_pick_down_nodes),
+        random_(random) {}
 
-// Appends the nodes that have the role, and returns false if there are too few. Chooses at random
-// if more are eligible than needed.
-bool resolve_role(Role role, bool roles_pick_down_nodes, const SelectorContext& context,
-                  Stream& random, std::vector<NodeId>& out) {
-  const std::vector<NodeId>& members = context.groups.front().nodes;
-  if (role == Role::all) {
-    out.insert(out.end(), members.begin(), members.end());
+  // Returns false if too few nodes have the part's role.
+  bool add(const Selector::Part& part) {
+    if (part.node) {
+      take(part.node);
+    } else if (!part.group.empty()) {
+      for (const Group& group : context_.groups) {
+        if (group.name == part.group) take_all(group.nodes);
+      }
+    } else if (part.role == Role::all) {
+      take_all(members_);
+    } else {
+      return take_holders(part.role);
+    }
     return true;
   }
-  std::vector<NodeId> eligible = members;
-  if (role == Role::balancer || role == Role::lock_holder) {
-    eligible.clear();
-    for (std::uint32_t node = 1; node <= context.world.node_count(); ++node) {
-      eligible.push_back({node});
+
+  // The nodes that the parts have taken, in ascending order.
+  Selector result() const { return Selector::of(std::vector(taken_.begin(), taken_.end())); }
+
+ private:
+  // Two roles rank the nodes, and belong to those with the least rank. For all other roles, every
+  // holder has the rank 0.
+  using RankedNode = std::pair<std::int64_t, NodeId>;
+
+  RankedNode ranked(Role role, NodeId node) const {
+    if (role == Role::shortest_log)
+      return {static_cast<std::int64_t>(context_.roles.log_length(node)), node};
+    if (role == Role::last_booted) return {-context_.roles.booted_at(node).ns, node};
+    return {0, node};
+  }
+
+  // Lists the nodes that are up (for a restart: down), are not taken yet, and have the role or a
+  // rank in it. The list is sorted.
+  std::vector<RankedNode> list_candidates(Role role) const {
+    std::vector<NodeId> rivals;
+    if (role == Role::leader || role == Role::follower) {
+      if (const NodeId leader = context_.roles.leader(members_)) rivals = {leader};
+    }
+    const bool may_be_any_node = role == Role::balancer || role == Role::lock_holder;
+    std::vector<RankedNode> candidates;
+    for (const NodeId node :
+         may_be_any_node ? NodeSet::first(context_.world.node_count()).nodes() : members_) {
+      if (taken_.contains(node) || context_.world.is_up(node) == roles_pick_down_nodes_) continue;
+      if (role == Role::unflushed ? context_.world.is_writing(node)
+                                  : context_.roles.has_role(role, node, rivals))
+        candidates.push_back(ranked(role, node));
+    }
+    std::sort(candidates.begin(), candidates.end());
+    return candidates;
+  }
+
+  // Chooses at random if more nodes have the role than it needs.
+  bool take_holders(Role role) {
+    if (!candidates_.contains(role)) candidates_[role] = list_candidates(role);
+    const std::vector<RankedNode>& candidates = candidates_[role];
+    const auto is_holder = [&](const RankedNode& each) {
+      return each.first == candidates[0].first;
+    };
+    const auto holders = static_cast<std::size_t>(
+        std::partition_point(candidates.begin(), candidates.end(), is_holder) - candidates.begin());
+    std::size_t count = 1;
+    if (role == Role::minority) count = (members_.size() - 1) / 2;
+    if (role == Role::majority) count = members_.size() / 2 + 1;
+    if (role == Role::random) count = 1 + random_.below(std::max<std::size_t>(holders, 1));
+    if (holders < count || count == 0) return false;
+    if (count == 1) {
+      take(candidates[holders == 1 ? 0 : random_.below(holders)].second);
+      return true;
+    }
+    std::vector<NodeId> nodes;
+    for (std::size_t i = 0; i < holders; ++i) nodes.push_back(candidates[i].second);
+    keep_random(nodes, count, random_);
+    take_all(nodes);
+    return true;
+  }
+
+  void take(NodeId node) {
+    taken_.insert(node);
+    for (auto& [role, candidates] : candidates_) {
+      const auto place = std::ranges::lower_bound(candidates, ranked(role, node));
+      if (place != candidates.end() && place->second == node) candidates.erase(place);
     }
   }
-  // Eligible nodes are up (for a restart: down) and not selected yet.
-  const NodeSet selected = out;
-  std::erase_if(eligible, [&](NodeId node) {
-    return selected.contains(node) || context.world.is_up(node) == roles_pick_down_nodes;
-  });
-  const std::vector<NodeId> among = strongest_rival(role, eligible, context);
-  std::erase_if(eligible, [&](NodeId node) {
-    return role == Role::unflushed ? !context.world.is_writing(node)
-                                   : !context.roles.has_role(role, node, among);
-  });
-  std::size_t count = 1;
-  if (role == Role::minority) count = (members.size() - 1) / 2;
-  if (role == Role::majority) count = members.size() / 2 + 1;
-  if (role == Role::random) count = 1 + random.below(std::max<std::size_t>(eligible.size(), 1));
-  if (eligible.size() < count || count == 0) return false;
-  keep_random(eligible, count, random);
-  out.insert(out.end(), eligible.begin(), eligible.end());
-  return true;
-}
 
-bool resolve_part(const Selector::Part& part, bool roles_pick_down_nodes,
-                  const SelectorContext& context, Stream& random, std::vector<NodeId>& out) {
-  if (part.node) {
-    out.push_back(part.node);
-    return true;
+  // Listing the candidates again is cheaper than removing many nodes one by one.
+  void take_all(const std::vector<NodeId>& nodes) {
+    taken_.insert(nodes.begin(), nodes.end());
+    candidates_.clear();
   }
-  if (part.group.empty())
-    return resolve_role(part.role, roles_pick_down_nodes, context, random, out);
-  for (const Group& group : context.groups) {
-    if (group.name == part.group) out.insert(out.end(), group.nodes.begin(), group.nodes.end());
-  }
-  return true;
-}
+
+  const SelectorContext& context_;
+  const std::vector<NodeId>& members_;
+  const bool roles_pick_down_nodes_;
+  Stream& random_;
+  std::set<NodeId> taken_;
+  std::map<Role, std::vector<RankedNode>> candidates_;
+};
 
 // A node in several groups, such as a leader in {"partition": ["leader", "all"]}, belongs to the
 // first of them. False if that leaves fewer than two groups: nothing would be cut.
@@ -121,14 +168,10 @@ bool resolve(FaultAction& action, const SelectorContext& context, Stream& random
   Stream trial_random = random;
   FaultAction resolved = action;
   for_each_selector(resolved, [&](Selector& selector) {
-    std::vector<NodeId> nodes;
-    for (const Selector::Part& part : selector.parts) {
-      if (has_targets)
-        has_targets = resolve_part(part, roles_pick_down_nodes, context, trial_random, nodes);
-    }
-    sort_ascending(nodes);
-    nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
-    selector = Selector::of(std::move(nodes));
+    SelectorResolver resolver(context, roles_pick_down_nodes, trial_random);
+    for (const Selector::Part& part : selector.parts)
+      has_targets = has_targets && resolver.add(part);
+    selector = resolver.result();
   });
   if (auto* partition = resolved.get_if<Partition>(); partition != nullptr && has_targets) {
     has_targets = make_disjoint(*partition);

@@ -84,3 +84,34 @@ TEST_CASE("pending means a node whose disk has not caught up") {
   fixture.run_until(7_s);
   CHECK_FALSE(fixture.injector.history()[0].fired);  // idle nodes write nothing
 }
+
+TEST_CASE("each entry of a list takes a node that no earlier entry has taken") {
+  const auto hits_of = [](const Selector& selector) {
+    std::set<Nodes> seen;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+      FaultFixture fixture({fault(1_s, Crash{selector})}, seed);
+      fixture.elect(n1, 1);
+      fixture.run_until(2_s);
+      seen.insert(hit_by(fixture));
+    }
+    return seen;
+  };
+  CHECK(hits_of(by_role(std::vector(4, Role::follower))) == std::set<Nodes>{{n2, n3, n4, n5}});
+
+  // Other roles and plain numbers take nodes from the followers too.
+  Selector mixed = by_role({Role::leader, Role::follower, Role::any, Role::follower});
+  mixed.parts.insert(mixed.parts.begin() + 1, only({n2}).parts.front());
+  CHECK(hits_of(mixed) == std::set<Nodes>{{n1, n2, n3, n4, n5}});
+  CHECK(hits_of(by_role({Role::leader, Role::follower, Role::minority, Role::follower})) ==
+        std::set<Nodes>{{n1, n2, n3, n4, n5}});
+}
+
+TEST_CASE("a repeated shortest_log goes on to the next longer logs") {
+  FaultFixture fixture({fault(1_s, Crash{by_role(std::vector(3, Role::shortest_log))})});
+  for (const NodeId node : {n1, n2, n3, n4, n5}) fixture.say(node, Appended{{9}, {1}, {7}});
+  fixture.say(n4, Truncated{{2}});
+  fixture.say(n1, Truncated{{4}});
+  fixture.say(n5, Truncated{{4}});
+  fixture.run_until(2_s);
+  CHECK(hit_by(fixture) == Nodes{n1, n4, n5});
+}
