@@ -6,6 +6,9 @@ ALLOWED = {
         "quantiles from sim/measure/histogram.h, which itself needs only sim/base",
     ("thread_local", "sim/base/assert.cc"):
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",
+    ("thread_local", "sim/base/cancellation.cc"): "ends a run, and never changes one that goes on",
+    ("closure", "sim/base/cancellation.h"): "the condition of a scope, which no world holds",
+    ("closure", "sim/base/cancellation.cc"): "the condition of a scope, as above",
     ("floating point", "sim/base/json_parser.cc"):
         "names the parser's number type; the values are read from their text",
     ("width", "sim/base/json_parser.cc"): "the parser's number type, as above",
