@@ -21,7 +21,6 @@ ALLOWED = {
     ("closure", "sim/trials/trials.h"): "the trial function, which no world holds",
     ("closure", "sim/trials/trials.cc"): "the trial function, as above",
     ("closure", "sim/sweep/shrink/search.h"): "generates candidates, as above",
-    ("clock", "sim/trials/trials.cc"): "limits the search time; no run reads it",
     ("clock", "sim/trials/wall_clock.cc"): "progress, and the user's time limits; no run reads it",
     ("dependencies", "sim/trials/resources.cc"): "asks the kernel for the CPUs and the memory",
     ("file", "sim/trials/resources.cc"): "the limits of a container, for the number of jobs",
@@ -75,7 +74,7 @@ ALLOWED = {
     ("thread", "sim/run/watchdog.cc"): "finds the handlers that do not return",
     ("clock", "sim/run/watchdog.cc"): "how long a handler may take",
     ("thread", "sim/extensions/histories/workers.cc"):
-        "checks several objects of a history at a time",
+        "hands out the objects of a history to the workers",
     ("clock", "sim/extensions/histories/commands/check.cc"):
         "how long to search, after which a verdict stays unknown",
     ("clock", "sim/sweep/engine.cc"): "paces progress reports and checkpoints",

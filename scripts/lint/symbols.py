@@ -9,7 +9,6 @@ COMMANDS = re.compile(r"unity_commands_cxx|ballast_(histories|proxies)_cold\.dir
 # The symbols that a target, or a unit of sim/cmake/units.cmake, may need around the runs.
 ALLOWED = {
     "searches": r"std::(chrono|thread|locale)::.*",  # jobs, their number and their time limit
-    "extensions_histories": r"std::thread::.*",  # jobs
     # The start and the timeout of a program, and the search for its executable.
     "extensions_programs": r"getenv|clock_gettime|std::(chrono|locale)::.*",
     "extensions_programs_host": r"getenv|std::locale::.*",

@@ -10,6 +10,7 @@
 #include <exception>
 #include <new>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/json_writer.h"
 #include "sim/base/parts.h"
 #include "sim/base/problems.h"
@@ -247,7 +248,10 @@ void print_errors_as_json(const std::vector<ErrorReport>& reports) {
 ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   CommandLine line;
   try {
+    const CancelScope until_interrupt([] { return *interrupted() != 0; });
     return line.execute(words);
+  } catch (const Cancelled&) {
+    return ExitCode::interrupted;
   } catch (const InputError& error) {
     complain(error.exit_code == ExitCode::usage
                  ? line.name() + ": " + error.text + "\nSee " + line.help_command() + ".\n"

@@ -1,9 +1,12 @@
 #include "sim/command/options.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/base/json_writer.h"
+#include "sim/base/text.h"
 #include "sim/trials/random_faults.h"
+#include "sim/trials/resources.h"
 
 namespace ballast {
 
@@ -35,6 +38,22 @@ SeedList seeds_of(const Arguments& arguments, std::string_view fallback) {
 
 std::uint32_t jobs_of(const Arguments& arguments) {
   return static_cast<std::uint32_t>(arguments.number("--jobs", 0, 1024).value_or(0));
+}
+
+std::uint32_t jobs_or_default(std::uint32_t jobs, std::span<const Scenario> scenarios) {
+  if (jobs != 0) return jobs;
+  std::uint64_t megabytes = scenarios.empty() ? BudgetSpec{}.megabytes : 0;
+  for (const Scenario& each : scenarios) megabytes = std::max(megabytes, each.budget.megabytes);
+  const Resources resources = available_resources();
+  jobs = resources.parallel_runs(megabytes);
+  // The remark is about this machine, so it stays out of the logs that people compare.
+  if (jobs < resources.cpus && is_stderr_a_terminal()) {
+    complain(
+        formatted("ballast: using {} of {} CPUs, because a run may take {} of {} MB; --jobs "
+                  "or budget.megabytes changes that\n",
+                  jobs, resources.cpus, with_commas(megabytes), with_commas(resources.megabytes)));
+  }
+  return jobs;
 }
 
 TraceLevel trace_of(const Arguments& arguments) {

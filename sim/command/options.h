@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,8 +67,8 @@ inline constexpr OptionSpec out_option{"--out", "DIR",
 inline constexpr OptionSpec expect_option{"--expect", "violation",
                                           "Exit with 0 only if a property is violated"};
 inline constexpr OptionSpec quiet_option{"-q,--quiet", "", "Show only the verdict"};
-inline constexpr OptionSpec jobs_option{"-j,--jobs", "N",
-                                        "Number of parallel runs; default one per CPU"};
+inline constexpr OptionSpec jobs_option{
+    "-j,--jobs", "N", "Number of parallel runs; default one per CPU, if memory allows"};
 inline constexpr OptionSpec json_option{"--json", "", "Print the result as JSON"};
 inline constexpr OptionSpec markdown_option{"--markdown", "",
                                             "Print a page of the guide's reference"};
@@ -80,7 +81,11 @@ ScenarioOptions scenario_options(const Arguments& arguments, std::string file);
 // printed command that runs the same programs. Such a command never goes into a file.
 std::string consent_arguments(const Arguments& arguments);
 SeedList seeds_of(const Arguments& arguments, std::string_view fallback = {});
-std::uint32_t jobs_of(const Arguments& arguments);  // 0 means one per CPU
+// Returns the value of --jobs, or 0 for the default.
+std::uint32_t jobs_of(const Arguments& arguments);
+// Returns `jobs` unless it is 0. The default is a job for each CPU that the process may use, but no
+// more than its memory holds if each run takes all of its budget.megabytes.
+std::uint32_t jobs_or_default(std::uint32_t jobs, std::span<const Scenario> scenarios);
 TraceLevel trace_of(const Arguments& arguments);
 // Returns 0 if the option is not given; see RecordingOptions::trace_cap.
 std::uint64_t trace_cap_of(const Arguments& arguments);

@@ -8,7 +8,7 @@
 #include <cstdlib>
 
 #include "sim/base/sentence.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
@@ -122,7 +122,9 @@ bool has_printed() { return stdout_is_used; }
 
 void complain(std::string_view text) { write(stderr, harmless(text)); }
 
-ProgressLine::ProgressLine() : rewrites_(isatty(STDERR_FILENO) != 0 && !is_set("CI")) {}
+bool is_stderr_a_terminal() { return isatty(STDERR_FILENO) != 0 && !is_set("CI"); }
+
+ProgressLine::ProgressLine() : rewrites_(is_stderr_a_terminal()) {}
 
 bool ProgressLine::is_due(std::uint64_t milliseconds) {
   if (milliseconds < last_at_ + (rewrites_ ? 100 : 10'000)) return false;

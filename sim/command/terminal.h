@@ -40,6 +40,8 @@ void complain(std::string_view text);
 bool print_commands(std::string_view commands);
 // Whether print() or print_commands() has been given any text.
 bool has_printed();
+// Whether a person watches stderr. That is not so in CI, even if it provides a terminal.
+bool is_stderr_a_terminal();
 
 // Shows progress on stderr: one line that is rewritten on a terminal, else a line every 10 s.
 class ProgressLine {

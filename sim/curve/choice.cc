@@ -93,10 +93,10 @@ void find_ties_and_trade_offs(const VariantRuns& runs, const ChoiceQuestion& que
 }  // namespace
 
 Choice choose(const std::vector<Scenario>& scenarios, const ChoiceQuestion& question,
-              const SeedList& seeds, Trials& trials) {
+              const SeedList& seeds, WorkerPool& pool) {
   Choice choice;
   choice.fresh_seeds = seeds.fresh_for_bounds();
-  const VariantRuns runs(scenarios, seeds, trials);
+  const VariantRuns runs(scenarios, seeds, pool);
   for (std::size_t i = 0; i < scenarios.size(); ++i) {
     Choice::Setting& setting = choice.settings.emplace_back();
     setting.first = runs.compare({i}, question.metrics, question.confidence);
@@ -104,14 +104,13 @@ Choice choose(const std::vector<Scenario>& scenarios, const ChoiceQuestion& ques
   }
   std::vector<std::size_t> rivals;
   for (const std::size_t i : ranked_candidates(choice.settings)) {
-    if (trials.out_of_time()) return choice;
     if (choice.chosen) {
       rivals.push_back(i);
       continue;
     }
     Choice::Setting& setting = choice.settings[i];
     setting.fresh = compare_variants({scenarios[i]}, question.metrics, choice.fresh_seeds,
-                                     question.confidence, trials);
+                                     question.confidence, pool);
     setting.is_acceptable = is_acceptable(setting.fresh->variants[0], question.may_miss);
     if (setting.is_acceptable) choice.chosen = i;
   }

@@ -54,8 +54,8 @@ struct Choice {
 };
 
 // Runs every scenario with every seed, and then the candidates with fresh seeds, the best first,
-// until one is confirmed. The result means nothing if the runs were interrupted.
+// until one is confirmed.
 Choice choose(const std::vector<Scenario>& scenarios, const ChoiceQuestion& question,
-              const SeedList& seeds, Trials& trials);
+              const SeedList& seeds, WorkerPool& pool);
 
 }  // namespace ballast

@@ -54,9 +54,9 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
   return both == 0 || a[both - 1] == b[both - 1];
 }
 
-ComparedRun compared_run(const Scenario& scenario, const volatile int* interrupted) {
+ComparedRun compared_run(const Scenario& scenario) {
   JobDigests jobs;
-  const RunOutcome outcome = run(scenario, {&jobs, true, interrupted});
+  const RunOutcome outcome = run(scenario, {.recorder = &jobs});
   RunVerdict end{outcome.verdict, outcome.as_expected, ""};
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
   if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;
@@ -226,12 +226,12 @@ bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
 }
 
 VariantRuns::VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds,
-                         Trials& trials)
+                         WorkerPool& pool)
     : variant_count_(variants.size()), runs_(seeds.size() * variants.size()) {
-  trials.run_all(runs_.size(), [&](std::size_t i) {
+  pool.run_all(runs_.size(), [&](std::size_t i) {
     Scenario scenario = variants[i % variant_count_];
     scenario.seed = seeds[i / variant_count_];
-    runs_[i] = compared_run(scenario, trials.interrupted());
+    runs_[i] = compared_run(scenario);
   });
   // The steady state is detected from answered requests only.
   without_warmup_ = std::ranges::all_of(runs_, [](const ComparedRun& run) {
@@ -274,10 +274,10 @@ PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
 
 PairedComparison compare_variants(const std::vector<Scenario>& variants,
                                   std::span<const Metric> metrics, const SeedList& seeds,
-                                  Ratio confidence, Trials& trials) {
+                                  Ratio confidence, WorkerPool& pool) {
   std::vector<std::size_t> all(variants.size());
   std::iota(all.begin(), all.end(), std::size_t{0});
-  return VariantRuns(variants, seeds, trials).compare(all, metrics, confidence);
+  return VariantRuns(variants, seeds, pool).compare(all, metrics, confidence);
 }
 
 }  // namespace ballast

@@ -11,7 +11,7 @@
 #include "sim/measure/paired.h"
 #include "sim/scenario/scenario.h"
 #include "sim/trials/seeds.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
@@ -80,7 +80,7 @@ struct ComparedRun;
 // The runs of every variant with every seed.
 class VariantRuns {
  public:
-  VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds, Trials& trials);
+  VariantRuns(const std::vector<Scenario>& variants, const SeedList& seeds, WorkerPool& pool);
   ~VariantRuns();
 
   // Compares the variants with these indexes. The result numbers them in the given order. A single
@@ -98,6 +98,6 @@ class VariantRuns {
 // Runs the variants, and compares all of them.
 PairedComparison compare_variants(const std::vector<Scenario>& variants,
                                   std::span<const Metric> metrics, const SeedList& seeds,
-                                  Ratio confidence, Trials& trials);
+                                  Ratio confidence, WorkerPool& pool);
 
 }  // namespace ballast

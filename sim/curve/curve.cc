@@ -39,11 +39,11 @@ std::uint64_t three_digits(std::uint64_t milli) {
 class CurveMeasurer {
  public:
   CurveMeasurer(const std::vector<Scenario>& variants, const SeedList& seeds,
-                const CurveOptions& options, Trials& trials)
+                const CurveOptions& options, WorkerPool& pool)
       : variants_(variants),
         seeds_(seeds),
         options_(options),
-        trials_(trials),
+        pool_(pool),
         lines_(variants.size()),
         own_capacities_(variants.size()) {
     for (const Scenario& variant : variants) {
@@ -54,8 +54,8 @@ class CurveMeasurer {
 
   std::vector<CurveLine> measure() {
     const bool finds_loads = options_.loads.empty();
-    trials_.run_all(lines_.size(), [&](std::size_t line) {
-      lines_[line].own_violation = violation_as_written(variants_[line], trials_.interrupted());
+    pool_.run_all(lines_.size(), [&](std::size_t line) {
+      lines_[line].own_violation = violation_as_written(variants_[line]);
       if (!variants_[line].faults.empty()) find_cost_of_faults(line);
       if (finds_loads) find_capacity(line);
     });
@@ -94,7 +94,7 @@ class CurveMeasurer {
 
   LoadRun run_once(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
                    std::uint64_t requests, LoadPurpose purpose = LoadPurpose::metrics) const {
-    LoadRun run = measure_load(scenario, load, seed, requests, trials_.interrupted(), purpose);
+    LoadRun run = measure_load(scenario, load, seed, requests, purpose);
     options_.progress();
     return run;
   }
@@ -116,7 +116,7 @@ class CurveMeasurer {
                  const Scenario* upgraded = nullptr, Bracket known = {0, 0, 0},
                  std::uint64_t seed_index = 0) {
     const std::uint64_t lowest = std::max(load / 16, least_milli);
-    while (!trials_.out_of_time()) {
+    for (;;) {
       const LoadRun run = run_once(upgraded ? *upgraded : variants_[line], {load},
                                    seeds_[seed_index], requests, LoadPurpose::search);
       if (!upgraded) note_trouble(line, {load}, seeds_[0], run);
@@ -154,8 +154,7 @@ class CurveMeasurer {
   void find_cost_of_faults(std::size_t line) {
     const OfferedLoad light{three_digits(goodput_of(run_alone(line)) / 2)};
     RequestCounts sum;
-    for (std::uint64_t i = 0; i < 30 && (i < 3 || sum.invoked < 5'000) && !trials_.out_of_time();
-         ++i)
+    for (std::uint64_t i = 0; i < 30 && (i < 3 || sum.invoked < 5'000); ++i)
       sum.add(run_once(variants_[line], light, seeds_[0] + i, requests_));
     if (sum.unserved() * 200 > sum.invoked)
       lines_[line].cost_of_faults = sum.unserved() * 1'000'000 / sum.invoked;
@@ -227,7 +226,7 @@ class CurveMeasurer {
   void add_points(const std::vector<Wanted>& wanted) {
     const std::size_t seeds = seeds_.size();
     std::vector<LoadRun> runs(wanted.size() * seeds);
-    trials_.run_all(runs.size(), [&](std::size_t i) {
+    pool_.run_all(runs.size(), [&](std::size_t i) {
       const auto& [line, load] = wanted[i / seeds];
       // An overloaded run lasts as long as one at the capacity, so that its queues fill.
       const std::uint64_t capacity = lines_[line].capacity;
@@ -284,7 +283,7 @@ class CurveMeasurer {
     const LoadPurpose purpose =
         options_.objective->metric.is_pooled ? LoadPurpose::metrics : LoadPurpose::checked_metrics;
     std::vector<LoadRun> runs(seeds.size());
-    trials_.run_all(runs.size(), [&](std::size_t i) {
+    pool_.run_all(runs.size(), [&](std::size_t i) {
       runs[i] =
           run_once(variants_[line], load, seeds[i], confirming_window_factor * requests_, purpose);
     });
@@ -298,7 +297,7 @@ class CurveMeasurer {
   void confirm_given_load(std::size_t line) {
     const std::vector<CurvePoint>& points = lines_[line].points;
     auto count = static_cast<std::size_t>(lines_[line].within(options_) - points.data()) + 1;
-    while (count > 0 && !trials_.out_of_time() && !confirm(line, points[count - 1].load)) --count;
+    while (count > 0 && !confirm(line, points[count - 1].load)) --count;
   }
 
   // Lowers the load in doubling steps until it is confirmed, and then bisects the last step.
@@ -311,12 +310,12 @@ class CurveMeasurer {
     low = round_rate_down(low);
     std::uint64_t high = low;
     for (std::uint64_t percent = 2; !confirm(line, {low}); percent *= 2) {
-      if (low <= lightest || trials_.out_of_time()) return;
+      if (low <= lightest) return;
       high = low;
       low = std::max(round_rate_down(low * (100 - std::min<std::uint64_t>(percent, 50)) / 100),
                      lightest);
     }
-    while ((high - low) * 100 > low * confirming_precision && !trials_.out_of_time()) {
+    while ((high - low) * 100 > low * confirming_precision) {
       const std::uint64_t middle = round_rate_down((low + high) / 2);
       if (middle <= low) break;
       (confirm(line, {middle}) ? low : high) = middle;
@@ -394,7 +393,7 @@ class CurveMeasurer {
       return line.is_saturated && line.heaviest() != nullptr;
     };
     std::vector<Bracket> found(lines_.size() * seeds);
-    trials_.run_all(found.size(), [&](std::size_t i) {
+    pool_.run_all(found.size(), [&](std::size_t i) {
       const std::size_t line = i / seeds;
       if (has_capacity(lines_[line]))
         found[i] = capacity_of(line, variants_[line], nullptr, i % seeds);
@@ -419,14 +418,14 @@ class CurveMeasurer {
         upgrades.emplace_back(i, Upgrade{"order", {}, std::move(*ordered)});
     }
     std::vector<Bracket> before(lines_.size());
-    trials_.run_all(limited.size(), [&](std::size_t i) {
+    pool_.run_all(limited.size(), [&](std::size_t i) {
       const std::size_t line = limited[i];
       before[line] = own_capacities_[line] ? *own_capacities_[line]
                                            : capacity_of(line, variants_[line], nullptr);
     });
     std::erase_if(upgrades, [&](const auto& each) { return before[each.first].goodput == 0; });
     std::vector<std::uint64_t> percents(upgrades.size());
-    trials_.run_all(upgrades.size(), [&](std::size_t i) {
+    pool_.run_all(upgrades.size(), [&](std::size_t i) {
       const auto& [line, upgrade] = upgrades[i];
       percents[i] =
           capacity_of(line, upgrade.scenario, &before[line]).goodput * 100 / before[line].goodput;
@@ -448,7 +447,7 @@ class CurveMeasurer {
   const std::vector<Scenario>& variants_;
   const SeedList& seeds_;
   const CurveOptions& options_;
-  Trials& trials_;
+  WorkerPool& pool_;
   std::uint64_t requests_ = 0;  // the same for all lines
   std::vector<CurveLine> lines_;
   // Holds the capacity of each line with the first seed, once a search has found it.
@@ -519,8 +518,8 @@ std::uint64_t round_rate_down(std::uint64_t milli) {
 }
 
 std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,
-                                      const CurveOptions& options, Trials& trials) {
-  return CurveMeasurer(variants, seeds, options, trials).measure();
+                                      const CurveOptions& options, WorkerPool& pool) {
+  return CurveMeasurer(variants, seeds, options, pool).measure();
 }
 
 }  // namespace ballast

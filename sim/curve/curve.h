@@ -12,7 +12,7 @@
 
 #include "sim/curve/load_point.h"
 #include "sim/trials/seeds.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
@@ -111,9 +111,8 @@ SeedList confirming_seeds(const SeedList& seeds);
 // Rounds a rate down to two digits. Below 30 the step is a half, so that at most 5 % are lost.
 std::uint64_t round_rate_down(std::uint64_t milli);
 
-// Returns a line for each variant. REQUIRES that why_load_is_fixed() is empty for all. The result
-// is meaningless if `trials` runs out of time.
+// Returns a line for each variant. REQUIRES that why_load_is_fixed() is empty for all.
 std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,
-                                      const CurveOptions& options, Trials& trials);
+                                      const CurveOptions& options, WorkerPool& pool);
 
 }  // namespace ballast

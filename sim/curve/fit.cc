@@ -57,14 +57,12 @@ class Fitter {
   Fitter(const FitModel& model, const Vector& measured) : model_(model), measured_(measured) {}
 
   std::vector<FittedParameter> fit(FitParameters x) {
-    Matrix first = errors({x});
-    if (first.empty()) return {};
-    Vector error = std::move(first.front());
+    Vector error = errors({x}).front();
     while (is_far(error) && leap(x, error)) {
     }
     for (int i = 0; i < max_iterations; ++i) {
       const double before = dot(error, error);
-      if (!improve(x, error)) return {};
+      improve(x, error);
       if (dot(error, error) > 0.98 * before || dot(error, error) < 1e-5) break;
     }
     return assess(x, error);
@@ -98,15 +96,14 @@ class Fitter {
     return dot(error, error) < 0.8 * before;
   }
 
-  // Replaces x by the best of `sets`, if that is better. Returns false if it was interrupted.
-  bool take_best(const std::vector<FitParameters>& sets, FitParameters& x, Vector& error) const {
+  // Replaces x by the best of `sets`, if that is better.
+  void take_best(const std::vector<FitParameters>& sets, FitParameters& x, Vector& error) const {
     const Matrix tried = errors(sets);
     for (std::size_t i = 0; i < tried.size(); ++i) {
       if (dot(tried[i], tried[i]) >= dot(error, error)) continue;
       x = sets[i];
       error = tried[i];
     }
-    return !tried.empty();
   }
 
   // The change of each error with each parameter. The model is noisy, so the steps are wide. With
@@ -119,7 +116,6 @@ class Fitter {
       if (error == nullptr) sets[n + k][k] = moved(x[k], -width);
     }
     Matrix columns = errors(sets);
-    if (columns.empty()) return {};
     for (std::size_t k = 0; k < n; ++k) {
       const Vector& below = error == nullptr ? columns[n + k] : *error;
       const double step = distance(sets[k][k], error == nullptr ? sets[n + k][k] : x[k]);
@@ -131,9 +127,8 @@ class Fitter {
   }
 
   // Takes the best of a bold, a middling and a careful step, if any is better than x.
-  bool improve(FitParameters& x, Vector& error) const {
+  void improve(FitParameters& x, Vector& error) const {
     const Matrix columns = slopes(x, 0.2, &error);
-    if (columns.empty()) return false;
     Vector downhill;
     for (const Vector& column : columns) downhill.push_back(-dot(column, error));
     std::vector<FitParameters> sets;
@@ -142,7 +137,7 @@ class Fitter {
       sets.push_back(x);
       for (std::size_t k = 0; k < x.size(); ++k) sets.back()[k] = moved(x[k], step[k]);
     }
-    return take_best(sets, x, error);
+    take_best(sets, x, error);
   }
 
   // The covariance of the parameters is the variance of the errors times the inverse of J'J.

@@ -12,8 +12,7 @@ namespace ballast {
 
 // Whole numbers, such as nanoseconds.
 using FitParameters = std::vector<double>;
-// Returns the model's value for each measurement, for each set of parameters. An empty result ends
-// the search.
+// Returns the model's value for each measurement, for each set of parameters.
 using FitModel = std::function<std::vector<std::vector<double>>(const std::vector<FitParameters>&)>;
 
 struct FittedParameter {
@@ -26,7 +25,7 @@ struct FittedParameter {
   bool is_determined() const { return has_effect && uncertainty <= 0.5; }
 };
 
-// REQUIRES that the start and the measurements are positive. Empty if the model ended the search.
+// REQUIRES that the start and the measurements are positive.
 std::vector<FittedParameter> fit_parameters(const FitModel& model, FitParameters start,
                                             const std::vector<double>& measured);
 

@@ -35,16 +35,16 @@ ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& re
 }
 
 FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& required,
-                          const SeedList& seeds, Trials& trials) {
+                          const SeedList& seeds, WorkerPool& pool) {
   std::vector<ProbedRun> runs(seeds.size());
-  const std::size_t finished = trials.run_all(runs.size(), [&](std::size_t i) {
+  pool.run_all(runs.size(), [&](std::size_t i) {
     Scenario scenario = base;
     scenario.seed = seeds[i];
     scenario.expect = {Verdict::held, {}, required};
     runs[i] = probe_run(scenario, required);
   });
   FrontierProbe probe;
-  for (std::size_t i = 0; i < finished; ++i) {
+  for (std::size_t i = 0; i < runs.size(); ++i) {
     const ProbedRun& each = runs[i];
     probe.metrics.add(required_metrics(required), each.metrics, i);
     probe.invoked += each.invoked;
@@ -68,13 +68,13 @@ std::int64_t round_towards(std::int64_t direction, std::int64_t value, std::int6
 class FrontierSearch {
  public:
   FrontierSearch(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
-                 const std::vector<Requirement>& required, const SeedList& seeds, Trials& trials)
+                 const std::vector<Requirement>& required, const SeedList& seeds, WorkerPool& pool)
       : axis_(axis),
         lowest_(lowest),
         highest_(highest),
         required_(required),
         seeds_(seeds),
-        trials_(trials) {
+        pool_(pool) {
     while (step_ * 10 <= (highest - lowest) / lattice) step_ *= 10;
     frontier_.fresh_seeds = seeds.fresh_for_bounds();
   }
@@ -107,14 +107,14 @@ class FrontierSearch {
 
   bool breaks_at(std::int64_t value) {
     if (!frontier_.probes.contains(value))
-      frontier_.probes[value] = probe_seeds(axis_.scenario_at(value), required_, seeds_, trials_);
+      frontier_.probes[value] = probe_seeds(axis_.scenario_at(value), required_, seeds_, pool_);
     return frontier_.probes[value].violated > 0;
   }
 
   bool is_confirmed(std::int64_t value) {
     if (breaks_at(value)) return false;
     FrontierProbe& probe = frontier_.probes[value];
-    probe = probe_seeds(axis_.scenario_at(value), required_, frontier_.fresh_seeds, trials_);
+    probe = probe_seeds(axis_.scenario_at(value), required_, frontier_.fresh_seeds, pool_);
     probe.has_fresh_seeds = true;
     return probe.violated == 0;
   }
@@ -124,7 +124,7 @@ class FrontierSearch {
     const bool lowest_breaks = towards_safety_ > 0;
     std::int64_t low = lowest_;
     std::int64_t high = highest_;
-    while (high - low > step_ && !trials_.out_of_time()) {
+    while (high - low > step_) {
       std::int64_t middle = low + (high - low) / 2;
       middle = std::clamp((middle - lowest_) / step_ * step_ + lowest_, low + step_, high - 1);
       (breaks_at(middle) == lowest_breaks ? low : high) = middle;
@@ -135,8 +135,7 @@ class FrontierSearch {
   // Bisection assumes that all values beyond the frontier break. A few probes test that.
   void probe_beyond(std::int64_t breaking) {
     const std::int64_t gap = (breaking_end() - breaking) / (samples_beyond + 1);
-    for (std::int64_t i = 1; i <= samples_beyond && !trials_.out_of_time(); ++i)
-      breaks_at(breaking + gap * i);
+    for (std::int64_t i = 1; i <= samples_beyond; ++i) breaks_at(breaking + gap * i);
   }
 
   // A value breaks clearly if all its runs do, or if its failure probability is significantly
@@ -168,7 +167,7 @@ class FrontierSearch {
   // even the safe end of the range breaks with a fresh seed.
   void settle(std::int64_t holding, std::int64_t breaking) {
     std::int64_t resolution = resolution_for(holding, breaking);
-    while (!trials_.out_of_time()) {
+    for (;;) {
       if (resolution > step_)
         holding =
             std::clamp(round_towards(towards_safety_, holding, resolution), lowest_, highest_);
@@ -186,7 +185,7 @@ class FrontierSearch {
     std::int64_t next = holding;
     do {
       next = moved(next, -towards_safety_ * resolution);
-    } while (!breaks_at(next) && !trials_.out_of_time());
+    } while (!breaks_at(next));
     const std::int64_t finer = std::max(resolution / 10, step_);
     for (const auto& [value, probe] : frontier_.probes) {
       const bool is_between = is_safer(holding, value) && is_safer(value, next);
@@ -200,7 +199,7 @@ class FrontierSearch {
   std::int64_t highest_;
   const std::vector<Requirement>& required_;
   const SeedList& seeds_;
-  Trials& trials_;
+  WorkerPool& pool_;
   std::int64_t step_ = 1;
   std::int64_t towards_safety_ = 1;  // This is 1 if higher values hold, and -1 if lower ones do.
   Frontier frontier_;
@@ -216,8 +215,8 @@ std::vector<Metric> required_metrics(const std::vector<Requirement>& required) {
 
 Frontier find_frontier(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
                        const std::vector<Requirement>& required, const SeedList& seeds,
-                       Trials& trials) {
-  return FrontierSearch(axis, lowest, highest, required, seeds, trials).search();
+                       WorkerPool& pool) {
+  return FrontierSearch(axis, lowest, highest, required, seeds, pool).search();
 }
 
 }  // namespace ballast

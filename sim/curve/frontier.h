@@ -16,7 +16,7 @@
 #include "sim/measure/metric.h"
 #include "sim/scenario/scenario.h"
 #include "sim/trials/seeds.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
@@ -56,6 +56,6 @@ std::vector<Metric> required_metrics(const std::vector<Requirement>& required);
 // lowest < highest.
 Frontier find_frontier(const FrontierAxis& axis, std::int64_t lowest, std::int64_t highest,
                        const std::vector<Requirement>& required, const SeedList& seeds,
-                       Trials& trials);
+                       WorkerPool& pool);
 
 }  // namespace ballast

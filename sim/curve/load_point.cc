@@ -22,19 +22,13 @@ constexpr std::uint64_t max_window_factor = 3;
 constexpr std::uint64_t requests_per_open_request = 10;
 
 // Finds the window of a run, measures it, and then stops the run.
-class LoadWindow final : public Recorder, public RunProgress {
+class LoadWindow final : public Recorder {
  public:
-  LoadWindow(std::uint64_t requests, LoadPurpose purpose, const volatile int* interrupted)
-      : requests_(requests),
-        purpose_(purpose),
-        interrupted_(interrupted),
-        next_warmup_test_(requests / 2) {}
+  LoadWindow(std::uint64_t requests, LoadPurpose purpose)
+      : requests_(requests), purpose_(purpose), next_warmup_test_(requests / 2) {}
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence&, const World&) override {}
-  void reached(Time, std::uint64_t) override {
-    if (interrupted_ != nullptr && *interrupted_ != 0) stop = 1;
-  }
 
   void begin(const Scenario& scenario, const World& world) override {
     world_ = &world;
@@ -145,7 +139,6 @@ class LoadWindow final : public Recorder, public RunProgress {
 
   std::uint64_t requests_;
   LoadPurpose purpose_;
-  const volatile int* interrupted_;
   SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
   std::uint64_t next_warmup_test_;
   const World* world_ = nullptr;
@@ -166,10 +159,10 @@ std::string violation_text(const Scenario& s, const RunOutcome& outcome) {
 
 }  // namespace
 
-std::string violation_as_written(const Scenario& scenario, const volatile int* interrupted) {
+std::string violation_as_written(const Scenario& scenario) {
   Scenario s = scenario;
   s.budget.events = std::min<std::uint64_t>(s.budget.events, 5'000'000);
-  const std::string text = violation_text(s, run(s, {.interrupted = interrupted}));
+  const std::string text = violation_text(s, run(s));
   return text.empty() ? text : "under the scenario's own load, " + text;
 }
 
@@ -298,13 +291,12 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 }
 
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, const volatile int* interrupted, LoadPurpose purpose) {
+                     std::uint64_t requests, LoadPurpose purpose) {
   const Scenario s = under_load(scenario, load, seed);
-  LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), purpose, interrupted);
+  LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), purpose);
   RunOutcome outcome = run(s, {.recorder = &window,
                                .check = purpose == LoadPurpose::checked_metrics,
                                .interrupted = &window.stop,
-                               .progress = &window,
                                .follows_open_requests = false});
   LoadRun measured;
   measured.violated = !outcome.violations.empty();

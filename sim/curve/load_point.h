@@ -65,7 +65,7 @@ struct LoadRun : RequestCounts {
 
 // Runs the scenario with its own load, seed and checks, for at most five million events. Returns
 // the violation; empty if there is none.
-std::string violation_as_written(const Scenario& scenario, const volatile int* interrupted);
+std::string violation_as_written(const Scenario& scenario);
 
 // Says why the load of this scenario cannot be varied; empty if it can.
 std::string why_load_is_fixed(const Scenario& scenario);
@@ -86,9 +86,8 @@ enum class LoadPurpose : std::uint8_t {
   checked_metrics
 };
 
-// REQUIRES that why_load_is_fixed() is empty. `interrupted` may be null.
+// REQUIRES that why_load_is_fixed() is empty.
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, const volatile int* interrupted,
-                     LoadPurpose purpose = LoadPurpose::metrics);
+                     std::uint64_t requests, LoadPurpose purpose = LoadPurpose::metrics);
 
 }  // namespace ballast

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "sim/base/assert.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

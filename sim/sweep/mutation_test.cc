@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/trials/random_faults.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <exception>
 #include <thread>
 #include <vector>
+
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
@@ -31,12 +32,6 @@ void run_on_threads(std::size_t count, const std::function<void(std::size_t)>& w
 }
 
 }  // namespace
-
-std::uint64_t wall_milliseconds() {
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-}
 
 Trials::Trials(std::uint32_t jobs, std::uint64_t milliseconds, const volatile int* interrupted)
     : jobs_(jobs != 0 ? jobs : std::max(1U, std::thread::hardware_concurrency())),

@@ -8,9 +8,6 @@
 
 namespace ballast {
 
-// Reads a monotonic wall clock.
-std::uint64_t wall_milliseconds();
-
 // The wall clock limits a search but never affects a run. Unless time runs out, the results are the
 // same for any number of jobs. If a task throws, the caller gets the first exception once all
 // threads have ended.

@@ -92,10 +92,10 @@ TEST_CASE("meters: a sweep has a column for each metric, and skips runs without 
 
 TEST_CASE("meters: a comparison pairs the variants that have a metric" * needs({"paxos"})) {
   SeedList seeds = SeedList::parse("1..7");
-  Trials trials(1, 0, nullptr);
+  WorkerPool pool(1);
   const PairedComparison result =
       compare_variants({metered("paxos", "1ms"), metered("echo", "2ms"), metered("echo", "5ms")},
-                       metrics_for(metered("echo", "2ms")), seeds, {95, 100}, trials);
+                       metrics_for(metered("echo", "2ms")), seeds, {95, 100}, pool);
   REQUIRE(result.of(delay.name).differences.size() == 1);
   const Difference& pair = result.of(delay.name).differences.front();
   CHECK((pair.a == 1 && pair.b == 2 && pair.is_significant));

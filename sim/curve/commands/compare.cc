@@ -23,6 +23,7 @@
 #include "sim/run/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
@@ -94,13 +95,13 @@ ExitCode warn_of_runs(const Scenario& scenario, const std::string& label, const 
 // Repeats a few seeds with ordered links. Order can only delay a message, so a variant that gains
 // from it suffers from reordering.
 void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis,
-                     const std::vector<Metric>& known, Trials& trials, Result& result) {
+                     const std::vector<Metric>& known, WorkerPool& pool, Result& result) {
   for (std::size_t v = 0; v < variants.size(); ++v) {
     const std::optional<Scenario> ordered = without_reordering(variants[v]);
     if (!ordered) continue;
     const PairedComparison pair =
         compare_variants({variants[v], *ordered}, parse_metrics("throughput,p50,p99", known),
-                         SeedList::parse("1..3"), {95, 100}, trials);
+                         SeedList::parse("1..3"), {95, 100}, pool);
     for (const MetricComparison& each : pair.metrics) {
       const WideSigned before = each.values[0].value;
       const Difference gain =
@@ -165,16 +166,15 @@ void describe_method(const ComparisonSetup& setup, const SeedList& seeds, bool w
 // Compares the values of one axis in all metrics. `has_real` says that each is a model followed by
 // its real product.
 ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, bool has_real,
-                        Trials& trials, Result& result) {
+                        WorkerPool& pool, Result& result) {
   const std::vector<Scenario>& variants = setup.grid.scenarios;
   const GridAxis& axis = setup.grid.axes.front();
   const PairedComparison compared =
-      compare_variants(variants, setup.known, seeds, setup.confidence, trials);
-  if (*interrupted() != 0) return ExitCode::interrupted;
+      compare_variants(variants, setup.known, seeds, setup.confidence, pool);
   result = comparison_result(axis, compared, setup.asked);
   if (has_real) result.headline = agreement(axis, compared);
   describe_method(setup, seeds, compared.without_warmup, result);
-  note_reordering(variants, axis, setup.known, trials, result);
+  note_reordering(variants, axis, setup.known, pool, result);
   std::vector<const VariantTotals*> totals;
   for (const VariantTotals& each : compared.variants) totals.push_back(&each);
   warn_of_scenarios(setup.grid, totals, result);
@@ -211,10 +211,9 @@ ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup)
 // A grid is expected to have bad cells. So the exit code reports a violation in any cell, but
 // inconclusive runs only if there is no choice, and the closest setting has no other misses.
 ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& question,
-                        const SeedList& seeds, Trials& trials, Result& result) {
+                        const SeedList& seeds, WorkerPool& pool, Result& result) {
   const std::vector<Scenario>& variants = setup.grid.scenarios;
-  const Choice choice = choose(variants, question, seeds, trials);
-  if (*interrupted() != 0) return ExitCode::interrupted;
+  const Choice choice = choose(variants, question, seeds, pool);
   result = choice_result(setup.grid, question, choice);
   describe_method(setup, seeds, choice.settings.front().first.without_warmup, result);
   std::vector<const VariantTotals*> totals;
@@ -246,7 +245,7 @@ std::string default_directory(const VariantGrid& grid, const std::string& file) 
 
 ExitCode execute_compare(const Arguments& arguments) {
   const std::vector<std::string>& files = arguments.all("FILES");
-  Trials trials(jobs_of(arguments), 0, interrupted());
+  const std::uint32_t jobs = jobs_of(arguments);
   ComparisonSetup setup{load_variants(arguments), {}, {}, {95, 100}};
   const std::vector<Scenario>& variants = setup.grid.scenarios;
   setup.known = metrics_for_all(variants);
@@ -266,11 +265,11 @@ ExitCode execute_compare(const Arguments& arguments) {
 
   const std::uint64_t begun = wall_milliseconds();
   catch_interrupts();
+  WorkerPool pool(jobs_or_default(jobs, variants));
   Result result;
   const bool has_real = !arguments.has("--vary") && variants.size() > files.size();
-  ExitCode code = question ? choose_setting(setup, *question, seeds, trials, result)
-                           : compare_values(setup, seeds, has_real, trials, result);
-  if (*interrupted() != 0) return ExitCode::interrupted;
+  ExitCode code = question ? choose_setting(setup, *question, seeds, pool, result)
+                           : compare_values(setup, seeds, has_real, pool, result);
   if (find_metric("lost_writes", setup.asked) &&
       std::ranges::any_of(variants, may_miss_lost_writes)) {
     // A scenario with a bound on the metric has already brought this note as a warning.

@@ -18,6 +18,7 @@
 #include "sim/scenario/hardware.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
@@ -258,13 +259,12 @@ ExitCode execute_curve(const Arguments& arguments) {
 
   const std::uint64_t begun = wall_milliseconds();
   catch_interrupts();
-  Trials trials(jobs_of(arguments), 0, interrupted());
+  WorkerPool pool(jobs_or_default(jobs_of(arguments), variants));
   {
     RunCounter counter("measuring " + counted(variants.size(), "curve"));
     plan.progress = [&] { counter.count(); };
-    curves.lines = measure_curves(variants, seeds, plan, trials);
+    curves.lines = measure_curves(variants, seeds, plan, pool);
   }
-  if (*interrupted() != 0) return ExitCode::interrupted;
   Result result = curve_result(curves);
   result.title = variants.front().name;
   result.method = method_of(variants.front(), seeds, arguments.has("--clients"));

@@ -13,7 +13,7 @@
 #include "sim/output/files/output.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/minimal.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 namespace {
@@ -101,14 +101,15 @@ class Fit {
   explicit Fit(const Arguments& arguments)
       : options_(scenario_options(arguments, arguments.text("FILE"))),
         seeds_(seeds_of(arguments, "1")),
-        requests_(arguments.number("--requests", 100, 10'000'000).value_or(4'000)),
-        trials_(jobs_of(arguments), 0, interrupted()) {
+        requests_(arguments.number("--requests", 100, 10'000'000).value_or(4'000)) {
+    const std::uint32_t jobs = jobs_of(arguments);
     if (seeds_.size() > 1'000) reject_value("--seeds", seeds_.text(), "at most 1,000 seeds");
     const Scenario scenario = require_scenario(options_);
     if (const std::string why = why_load_is_fixed(scenario); !why.empty()) {
       throw input_error(ErrorCode::unsupported,
                         formatted("{} cannot be fitted: {}", visible(options_.file), why));
     }
+    pool_.emplace(jobs_or_default(jobs, {&scenario, 1}));
     points_ = read_measurements(arguments.text("MEASURED"), options_);
     if (!arguments.has("--free")) return;
     Problems none;
@@ -125,8 +126,7 @@ class Fit {
 
   bool has_free_settings() const { return !free_.empty(); }
 
-  // Returns false if it was interrupted.
-  bool run() {
+  void run() {
     FitParameters values;
     if (!free_.empty()) {
       std::vector<double> measured;
@@ -147,7 +147,6 @@ class Fit {
     trouble_.clear();
     const auto simulated = simulate({values}, true);
     counter_.erase();
-    if (simulated.empty()) return false;
     for (const MeasuredPoint& point : points_) {
       for (const Measurement& each : point.measurements) {
         errors_.push_back(
@@ -155,12 +154,10 @@ class Fit {
       }
     }
     scenario_ = require_scenario(with_values(values));
-    if (std::string violation = violation_as_written(scenario_, interrupted());
-        !violation.empty()) {
+    if (std::string violation = violation_as_written(scenario_); !violation.empty()) {
       trouble_.push_back({"scenario_violated", std::move(violation)});
       code_ = ExitCode::violated;
     }
-    return true;
   }
 
   std::string scenario_json(const std::string& measured_file) const {
@@ -255,15 +252,13 @@ class Fit {
     }
     const std::size_t seeds = seeds_.size();
     std::vector<LoadRun> runs(tasks.size() * seeds);
-    trials_.run_all(runs.size(), [&](std::size_t i) {
+    pool_->run_all(runs.size(), [&](std::size_t i) {
       const Task& task = tasks[i / seeds];
       if (!task.scenario) return;
       runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds], requests_,
-                             interrupted(),
                              with_predicted ? LoadPurpose::checked_metrics : LoadPurpose::metrics);
       counter_.count();
     });
-    if (*interrupted() != 0) return {};
     std::vector<std::vector<double>> values(sets.size());
     for (std::size_t t = 0; t < tasks.size(); ++t) {
       const std::span<const LoadRun> own(runs.data() + t * seeds, seeds);
@@ -362,7 +357,7 @@ class Fit {
   ScenarioOptions options_;
   SeedList seeds_;
   std::uint64_t requests_;
-  Trials trials_;
+  std::optional<WorkerPool> pool_;  // Its size depends on the scenario.
   RunCounter counter_{"fitting"};
   std::vector<MeasuredPoint> points_;
   std::vector<FreeSetting> free_;
@@ -385,7 +380,7 @@ ExitCode execute_fit(const Arguments& arguments) {
       "// " + std::string(fitted_remark), is_named};
   if (fit.has_free_settings()) check_output(file, inputs);
   catch_interrupts();
-  if (!fit.run()) return ExitCode::interrupted;
+  fit.run();
   Result result = fit.result();
   if (fit.has_free_settings()) {
     file.text = fit.scenario_json(inputs.back());

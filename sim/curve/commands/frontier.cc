@@ -220,9 +220,8 @@ ExitCode execute_frontier(const Arguments& arguments) {
   const std::vector<Requirement> required =
       parse_requirements("--require", arguments.all("--require"), metrics_for(highest));
   catch_interrupts();
-  Trials trials(jobs_of(arguments), 0, interrupted());
-  const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, trials);
-  if (*interrupted() != 0) return ExitCode::interrupted;
+  WorkerPool pool(jobs_or_default(jobs_of(arguments), {&highest, 1}));
+  const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, pool);
   Result result = frontier_result(frontier, *range, options);
   result.title = highest.name;
   result.method = formatted("{}, seeds {}, 95 % intervals", range->path, seeds.text());

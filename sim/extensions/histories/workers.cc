@@ -2,37 +2,20 @@
 
 #include <algorithm>
 #include <atomic>
-#include <exception>
-#include <mutex>
-#include <thread>
-#include <vector>
+
+#include "sim/trials/resources.h"
 
 namespace ballast {
 
-Threads::Threads(unsigned jobs)
-    : jobs_(std::max(1U, jobs == 0 ? std::thread::hardware_concurrency() : jobs)) {}
+PooledWorkers::PooledWorkers(std::uint32_t jobs)
+    : pool_(jobs != 0 ? jobs : available_resources().cpus) {}
 
-void Threads::all(std::size_t pieces, history::Work& work) {
-  const std::size_t jobs = std::min(jobs_, pieces);
-  if (jobs <= 1) return Workers::all(pieces, work);
+// Each task of the pool is one worker, so that no two threads have the same worker's number.
+void PooledWorkers::all(std::size_t pieces, history::Work& work) {
   std::atomic<std::size_t> next = 0;
-  std::exception_ptr failed;
-  std::mutex mutex;
-  {
-    std::vector<std::jthread> threads;
-    for (std::size_t worker = 0; worker < jobs; ++worker) {
-      threads.emplace_back([&, worker] {
-        try {
-          for (std::size_t i = next++; i < pieces; i = next++) work.piece(i, worker);
-        } catch (...) {
-          const std::scoped_lock lock(mutex);
-          failed = std::current_exception();
-          next = pieces;
-        }
-      });
-    }
-  }
-  if (failed) std::rethrow_exception(failed);
+  pool_.run_all(std::min(count(), pieces), [&](std::size_t worker) {
+    for (std::size_t i = next++; i < pieces; i = next++) work.piece(i, worker);
+  });
 }
 
 }  // namespace ballast

@@ -2,18 +2,19 @@
 #pragma once
 
 #include "sim/history/history.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
-class Threads final : public history::Workers {
+class PooledWorkers final : public history::Workers {
  public:
-  // `jobs` is the number of threads; 0 means one per CPU.
-  explicit Threads(unsigned jobs);
-  std::size_t count() const override { return jobs_; }
+  // `jobs` is the number of threads; 0 means one for each CPU that the process may use.
+  explicit PooledWorkers(std::uint32_t jobs);
+  std::size_t count() const override { return pool_.jobs(); }
   void all(std::size_t pieces, history::Work& work) override;
 
  private:
-  std::size_t jobs_;
+  WorkerPool pool_;
 };
 
 }  // namespace ballast

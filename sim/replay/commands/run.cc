@@ -15,7 +15,7 @@
 #include "sim/run/cause.h"
 #include "sim/scenario/programs.h"
 #include "sim/trials/random_faults.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

@@ -7,7 +7,7 @@
 #include "sim/output/result.h"
 #include "sim/sweep/commands/commands.h"
 #include "sim/sweep/commands/sweep_output.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

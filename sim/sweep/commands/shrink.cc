@@ -9,7 +9,7 @@
 #include "sim/output/files/output.h"
 #include "sim/sweep/commands/commands.h"
 #include "sim/sweep/results/shrunk.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

@@ -8,7 +8,7 @@
 #include "sim/sweep/commands/job_script.h"
 #include "sim/sweep/commands/sweep_output.h"
 #include "sim/sweep/results/record.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

@@ -8,7 +8,7 @@
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/shrunk.h"
 #include "sim/sweep/shrink/shrink.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {

@@ -37,8 +37,8 @@ class WallClockDeadline final : public history::Deadline {
 // Checks until the wall-clock deadline. Unfinished objects stay unknown.
 void judge_until(history::LinearizabilityCheck& check, const CheckCommand& command) {
   const WallClockDeadline deadline(command.limit);
-  Threads threads(command.jobs);
-  while (check.advance(std::uint64_t{1} << 14, threads) && !deadline.has_passed()) {
+  PooledWorkers workers(command.jobs);
+  while (check.advance(std::uint64_t{1} << 14, workers) && !deadline.has_passed()) {
   }
 }
 

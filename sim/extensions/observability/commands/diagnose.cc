@@ -401,10 +401,9 @@ ExitCode execute_diagnose(const Arguments& arguments) {
   }
   if (report.incident != nullptr && !arguments.has("--observed")) {
     catch_interrupts();
-    Trials trials(jobs, 0, interrupted());
+    WorkerPool pool(jobs_or_default(jobs, {&rerun.scenario(), 1}));
     const Question question{telemetry, report.objective, *report.incident, report.ranking};
-    report.reruns = confirm(rerun.scenario(), outcome, question, pairs, trials);
-    if (*interrupted() != 0) return ExitCode::interrupted;
+    report.reruns = confirm(rerun.scenario(), outcome, question, pairs, pool);
   }
 
   Result result = report.to_result();

@@ -86,21 +86,21 @@ Scenario variant_of(const Scenario& happened, const FaultTest& test, bool with) 
 // Runs pairs of scenarios that differ in the fault of a test.
 class Pairs {
  public:
-  Pairs(const FaultTest& test, const Scenario& happened, const Question& question, Trials& trials)
+  Pairs(const FaultTest& test, const Scenario& happened, const Question& question, WorkerPool& pool)
       : experiment_{variant_of(happened, test, true), variant_of(happened, test, false),
                     *happened.faults[test.alone ? 0 : test.fault].after_event},
         interval_(question.telemetry.interval),
-        trials_(trials) {}
+        pool_(pool) {}
 
   // The measure of each run with the fault, and without it. Runs further pairs up to `count`.
   template <class Measure>
   const std::vector<std::array<std::uint64_t, 2>>& first(std::uint64_t count, Measure measure) {
     const std::size_t done = results_.size();
     results_.resize(static_cast<std::size_t>(count));
-    trials_.run_all(2 * (results_.size() - done), [&](std::size_t i) {
+    pool_.run_all(2 * (results_.size() - done), [&](std::size_t i) {
       SymptomCollector collector(experiment_.with_fault, interval_);
       const std::size_t pair = done + i / 2;
-      experiment_.rerun(pair, /*has_fault=*/i % 2 == 0, collector, trials_.interrupted());
+      experiment_.rerun(pair, /*has_fault=*/i % 2 == 0, collector, nullptr);
       results_[pair][i % 2] = measure(collector.telemetry());
     });
     return results_;
@@ -109,19 +109,19 @@ class Pairs {
  private:
   FaultExperiment experiment_;
   Duration interval_;
-  Trials& trials_;
+  WorkerPool& pool_;
   std::vector<std::array<std::uint64_t, 2>> results_;
 };
 
 // Counts the bad requests of the whole incident in ten pairs, unless two show no great difference.
 void test_amplifier(FaultTest& test, const Scenario& happened, const Question& question,
-                    Trials& trials) {
+                    WorkerPool& pool) {
   const auto count_bad = [&](const Telemetry& other) {
     return static_cast<std::uint64_t>(std::ranges::count_if(other.requests, [&](const auto& each) {
       return each.begun >= question.incident.from && question.objective.is_missed(each, other.end);
     }));
   };
-  Pairs pairs(test, happened, question, trials);
+  Pairs pairs(test, happened, question, pool);
   for (const std::uint64_t count : {2U, 10U}) {
     std::uint64_t with = 0, without = 0, worse = 0, better = 0;
     for (const auto& [bad_with, bad_without] : pairs.first(count, count_bad)) {
@@ -148,11 +148,11 @@ bool held_throughout(const Fault& fault, const Question& question) {
 }
 
 void run_pairs(FaultTest& test, const Scenario& happened, const Question& question,
-               std::uint64_t most, Trials& trials) {
+               std::uint64_t most, WorkerPool& pool) {
   const auto shows = [&](const Telemetry& other) -> std::uint64_t {
     return recurs(question.incident, other, question.objective);
   };
-  Pairs pairs(test, happened, question, trials);
+  Pairs pairs(test, happened, question, pool);
   std::uint64_t both = 0;
   // A fault that makes no difference in the first ten pairs gets no more.
   for (const std::uint64_t count : {std::min<std::uint64_t>(most, 10), most}) {
@@ -181,7 +181,7 @@ std::string places_text(const std::vector<Place>& places, const Telemetry& telem
 }
 
 Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const Question& question,
-                     std::uint64_t pairs, Trials& trials) {
+                     std::uint64_t pairs, WorkerPool& pool) {
   const Telemetry& telemetry = question.telemetry;
   Confirmation result;
   std::vector<FaultTest>& tests = result.tests;
@@ -212,7 +212,7 @@ Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const 
     bool any = false;
     for (FaultTest& test : these) {
       test.alone = alone;
-      run_pairs(test, happened, question, pairs, trials);
+      run_pairs(test, happened, question, pairs, pool);
       any = any || test.confirmed;
     }
     return any;
@@ -232,7 +232,7 @@ Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const 
   for (FaultTest& test : tests) {
     if (test.alone || is_trigger(test)) continue;
     test.is_condition = std::exchange(test.confirmed, false);
-    if (!test.is_condition) test_amplifier(test, whole, question, trials);
+    if (!test.is_condition) test_amplifier(test, whole, question, pool);
   }
   return result;
 }

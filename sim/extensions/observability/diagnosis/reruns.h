@@ -3,7 +3,7 @@
 
 #include "sim/extensions/observability/diagnosis/ranking.h"
 #include "sim/run/run.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast::diagnosis {
 
@@ -47,7 +47,7 @@ struct Question {
 // Tests whether each fault is necessary for the incident. If none is, several may each suffice, so
 // each is tested alone. REQUIRES that outcome and telemetry come from a run of the scenario.
 Confirmation confirm(const Scenario& scenario, const RunOutcome& outcome, const Question& question,
-                     std::uint64_t pairs, Trials& trials);
+                     std::uint64_t pairs, WorkerPool& pool);
 
 // "n1", "n1 and n2", "n1, n2 and the clients".
 std::string places_text(const std::vector<Place>& places, const Telemetry& telemetry);
