@@ -7,6 +7,7 @@ ALLOWED = {
     ("thread_local", "sim/base/assert.cc"):
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",
     ("thread_local", "sim/base/cancellation.cc"): "ends a run, and never changes one that goes on",
+    ("thread_local", "sim/base/work_meter.cc"): "the budget of a search, which no run reads",
     ("closure", "sim/base/cancellation.h"): "the condition of a scope, which no world holds",
     ("closure", "sim/base/cancellation.cc"): "the condition of a scope, as above",
     ("floating point", "sim/base/json_parser.cc"):

@@ -7,6 +7,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/describe.h"
 #include "sim/base/text.h"
+#include "sim/base/work_meter.h"
 #include "sim/history/history.h"
 #include "sim/history/sequential_object.h"
 
@@ -404,7 +405,9 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
   };
   constexpr std::string_view remedy =
       "; unanswered requests make it hard, so try a lower rate or a longer timeout";
-  while (check.advance(std::uint64_t{1} << 14) && check.answer() != Linearizability::no) {
+  constexpr std::uint64_t steps_per_turn = std::uint64_t{1} << 14;
+  while (check.advance(steps_per_turn) && check.answer() != Linearizability::no) {
+    count_work(steps_per_turn);
     if (interrupted != nullptr && *interrupted != 0)
       return unknown("linearizable: the search was interrupted");
     if (budget > 0 && check.nodes() / 3 > std::max(budget, 64 * recorded.succeeded()))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/work_meter.h"
 
 namespace ballast {
 
@@ -37,6 +38,10 @@ bool take_for_process(Machine& node, std::uint32_t slot, Scheduler& scheduler,
 // --- Events --------------------------------------------------------------------------------------
 
 bool World::step(Time limit) {
+  // This is too slow for every step, and even 64 slow steps take less than a second.
+  constexpr std::uint32_t steps_per_count = 64;
+  if (++steps_ % steps_per_count == 0) [[unlikely]]
+    count_work(steps_per_count);
   EventQueue::Popped next;
   while (scheduler_.pop(limit, next)) {
     const bool executed = next.slot < Scheduler::dispatch_bit

@@ -327,6 +327,7 @@ class World {
   ClonePtr<RequestInterceptor> interceptor_;
   AttachedObserver attached_;
   HandlerWatch handler_watch_;
+  std::uint32_t steps_ = 0;  // This counts the calls of step(), and may wrap around.
   // Holds the state of the node in the current step, if the observer wants it.
   std::string state_;
 };

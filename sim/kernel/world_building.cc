@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/work_meter.h"
 #include "sim/kernel/node_size.h"
 #include "sim/kernel/world.h"
 
@@ -45,6 +46,9 @@ void World::observe(Observer* observer) {
 }
 
 void World::boot() {
+  // Building a world and judging it in the end cost about this much, however short its run is.
+  constexpr std::uint64_t work_per_world = 200, work_per_node = 20;
+  count_work(work_per_world + work_per_node * node_count());
   handler_watch_.watch(*this);
   for (std::uint32_t id = 1; id <= node_count(); ++id) start({id});
 }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "sim/base/work_meter.h"
+#include "sim/extensions/programs/costs.h"
+
 namespace ballast::external {
 namespace {
 
@@ -25,6 +28,7 @@ void expect_same(std::string_view event, std::string_view first, std::string_vie
 
 std::string_view ask_channel(Channel& channel, std::string_view event,
                              const std::optional<SocketInput>& input) {
+  count_work(work_of::answer);
   if (input) channel.hear(*input);
   return channel.ask(event);
 }
@@ -60,13 +64,19 @@ Conversation::Conversation(const Conversation& other)
 
 std::string_view Conversation::ask(NodeId node, std::string_view event,
                                    std::optional<SocketInput> input) {
+  // Whether an idle process is at hand depends on other runs, so that must not change the count.
+  // The Stepper counts the processes of a hosted program.
+  if (!channel_ && !program_.hello().reuse && !program_.is_hosted()) count_work(work_of::process);
   std::string_view answer;
   try {
     answer = ask_patiently(event, input);
   } catch (ProgramError& error) {
     if (listener_ != nullptr) listener_->hear({node, event, {}, channel_ ? channel_->log() : ""});
     collect_read_files();
-    if (error.timed_out) error.evidence += "; the event was " + excerpt(event);
+    if (error.timed_out) {
+      count_work(work_of::silence(program_.launch().timeout));
+      error.evidence += "; the event was " + excerpt(event);
+    }
     throw;
   }
   if (listener_ != nullptr) listener_->hear({node, event, answer, channel_->log()});

@@ -14,7 +14,9 @@
 #include <fstream>
 
 #include "sim/base/escape.h"
+#include "sim/base/work_meter.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/costs.h"
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/images.h"
 #include "sim/extensions/programs/host/place.h"
@@ -67,6 +69,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
       real_files_(real_files),
       sockets_(sockets),
       why_no_host_(why_host_cannot_run()) {
+  count_work(work_of::process);
   int ends[2];
   require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
@@ -197,6 +200,7 @@ void Stepper::answer(std::string_view bytes) {
 }
 
 ControlQuestion Stepper::next_question() {
+  count_work(work_of::system_call);
   child_->read_until(control_.get(), output_);
   ControlQuestion question{};
   const iovec parts[] = {{&question, sizeof question}, {buffer_.data(), buffer_.size()}};

@@ -1,0 +1,16 @@
+#include "sim/base/work_meter.h"
+
+namespace ballast {
+namespace {
+
+thread_local std::uint64_t units_of_thread = 0;
+
+}  // namespace
+
+void count_work(std::uint64_t units) { units_of_thread += units; }
+
+WorkMeter::WorkMeter() : units_before_(units_of_thread) {}
+
+std::uint64_t WorkMeter::units() const { return units_of_thread - units_before_; }
+
+}  // namespace ballast
