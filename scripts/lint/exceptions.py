@@ -27,7 +27,6 @@ ALLOWED = {
     ("file", "sim/trials/resources.cc"): "the limits of a container, for the number of jobs",
     ("thread", "sim/trials/baseline_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",
-    ("thread", "sim/sweep/engine.h"): "the workers that an interrupted sweep leaves behind",
     ("thread", "sim/command/interrupt.cc"): "the watchdog asks whether results are unsaved",
     ("thread", "sim/kernel/handler_watch.h"):
         "tells the watchdog which handler is running; no world reads it",

@@ -1,19 +1,48 @@
 #include "sim/sweep/engine.h"
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <exception>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <thread>
+#include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/cancellation.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {
 namespace {
+
+// A finished row that waits for earlier ones. Its histograms have thousands of buckets, nearly all
+// of them empty. Packing them shrinks the row from about 40 KB to about 5.
+class PendingRow {
+ public:
+  explicit PendingRow(SweepRow row) : row_(std::move(row)) {
+    for (std::size_t i = 0; i < packed_.size(); ++i)
+      packed_[i] = std::exchange(*histograms()[i], {}).state();
+  }
+
+  const SweepRow& without_histograms() const { return row_; }
+
+  SweepRow unpack() && {
+    for (std::size_t i = 0; i < packed_.size(); ++i)
+      *histograms()[i] = Histogram::from(packed_[i]).value();
+    return std::move(row_);
+  }
+
+ private:
+  std::array<Histogram*, 3> histograms() {
+    return {&row_.metrics.requests.answered, &row_.metrics.requests.failed, &row_.failovers};
+  }
+
+  SweepRow row_;
+  std::array<std::vector<std::uint64_t>, 3> packed_;
+};
 
 // The workers share the ownership of the engine, because an abandoned one outlives run_sweep().
 class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
@@ -30,15 +59,15 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
         next_run_(part.next_run),
         claimed_rows_(part.rows) {}
 
-  void run_all() {
-    unsigned jobs = options_.jobs != 0 ? options_.jobs : std::thread::hardware_concurrency();
-    const std::uint64_t rows_left = std::max<std::uint64_t>(1, total_rows_ - part_.rows);
-    jobs = std::max(1U, static_cast<unsigned>(std::min<std::uint64_t>(jobs, rows_left)));
-    active_workers_ = jobs;
+  std::vector<SweepRow> run_all(WorkerPool& pool) {
+    end_if_stop_condition_holds();  // An interrupt may have come after the last run.
+    const std::uint64_t workers =
+        std::clamp<std::uint64_t>(total_rows_ - part_.rows, 1, pool.jobs());
+    max_pending_rows_ = workers * pending_rows_per_worker;
+    active_workers_ = workers;
     try {
-      for (unsigned i = 0; i < jobs; ++i)
-        options_.abandoned->workers.emplace_back(
-            [self = shared_from_this()] { self->run_worker(); });
+      for (std::uint64_t i = 0; i < workers; ++i)
+        pool.start_worker([self = shared_from_this()] { self->run_worker(); });
       supervise();
     } catch (...) {
       stop_with_error(std::current_exception());
@@ -46,13 +75,17 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     const std::scoped_lock lock(mutex_);
     has_returned_ = true;
     if (error_) std::rethrow_exception(error_);
-    finish();
+    note_end();
+    return part_.complete ? std::vector<SweepRow>{} : uncounted_failures();
   }
 
  private:
-  // Rows are stored in order, so one slow run holds back all later ones. Workers pause when they
-  // are this far ahead of it. A higher limit keeps them busy for longer, but costs memory.
-  static constexpr std::uint64_t max_pending_rows = 1024;
+  // Rows are stored in order, so one slow run holds back all later ones, and the workers must pause
+  // before those fill the memory. The limit grows with their number. So on a machine of any size, a
+  // worker pauses only behind a run that takes this many times as long as the average one; the
+  // longest of 1,500 default runs of Raft takes 52 times as long. The rows then take about 1 % of
+  // the memory that the runs may take.
+  static constexpr std::uint64_t pending_rows_per_worker = 4096;
   // The supervisor polls for an interrupt, because a signal handler cannot notify it.
   static constexpr std::chrono::milliseconds interrupt_poll_interval{50};
   // A killed sweep loses the work since its last checkpoint, but no row is stored while one is
@@ -63,11 +96,13 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
   void run_worker() {
     try {
-      for (std::uint64_t row_number = 0, run = 0; claim_run(row_number, run);) {
-        if (std::optional<SweepRow> row = execute_run(run))
-          store_in_order(row_number, std::move(*row));
-      }
+      const CancelScope scope([this] { return abandons_runs_.load(); });
+      for (std::uint64_t row_number = 0, run = 0; claim_run(row_number, run);)
+        store_in_order(row_number, PendingRow(execute_run(run)));
+    } catch (const Cancelled&) {
+      set_replay_command(nullptr);
     } catch (...) {
+      set_replay_command(nullptr);
       stop_with_error(std::current_exception());
     }
     const std::scoped_lock lock(mutex_);
@@ -78,6 +113,11 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   void stop_with_error(std::exception_ptr error) {
     const std::scoped_lock lock(mutex_);
     error_ = std::move(error);
+    abandon_runs();
+  }
+
+  void abandon_runs() {
+    abandons_runs_ = true;
     stop_claiming_ = true;
     may_claim_.notify_all();
   }
@@ -87,8 +127,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   bool claim_run(std::uint64_t& row_number, std::uint64_t& run) {
     std::unique_lock lock(mutex_);
     may_claim_.wait(
-        lock, [this] { return stop_claiming_ || claimed_rows_ - part_.rows < max_pending_rows; });
-    if (stop_claiming_ || is_interrupted() || time_is_over()) return false;
+        lock, [this] { return stop_claiming_ || claimed_rows_ - part_.rows < max_pending_rows_; });
+    if (stop_claiming_ || time_is_over()) return false;
     while (next_run_ < runs_.size() && !runs_.belongs(next_run_, part_.shard)) ++next_run_;
     if (next_run_ >= runs_.size()) return false;
     run = next_run_++;
@@ -104,41 +144,41 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
                                          [](const GoalTotal& goal) { return !goal.is_missed(); });
   }
 
-  bool is_interrupted() const {
-    return options_.interrupted != nullptr && *options_.interrupted != 0;
+  bool has_met_stop_condition() const {
+    return part_.ended == SweepEnd::at_failure || part_.ended == SweepEnd::covered;
+  }
+
+  void end_if_stop_condition_holds() {
+    if (part_.plan.until_covered && covers_all_goals(part_.totals)) part_.ended = SweepEnd::covered;
+    if (part_.plan.fail_fast && !part_.totals.kinds.empty()) part_.ended = SweepEnd::at_failure;
+    if (has_met_stop_condition()) abandon_runs();
   }
 
   bool time_is_over() const {
     return options_.deadline && wall_milliseconds() >= *options_.deadline;
   }
 
-  // Returns nothing if the run was abandoned.
-  std::optional<SweepRow> execute_run(std::uint64_t run) const {
+  SweepRow execute_run(std::uint64_t run) const {
     const std::uint64_t cell = runs_.cell(run);
     const std::string replay_command =
         run_command(loaded_.plan.cells[static_cast<std::size_t>(cell)], runs_.seed(run));
     set_replay_command(replay_command.c_str());
     const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const bool random_faults = loaded_.has_random_faults(cell);
-    const auto run_once = [&]() -> std::optional<SweepRow> {
-      const RunOutcome outcome = ballast::run(scenario, {.interrupted = &abandon_runs_});
-      if (abandon_runs_ != 0 && (outcome.cut_short || outcome.verdict == Verdict::inconclusive))
-        return std::nullopt;
-      return sweep_row(loaded_.plan, run, cell, scenario, outcome, random_faults);
+    const auto run_once = [&] {
+      return sweep_row(loaded_.plan, run, cell, scenario, ballast::run(scenario), random_faults);
     };
-    std::optional<SweepRow> row = run_once();
-    if (row && runs_.is_repeated(run)) {
-      const std::optional<SweepRow> second = run_once();
-      row->repeated = true;
-      row->diverged = second && second->csv != row->csv;
-      if (!second) row.reset();
+    SweepRow row = run_once();
+    if (runs_.is_repeated(run)) {
+      row.repeated = true;
+      row.diverged = run_once().csv != row.csv;
     }
-    if (row && random_faults) {
+    if (random_faults) {
       const std::string& why = loaded_.baseline_runs[cell]
                                    .of(loaded_.scenarios[cell], *loaded_.profiles[cell])
                                    .why_no_fresh_keys;
       if (!why.empty())
-        row->undecided_checks.push_back(
+        row.undecided_checks.push_back(
             {"keys that are written once", 0, Note("no_fresh_keys", why)});
     }
     set_replay_command(nullptr);
@@ -146,29 +186,22 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   }
 
   // Buffers the row, then stores all rows that are next in order.
-  void store_in_order(std::uint64_t row_number, SweepRow row) {
+  void store_in_order(std::uint64_t row_number, PendingRow row) {
     const std::scoped_lock lock(mutex_);
     if (has_returned_) return;
-    start_times_.erase(row.run);
+    start_times_.erase(row.without_histograms().run);
+    // The sweep will end at this row at the latest, and all earlier runs are claimed.
+    if (part_.plan.fail_fast && row.without_histograms().verdict == Verdict::violated)
+      stop_claiming_ = true;
     pending_rows_.emplace(row_number, std::move(row));
-    for (auto first = pending_rows_.begin();
-         first != pending_rows_.end() && first->first == part_.rows;
-         first = pending_rows_.erase(first)) {
-      if (part_.ended == SweepEnd::at_failure || part_.ended == SweepEnd::covered) return;
-      const SweepRow& ready = first->second;
+    while (!has_met_stop_condition() && pending_rows_.contains(part_.rows)) {
+      const SweepRow ready = std::move(pending_rows_.extract(part_.rows).mapped()).unpack();
       sink_.append(csv_prefix(part_.plan, ready.cell) + ready.csv);
       part_.totals.add(ready);
       part_.next_run = ready.run + 1;
       ++part_.rows;
       new_events_ += ready.events;
-      if (part_.plan.until_covered && covers_all_goals(part_.totals)) {
-        part_.ended = SweepEnd::covered;
-        stop_claiming_ = true;
-      }
-      if (part_.plan.fail_fast && ready.verdict == Verdict::violated) {
-        part_.ended = SweepEnd::at_failure;
-        stop_claiming_ = true;
-      }
+      end_if_stop_condition_holds();
     }
     may_claim_.notify_all();
   }
@@ -181,12 +214,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     while (active_workers_ > 0) {
       worker_finished_.wait_for(lock, interrupt_poll_interval,
                                 [this] { return active_workers_ == 0; });
-      if (is_interrupted() || time_is_over()) {
-        abandon_runs_ = 1;
-        stop_claiming_ = true;
-        may_claim_.notify_all();
-      }
-      if (is_interrupted()) return;
+      if (is_cancelled()) return abandon_runs();
+      if (time_is_over()) abandon_runs();
       const std::uint64_t now = wall_milliseconds();
       if (now >= next_checkpoint && active_workers_ > 0) {
         sink_.save();
@@ -215,23 +244,27 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     return progress;
   }
 
-  // Notes why the sweep has ended, and rescues new failures from the rows that were never stored.
-  void finish() {
+  // Notes why the sweep has ended.
+  void note_end() {
     if (part_.rows == total_rows_) part_.next_run = runs_.size();
-    if (part_.ended != SweepEnd::at_failure && part_.ended != SweepEnd::covered) {
+    if (!has_met_stop_condition()) {
       part_.ended = part_.rows == total_rows_ ? SweepEnd::all_made
-                    : is_interrupted()        ? SweepEnd::interrupted
+                    : is_cancelled()          ? SweepEnd::interrupted
                                               : SweepEnd::time_over;
     }
-    part_.complete = part_.ended == SweepEnd::all_made || part_.ended == SweepEnd::at_failure ||
-                     part_.ended == SweepEnd::covered;
-    if (part_.complete) return;
-    std::vector<SweepRow>& uncounted_failures = options_.abandoned->uncounted_failures;
-    for (const auto& [row_number, row] : pending_rows_) {
+    part_.complete = part_.ended == SweepEnd::all_made || has_met_stop_condition();
+  }
+
+  // Rescues new failures from the rows that were never stored.
+  std::vector<SweepRow> uncounted_failures() const {
+    std::vector<SweepRow> failures;
+    for (const auto& [row_number, pending] : pending_rows_) {
+      const SweepRow& row = pending.without_histograms();
       if (row.verdict == Verdict::violated && part_.totals.find(row.failure) == nullptr &&
-          std::ranges::count(uncounted_failures, row.failure, &SweepRow::failure) == 0)
-        uncounted_failures.push_back(row);
+          std::ranges::count(failures, row.failure, &SweepRow::failure) == 0)
+        failures.push_back(row);
     }
+    return failures;
   }
 
   const LoadedPlan& loaded_;
@@ -239,8 +272,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   const RunNumbering runs_;
   const std::uint64_t total_rows_;
   const std::uint64_t resumed_rows_;
-  // The runs under way poll this flag as their RunOptions::interrupted. It is never reset.
-  volatile int abandon_runs_ = 0;
+  // This cancels the runs under way. It is never reset.
+  std::atomic<bool> abandons_runs_ = false;
 
   // The mutex guards all members below.
   std::mutex mutex_;
@@ -252,12 +285,13 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   std::uint64_t next_run_;
   std::uint64_t claimed_rows_;
   std::uint64_t new_events_ = 0;
-  unsigned active_workers_ = 0;
+  std::uint64_t max_pending_rows_ = 0;
+  std::uint64_t active_workers_ = 0;
   bool stop_claiming_ = false;
   // Once run_all() has returned, part_ and sink_ may be gone, so a late worker must drop its row.
   bool has_returned_ = false;
   // Finished rows wait here, under their row numbers, until all earlier rows are stored.
-  std::map<std::uint64_t, SweepRow> pending_rows_;
+  std::map<std::uint64_t, PendingRow> pending_rows_;
   // Maps each run under way to the wall_milliseconds() at which it began.
   std::map<std::uint64_t, std::uint64_t> start_times_;
   std::exception_ptr error_;
@@ -265,12 +299,11 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
 
 }  // namespace
 
-void run_sweep(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
-               RowSink& sink) {
-  SIM_ASSERT(options.abandoned != nullptr, "the caller of a sweep owns its workers");
-  if (part.complete) return;
+std::vector<SweepRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
+                                WorkerPool& pool, SweepPart& part, RowSink& sink) {
+  if (part.complete) return {};
   part.ended = SweepEnd::running;
-  std::make_shared<SweepEngine>(loaded, options, part, sink)->run_all();
+  return std::make_shared<SweepEngine>(loaded, options, part, sink)->run_all(pool);
 }
 
 }  // namespace ballast

@@ -2,10 +2,9 @@
 // does not depend on the number of jobs.
 #pragma once
 
-#include <thread>
-
 #include "sim/sweep/part.h"
 #include "sim/sweep/plan.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
@@ -38,31 +37,22 @@ class ProgressDisplay {
   virtual void update(const SweepProgress& progress) = 0;
 };
 
-// What is left of the runs that a sweep has abandoned.
-struct AbandonedRuns {
-  // After an interrupt, the engine does not wait for a worker whose handler is slow to return. The
-  // destructor does, so this object must not outlive the LoadedPlan.
-  std::vector<std::jthread> workers;
-  // A run is not counted if an earlier one was abandoned. It may still have found a failure that no
-  // counted run has, and the user should hear of that. One row is kept for each such failure.
-  std::vector<SweepRow> uncounted_failures;
-};
-
 struct EngineOptions {
-  std::uint32_t jobs = 0;                 // 0 means one per CPU.
   std::optional<std::uint64_t> deadline;  // The sweep ends when wall_milliseconds() reaches it.
-  const volatile int* interrupted = nullptr;
   ProgressDisplay* display = nullptr;
-  // This is an output, and must not be null. It receives the workers that are still running, and
-  // the failures of the runs that were not counted.
-  AbandonedRuns* abandoned = nullptr;
 };
 
 // Continues from part.next_run until all runs are done, the plan's stop condition holds, time runs
-// out, or the user interrupts. The last two abandon the runs under way. Those runs and all later
-// ones are not counted, so the counted runs form a prefix of the plan. Sets part.ended and
-// part.complete. Rethrows an exception from a run or from the sink.
-void run_sweep(const LoadedPlan& loaded, const EngineOptions& options, SweepPart& part,
-               RowSink& sink);
+// out, or the caller's work is cancelled. The last two abandon the runs under way. Those runs and
+// all later ones are not counted, so the counted runs form a prefix of the plan. Sets part.ended
+// and part.complete. Rethrows an exception from a run or from the sink.
+//
+// A run that is not counted may still have found a failure that no counted run has, and the user
+// should hear of that. The result has one row for each such failure.
+//
+// Once it is cancelled, the engine does not wait for a worker whose handler is slow to return. The
+// pool's destructor does, so the pool must not outlive `loaded`.
+std::vector<SweepRow> run_sweep(const LoadedPlan& loaded, const EngineOptions& options,
+                                WorkerPool& pool, SweepPart& part, RowSink& sink);
 
 }  // namespace ballast

@@ -91,19 +91,15 @@ std::vector<std::string> inputs_of(const SweepCommand& command, const SweepPlan&
   return inputs;
 }
 
-SweepPart record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
-                               const Corpus& corpus, const std::string& command_line,
-                               ResultDirectory& directory, AbandonedRuns& abandoned) {
+RecordedSweep record_with_progress(const SweepCommand& command, const LoadedPlan& loaded,
+                                   const Corpus& corpus, const std::string& command_line,
+                                   WorkerPool& pool, ResultDirectory& directory) {
   std::optional<std::uint64_t> deadline;
   if (command.time_limit) deadline = wall_milliseconds() + whole_milliseconds(*command.time_limit);
   SweepProgressLine progress(deadline);
-  const EngineOptions engine{.jobs = command.jobs,
-                             .deadline = deadline,
-                             .interrupted = interrupted(),
-                             .display = command.quiet ? nullptr : &progress,
-                             .abandoned = &abandoned};
+  const EngineOptions engine{.deadline = deadline, .display = command.quiet ? nullptr : &progress};
   return record_sweep(loaded, corpus, resume_point(command, loaded, directory),
-                      {engine, command.shard, command.shrink_milliseconds, command_line},
+                      {engine, command.shard, command.shrink_milliseconds, command_line}, pool,
                       directory);
 }
 
@@ -118,11 +114,11 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
       command.out.empty() ? default_directory(command, loaded.plan) : command.out,
       inputs_of(command, loaded.plan));
   catch_interrupts();
-  AbandonedRuns abandoned;
+  WorkerPool pool(jobs_or_default(command.jobs, loaded.scenarios));
   const UnsavedResults unsaved;
-  const SweepPart part =
-      record_with_progress(command, loaded, corpus, command_line, directory, abandoned);
-  for (const SweepRow& row : abandoned.uncounted_failures) {
+  const auto [part, uncounted_failures] =
+      record_with_progress(command, loaded, corpus, command_line, pool, directory);
+  for (const SweepRow& row : uncounted_failures) {
     complain(formatted("ballast sweep: a run after the counted ones has violated {}:\n  {}{}\n",
                        row.property, run_command(loaded.plan.cells[row.cell], row.seed),
                        command.consent_flags));

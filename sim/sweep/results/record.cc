@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/text.h"
+#include "sim/command/interrupt.h"
 #include "sim/output/files/manifest.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/shrunk.h"
@@ -21,14 +23,14 @@ constexpr std::uint64_t slow_run_shrink_factor = 3;
 // the seed and the random faults of the run.
 void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
-                    const ResultDirectory& directory) {
+                    WorkerPool& pool, const ResultDirectory& directory) {
   const std::uint64_t time_limit_ms =
       options.shrink_milliseconds *
       (!failing.all_have(Ability::quick_runs) ? slow_run_shrink_factor : 1);
   const ShrinkResult shrunk = shrink(failing, recorded.outcome,
-                                     {.jobs = options.engine.jobs,
+                                     {.jobs = pool.jobs(),
                                       .milliseconds = time_limit_ms,
-                                      .interrupted = options.engine.interrupted,
+                                      .interrupted = interrupted(),
                                       .explain = true,
                                       .user_scenario = &user_scenario});
   if (!shrunk.reproduced) return;
@@ -44,7 +46,8 @@ void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scen
 
 // Repeats and records the first run of each distinct failure.
 void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
-                    const std::string& manifest, const ResultDirectory& directory) {
+                    const std::string& manifest, WorkerPool& pool,
+                    const ResultDirectory& directory) {
   SweepTotals& totals = part.totals;
   for (std::size_t i = 0; i < totals.recorded_kind_count(); ++i) {
     FailureKind& kind = totals.kinds[i];
@@ -61,8 +64,9 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
     if (recorded.story && !failing.all_have(Ability::visible_steps))
       kind.story = in_short(*recorded.story);
     if (!is_reproduced) totals.note_divergence(kind.first);
-    if (is_reproduced && options.shrink_milliseconds > 0 && *options.engine.interrupted == 0) {
-      shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, directory);
+    if (is_reproduced && options.shrink_milliseconds > 0 && !is_cancelled()) {
+      shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, pool,
+                     directory);
     }
   }
 }
@@ -97,10 +101,10 @@ std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const Sweep
 // Writes and commits the result. Returns the part with the shrunk schedules and any divergences.
 SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
                        const SweepRecordOptions& options, const std::string& manifest,
-                       ResultDirectory& directory) {
+                       WorkerPool& pool, ResultDirectory& directory) {
   // Work on a copy, because a checkpoint must not include the results of write_failures().
   SweepPart final_part = part;
-  write_failures(loaded, final_part, options, manifest, directory);
+  write_failures(loaded, final_part, options, manifest, pool, directory);
   if (!options.shard) {
     final_part.totals.join_kinds_by_signature();
     for (const FailureKind& kind : final_part.totals.kinds) {
@@ -123,20 +127,21 @@ SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
 
 }  // namespace
 
-SweepPart record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
-                       const std::optional<SweepCheckpoint>& checkpoint,
-                       const SweepRecordOptions& options, ResultDirectory& directory) {
+RecordedSweep record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
+                           const std::optional<SweepCheckpoint>& checkpoint,
+                           const SweepRecordOptions& options, WorkerPool& pool,
+                           ResultDirectory& directory) {
   const std::uint64_t begun = wall_milliseconds();
   SweepPart part =
       checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
   SweepLog sweep_log(directory, part, checkpoint);
   try {
     if (part.shard.index == 1)
-      part.corpus = replay_corpus_of_sweep(corpus, loaded.plan, options.engine.interrupted);
-    run_sweep(loaded, options.engine, part, sweep_log);
+      part.corpus = replay_corpus_of_sweep(corpus, loaded.plan, interrupted());
+    std::vector<SweepRow> uncounted = run_sweep(loaded, options.engine, pool, part, sweep_log);
     sweep_log.close();
     const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);
-    return write_result(loaded, part, options, manifest, directory);
+    return {write_result(loaded, part, options, manifest, pool, directory), std::move(uncounted)};
   } catch (OutputError& error) {
     // Keep the checkpoint that has come furthest, whether it is ours or that of an earlier process.
     std::uint64_t rows = sweep_log.saved_rows();

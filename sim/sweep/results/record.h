@@ -11,7 +11,6 @@
 namespace ballast {
 
 struct SweepRecordOptions {
-  // engine.interrupted must not be null.
   EngineOptions engine;
   // Without a shard, the whole sweep runs.
   std::optional<Shard> shard;
@@ -21,11 +20,17 @@ struct SweepRecordOptions {
   std::string command_line;
 };
 
+struct RecordedSweep {
+  SweepPart part;
+  std::vector<SweepRow> uncounted_failures;  // See run_sweep().
+};
+
 // Replays the corpus, runs the sweep from the checkpoint if there is one, and commits the
 // directory. Throws OutputError, for example on a full disk; the furthest checkpoint then stays for
 // --resume.
-SweepPart record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
-                       const std::optional<SweepCheckpoint>& checkpoint,
-                       const SweepRecordOptions& options, ResultDirectory& directory);
+RecordedSweep record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
+                           const std::optional<SweepCheckpoint>& checkpoint,
+                           const SweepRecordOptions& options, WorkerPool& pool,
+                           ResultDirectory& directory);
 
 }  // namespace ballast
