@@ -84,7 +84,8 @@ SeedList seeds_of(const Arguments& arguments, std::string_view fallback = {});
 // Returns the value of --jobs, or 0 for the default.
 std::uint32_t jobs_of(const Arguments& arguments);
 // Returns `jobs` unless it is 0. The default is a job for each CPU that the process may use, but no
-// more than its memory holds if each run takes all of its budget.megabytes.
+// more than its memory holds if each run takes all of its budget.megabytes. Without scenarios,
+// the default of that key counts.
 std::uint32_t jobs_or_default(std::uint32_t jobs, std::span<const Scenario> scenarios);
 TraceLevel trace_of(const Arguments& arguments);
 // Returns 0 if the option is not given; see RecordingOptions::trace_cap.

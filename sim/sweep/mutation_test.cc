@@ -1,7 +1,10 @@
 #include "sim/sweep/mutation_test.h"
 
 #include <algorithm>
+#include <limits>
 
+#include "sim/base/cancellation.h"
+#include "sim/base/text.h"
 #include "sim/trials/random_faults.h"
 #include "sim/trials/wall_clock.h"
 
@@ -10,9 +13,6 @@ namespace {
 
 // The first seeds of the trials are this far apart, so that the trials share no seed.
 constexpr std::uint64_t seeds_per_trial = 1'000'000;
-// run_control() checks its budget between batches. Larger batches keep the jobs busier, but
-// overshoot the budget by more.
-constexpr std::size_t control_batch_runs_per_job = 8;
 
 void restrict_checks(CheckSelection checks, Scenario& scenario) {
   switch (checks) {
@@ -30,25 +30,23 @@ void restrict_checks(CheckSelection checks, Scenario& scenario) {
 
 // Runs one trial. A failing seed runs twice, to confirm that it replays.
 MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
-                                 std::uint64_t first_seed, std::uint64_t budget,
-                                 const Trials& trials) {
+                                 std::uint64_t first_seed, std::uint64_t budget) {
   MutationTrial trial;
   const BaselineRuns baseline_runs;
-  const RunOptions options{.interrupted = trials.interrupted()};
-  for (std::uint64_t seed = first_seed; trial.events < budget && !trials.out_of_time(); ++seed) {
+  for (std::uint64_t seed = first_seed; trial.events < budget; ++seed) {
     Scenario scenario = with_random_faults(base, profile, seed, baseline_runs);
     // A single run in a retry storm must not cost many times the budget of its trial.
     constexpr std::uint64_t max_events_of_usual_run = 1'000'000;
     scenario.budget.events =
         std::min(scenario.budget.events, std::max(budget, max_events_of_usual_run));
-    const RunOutcome outcome = run(scenario, options);
+    const RunOutcome outcome = run(scenario);
     ++trial.runs;
     trial.events += outcome.counters.events;
     if (outcome.verdict != Verdict::violated) continue;
     trial.found = true;
     trial.failing_seed = seed;
     trial.property = outcome.violations.front().property;
-    trial.replayed = run(scenario, options).fingerprint == outcome.fingerprint;
+    trial.replayed = run(scenario).fingerprint == outcome.fingerprint;
     break;
   }
   return trial;
@@ -74,7 +72,7 @@ bool is_as_expected(const MutantResult& result, CheckSelection checks) {
 }  // namespace
 
 MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
-                         const MutationTestOptions& options, Trials& trials) {
+                         const MutationTestOptions& options, WorkerPool& pool) {
   Profile profile = options.profile;
   // A harmless mutant may still be slow.
   if (mutant.equivalent) profile.liveness = 0;
@@ -82,9 +80,9 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   const std::uint64_t begin = wall_milliseconds();
   MutantResult result{&mutant};
   result.trials.resize(options.trials);
-  trials.run_all(options.trials, [&](std::size_t i) {
-    result.trials[i] = run_mutation_trial(base, profile, 1 + i * seeds_per_trial,
-                                          options.events_per_trial, trials);
+  pool.run_all(options.trials, [&](std::size_t i) {
+    result.trials[i] =
+        run_mutation_trial(base, profile, 1 + i * seeds_per_trial, options.events_per_trial);
   });
   std::vector<std::uint64_t> events;
   for (const MutationTrial& trial : result.trials) {
@@ -102,38 +100,37 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   if (first.found && options.shrink_milliseconds > 0) {
     const Scenario failing = with_random_faults(base, profile, first.failing_seed);
     const ShrinkResult shrunk = shrink(failing, run(failing),
-                                       {.jobs = trials.jobs(),
-                                        .milliseconds = options.shrink_milliseconds,
-                                        .interrupted = trials.interrupted(),
+                                       {.budget = {.milliseconds = options.shrink_milliseconds},
                                         .explain = false,
-                                        .user_scenario = &base});
+                                        .user_scenario = &base},
+                                       pool);
+    throw_if_cancelled();
     result.shrunk = {shrunk.before, shrunk.after};
+    result.is_shrunk_completely = shrunk.is_complete();
   }
   return result;
 }
 
 ControlResult run_control(Scenario base, std::uint64_t events, const MutationTestOptions& options,
-                          Trials& trials) {
+                          WorkerPool& pool) {
   restrict_checks(options.checks, base);
   ControlResult control;
   const BaselineRuns baseline_runs;
-  std::uint64_t seed = 0;
-  while (control.events < events && !trials.out_of_time()) {
-    std::vector<RunOutcome> outcomes(control_batch_runs_per_job * trials.jobs());
-    trials.run_all(outcomes.size(), [&](std::size_t i) {
-      outcomes[i] = run(with_random_faults(base, options.profile, seed + 1 + i, baseline_runs));
-    });
-    for (const RunOutcome& outcome : outcomes) {
-      ++seed;
-      ++control.runs;
-      control.events += outcome.counters.events;
-      control.inconclusive += outcome.verdict == Verdict::inconclusive;
-      if (outcome.violations.empty()) continue;
+  const auto run_seed = [&](std::size_t i) {
+    return run(with_random_faults(base, options.profile, /*seed=*/i + 1, baseline_runs));
+  };
+  const auto count_run = [&](std::size_t i, const RunOutcome& outcome) {
+    ++control.runs;
+    control.events += outcome.counters.events;
+    control.inconclusive += outcome.verdict == Verdict::inconclusive;
+    if (!outcome.violations.empty()) {
       const Violation& first = outcome.violations.front();
-      control.false_alarms.push_back("seed " + std::to_string(seed) + ": " + first.property + ": " +
-                                     first.sentence.text(base.server_count()));
+      control.false_alarms.push_back(formatted("seed {}: {}: {}", i + 1, first.property,
+                                               first.sentence.text(base.server_count())));
     }
-  }
+    return control.events < events;
+  };
+  pool.run_in_order(std::numeric_limits<std::size_t>::max(), run_seed, count_run);
   return control;
 }
 

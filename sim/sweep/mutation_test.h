@@ -11,7 +11,7 @@
 #include "sim/fault/profile.h"
 #include "sim/sweep/bug_catalogue.h"
 #include "sim/sweep/shrink/shrink.h"
-#include "sim/trials/trials.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
@@ -54,6 +54,7 @@ struct MutantResult {
   bool replayed = true;
   // Holds the sizes before and after shrinking.
   std::optional<std::pair<ScheduleSize, ScheduleSize>> shrunk = {};
+  bool is_shrunk_completely = false;
   bool as_expected = false;
 
   bool found_in_most_trials() const { return 2 * killing_trials > trials.size(); }
@@ -61,7 +62,7 @@ struct MutantResult {
 
 // Searches for a violation in `base`, the scenario that runs the mutant.
 MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
-                         const MutationTestOptions& options, Trials& trials);
+                         const MutationTestOptions& options, WorkerPool& pool);
 
 // A control sweeps the algorithm without its mutant, and should find no violation.
 struct ControlResult {
@@ -73,7 +74,7 @@ struct ControlResult {
 
 // Sweeps a correct algorithm for at least this many events. Every violation is a false alarm.
 ControlResult run_control(Scenario base, std::uint64_t events, const MutationTestOptions& options,
-                          Trials& trials);
+                          WorkerPool& pool);
 
 // Returns the default profile without one technique ("no-swarm"), to measure the value of that
 // technique. Returns nothing for an unknown name.

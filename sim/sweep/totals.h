@@ -260,7 +260,7 @@ struct FailureKind {
 // The totals of a sweep. Rows must be added in run order; parts may be added in any order.
 struct SweepTotals {
   // Only the first distinct failures are recorded and shrunk, because each costs a directory and up
-  // to the whole time limit of shrinking.
+  // to the whole budget of shrinking.
   static constexpr std::size_t max_recorded_kinds = 20;
 
   std::vector<CellTotals> cells;

@@ -7,6 +7,7 @@
 #include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
+#include "tests/support/shrinking.h"
 
 using namespace ballast;
 using namespace ballast::literals;
@@ -58,7 +59,7 @@ TEST_CASE("a run is unchanged until the event at which its seed changes") {
 
 TEST_CASE("a shrunk failure is written beside it: scenario, repro and story") {
   const Scenario scenario = shipped(lost_vote);
-  const ShrinkResult shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, true});
+  const ShrinkResult shrunk = shrink_fully(scenario);
   const ShrunkFiles files = shrunk_files(shrunk, "here/shrunk");
   CHECK(run(scenario_of(files.scenario)).fingerprint == shrunk.outcome.fingerprint);
   Problems problems;

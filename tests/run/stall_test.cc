@@ -5,11 +5,11 @@
 
 #include "sim/output/story/story.h"
 #include "sim/scenario/minimal.h"
-#include "sim/sweep/shrink/shrink.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
+#include "tests/support/shrinking.h"
 
 using namespace ballast;
 using namespace ballast::literals;
@@ -109,7 +109,7 @@ TEST_CASE("stall: a cut-off participant does not shrink into a slow disk") {
   // The slow disk alone violates the same property, and the search tries that candidate first.
   const Scenario disk_only = blocking(slow_disk);
   REQUIRE(run(disk_only).violations.at(0).property == outcome.violations.at(0).property);
-  const ShrinkResult shrunk = shrink(both, outcome, {1, 0, nullptr, true});
+  const ShrinkResult shrunk = shrink_fully(both);
   REQUIRE(shrunk.scenario.faults.size() == 1);
   CHECK(name_of(shrunk.scenario.faults[0].action) == "partition");
   const std::string id = failure_id(cause_of(both, outcome));
@@ -126,7 +126,7 @@ void check_keeps_first_fault(const Scenario& both) {
   const RunOutcome outcome = run(both);
   REQUIRE(run(second).violations.at(0).property == outcome.violations.at(0).property);
   CHECK(failure_id(cause_of(second, run(second))) != failure_id(cause_of(both, outcome)));
-  const ShrinkResult shrunk = shrink(both, outcome, {1, 0, nullptr, false});
+  const ShrinkResult shrunk = shrink_fully(both, {.explain = false});
   REQUIRE(shrunk.scenario.faults.size() == 1);
   CHECK(name_of(shrunk.scenario.faults[0].action) == name_of(both.faults[0].action));
 }

@@ -7,10 +7,10 @@
 
 #include "sim/protocol/register.h"
 #include "sim/sweep/shrink/recorded_items.h"
-#include "sim/sweep/shrink/shrink.h"
 #include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
+#include "tests/support/shrinking.h"
 
 namespace ballast::minimal_test {
 
@@ -137,7 +137,7 @@ TEST_CASE("shrinking resets an option although another option is required") {
                   {R"(nodes.server={"algorithm": "sized", "config": {"size": 7, "spare": true}})"});
   const Scenario written =
       scenario_of(three_nodes, {R"(nodes.server={"algorithm": "sized", "config": {"size": 7}})"});
-  const ShrinkResult shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false, &written});
+  const ShrinkResult shrunk = shrink_fully(scenario, {.explain = false, .user_scenario = &written});
   CHECK(minimal_json(shrunk.scenario).find(R"("config": { "size": 7 })") != std::string::npos);
 }
 
@@ -147,7 +147,7 @@ TEST_CASE("shrinking removes statistics, alone or with the workload") {
                                 "workload={}", "statistics={}"});
   const Scenario with_clients = shipped("bugs/raft_read_without_quorum.json", {"statistics={}"});
   for (const Scenario& scenario : {without_clients, with_clients}) {
-    const ShrinkResult shrunk = shrink(scenario, run(scenario), {1, 0, nullptr, false});
+    const ShrinkResult shrunk = shrink_fully(scenario, {.explain = false});
     CHECK(shrunk.scenario.workload.has_value() == (scenario.name == with_clients.name));
     CHECK_FALSE(shrunk.scenario.statistics);
   }

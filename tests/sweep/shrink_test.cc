@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/text.h"
 #include "sim/command/arguments.h"
 #include "sim/output/files/repro.h"
@@ -10,26 +11,18 @@
 #include "sim/sweep/results/shrunk.h"
 #include "sim/sweep/shrink/subset.h"
 #include "sim/trials/random_faults.h"
-#include "sim/trials/trials.h"
 #include "tests/support/effort.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
 #include "tests/support/scenario_text.h"
+#include "tests/support/shrinking.h"
 
 using namespace ballast;
 using namespace ballast::literals;
 
 namespace {
-
-constexpr ShrinkOptions no_bound{0, 0, nullptr, true};
-
-ShrinkResult shrink_all(const Scenario& scenario, const ShrinkOptions& options = no_bound) {
-  const RunOutcome outcome = run(scenario);
-  REQUIRE(outcome.verdict == Verdict::violated);
-  return shrink(scenario, outcome, options);
-}
 
 // A lost vote among many irrelevant faults.
 Scenario noisy_vote() {
@@ -51,7 +44,7 @@ TEST_CASE("every mutant's scenario shrinks to a few lines that read back to the 
     CAPTURE(file);
     if (sanitized && ++number % 5 != 0) continue;
     const Scenario scenario = shipped("bugs/" + file);
-    const ShrinkResult shrunk = shrink_all(scenario);
+    const ShrinkResult shrunk = shrink_fully(scenario);
     REQUIRE(shrunk.reproduced);
     CHECK(shrunk.outcome.violations.front().property == *scenario.expect->property);
     const Scenario read = scenario_of(minimal_json(shrunk.scenario, shrunk_file_comments(shrunk)));
@@ -84,7 +77,7 @@ TEST_CASE("random faults shrink to a few lines, if necessary under another seed"
     drawn = with_random_faults(fault_free, profile, seed);
     outcome = run(drawn);
   }
-  const ShrinkResult shrunk = shrink(drawn, outcome, {0, 0, nullptr, false});
+  const ShrinkResult shrunk = shrink_fully(drawn, {.explain = false});
   REQUIRE(shrunk.reproduced);
   CHECK(shrunk.outcome.violations.front().property == outcome.violations.front().property);
   CHECK(run(shrunk.scenario).fingerprint == shrunk.outcome.fingerprint);
@@ -92,7 +85,7 @@ TEST_CASE("random faults shrink to a few lines, if necessary under another seed"
 }
 
 TEST_CASE("shrinking removes irrelevant items") {
-  const ShrinkResult shrunk = shrink_all(noisy_vote());
+  const ShrinkResult shrunk = shrink_fully(noisy_vote());
   CHECK(shrunk.before.faults == 6);
   CHECK(shrunk.after.faults == 2);
   CHECK(shrunk.after.operations == 0);
@@ -108,26 +101,51 @@ TEST_CASE("shrinking handles the longest possible durations") {
     "nodes": { "server": { "count": 3, "algorithm": "raft" } },
     "network": { "latency": "9223372036854775807ns" },
     "workload": { "clients": 1, "arrivals": { "poisson": "20/s" } }, "check": ["liveness"] })");
-  const ShrinkResult shrunk = shrink_all(silent);
+  const ShrinkResult shrunk = shrink_fully(silent);
   CHECK(shrunk.outcome.verdict == Verdict::violated);
   CHECK(shrunk.scenario.network.latency.min() > 1'000'000_s);
 }
 
-TEST_CASE("the result does not depend on the number of jobs") {
+TEST_CASE("the result does not depend on the number of jobs, wherever the budget ends") {
   const Scenario scenario = shipped("bugs/raft_append_without_previous_check.json");
-  const ShrinkResult one = shrink_all(scenario, {1, 0, nullptr, true});
-  const ShrinkResult three = shrink_all(scenario, {3, 0, nullptr, true});
-  CHECK(resolved_json(one.scenario) == resolved_json(three.scenario));
-  CHECK(one.runs == three.runs);
-  CHECK(one.ablation.size() == three.ablation.size());
+  const RunOutcome outcome = run(scenario);
+  WorkerPool one_job(1), many_jobs(7);
+  std::uint64_t runs_with_less_work = 0;
+  for (const std::uint64_t work : {3'000U, 10'000U, 20'000U, 0U}) {
+    const ShrinkResult one = shrink(scenario, outcome, {{.work = work}}, one_job);
+    const ShrinkResult many = shrink(scenario, outcome, {{.work = work}}, many_jobs);
+    CHECK(one.ended == (work == 0 ? ShrinkEnd::complete : ShrinkEnd::work_spent));
+    CHECK(one.runs > std::exchange(runs_with_less_work, one.runs));
+    CHECK(one.ended == many.ended);
+    CHECK(one.runs == many.runs);
+    CHECK(resolved_json(one.scenario) == resolved_json(many.scenario));
+    CHECK(
+        std::ranges::equal(one.ablation, many.ablation, {}, &Ablation::answer, &Ablation::answer));
+  }
 }
 
-TEST_CASE("a search that is interrupted says that it is not complete") {
-  const volatile int interrupted = 1;
+TEST_CASE("an ablation that has spent its budget says which items it has not tried") {
+  const Scenario scenario = noisy_vote();
+  WorkerPool pool(3);
+  const std::vector<Ablation> needs = ablation(scenario, run(scenario), {{.work = 1}}, pool);
+  REQUIRE(needs.size() >= scenario.faults.size());
+  for (std::size_t i = 0; i < needs.size(); ++i)
+    CHECK((needs[i].answer == Ablation::Answer::not_tried) == (i > 0));
+}
+
+TEST_CASE("a search that is cancelled at any point returns a scenario that fails") {
   const Scenario scenario = noisy_vote();
   const RunOutcome outcome = run(scenario);
-  const ShrinkResult shrunk = shrink(scenario, outcome, {1, 0, &interrupted, true});
-  CHECK_FALSE(shrunk.complete);
+  WorkerPool pool(1);
+  for (const int polls : {0, 3, 10, 30, 100}) {
+    int polled = 0;
+    std::optional<CancelScope> scope(std::in_place, [&] { return polled++ >= polls; });
+    const ShrinkResult shrunk = shrink(scenario, outcome, {}, pool);
+    scope.reset();
+    CHECK(shrunk.ended == ShrinkEnd::interrupted);
+    CHECK(run(shrunk.scenario).fingerprint == shrunk.outcome.fingerprint);
+    CHECK(shrunk.outcome.verdict == Verdict::violated);
+  }
 }
 
 TEST_CASE("two redundant faults are reported as jointly necessary") {
@@ -141,7 +159,8 @@ TEST_CASE("two redundant faults are reported as jointly necessary") {
   scenario.faults.back().at = Time{} + 192_ms;
   const RunOutcome outcome = run(scenario);
   REQUIRE(outcome.verdict == Verdict::violated);
-  const std::vector<Ablation> needs = ablation(scenario, outcome, no_bound);
+  WorkerPool pool(2);
+  const std::vector<Ablation> needs = ablation(scenario, outcome, {}, pool);
   REQUIRE(needs.size() == 3);
   CHECK(needs[0].answer == Ablation::Answer::holds);
   for (const std::size_t i : {std::size_t{1}, std::size_t{2}}) {
@@ -156,7 +175,7 @@ TEST_CASE("a failure keeps its id through shrinking; another failure has another
   const std::string id = id_of(noisy_vote());
   CHECK(id.size() == 12);
   CHECK(id_of(shipped("bugs/raft_vote_not_persisted.json")) == id);
-  CHECK(id_of(shrink_all(noisy_vote()).scenario) == id);
+  CHECK(id_of(shrink_fully(noisy_vote()).scenario) == id);
   const Scenario other_mutant = shipped("bugs/raft_append_without_previous_check.json");
   CHECK(failure_id(cause_of(other_mutant, run(noisy_vote()))) != id);
   CHECK(failure_id(cause_of(noisy_vote(), run(other_mutant))) != id);
@@ -212,12 +231,12 @@ TEST_CASE("removing nodes updates every reference to a node") {
 TEST_CASE("a crash at a late write does not keep the writes before it") {
   std::string schedules;
   for (const char* kind : {"crash_at_write", "write_error"}) {
-    const ShrinkResult shrunk = shrink_all(scenario_of(replaced(R"({
+    const ShrinkResult shrunk = shrink_fully(scenario_of(replaced(R"({
       "duration": "3s",
       "nodes": { "server": { "algorithm": "raft", "config": { "bug": "vote_not_persisted" } } },
       "workload": { "start": "1s", "arrivals": { "periodic": "50/s" } },
       "faults": [ { "at": "1s", "KIND": { "nodes": 1, "nth": 16, "down": "1ms" } } ] })",
-                                                                "KIND", kind)));
+                                                                  "KIND", kind)));
     const FaultAction& action = shrunk.scenario.faults.at(0).action;
     REQUIRE(name_of(action) == kind);
     const auto* crash = action.get_if<CrashAtWrite>();
@@ -226,17 +245,6 @@ TEST_CASE("a crash at a late write does not keep the writes before it") {
     schedules += formatted("> {}\n{}\n", kind, schedule_text(shrunk));
   }
   check_golden("sweep/first_write_schedules", schedules);
-}
-
-TEST_CASE("parallel trials return the lowest successful index") {
-  for (const std::uint32_t jobs : {1U, 2U, 5U, 16U}) {
-    Trials trials(jobs, 0);
-    CHECK(trials.find_first(12, [](std::size_t i) { return i == 7 || i == 9; }) == 7);
-    CHECK_FALSE(trials.find_first(12, [](std::size_t) { return false; }).has_value());
-    std::vector<int> done(9, 0);
-    CHECK(trials.run_all(9, [&](std::size_t i) { done[i] = 1; }) == 9);
-    CHECK(std::count(done.begin(), done.end(), 1) == 9);
-  }
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // `ballast bugs`: lists, shows and runs the mutants of the algorithms.
 #include <algorithm>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
@@ -62,6 +63,7 @@ std::string mutant_line(const MutantResult& result) {
   if (result.shrunk) {
     text += formatted("; shrunk to {} of {} items", result.shrunk->second.items(),
                       result.shrunk->first.items());
+    if (!result.is_shrunk_completely) text += ", until time ran out";
   }
   return text + "\n";
 }
@@ -96,7 +98,8 @@ ResultRow mutant_row(const MutantResult& result) {
                          {"replayed", result.replayed}});
   if (result.shrunk)
     row.insert(row.end(), {{"items", result.shrunk->first.items()},
-                           {"shrunk_items", result.shrunk->second.items()}});
+                           {"shrunk_items", result.shrunk->second.items()},
+                           {"shrunk_completely", result.is_shrunk_completely}});
   return row;
 }
 
@@ -140,13 +143,12 @@ ExitCode show_mutant_scenarios(const BugCatalogue& catalogue,
 class BugsSession {
  public:
   BugsSession(const BugsCommand& command, const BugCatalogue& catalogue)
-      : command_(command), catalogue_(catalogue), trials_(command.jobs, 0, interrupted()) {}
+      : command_(command), catalogue_(catalogue), pool_(jobs_or_default(command.jobs, {})) {}
 
-  ExitCode test_all(const std::vector<const MutantInfo*>& chosen) {
+  ExitCode test_all(const std::vector<const MutantInfo*>& chosen) try {
     for (const MutantInfo* mutant : chosen) {
       const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::mutated);
-      const MutantResult result = test_mutant(*mutant, scenario, options_for(*mutant), trials_);
-      if (*interrupted() != 0) break;
+      const MutantResult result = test_mutant(*mutant, scenario, options_for(*mutant), pool_);
       all_as_expected_ = all_as_expected_ && result.as_expected;
       killed_mutants_ += !mutant->equivalent && result.found_in_most_trials();
       harmful_mutants_ += !mutant->equivalent;
@@ -154,6 +156,8 @@ class BugsSession {
       if (!print_progress(mutant_line(result))) return ExitCode::io_error;
     }
     if (command_.control_events > 0) run_controls(chosen);
+    return print_summary();
+  } catch (const Cancelled&) {
     return print_summary();
   }
 
@@ -181,11 +185,11 @@ class BugsSession {
       const std::string name = mutant->scenario_name();
       const bool is_done = std::find(tested_scenarios.begin(), tested_scenarios.end(), name) !=
                            tested_scenarios.end();
-      if (mutant->option != "bug" || is_done || *interrupted() != 0) continue;
+      if (mutant->option != "bug" || is_done) continue;
       tested_scenarios.push_back(name);
       const Scenario scenario = load_from_catalogue(catalogue_, *mutant, AlgorithmVersion::correct);
       const ControlResult control =
-          run_control(scenario, command_.control_events, options_for(*mutant), trials_);
+          run_control(scenario, command_.control_events, options_for(*mutant), pool_);
       all_as_expected_ = all_as_expected_ && control.false_alarms.empty();
       std::string text =
           (control.false_alarms.empty() ? "passed " : "FAILED ") +
@@ -221,7 +225,7 @@ class BugsSession {
 
   const BugsCommand& command_;
   const BugCatalogue& catalogue_;
-  Trials trials_;
+  WorkerPool pool_;
   std::vector<ResultRow> mutant_rows_;
   std::vector<ResultRow> control_rows_;
   bool all_as_expected_ = true;

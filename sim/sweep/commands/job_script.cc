@@ -28,10 +28,9 @@ std::string sweep_arguments(const SweepCommand& command, const std::string& seed
     text += " --corpus " + (command.corpus->empty() ? "none" : shell_quoted(*command.corpus));
   }
   if (command.expect_violation) text += " --expect violation";
+  if (command.shrink_milliseconds)
+    text += " --shrink " + std::to_string(*command.shrink_milliseconds) + "ms";
   const SweepCommand defaults;
-  if (command.shrink_milliseconds != defaults.shrink_milliseconds) {
-    text += " --shrink " + std::to_string(command.shrink_milliseconds) + "ms";
-  }
   if (command.trace != defaults.trace) text += " --trace " + std::string(name_of(command.trace));
   if (command.trace_cap != defaults.trace_cap) {
     text += " --trace-cap " + std::to_string(command.trace_cap);

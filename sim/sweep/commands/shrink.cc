@@ -16,6 +16,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// Whoever asks for one failure to be shrunk will wait longer than for each failure of a sweep.
+constexpr ShrinkBudget default_budget{.work = 3 * usual_shrink_work};
+
+std::string why_search_ended(ShrinkEnd ended) {
+  if (ended == ShrinkEnd::complete) return "nothing more can be removed";
+  return to_text(ended) + (ended == ShrinkEnd::interrupted ? "" : "; --for TIME gives it more");
+}
+
 // Returns the path of the output files, without extensions.
 std::string output_path_stem(const std::string& input, const fs::path& out, bool is_scenario) {
   if (!out.empty()) {
@@ -84,8 +92,7 @@ Result shrink_result(const ShrinkResult& shrunk, const std::string& id,
   }
   result.next = {
       {"searched", formatted("{} runs, {} failed with another cause; {}", with_commas(shrunk.runs),
-                             with_commas(shrunk.other_cause_runs),
-                             shrunk.complete ? "nothing more can be removed" : "time ran out")},
+                             with_commas(shrunk.other_cause_runs), why_search_ended(shrunk.ended))},
       {"failure id", id},
       {"scenario", path_stem + ".json"},
       {"story", path_stem + ".md"},
@@ -98,7 +105,8 @@ Result shrink_result(const ShrinkResult& shrunk, const std::string& id,
                  {"after", size_cell(shrunk.after)},
                  {"runs", shrunk.runs},
                  {"diverged", shrunk.other_cause_runs},
-                 {"complete", shrunk.complete},
+                 {"complete", shrunk.is_complete()},
+                 {"ended", name_of(shrunk.ended)},
                  {"fingerprint", to_hex(shrunk.outcome.fingerprint)}};
   return result;
 }
@@ -107,7 +115,9 @@ ExitCode execute_shrink(const Arguments& arguments) {
   using namespace literals;
   const std::string path = follow_to_earlier(arguments.text("PATH"), /*needs_failure=*/true);
   const std::uint32_t jobs = jobs_of(arguments);
-  const Duration limit = arguments.duration("--for", 1_ms).value_or(30_s);
+  const std::optional<Duration> limit = arguments.duration("--for", 1_ms);
+  const ShrinkBudget budget =
+      limit ? ShrinkBudget{.milliseconds = whole_milliseconds(*limit)} : default_budget;
   const NamedRun given = find_run(path, arguments);
   const RunOutcome outcome = run(given.scenario);
   if (outcome.verdict != Verdict::violated) {
@@ -128,11 +138,12 @@ ExitCode execute_shrink(const Arguments& arguments) {
   }
   catch_interrupts();
   const std::uint64_t begun = wall_milliseconds();
-  const ShrinkResult shrunk = shrink(given.scenario, outcome,
-                                     {.jobs = jobs,
-                                      .milliseconds = whole_milliseconds(limit),
-                                      .interrupted = interrupted(),
-                                      .explain = true});
+  WorkerPool pool(jobs_or_default(jobs, {&given.scenario, 1}));
+  const ShrinkResult shrunk = shrink(given.scenario, outcome, {budget}, pool);
+  if (!shrunk.reproduced && !shrunk.is_complete()) {
+    complain("ballast shrink: nothing was removed: " + why_search_ended(shrunk.ended) + "\n");
+    return shrunk.ended == ShrinkEnd::interrupted ? ExitCode::interrupted : ExitCode::inconclusive;
+  }
   if (!shrunk.reproduced) {
     complain("ballast shrink: a replay with the recorded faults does not violate " +
              outcome.violations.front().property + "\n");
@@ -163,10 +174,11 @@ CommandSpec shrink_spec() {
           "  ballast shrink results/raft_vote_not_persisted/seed-5\n"
           "  ballast shrink repro.json --for 60s --out smallest.json\n\n"
           "Writes shrunk.json (the scenario), shrunk.repro.json (for ballast replay), shrunk.md\n"
-          "(the story) and shrunk.html (the page of both runs). Unless time runs out,\n"
-          "the result is the same for any number of jobs.",
+          "(the story) and shrunk.html (the page of both runs). Without --for, the result is\n"
+          "the same on every machine and for any number of jobs.",
           {failure_option,
-           {"--for", "TIME", "Time limit of the search; default 30s"},
+           {"--for", "TIME",
+            "Wall-clock time for the search, as in 5m; default a fixed amount of work"},
            {"--out", "PATH", "A directory or a .json file; default beside the input"},
            recordings_option,
            program_option,

@@ -43,7 +43,7 @@ struct SweepCommand {
   bool fail_fast = false;
   // The sweep stops once every coverage goal has been reached.
   bool until_covered = false;
-  std::uint64_t shrink_milliseconds = 10'000;
+  std::optional<std::uint64_t> shrink_milliseconds;  // See SweepRecordOptions.
   std::string metrics;
   bool plot = false;
   bool quiet = false;

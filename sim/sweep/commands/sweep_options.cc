@@ -194,8 +194,8 @@ CommandSpec sweep_spec() {
        {"--for", "TIME", "Start no run after this much wall-clock time, as in 10m"},
        {"--min-runs", "N", "A sweep with fewer runs is inconclusive; default 1"},
        {"--shrink", "TIME",
-        "Time to shrink each distinct failure, 0s for none; default 10s. Real servers get three "
-        "times as much"},
+        "Wall-clock time to shrink each distinct failure, as in 1m, or 0s for none; default a "
+        "fixed amount of work"},
        {"--corpus", "DIR|none", "First replay DIR/*.repro.json; default tests/corpus if it exists"},
        {"--fail-fast", "", "Stop at the first violation"},
        {"--until-covered", "", "Stop once all coverage goals are reached; exit with 2 if not"},

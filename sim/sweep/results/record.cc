@@ -15,32 +15,34 @@
 namespace ballast {
 namespace {
 
-// Real servers run more slowly than models, so shrinking gets more time. The help text of --shrink
-// states this factor.
-constexpr std::uint64_t slow_run_shrink_factor = 3;
+ShrinkBudget shrink_budget(const Scenario& failing, const SweepRecordOptions& options) {
+  if (options.shrink_milliseconds) return {.milliseconds = *options.shrink_milliseconds};
+  // The usual budget would pay for only a few runs of real servers.
+  constexpr std::uint64_t slow_run_factor = 3;
+  return {.work =
+              usual_shrink_work * (failing.all_have(Ability::quick_runs) ? 1 : slow_run_factor)};
+}
 
 // Shrinks a failure and writes the result into its folder. `failing` is `user_scenario` with
 // the seed and the random faults of the run.
 void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     WorkerPool& pool, const ResultDirectory& directory) {
-  const std::uint64_t time_limit_ms =
-      options.shrink_milliseconds *
-      (!failing.all_have(Ability::quick_runs) ? slow_run_shrink_factor : 1);
-  const ShrinkResult shrunk = shrink(failing, recorded.outcome,
-                                     {.jobs = pool.jobs(),
-                                      .milliseconds = time_limit_ms,
-                                      .interrupted = interrupted(),
-                                      .explain = true,
-                                      .user_scenario = &user_scenario});
+  const ShrinkResult shrunk =
+      shrink(failing, recorded.outcome,
+             {.budget = shrink_budget(failing, options), .user_scenario = &user_scenario}, pool);
   if (!shrunk.reproduced) return;
   const std::string folder = failure_folder(kind) + "/";
   // A relative path keeps the files identical across directories and shards.
   const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
   if (!failing.all_have(Ability::visible_steps)) kind.story = story;
-  kind.shrunk_schedule =
-      schedule_text(shrunk) + (shrunk.complete ? "" : " (time ran out; --shrink gives it more)");
-  if (failing.has_random_faults && shrunk.complete)
+  kind.shrunk_schedule = schedule_text(shrunk);
+  if (!shrunk.is_complete()) {
+    kind.shrunk_schedule +=
+        formatted(" ({}{})", to_text(shrunk.ended),
+                  shrunk.ended == ShrinkEnd::interrupted ? "" : "; --shrink TIME gives it more");
+  }
+  if (failing.has_random_faults && shrunk.is_complete())
     kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
 }
 
@@ -64,7 +66,7 @@ void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecord
     if (recorded.story && !failing.all_have(Ability::visible_steps))
       kind.story = in_short(*recorded.story);
     if (!is_reproduced) totals.note_divergence(kind.first);
-    if (is_reproduced && options.shrink_milliseconds > 0 && !is_cancelled()) {
+    if (is_reproduced && options.shrink_milliseconds != 0U && !is_cancelled()) {
       shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, pool,
                      directory);
     }

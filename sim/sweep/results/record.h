@@ -14,8 +14,9 @@ struct SweepRecordOptions {
   EngineOptions engine;
   // Without a shard, the whole sweep runs.
   std::optional<Shard> shard;
-  // Each distinct failure is shrunk for at most this long. Zero disables shrinking.
-  std::uint64_t shrink_milliseconds = 0;
+  // Each distinct failure is shrunk for at most this long, and zero disables shrinking. Without a
+  // value, each gets the usual budget of work.
+  std::optional<std::uint64_t> shrink_milliseconds;
   // The manifest records the command line.
   std::string command_line;
 };

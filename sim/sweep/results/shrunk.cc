@@ -75,6 +75,8 @@ std::string to_text(const Ablation& ablation) {
     case Ablation::Answer::other_cause:
       if (ablation.property.empty()) return "fails with another cause";
       return "violates " + ablation.property + " instead";
+    case Ablation::Answer::not_tried:
+      return "not tried, because the search was cut short";
     case Ablation::Answer::violated:
       break;
   }
@@ -91,7 +93,7 @@ std::string schedule_text(const ShrinkResult& shrunk) {
   std::string text;
   const auto add = [&](const std::string& item) { text += (text.empty() ? "" : "; ") + item; };
   for (const Fault& fault : scenario.faults) add(fault_text(fault, scenario));
-  // A search that ran out of time may leave hundreds of requests, too many for one line.
+  // A search that was cut short may leave hundreds of requests, too many for one line.
   constexpr std::size_t max_listed_requests = 12;
   const bool has_script = scenario.workload && scenario.workload->script;
   if (has_script && scenario.workload->script->size() > max_listed_requests) {

@@ -77,14 +77,12 @@ void split_swizzles(Search& search) {
 }
 
 void arm_crashes_late(Search& search) {
-  if (search.out_of_time()) return;
   Scenario candidate = search.scenario();
   // Recording the crashes costs a run, so it waits until a fault needs their times.
   std::optional<CrashRecorder> crashes;
   const auto arm_late = [&](Fault& fault, auto* action) {
     if (action == nullptr || action->nth == 1) return;
-    if (!crashes)
-      run(search.scenario(), {.recorder = &crashes.emplace(), .interrupted = search.interrupted()});
+    if (!crashes) run(search.scenario(), {.recorder = &crashes.emplace()});
     const std::optional<Time> fired = crashes->first_crash(action->nodes, fault.at);
     if (!fired || *fired - fault.at > fault.lasts.value_or(Duration::max())) return;
     const Duration wait = *fired - fault.at - 1_ns;

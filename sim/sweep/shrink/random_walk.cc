@@ -146,7 +146,7 @@ bool random_walk(Search& search, std::uint64_t target_items) {
   while (search.item_count() > target_items && !is_easy_to_read(simplest.scenario)) {
     const bool is_stuck =
         edits - edits_at_last_gain >= fruitless_edits_per_item * search.item_count();
-    if (is_stuck || search.events_spent() >= event_limit || search.nearly_out_of_time()) break;
+    if (is_stuck || search.events_spent() >= event_limit || search.is_nearly_over()) break;
     edits += try_edits(search, /*first_edit_seed=*/edits, time_step, max_duration);
     if (complexity(search.scenario()) < complexity(simplest.scenario)) {
       simplest = search.best();
@@ -154,7 +154,7 @@ bool random_walk(Search& search, std::uint64_t target_items) {
     }
   }
   search.adopt(std::move(simplest));
-  search.set_stopped_early(search.nearly_out_of_time() && !is_easy_to_read(search.scenario()));
+  search.set_stopped_early(search.is_nearly_over() && !is_easy_to_read(search.scenario()));
   return edits_at_last_gain > 0;
 }
 

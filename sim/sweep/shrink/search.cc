@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/cancellation.h"
+#include "sim/base/work_meter.h"
 #include "sim/scenario/cross_validation.h"
+#include "sim/trials/wall_clock.h"
 
 namespace ballast::shrinking {
 namespace {
@@ -14,11 +17,6 @@ namespace {
 // many candidates that never fail.
 constexpr std::uint64_t candidate_event_factor = 4;
 constexpr std::uint64_t candidate_event_allowance = 20'000;
-
-// The last fifth of the time is reserved; see Search::nearly_out_of_time().
-std::uint64_t without_reserve(std::uint64_t milliseconds) {
-  return milliseconds - milliseconds / 5;
-}
 
 // Without the written scenario, this has to guess. A fault counts as a profile's if it is optional,
 // or if it disturbs messages at random from the start of the run.
@@ -55,15 +53,29 @@ OriginalFailure original_failure_of(const Scenario& failing, const RunOutcome& o
 
 }  // namespace
 
-Search::Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options)
-    : parallel_trials_(options.jobs, options.milliseconds, options.interrupted),
-      early_deadline_(/*jobs=*/1, without_reserve(options.milliseconds), options.interrupted),
+Search::Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options,
+               WorkerPool& pool)
+    : pool_(pool),
+      budget_(options.budget),
+      begun_(wall_milliseconds()),
       original_(original_failure_of(failing, outcome, options)),
       best_{failing, outcome} {
   best_.scenario.notes.clear();  // A pass may remove the settings that the notes are about.
 }
 
-Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
+bool Search::has_spent(Ratio share_of_budget) const {
+  return is_cancelled() || (budget_.work != 0 && work_spent_ >= share_of_budget.of(budget_.work)) ||
+         (budget_.milliseconds != 0 &&
+          wall_milliseconds() - begun_ >= share_of_budget.of(budget_.milliseconds));
+}
+
+ShrinkEnd Search::end() const {
+  if (!is_over() && !stopped_early_) return ShrinkEnd::complete;
+  if (is_cancelled()) return ShrinkEnd::interrupted;
+  return budget_.milliseconds != 0 ? ShrinkEnd::time_over : ShrinkEnd::work_spent;
+}
+
+Evaluation Search::run_candidate(std::optional<Scenario> candidate) const {
   Evaluation result;
   result.kind = Evaluation::Kind::invalid;
   if (!candidate || !is_valid(*candidate)) return result;
@@ -72,7 +84,9 @@ Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
   const std::uint64_t max_events =
       candidate_event_factor * best_.outcome.counters.events + candidate_event_allowance;
   candidate->budget.events = std::min(own_budget.events, max_events);
-  RunOutcome found = run(*candidate, {.interrupted = interrupted()});
+  const WorkMeter meter;
+  RunOutcome found = run(*candidate);
+  result.work = meter.units();
   candidate->budget = own_budget;
   result.events = found.counters.events;
   result.kind = Evaluation::Kind::no_violation;
@@ -86,28 +100,52 @@ Evaluation Search::evaluate(std::optional<Scenario> candidate) const {
   return result;
 }
 
+Evaluation Search::evaluate(std::optional<Scenario> candidate) try {
+  Evaluation result = run_candidate(std::move(candidate));
+  work_spent_ += result.work;
+  return result;
+} catch (const Cancelled&) {
+  return {};
+}
+
+// Other threads may have run candidates beyond the last one that is consumed. Their work does not
+// count, or the result would depend on the number of jobs.
+void Search::evaluate_in_order(std::size_t count, const CandidateAt& candidate_at,
+                               const std::function<bool(std::size_t, Evaluation)>& consume) try {
+  if (is_over()) return;
+  pool_.run_in_order(
+      count, [&](std::size_t i) { return run_candidate(candidate_at(i)); },
+      [&](std::size_t i, Evaluation result) {
+        work_spent_ += result.work;
+        return consume(i, std::move(result)) && !is_over();
+      });
+} catch (const Cancelled&) {
+  return;  // From now on, is_over() holds.
+}
+
 std::vector<Evaluation> Search::evaluate_all(std::size_t count, const CandidateAt& candidate_at) {
   std::vector<Evaluation> results(count);
-  parallel_trials_.run_all(count, [&](std::size_t i) { results[i] = evaluate(candidate_at(i)); });
+  evaluate_in_order(count, candidate_at, [&](std::size_t i, Evaluation result) {
+    results[i] = std::move(result);
+    return true;
+  });
   return results;
 }
 
 std::optional<std::size_t> Search::try_each(std::size_t count, const CandidateAt& candidate_at) {
   if (out_of_events()) return std::nullopt;
-  std::vector<Evaluation> results(count);
-  const std::optional<std::size_t> found = parallel_trials_.find_first(count, [&](std::size_t i) {
-    results[i] = evaluate(candidate_at(i));
-    return results[i].has_same_cause();
+  std::optional<std::size_t> found;
+  FailingRun simpler;  // Later candidates may still be reading the best run.
+  evaluate_in_order(count, candidate_at, [&](std::size_t i, Evaluation result) {
+    runs_ += result.kind != Evaluation::Kind::invalid;
+    other_cause_runs_ += result.kind == Evaluation::Kind::other_cause;
+    events_spent_ += result.events;
+    if (!result.has_same_cause()) return true;
+    found = i;
+    simpler = std::move(result.run);
+    return false;
   });
-  // Other threads may have run candidates beyond the adopted one. Counting those would make the
-  // event limit, and with it the result, depend on the number of jobs.
-  if (found) results.resize(*found + 1);
-  for (const Evaluation& each : results) {
-    runs_ += each.kind != Evaluation::Kind::not_run && each.kind != Evaluation::Kind::invalid;
-    other_cause_runs_ += each.kind == Evaluation::Kind::other_cause;
-    events_spent_ += each.events;
-  }
-  if (found) best_ = std::move(results[*found].run);
+  if (found) best_ = std::move(simpler);
   return found;
 }
 

@@ -7,7 +7,6 @@
 
 #include "sim/sweep/shrink/items.h"
 #include "sim/sweep/shrink/shrink.h"
-#include "sim/trials/trials.h"
 
 namespace ballast::shrinking {
 
@@ -35,6 +34,7 @@ struct Evaluation {
   enum class Kind : std::uint8_t { not_run, invalid, no_violation, other_cause, same_cause };
   Kind kind = Kind::not_run;
   std::uint64_t events = 0;
+  std::uint64_t work = 0;  // See sim/base/work_meter.h.
   // The outcome is set after any violation, and the scenario only for `same_cause`.
   FailingRun run;
 
@@ -50,8 +50,10 @@ class Search {
   using CandidateAt = std::function<std::optional<Scenario>(std::size_t index)>;
   using CandidateWith = std::function<std::optional<Scenario>(const std::vector<bool>& kept)>;
 
-  // The time limit starts here. `failing` and `options.user_scenario` must outlive the search.
-  Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options);
+  // A time limit starts here. `failing`, `options.user_scenario` and `pool` must outlive the
+  // search.
+  Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkOptions& options,
+         WorkerPool& pool);
 
   const OriginalFailure& original() const { return original_; }
 
@@ -65,7 +67,7 @@ class Search {
   void adopt(FailingRun failing) { best_ = std::move(failing); }
 
   // Adopts the first of `count` candidates that fails with the same cause, and returns its index.
-  // Returns nothing if there is none, or if time or events have run out.
+  // Returns nothing if there is none, if the search is over, or if the events have run out.
   std::optional<std::size_t> try_each(std::size_t count, const CandidateAt& candidate_at);
   // Tries the candidate with seeds_per_candidate() consecutive seeds. Returns whether it was
   // adopted.
@@ -82,9 +84,10 @@ class Search {
   // scenario.
   void minimize(std::size_t count, const CandidateWith& candidate_with);
 
-  // Runs a candidate, even if time has run out. The run is neither adopted nor counted.
-  Evaluation evaluate(std::optional<Scenario> candidate) const;
-  // Evaluates the candidates in parallel. If time runs out, the last ones are `not_run`.
+  // Runs a candidate, even if the budget is spent. The run counts only as work, and is not adopted.
+  // It is `not_run` if the work is cancelled.
+  Evaluation evaluate(std::optional<Scenario> candidate);
+  // Evaluates the candidates in parallel. Once the search is over, the last ones are `not_run`.
   std::vector<Evaluation> evaluate_all(std::size_t count, const CandidateAt& candidate_at);
 
   // A removal shifts all later events, so a failure may vanish under one seed although the removed
@@ -92,28 +95,36 @@ class Search {
   std::uint64_t seeds_per_candidate() const { return seeds_per_candidate_; }
   void set_seeds_per_candidate(std::uint64_t count) { seeds_per_candidate_ = count; }
 
-  // Effort is measured in simulated events, which unlike time are the same on every machine.
+  // The strategy divides its effort among its steps by these counts of simulated events.
   std::uint64_t events_spent() const { return events_spent_; }
   void limit_further_events(std::uint64_t events) { event_limit_ = events_spent_ + events; }
   void lift_event_limit() { event_limit_.reset(); }
   bool out_of_events() const { return event_limit_ && events_spent_ >= *event_limit_; }
 
-  bool out_of_time() const { return parallel_trials_.out_of_time(); }
-  const volatile int* interrupted() const { return parallel_trials_.interrupted(); }
-  // An open-ended pass stops at this earlier deadline, so that the passes after it can still round
-  // its result. It reports with set_stopped_early() whether it left work undone.
-  bool nearly_out_of_time() const { return early_deadline_.out_of_time(); }
+  // Whether the budget is spent, or the work is cancelled.
+  bool is_over() const { return has_spent({1, 1}); }
+  // An open-ended pass stops at this earlier point, so that the passes after it can still round its
+  // result. It reports with set_stopped_early() whether it left work undone.
+  bool is_nearly_over() const { return has_spent({4, 5}); }
   void set_stopped_early(bool stopped) { stopped_early_ = stopped; }
 
-  // See the members `complete`, `runs` and `other_cause_runs` of ShrinkResult.
-  bool is_complete() const { return !out_of_time() && !stopped_early_; }
+  // See the members `ended`, `runs` and `other_cause_runs` of ShrinkResult.
+  ShrinkEnd end() const;
   std::uint64_t runs() const { return runs_; }
   std::uint64_t other_cause_runs() const { return other_cause_runs_; }
 
  private:
-  Trials parallel_trials_;
-  // This one runs nothing, and only keeps the time for nearly_out_of_time().
-  Trials early_deadline_;
+  bool has_spent(Ratio share_of_budget) const;
+  // Several threads call this at once. Throws Cancelled.
+  Evaluation run_candidate(std::optional<Scenario> candidate) const;
+  // Passes the evaluations to `consume` in order, until it returns false or the search is over.
+  void evaluate_in_order(std::size_t count, const CandidateAt& candidate_at,
+                         const std::function<bool(std::size_t, Evaluation)>& consume);
+
+  WorkerPool& pool_;
+  const ShrinkBudget budget_;
+  const std::uint64_t begun_;  // This is a value of wall_milliseconds().
+  std::uint64_t work_spent_ = 0;
   OriginalFailure original_;
   FailingRun best_;
   std::uint64_t seeds_per_candidate_ = 1;

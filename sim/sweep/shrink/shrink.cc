@@ -23,11 +23,11 @@ ScheduleSize size_before_shrinking(const Scenario& failing, const RunOutcome& ou
 }  // namespace
 
 ShrinkResult shrink(const Scenario& failing, const RunOutcome& outcome,
-                    const ShrinkOptions& options) {
-  shrinking::Search search(failing, outcome, options);
+                    const ShrinkOptions& options, WorkerPool& pool) {
+  shrinking::Search search(failing, outcome, options, pool);
   ShrinkResult result;
   result.reproduced = shrinking::run_strategy(search);
-  result.complete = search.is_complete();
+  result.ended = search.end();
   shrinking::restore_default_checks(search, failing);
   result.scenario = search.scenario();
   result.outcome = search.outcome();
@@ -36,31 +36,33 @@ ShrinkResult shrink(const Scenario& failing, const RunOutcome& outcome,
   result.before = size_before_shrinking(failing, outcome);
   name_groups(result.scenario);
   result.after = shrinking::size_of(result.scenario);
-  // The explanation has its own time limit, so that it also follows a search that timed out, unless
-  // that has left more items than anybody would read about.
+  // The explanation has a budget of its own, so that it also follows a search that has spent its
+  // budget, unless that has left more items than anybody would read about.
   const bool is_readable =
-      result.complete || result.after.items() <= shrinking::max_items_of_readable_schedule;
+      result.is_complete() || result.after.items() <= shrinking::max_items_of_readable_schedule;
   if (result.reproduced && options.explain && is_readable) {
-    result.ablation = ablation(result.scenario, result.outcome, options);
-    result.runs += result.ablation.size();
+    result.ablation = ablation(result.scenario, result.outcome, options, pool);
+    for (const Ablation& each : result.ablation)
+      result.runs += each.answer != Ablation::Answer::not_tried;
   }
   return result;
 }
 
 std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcome,
-                               const ShrinkOptions& options) {
+                               const ShrinkOptions& options, WorkerPool& pool) {
   using Kind = shrinking::Evaluation::Kind;
-  shrinking::Search search(failing, outcome, options);
+  shrinking::Search search(failing, outcome, options, pool);
   const shrinking::ScheduleItems items(search.scenario());
   const std::vector<shrinking::Evaluation> results =
       search.evaluate_all(items.size(), [&](std::size_t i) { return items.without({i}); });
   std::vector<Ablation> effects;
   std::vector<std::size_t> removable;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    if (results[i].kind == Kind::not_run) continue;
     Ablation& effect = effects.emplace_back();
     effect.item = items.text(i);
-    if (results[i].kind == Kind::same_cause) {
+    if (results[i].kind == Kind::not_run) {
+      effect.answer = Ablation::Answer::not_tried;
+    } else if (results[i].kind == Kind::same_cause) {
       effect.answer = Ablation::Answer::violated;
       removable.push_back(i);
     } else if (results[i].kind == Kind::other_cause) {
@@ -72,8 +74,13 @@ std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcom
   // Two items may stand in for each other, so that either can be removed, but not both.
   for (const std::size_t i : removable) {
     for (const std::size_t j : removable) {
-      if (i == j || search.out_of_time()) continue;
-      if (!search.evaluate(items.without({std::max(i, j), std::min(i, j)})).has_same_cause())
+      if (i == j) continue;
+      const Kind without_both =
+          search.is_over() ? Kind::not_run
+                           : search.evaluate(items.without({std::max(i, j), std::min(i, j)})).kind;
+      if (without_both == Kind::not_run)
+        effects[i].answer = Ablation::Answer::not_tried;
+      else if (without_both != Kind::same_cause)
         effects[i].redundant_with.push_back(items.text(j));
     }
   }

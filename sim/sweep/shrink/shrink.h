@@ -26,16 +26,25 @@
 #include "sim/run/cause.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"
+#include "sim/trials/worker_pool.h"
 
 namespace ballast {
 
+// Limits a search. A member that is 0 sets no limit.
+struct ShrinkBudget {
+  // This counts the units of sim/base/work_meter.h, so the result is the same on every machine.
+  std::uint64_t work = 0;
+  // This is wall-clock time. It is set only if the user has asked for a time.
+  std::uint64_t milliseconds = 0;
+};
+
+// A sweep may spend this much work on each failure, which takes a built-in algorithm about ten
+// seconds on two cores.
+inline constexpr std::uint64_t usual_shrink_work = 20'000'000;
+
 struct ShrinkOptions {
-  // This many candidates run in parallel; 0 means one per CPU.
-  std::uint32_t jobs = 1;
-  // The search and the ablation may each take this much wall-clock time; 0 means no limit.
-  std::uint64_t milliseconds = 10'000;
-  // A signal handler sets this flag to end the search as if its time had run out.
-  const volatile int* interrupted = nullptr;
+  // The search and the ablation may each spend this budget.
+  ShrinkBudget budget = {.work = usual_shrink_work};
   // Whether shrink() fills in ShrinkResult::ablation, which says why each item is needed.
   bool explain = true;
   // Points to the scenario before a profile varied it. If null, every setting may be the user's.
@@ -62,16 +71,21 @@ struct ScheduleSize {
 //   holds        no property is violated
 //   violated     the failure remains, unless an item of `redundant_with` is removed too
 //   other_cause  the run fails with another cause; `property` is set if that differs too
+//   not_tried    the search was cut short before it had made all runs for this item
 struct Ablation {
-  enum class Answer : std::uint8_t { holds, violated, other_cause };
+  enum class Answer : std::uint8_t { holds, violated, other_cause, not_tried };
   std::string item;  // The item is spelled as in a scenario file.
   Answer answer = Answer::holds;
   std::string property;
   std::vector<std::string> redundant_with;
 };
 
+// Says why a search has ended. Unless it is complete, a smaller scenario may exist.
+BALLAST_ENUM(ShrinkEnd, complete, work_spent, time_over, interrupted);
+
 struct ShrinkResult {
-  // False if the explicit schedule does not reproduce the failure. Nothing is removed then.
+  // False if the explicit schedule does not reproduce the failure, or if the search has ended
+  // before it could tell. Nothing is removed then.
   bool reproduced = false;
   Scenario scenario;
   RunOutcome outcome;
@@ -81,21 +95,25 @@ struct ShrinkResult {
   std::uint64_t runs = 0;
   // Counts the candidates that were rejected because they failed with another cause.
   std::uint64_t other_cause_runs = 0;
-  // False if time ran out. The scenario still shows the failure, but a smaller one may exist.
-  bool complete = false;
+  ShrinkEnd ended = ShrinkEnd::interrupted;
   std::vector<Ablation> ablation;
+
+  bool is_complete() const { return ended == ShrinkEnd::complete; }
 };
 
-// REQUIRES that the outcome comes from a run of `failing` and holds a violation. Unless time runs
-// out, the result is the same for any number of jobs.
+// REQUIRES that the outcome comes from a run of `failing` and holds a violation. If the work is
+// cancelled, this returns the best scenario so far. Unless that happens or time runs out, the
+// result is the same on every machine and for any number of jobs.
 ShrinkResult shrink(const Scenario& failing, const RunOutcome& outcome,
-                    const ShrinkOptions& options);
+                    const ShrinkOptions& options, WorkerPool& pool);
 
-// Reruns the scenario without each fault, operation and scripted message. If time runs out, the
-// last items are missing from the result. REQUIRES the same as shrink().
+// Reruns the scenario without each fault, operation and scripted message. REQUIRES the same as
+// shrink().
 std::vector<Ablation> ablation(const Scenario& failing, const RunOutcome& outcome,
-                               const ShrinkOptions& options);
+                               const ShrinkOptions& options, WorkerPool& pool);
 
+// Returns a clause such as "time ran out".
+std::string to_text(ShrinkEnd ended);
 // Returns the comment lines at the top of shrunk.json.
 std::vector<std::string> shrunk_file_comments(const ShrinkResult& shrunk);
 // Returns a text that begins like "3 of 41 faults, 2 of 180 operations".

@@ -6,6 +6,7 @@
 #include <array>
 #include <span>
 
+#include "sim/base/cancellation.h"
 #include "sim/sweep/shrink/passes.h"
 
 namespace ballast::shrinking {
@@ -15,7 +16,7 @@ namespace {
 constexpr std::uint64_t seeds_for_explicit_faults = 16;
 constexpr std::uint64_t seeds_for_triggered_faults = 64;
 // shrink_user_faults() makes two attempts. These limits, in simulated events, keep its early
-// steps from using up the time of the later ones.
+// steps from using up the budget of the later ones.
 constexpr std::uint64_t events_for_explicit_faults = 8'000'000;
 constexpr std::uint64_t events_for_triggered_faults = 3 * events_for_explicit_faults;
 
@@ -132,16 +133,18 @@ constexpr auto triggered_fault_passes = std::to_array<Pass>({
 
 // --- Running the tables --------------------------------------------------------------------------
 
-void run_passes(Search& search, std::span<const Pass> passes) {
+void run_passes(Search& search, std::span<const Pass> passes) try {
   for (const Pass& pass : passes) {
-    if (pass.applies(search)) pass.run(search);
+    if (!search.is_over() && pass.applies(search)) pass.run(search);
   }
+} catch (const Cancelled&) {
+  return;  // A pass was recording a run. The strategy still has to choose among its attempts.
 }
 
 void run_rounds(Search& search) {
   std::string previous;
   std::string current = resolved_json(search.scenario());
-  while (current != previous && !search.out_of_events() && !search.out_of_time()) {
+  while (current != previous && !search.out_of_events() && !search.is_over()) {
     run_passes(search, round_passes);
     previous = std::move(current);
     current = resolved_json(search.scenario());

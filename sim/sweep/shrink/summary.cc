@@ -22,12 +22,25 @@ std::string to_text(const ScheduleSize& after, const ScheduleSize& before) {
   return text + ", " + rounded(after.duration) + " of " + rounded(before.duration);
 }
 
+std::string to_text(ShrinkEnd ended) {
+  switch (ended) {
+    case ShrinkEnd::complete:
+      return "nothing more could be removed";
+    case ShrinkEnd::work_spent:
+      return "the budget of work was spent";
+    case ShrinkEnd::time_over:
+      return "time ran out";
+    case ShrinkEnd::interrupted:
+      break;
+  }
+  return "it was interrupted";
+}
+
 std::vector<std::string> shrunk_file_comments(const ShrinkResult& shrunk) {
   std::vector<std::string> lines;
   const Violation& first = shrunk.outcome.violations.front();
-  lines.push_back(
-      "Violates " + first.property + ". Shrunk in " + with_commas(shrunk.runs) + " runs" +
-      (shrunk.complete ? ", until nothing more could be removed, to" : ", until time ran out, to"));
+  lines.push_back(formatted("Violates {}. Shrunk in {} runs, until {}, to", first.property,
+                            with_commas(shrunk.runs), to_text(shrunk.ended)));
   lines.push_back(to_text(shrunk.after, shrunk.before) + ".");
   return lines;
 }

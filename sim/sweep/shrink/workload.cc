@@ -167,7 +167,7 @@ void confirm_lost_write(Search& search) {
   const Scenario& base = search.scenario();
   const Cause& wanted = search.original().cause;
   if (is_same_failure(cause_of(base, search.outcome()), wanted) || !has_script(base)) return;
-  for (NodeId server{1}; server.value <= base.server_count() && !search.out_of_time();
+  for (NodeId server{1}; server.value <= base.server_count() && !search.is_over();
        server = server.next()) {
     Scenario candidate = base;
     ScriptedOperation repeated = candidate.workload->script->back();
