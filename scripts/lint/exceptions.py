@@ -8,6 +8,8 @@ ALLOWED = {
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",
     ("thread_local", "sim/base/cancellation.cc"): "ends a run, and never changes one that goes on",
     ("thread_local", "sim/base/work_meter.cc"): "the budget of a search, which no run reads",
+    ("thread", "sim/base/cancellation.h"): "a signal handler asks all worlds to poll more often",
+    ("global", "sim/base/cancellation.h"): "that request, which changes no run that goes on",
     ("closure", "sim/base/cancellation.h"): "the condition of a scope, which no world holds",
     ("closure", "sim/base/cancellation.cc"): "the condition of a scope, as above",
     ("floating point", "sim/base/json_parser.cc"):
@@ -24,7 +26,7 @@ ALLOWED = {
     ("file", "sim/trials/resources.cc"): "the limits of a container, for the number of jobs",
     ("thread", "sim/trials/baseline_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",
-    ("thread", "sim/command/interrupt.cc"): "the watchdog asks whether results are unsaved",
+    ("thread", "sim/command/interrupt.cc"): "all threads ask whether Ctrl-C was pressed",
     ("thread", "sim/kernel/handler_watch.h"):
         "tells the watchdog which handler is running; no world reads it",
     ("thread", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",

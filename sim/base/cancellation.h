@@ -3,6 +3,7 @@
 // cancelled run throws.
 #pragma once
 
+#include <atomic>
 #include <functional>
 
 namespace ballast {
@@ -43,5 +44,9 @@ bool is_cancelled();
 
 // Every loop that may take long calls this. World::step() does, so a loop over events need not.
 void throw_if_cancelled();
+
+// A world normally polls only every few steps, because the conditions cost too much for each. Once
+// this flag is set, it polls at every step, so that slow handlers do not keep the user waiting.
+inline std::atomic<bool> is_cancellation_urgent = false;
 
 }  // namespace ballast

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/base/assert.h"
+#include "sim/base/cancellation.h"
 #include "sim/base/describe.h"
 #include "sim/base/text.h"
 #include "sim/base/work_meter.h"
@@ -393,8 +394,7 @@ std::optional<LinearizabilityResult> check_in_log_order(
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                          std::uint64_t budget, history::Model model,
                                          const NodeNames& names,
-                                         std::span<const Downtime> downtimes,
-                                         const volatile int* interrupted) {
+                                         std::span<const Downtime> downtimes) {
   history::History history;
   const RunHistory recorded(std::move(operations), model, names, downtimes, history);
   history::LinearizabilityCheck::Limits limits;
@@ -408,8 +408,7 @@ LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
   constexpr std::uint64_t steps_per_turn = std::uint64_t{1} << 14;
   while (check.advance(steps_per_turn) && check.answer() != Linearizability::no) {
     count_work(steps_per_turn);
-    if (interrupted != nullptr && *interrupted != 0)
-      return unknown("linearizable: the search was interrupted");
+    throw_if_cancelled();
     if (budget > 0 && check.nodes() / 3 > std::max(budget, 64 * recorded.succeeded()))
       return unknown("linearizable: the search budget of all keys together was spent" +
                      std::string(remedy));
@@ -444,7 +443,13 @@ LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,
   wanted->writes = history::WriteOrder::any;  // no weaker model promises the order of real time
   history::History history;
   const RunHistory recorded(std::move(operations), model, names, {}, history);
-  const auto verdict = history::judge_consistency(history, model, *wanted, {.nodes = budget});
+  struct Cancellation final : history::Deadline {
+    bool has_passed() const override { return is_cancelled(); }
+  };
+  const Cancellation cancellation;
+  const auto verdict = history::judge_consistency(history, model, *wanted,
+                                                  {.nodes = budget, .deadline = &cancellation});
+  throw_if_cancelled();
   result.succeeded = recorded.succeeded();
   if (verdict.answer == history::Holds::yes) {
     result.answer = Linearizability::yes;

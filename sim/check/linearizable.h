@@ -49,14 +49,13 @@ std::optional<LinearizabilityResult> check_in_log_order(
 // `budget` limits the configurations that the search visits for one key. All keys together get
 // three times as many, or some 200 for each operation. The function frees the
 // operations as it reads them, because a long run has no memory for a second copy.
-// A long search ends as `unknown` when *interrupted is not 0.
+// A long search throws Cancelled if the work is cancelled.
 // Ignores the operations that failed, and those that the model does not define.
 LinearizabilityResult check_linearizable(std::deque<ClientOperation> operations,
                                          std::uint64_t budget,
                                          history::Model model = history::Model::cas_register,
                                          const NodeNames& names = {},
-                                         std::span<const Downtime> downtimes = {},
-                                         const volatile int* interrupted = nullptr);
+                                         std::span<const Downtime> downtimes = {});
 
 // The same for a weaker model, named as in Support::consistency. Each session is a process.
 LinearizabilityResult check_consistency(std::deque<ClientOperation> operations,

@@ -36,7 +36,10 @@ namespace {
 
 // Names a handler after 5 s. After a minute the handler counts as endless, which is a violation.
 void report_stuck_handler(const StuckHandler& stuck) {
-  if (*interrupted() != 0 && !UnsavedResults::exist()) {
+  // A handler cannot be cancelled. The command first gets the time to save what it can without this
+  // one.
+  if (is_interrupted(/*milliseconds_ago=*/2 * GracePeriod::milliseconds) &&
+      !UnsavedResults::exist()) {
     end_program("ballast: interrupted in " + stuck.description() + ", which does not return\n",
                 ExitCode::interrupted);
   }
@@ -248,7 +251,7 @@ void print_errors_as_json(const std::vector<ErrorReport>& reports) {
 ExitCode execute_and_report_errors(const std::vector<std::string>& words) {
   CommandLine line;
   try {
-    const CancelScope until_interrupt([] { return *interrupted() != 0; });
+    const CancelScope until_interrupt([] { return is_interrupted(); });
     return line.execute(words);
   } catch (const Cancelled&) {
     return ExitCode::interrupted;

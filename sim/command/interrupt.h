@@ -1,16 +1,32 @@
-// Handles Ctrl-C. The first signal requests an orderly stop; the second kills the program.
+// Handles Ctrl-C. The first signal requests an orderly stop; a later one kills the program.
 #pragma once
+
+#include <cstdint>
+
+#include "sim/base/cancellation.h"
 
 namespace ballast {
 
-// Installs the handlers for SIGINT and SIGTERM.
+// Installs the handlers for SIGINT and SIGTERM. From then on, the first signal cancels the work of
+// the command; see sim/base/cancellation.h. Until then, it kills the program.
 void catch_interrupts();
 
-// Returns a flag that becomes non-zero at the first signal.
-const volatile int* interrupted();
+// Whether the first signal has come, and lies at least this long in the past. Any thread may ask.
+bool is_interrupted(std::uint64_t milliseconds_ago = 0);
 
-// A signal normally ends the program at once if a handler is slow to return. While an object of
-// this class lives, the command first writes its results, unless a second signal comes.
+// While this scope lives, Ctrl-C cancels the thread's work only a second later. A command uses that
+// second for the reruns that record what it has found.
+class GracePeriod {
+ public:
+  static constexpr std::uint64_t milliseconds = 1'000;
+
+ private:
+  CancelScope scope_{[] { return is_interrupted(milliseconds); }, /*outer=*/nullptr};
+};
+
+// Two seconds after Ctrl-C, a handler that has not returned normally ends the program. While an
+// object of this class lives, the command first writes its results. Its thread must run no handler
+// meanwhile, and wait for none.
 class UnsavedResults {
  public:
   UnsavedResults();

@@ -1,15 +1,17 @@
 #include "sim/command/pictures.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "sim/base/embedded.h"
@@ -44,7 +46,10 @@ std::optional<int> run_to_end(std::vector<std::string> words, const std::string&
   posix_spawn_file_actions_destroy(&actions);
   if (error != 0) return std::nullopt;
   int status = 0;
-  while (waitpid(process, &status, 0) < 0 && errno == EINTR) continue;
+  // A terminal sends Ctrl-C to the child too, but `kill` and a CI service reach only this process.
+  for (bool is_told = false; waitpid(process, &status, WNOHANG) == 0; poll(nullptr, 0, 10)) {
+    if (is_interrupted() && !std::exchange(is_told, true)) kill(process, SIGTERM);
+  }
   return WIFEXITED(status) ? std::optional(WEXITSTATUS(status)) : std::nullopt;
 }
 
@@ -63,11 +68,13 @@ std::optional<std::string> python_with_matplotlib(const std::string& folder) {
 // scripts/ballast names the script that installs packages. No other start installs anything.
 std::optional<std::string> find_python(const std::string& folder) {
   if (std::optional<std::string> python = python_with_matplotlib(folder)) return python;
+  if (is_interrupted()) return std::nullopt;
   if (const char* setup = std::getenv("BALLAST_SETUP")) {
     complain("ballast: the first picture installs matplotlib, which can take three minutes\n");
     run_to_end({setup, "--plot"}, folder, ChildOutput::only_errors);
     if (std::optional<std::string> python = python_with_matplotlib(folder)) return python;
   }
+  if (is_interrupted()) return std::nullopt;
   complain(
       "ballast: pictures need matplotlib; install it with\n  sudo apt-get install "
       "python3-matplotlib    # or: python3 -m pip install matplotlib\n");
@@ -114,12 +121,12 @@ ExitCode run_plots(const std::vector<std::string>& arguments, ChildOutput output
   const PlotCode code;
   const std::string& folder = code.write();
   const std::optional<std::string> python = find_python(folder);
-  if (!python) return *interrupted() != 0 ? ExitCode::interrupted : ExitCode::unavailable;
+  if (!python) return is_interrupted() ? ExitCode::interrupted : ExitCode::unavailable;
   std::vector<std::string> words{*python, "-B", folder,
                                  "--directory=" + std::filesystem::current_path().string()};
   words.insert(words.end(), arguments.begin(), arguments.end());
   const std::optional<int> status = run_to_end(words, folder, output);
-  if (!status || *interrupted() != 0) return ExitCode::interrupted;
+  if (!status || is_interrupted()) return ExitCode::interrupted;
   // Python ends with 1 after an exception, which must not read as a violation.
   return *status == 1 ? ExitCode::io_error : static_cast<ExitCode>(*status);
 }

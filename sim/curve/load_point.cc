@@ -42,7 +42,7 @@ class LoadWindow final : public Recorder {
   }
 
   void line(const HistoryLine& line) override {
-    if (stop != 0) return;
+    if (stop) return;
     const ClientOperation& op = *line.operation;
     const Time now = world_->now();
     if (line.invocation) return invoke(now);
@@ -58,7 +58,7 @@ class LoadWindow final : public Recorder {
 
   // With faults the window ends with the run, whose last sample comes just before.
   void sample(const Sample& sample) override {
-    if (latest_ && from && stop == 0 && sample.to >= *latest_) close(sample.to);
+    if (latest_ && from && !stop && sample.to >= *latest_) close(sample.to);
   }
 
   // Twice the rise of the mean from the first half of the window to the second.
@@ -68,7 +68,7 @@ class LoadWindow final : public Recorder {
     return 2 * (open_sums_[2 * half] - 2 * open_sums_[half]) / static_cast<std::int64_t>(half);
   }
 
-  volatile int stop = 0;
+  bool stop = false;
   std::optional<Time> from;
   std::optional<Time> to;
   std::uint64_t invoked = 0;  // since the warm-up or the window began
@@ -129,7 +129,7 @@ class LoadWindow final : public Recorder {
   void close(Time now) {
     to = now;
     add_usage(1);
-    stop = 1;
+    stop = true;
   }
 
   void add_usage(std::int64_t sign) {
@@ -296,7 +296,7 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), purpose);
   RunOutcome outcome = run(s, {.recorder = &window,
                                .check = purpose == LoadPurpose::checked_metrics,
-                               .interrupted = &window.stop,
+                               .stop = &window.stop,
                                .follows_open_requests = false});
   LoadRun measured;
   measured.violated = !outcome.violations.empty();

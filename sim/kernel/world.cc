@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/cancellation.h"
 #include "sim/base/work_meter.h"
 
 namespace ballast {
@@ -37,11 +38,13 @@ bool take_for_process(Machine& node, std::uint32_t slot, Scheduler& scheduler,
 
 // --- Events --------------------------------------------------------------------------------------
 
-bool World::step(Time limit) {
-  // This is too slow for every step, and even 64 slow steps take less than a second.
-  constexpr std::uint32_t steps_per_count = 64;
-  if (++steps_ % steps_per_count == 0) [[unlikely]]
-    count_work(steps_per_count);
+bool World::step(Time limit) try {
+  constexpr std::uint32_t steps_per_poll = 64;
+  const bool is_poll_due = ++steps_ % steps_per_poll == 0;
+  if (is_poll_due || is_cancellation_urgent.load(std::memory_order_relaxed)) [[unlikely]] {
+    if (is_poll_due) count_work(steps_per_poll);
+    throw_if_cancelled();
+  }
   EventQueue::Popped next;
   while (scheduler_.pop(limit, next)) {
     const bool executed = next.slot < Scheduler::dispatch_bit
@@ -52,6 +55,9 @@ bool World::step(Time limit) {
     if (executed) return true;
   }
   return false;
+} catch (const Cancelled&) {
+  handler_watch_.leave();  // The handler of a program is cancelled while it waits for the answer.
+  throw;
 }
 
 // Begins the next step that waits for a CPU. Returns whether an event was executed.

@@ -83,7 +83,8 @@ class World {
 
   // Executes the next event if there is one at or before `limit`. Events are ordered by time, then
   // by tie key, then by sequence; no two are equal. now() is then the time of the event, and never
-  // later than `limit`.
+  // later than `limit`. Throws Cancelled if the thread's work is cancelled; the world can then be
+  // read, but cannot go on.
   bool step(Time limit);
   // Moves time forward to `at`. REQUIRES that step() has executed all events before it.
   void advance(Time at) { scheduler_.advance(at); }

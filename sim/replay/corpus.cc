@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "sim/base/assert.h"
+#include "sim/base/cancellation.h"
 #include "sim/base/errors.h"
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
@@ -20,12 +21,10 @@ bool is_canary(const Repro& repro) {
   return repro.scenario.expect && repro.scenario.expect->verdict == Verdict::violated;
 }
 
-CorpusCase replay(const Corpus::Entry& entry, const volatile int* interrupted) {
+CorpusCase replay(const Corpus::Entry& entry) {
   const std::string again = own_command("replay") + shell_quoted(entry.file);
   set_replay_command(again.c_str());
-  const FixRunner run_one = [&](const Scenario& each) {
-    return run(each, {.interrupted = interrupted});
-  };
+  const FixRunner run_one = [](const Scenario& each) { return run(each); };
   const RunOutcome outcome = is_canary(entry.repro) ? run_one(entry.repro.scenario)
                                                     : try_fix({entry.repro}, run_one).outcome;
   set_replay_command(nullptr);
@@ -124,10 +123,12 @@ CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome) {
   return outcome.is_starved() && tested ? CorpusResult::held : CorpusResult::inconclusive;
 }
 
-std::vector<CorpusCase> replay_corpus(const Corpus& corpus, const volatile int* interrupted) {
+std::vector<CorpusCase> replay_corpus(const Corpus& corpus) {
   std::vector<CorpusCase> cases = corpus.skipped;
-  for (const Corpus::Entry& entry : corpus.entries) {
-    if (*interrupted == 0) cases.push_back(replay(entry, interrupted));
+  try {
+    for (const Corpus::Entry& entry : corpus.entries) cases.push_back(replay(entry));
+  } catch (const Cancelled&) {
+    set_replay_command(nullptr);
   }
   return cases;
 }

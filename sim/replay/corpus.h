@@ -62,6 +62,7 @@ CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome);
 // Names a fault of the run that did not fire; empty if all did.
 std::string why_stale(const RunOutcome& outcome);
 // Replays and judges each entry.
-std::vector<CorpusCase> replay_corpus(const Corpus& corpus, const volatile int* interrupted);
+// If the work is cancelled, the result lacks the entries that were not finished.
+std::vector<CorpusCase> replay_corpus(const Corpus& corpus);
 
 }  // namespace ballast

@@ -113,7 +113,7 @@ std::vector<Altered> find_altered(const std::string& directory) {
   if (!scenario || !problems.empty()) return altered;
   const fs::path place = fs::temp_directory_path(ignored) / "ballast-replay";
   const ResultDirectory again(place.string());  // never committed, so it is deleted
-  record_run(*scenario, {recording_of(there("trace.jsonl")), true, nullptr}, again);
+  record_run(*scenario, {recording_of(there("trace.jsonl"))}, again);
   for (const std::string_view file : evidence_files) {
     if (!fs::is_regular_file(there(file), ignored)) continue;
     if (file == "trace.jsonl" && has_older_format(there(file))) {

@@ -42,9 +42,7 @@ bool is_met_under_endless_load(const RunContext& original, const Requirement& li
   endless.workload->stop.reset();
   if (endless.workload->is_finite()) return false;
   endless.expect->bounds = {limit};
-  const RunOutcome outcome = run(endless, {.check = false,
-                                           .interrupted = original.options.interrupted,
-                                           .reseed = original.options.reseed});
+  const RunOutcome outcome = run(endless, {.check = false, .reseed = original.options.reseed});
   return outcome.measured_until >= original.world.now() && !outcome.are_open_failures_estimated &&
          meets(outcome, limit);
 }

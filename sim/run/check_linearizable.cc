@@ -264,7 +264,7 @@ class LinearizableCheck final : public RunCheck {
     if (promises_weaker_model(store))
       return check_consistency(std::move(operations), store.promise, budget, model_, names);
     return check_linearizable(std::move(operations), budget, model_, names,
-                              run_.observer.downtimes(), run_.options.interrupted);
+                              run_.observer.downtimes());
   }
 
   void report_result(const Store& store, Operations operations, LinearizabilityResult result) {
@@ -311,7 +311,6 @@ class LinearizableCheck final : public RunCheck {
   RunOutcome rerun_until_now(Scenario scenario, RunOptions options) const {
     scenario.until = run_.world.now() - Time{};
     scenario.expect.reset();
-    options.interrupted = run_.options.interrupted;
     options.reseed = run_.options.reseed;
     const std::unique_ptr<ProgramLog> log = programs().listen(scenario);
     return ballast::run(scenario, options);

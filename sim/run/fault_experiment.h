@@ -14,12 +14,8 @@ struct FaultExperiment {
   std::uint64_t fork_event = 0;  // The last event before the fault.
 
   // Runs one side of a pair, without checks. Any thread may call this.
-  RunOutcome rerun(std::uint64_t pair, bool has_fault, Recorder& recorder,
-                   const volatile int* interrupted) const {
-    RunOptions options{.recorder = &recorder,
-                       .check = false,
-                       .interrupted = interrupted,
-                       .follows_open_requests = false};
+  RunOutcome rerun(std::uint64_t pair, bool has_fault, Recorder& recorder) const {
+    RunOptions options{.recorder = &recorder, .check = false, .follows_open_requests = false};
     if (pair > 0) options.reseed = Reseed{fork_event, mix(with_fault.seed) + pair};
     return run(has_fault ? with_fault : without_fault, options);
   }

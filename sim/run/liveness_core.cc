@@ -336,7 +336,7 @@ class CoreLiveness final : public RunCheck {
 
   MissedDeadline describe_miss(const ProgressDeadline& deadline, const RequestClass* stuck) const {
     const HistoryRecorder& history = run_.observer.history();
-    AwaitedAnswer awaited{&request_classes_, stuck, {}, run_.options.interrupted};
+    AwaitedAnswer awaited{&request_classes_, stuck, {}};
     history.for_each_open([&](const ClientOperation& op) {
       if (stuck != nullptr && request_classes_.class_of(op.operation, op.key) == *stuck)
         awaited.open.insert(op.request);
@@ -374,7 +374,6 @@ class CoreLiveness final : public RunCheck {
         have_programs_spent_allowance_
             ? observe_stall(world, deadline.last_answer())
             : diagnose_stall(world, deadline.last_answer(), progress_timeout_, missed.awaited);
-    if (missed.awaited.is_interrupted()) return cannot_judge({"interrupted", "interrupted"});
     evidence.is_livelock = livelock_.is_livelock();
     judged_count_ = 1;
     std::vector<NodeId> servers = core_.nodes;

@@ -66,9 +66,8 @@ void disarm(Fault& fault) {
 // Tests the faults that had fired by the end of one outage.
 class CauseSearch {
  public:
-  CauseSearch(const Scenario& scenario, const RunOutcome& outcome, OutageReport& report,
-              const volatile int* interrupted)
-      : scenario_(scenario), report_(report), interrupted_(interrupted) {
+  CauseSearch(const Scenario& scenario, const RunOutcome& outcome, OutageReport& report)
+      : scenario_(scenario), report_(report) {
     scenario_.until = report.outage.to - Time{};
     scenario_.expect.reset();
     scenario_.statistics.reset();
@@ -142,27 +141,24 @@ class CauseSearch {
   std::optional<Duration> measure(const FaultExperiment& experiment, std::uint64_t pair,
                                   bool has_fault) const {
     OutageProbe probe(scenario_, report_);
-    if (experiment.rerun(pair, has_fault, probe, interrupted_).ended < report_.outage.to)
-      return std::nullopt;
+    if (experiment.rerun(pair, has_fault, probe).ended < report_.outage.to) return std::nullopt;
     return probe.finish();
   }
 
   Scenario scenario_;
   OutageReport& report_;
-  const volatile int* interrupted_;
   // Maps the index of a fault in the schedule to its firings.
   std::map<std::size_t, std::vector<const FaultRecord*>> firings_;
 };
 
 }  // namespace
 
-void find_outage_causes(const Scenario& scenario, RunOutcome& outcome,
-                        const volatile int* interrupted) {
+void find_outage_causes(const Scenario& scenario, RunOutcome& outcome) {
   if (scenario.has_random_faults || !outcome.violations.empty()) return;
   const bool is_cheap = outcome.counters.events <= max_repeated_events &&
                         scenario.all_have(Ability::cheap_experiments);
   for (OutageReport& report : outcome.outages) {
-    CauseSearch search(scenario, outcome, report, interrupted);
+    CauseSearch search(scenario, outcome, report);
     if (is_cheap && search.suspect_fault_count() <= max_tested_faults) {
       search.run();
     } else {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/assert.h"
+#include "sim/base/cancellation.h"
 #include "sim/base/text.h"
 #include "sim/run/elections.h"
 #include "sim/run/liveness.h"
@@ -49,21 +50,22 @@ class Runner final : public RunExtension {
     world_.boot();
     reseed_if_due();
     stopped_ = observer_.has_violation(world_);
-    run_duration();
+    run_phase([&] { run_duration(); });
     if (duration_ends_early_ && !scenario_.has_random_faults) outcome_.ended_early = world_.now();
     std::erase_if(per_event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     // The metrics are taken now, before the liveness check heals faults and extends the run.
     if (auto tiers = std::exchange(observer_.tier_meter(), {}))
       outcome_.tiers = tiers->finish(world_);
-    service_metrics_ = measure_service(context(), stopped_);
+    const auto measure = [&] { service_metrics_ = measure_service(context(), stopped_); };
+    if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
     if (!stopped_ && !duration_ends_early_ && scenario_.length() < scenario_.duration)
       stop_at_cutoff();
     planned_restarts_.end_duration();
     const bool is_liveness_required = within_fault_model();
     for (const auto& check : checks_) {
       if (!is_liveness_required && check->property() == Liveness::name) continue;
-      if (!stopped_ && observer_.violations().empty()) check->extend(*this);
+      if (!stopped_ && observer_.violations().empty()) run_phase([&] { check->extend(*this); });
     }
     finish();
     return std::move(outcome_);
@@ -83,12 +85,30 @@ class Runner final : public RunExtension {
 
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
-  // Budgets and interrupts are tested only this often, to keep them out of the loop over events.
+  // Budgets are tested only this often, to keep them out of the loop over events.
   static constexpr std::uint64_t events_per_periodic_work = 256;
   // is_message_storm() judges windows of this many events, so a shorter burst is never a storm.
   static constexpr std::uint64_t storm_window_events = 1 << 20;
 
   RunContext context() { return {scenario_, world_, injector_, observer_, outcome_, options_}; }
+
+  // Runs a part of the run that may take long. If that is cancelled and the caller wants the
+  // partial result, this cuts the run short and returns false.
+  template <class Phase>
+  bool run_phase(const Phase& phase) try {
+    phase();
+    return true;
+  } catch (const Cancelled&) {
+    if (!options_.keeps_partial_result) throw;
+    if (!std::exchange(is_interrupted_, true)) note_interruption();
+    stopped_ = outcome_.cut_short = true;
+    return false;
+  }
+
+  void note_interruption() {
+    outcome_.reasons.push_back(
+        Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
+  }
 
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
@@ -189,9 +209,8 @@ class Runner final : public RunExtension {
               .with("at", world_.now()));
       return true;
     }
-    if (options_.interrupted != nullptr && *options_.interrupted != 0) {
-      outcome_.reasons.push_back(
-          Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
+    if (options_.stop != nullptr && *options_.stop) {
+      note_interruption();
       return true;
     }
     constexpr std::uint64_t bytes_per_megabyte = 1 << 20;
@@ -283,7 +302,9 @@ class Runner final : public RunExtension {
   void prefer_linearizability_violation() {
     Violations stall = std::exchange(observer_.violations(), {});
     for (const auto& check : checks_) {
-      if (check->property() == Linearizable::name) check->finish();
+      // Without the answer, nobody knows which of the two violations a replay would show.
+      if (check->property() == Linearizable::name && !run_phase([&] { check->finish(); }))
+        return outcome_.stall.reset();
     }
     if (!observer_.violations().empty()) return outcome_.stall.reset();
     observer_.violations() = std::move(stall);
@@ -304,7 +325,7 @@ class Runner final : public RunExtension {
     }
     if (options_.check && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);
-      for (const auto& check : checks_) check->finish();
+      for (const auto& check : checks_) run_phase([&] { check->finish(); });
     } else if (outcome_.stall) {
       prefer_linearizability_violation();
     }
@@ -322,7 +343,7 @@ class Runner final : public RunExtension {
     outcome_.faults = injector_.history();
     note_unmet_end_trigger();
     planned_restarts_.report();
-    if (outcome_.stall) log_waiting_threads();
+    if (outcome_.stall) run_phase([&] { log_waiting_threads(); });
     outcome_.prefixes = prefix_hasher_.take();
     if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
     conclude(scenario_, world_, options_.check, outcome_);
@@ -354,6 +375,7 @@ class Runner final : public RunExtension {
   std::uint64_t timers_fired_before_storm_window_ = 0;
   std::uint64_t reseed_event_;
   bool stopped_ = false;  // A property is violated, or the run is cut short.
+  bool is_interrupted_ = false;
   // The statistics are precise enough, or budget.duration_events is spent. Unlike `stopped_`, this
   // ends only the scenario's duration: the checks still run their later phases.
   bool duration_ends_early_ = false;
@@ -363,7 +385,13 @@ class Runner final : public RunExtension {
 
 RunOutcome run(const Scenario& scenario, const RunOptions& options) {
   RunOutcome outcome = Runner(scenario, options).run();
-  if (options.finds_outage_causes) find_outage_causes(scenario, outcome, options.interrupted);
+  try {
+    if (options.finds_outage_causes) find_outage_causes(scenario, outcome);
+  } catch (const Cancelled&) {
+    if (!options.keeps_partial_result) throw;
+    outcome.notes.push_back(
+        {"causes_untested", "the reruns that look for the causes of outages were interrupted"});
+  }
   report_outages(scenario, outcome);
   return outcome;
 }

@@ -238,8 +238,8 @@ class RunProgress {
 struct RunOptions {
   Recorder* recorder = nullptr;
   bool check = true;  // False disables all checks, as for a rerun that only measures.
-  // A signal handler sets this flag to end the run as inconclusive.
-  const volatile int* interrupted = nullptr;
+  // A recorder that has seen enough sets this flag. The run is then cut short within 256 events.
+  const bool* stop = nullptr;
   std::optional<Reseed> reseed = {};
   RunProgress* progress = nullptr;
   // Suppresses the duplicates of this request from this event on, to test whether they have caused
@@ -250,7 +250,11 @@ struct RunOptions {
   // Whether a copy of the run may go on, to see how its open requests end; see aftermath.h. A
   // scenario with bounds in `expect` ignores this option.
   bool follows_open_requests = true;
+  // Whether a run whose work is cancelled returns what it has seen, with the reason "interrupted".
+  bool keeps_partial_result = false;
 };
+// Throws Cancelled if the work is cancelled; see sim/base/cancellation.h. So no caller can mistake
+// half a run for evidence, unless it has asked for the partial result.
 RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
 
 // Replaces the scenario's faults with the faults as they fired, with explicit times and nodes.

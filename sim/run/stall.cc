@@ -61,7 +61,7 @@ std::optional<Time> next_answer(World world, Time end, const AwaitedAnswer& awai
   AnswerWatch answer(awaited);
   world.observe(&answer);
   const std::uint64_t event_limit = world.counters().events + events;
-  while (world.counters().events < event_limit && !awaited.is_interrupted() && world.step(end)) {
+  while (world.counters().events < event_limit && world.step(end)) {
     if (answer.has_answer()) return world.now();
   }
   return std::nullopt;

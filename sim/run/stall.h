@@ -68,10 +68,7 @@ StallEvidence observe_stall(const World& world, Time since);
 struct AwaitedAnswer {
   const RequestClasses* classes = nullptr;
   const RequestClass* stuck = nullptr;
-  std::set<RequestId> open = {};              // These requests of the stuck class are under way.
-  const volatile int* interrupted = nullptr;  // Ctrl-C sets this flag, which ends the wait.
-
-  bool is_interrupted() const { return interrupted != nullptr && *interrupted != 0; }
+  std::set<RequestId> open = {};  // These requests of the stuck class are under way.
 };
 
 // Returns the evidence of a stall, with the kinds of faults that keep it going. To find them, it

@@ -244,6 +244,9 @@ struct FailureKind {
   std::vector<std::string> joined_ids = {};
   // A failure of real servers has a short story here, which the terminal shows.
   std::vector<std::string> story = {};
+  // Ctrl-C came before the failure had its folder. Such a part is incomplete, so no file stores
+  // this.
+  bool is_recording_interrupted = false;
 
   static constexpr auto fields = Fields{field("id", &FailureKind::id).needed(),
                                         field("property", &FailureKind::property).needed(),

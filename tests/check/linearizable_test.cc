@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <string>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/random.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
@@ -252,7 +253,7 @@ TEST_CASE("each key is a separate register") {
 TEST_CASE("the search in a counter's history counts all its work, and can be interrupted") {
   // No subset of even numbers has an odd sum. They are negative, because a counter that only rises
   // needs no search.
-  const auto search = [](std::uint64_t keys, std::uint64_t steps, int interrupted) {
+  const auto search = [](std::uint64_t keys, std::uint64_t steps) {
     Operations all;
     for (std::uint64_t key = 0; key < keys; ++key) {
       for (std::int64_t i = 1; i <= 15; ++i) {
@@ -261,20 +262,20 @@ TEST_CASE("the search in a counter's history counts all its work, and can be int
         all.back().key = key;
       }
     }
-    return check_linearizable(all, steps, history::Model::counter, {}, {}, &interrupted);
+    return check_linearizable(all, steps, history::Model::counter);
   };
-  CHECK(search(1, budget, 0).answer == Linearizability::no);
-  const auto interrupted = search(1, budget, 1);
+  CHECK(search(1, budget).answer == Linearizability::no);
   // The search visits fewer configurations than this, but compares each with many others.
-  const auto one_key = search(1, 130'000, 0);
-  const auto all_keys = search(20, 50'000, 0);
-  for (const auto& result : {interrupted, one_key, all_keys}) {
+  const auto one_key = search(1, 130'000);
+  const auto all_keys = search(20, 50'000);
+  for (const auto& result : {one_key, all_keys}) {
     CHECK(result.answer == Linearizability::unknown);
   }
   CHECK(figures_in(one_key.sentence) == "key 0, budget 130,000");
   check_golden("check/search_ended",
-               formatted("interrupted: {}\none key: {}\nall keys: {}", interrupted.sentence,
-                         one_key.sentence, all_keys.sentence));
+               formatted("one key: {}\nall keys: {}", one_key.sentence, all_keys.sentence));
+  const CancelScope scope([] { return true; });
+  CHECK_THROWS_AS(search(1, budget), Cancelled);
 }
 
 TEST_CASE("a violation names the reason, the time and the client") {

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/base/cancellation.h"
 #include "sim/command/arguments.h"
 #include "sim/protocol/register.h"
 #include "tests/support/figures.h"
@@ -252,9 +253,10 @@ TEST_CASE("a run that spends a budget is inconclusive, and says which and when")
   CHECK((Time{} + 1_s <= full && full < Time{} + 2_s));
 }
 
-TEST_CASE("a run that is interrupted from outside is inconclusive") {
-  const volatile int interrupted = 1;
-  const RunOutcome outcome = run(scenario(Manner::honest), {nullptr, true, &interrupted});
+TEST_CASE("a cancelled run throws, unless the caller wants what it has seen") {
+  const CancelScope scope([] { return true; });
+  CHECK_THROWS_AS(run(scenario(Manner::honest)), Cancelled);
+  const RunOutcome outcome = run(scenario(Manner::honest), {.keeps_partial_result = true});
   CHECK(outcome.verdict == Verdict::inconclusive);
   CHECK(data_of(outcome.reasons.at(0)) == formatted("interrupted at={}", outcome.ended.ns));
   CHECK(outcome.ended < Time{} + 10_s);

@@ -20,6 +20,7 @@
 #include <span>
 #include <system_error>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"
@@ -311,6 +312,7 @@ std::string_view Child::read_line() {
     if (end != std::string::npos) break;
 
     throw_if_ended();
+    throw_if_cancelled();
     if (output_.size() > longest_line)
       throw ProgramError{{"too_much_output", "the program wrote a line of over 64 MiB"}};
     if (!deadline.has_passed()) continue;
@@ -347,6 +349,7 @@ void Child::read_until(int done, std::string& output) {
     if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();
+    throw_if_cancelled();
   }
   if (output.size() > longest_line)
     throw ProgramError{{"too_much_output", "the program wrote over 64 MiB at once"}};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/work_meter.h"
 #include "sim/extensions/programs/costs.h"
 
@@ -64,12 +65,16 @@ Conversation::Conversation(const Conversation& other)
 
 std::string_view Conversation::ask(NodeId node, std::string_view event,
                                    std::optional<SocketInput> input) {
+  throw_if_cancelled();
   // Whether an idle process is at hand depends on other runs, so that must not change the count.
   // The Stepper counts the processes of a hosted program.
   if (!channel_ && !program_.hello().reuse && !program_.is_hosted()) count_work(work_of::process);
   std::string_view answer;
   try {
     answer = ask_patiently(event, input);
+  } catch (const Cancelled&) {
+    abandon();  // The process still owes its answer, so no other run may take it over.
+    throw;
   } catch (ProgramError& error) {
     if (listener_ != nullptr) listener_->hear({node, event, {}, channel_ ? channel_->log() : ""});
     collect_read_files();
@@ -140,6 +145,7 @@ std::unique_ptr<Channel> Conversation::caught_up(std::unique_ptr<Channel> channe
     throw ProgramError{{"too_long_to_copy",
                         "an incarnation of over 64 MiB of events and answers cannot be copied"}};
   for (std::string_view rest = transcript_; !rest.empty();) {
+    throw_if_cancelled();
     const auto traffic = socket_traffic_.find(transcript_.size() - rest.size());
     const std::string_view event = take_line(rest);
     repeat(*channel, event, take_line(rest),

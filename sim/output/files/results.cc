@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/pattern.h"
 #include "sim/output/files/earlier.h"
 #include "sim/output/files/invocation.h"
@@ -438,6 +439,25 @@ RecordingOptions around_faults(RecordingOptions options, const Recording& first,
   return options;
 }
 
+// Returns whether the reruns have ended. A partial result does without those that are cancelled.
+template <class Reruns>
+bool try_reruns(const RecordOptions& options, const Reruns& reruns) try {
+  reruns();
+  return true;
+} catch (const Cancelled&) {
+  if (!options.keeps_partial_result) throw;
+  return false;
+}
+
+void write_violation(const Scenario& scenario, const RecordedRun& recorded,
+                     const ResultDirectory& directory, const std::string& prefix) {
+  if (recorded.story) {
+    directory.write(prefix + "violation.md", violation_md(scenario, *recorded.story));
+    directory.write(prefix + "story.json", to_json(*recorded.story) + "\n");
+  }
+  directory.write(prefix + "repro.json", repro_json(scenario, recorded.outcome));
+}
+
 }  // namespace
 
 std::string program_log_in(const std::string& folder) {
@@ -457,29 +477,29 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   Scenario heard = scenario;
   const std::unique_ptr<ProgramLog> exchanges = programs().listen(heard);
   std::optional<StoryBuilder> teller;
-  const auto record = [&](const Scenario& which, Recording& into, bool tells,
-                          const volatile int* interrupted) {
+  const auto record = [&](const Scenario& which, Recording& into, bool tells) {
+    const bool is_first_run = &into == &recording;
     std::optional<RecorderPair> both;
     Recorder* recorder = &into;
     if (tells) recorder = &both.emplace(into, teller.emplace(scenario));
     return run(which, {.recorder = recorder,
                        .check = options.check,
-                       .interrupted = interrupted,
                        .progress = wanted.progress,
-                       .finds_outage_causes = &into == &recording && wanted.page});
+                       .finds_outage_causes = is_first_run && wanted.page,
+                       .keeps_partial_result = is_first_run && options.keeps_partial_result});
   };
-  result.outcome =
-      record(with_history ? heard : scenario, recording, options.is_violated, options.interrupted);
+  result.outcome = record(with_history ? heard : scenario, recording, options.is_violated);
   recording.finish();
-  const bool interrupted = options.interrupted != nullptr && *options.interrupted != 0;
-  const bool exceeds_cap = with_history && recording.trace().left_out() > 0 && !interrupted;
+  const bool exceeds_cap = with_history && recording.trace().left_out() > 0;
   const bool lacks_story = result.outcome.verdict == Verdict::violated && !teller;
   Recording repeat(exceeds_cap ? around_faults(wanted, recording, result.outcome.verdict)
                                : RecordingOptions{TraceLevel::none});
-  if (exceeds_cap || lacks_story)
-    result.diverged =
-        record(scenario, repeat, lacks_story, nullptr).fingerprint != result.outcome.fingerprint;
-  const Recording& last = exceeds_cap ? repeat : recording;
+  const bool is_recorded_fully = try_reruns(options, [&] {
+    if (exceeds_cap || lacks_story)
+      result.diverged =
+          record(scenario, repeat, lacks_story).fingerprint != result.outcome.fingerprint;
+  });
+  const Recording& last = exceeds_cap && is_recorded_fully ? repeat : recording;
   const TraceSink& kept = last.trace();
   if (with_history) {
     close_or_throw(history, directory.shown(prefix + "history.jsonl"));
@@ -496,12 +516,9 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   result.summary = summary_json(scenario, result.outcome, with_history ? &kept : nullptr);
   directory.write(prefix + "summary.json", result.summary);
   if (result.outcome.verdict == Verdict::violated) {
-    if (!result.diverged) result.story = teller->tell(result.outcome);
-    if (result.story) {
-      directory.write(prefix + "violation.md", violation_md(scenario, *result.story));
-      directory.write(prefix + "story.json", to_json(*result.story) + "\n");
-    }
-    directory.write(prefix + "repro.json", repro_json(scenario, result.outcome));
+    if (is_recorded_fully && !result.diverged)
+      try_reruns(options, [&] { result.story = teller->tell(result.outcome); });
+    write_violation(scenario, result, directory, prefix);
   }
   if (!wanted.page) return result;
 
@@ -511,8 +528,9 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   const bool too_early =
       exceeds_cap && story != nullptr &&
       story->at - last.packed().last_window_start() < result.outcome.ended - story->at;
-  result.page = too_early ? page_run_around(scenario, story, {}, wanted)
-                          : page_run(scenario, result.outcome, story, last);
+  if (!too_early ||
+      !try_reruns(options, [&] { result.page = page_run_around(scenario, story, {}, wanted); }))
+    result.page = page_run(scenario, result.outcome, story, last);
   directory.write(prefix + "report.html", run_page({&result.page}, invocation()));
   return result;
 }

@@ -88,7 +88,9 @@ void point_at(const std::string& name, const std::string& target);
 struct RecordOptions {
   RecordingOptions recording;
   bool check = true;
-  const volatile int* interrupted = nullptr;
+  // Whether to write what is known if the work is cancelled: the run so far, and perhaps no story.
+  // Otherwise record_run() throws Cancelled.
+  bool keeps_partial_result = false;
   bool is_violated = false;  // as an earlier run has shown
 };
 

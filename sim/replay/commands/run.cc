@@ -102,8 +102,9 @@ ExitCode execute_run(const Arguments& arguments) {
   const Painter paint = painter_of(arguments);
   ScenarioOptions options = scenario_options(arguments, arguments.text("FILE"));
   options.profile = arguments.text("--profile");
-  RecordOptions recording{
-      {trace_of(arguments), trace_cap_of(arguments)}, !arguments.has("--no-check"), interrupted()};
+  RecordOptions recording{.recording = {trace_of(arguments), trace_cap_of(arguments)},
+                          .check = !arguments.has("--no-check"),
+                          .keeps_partial_result = true};
   const bool expect_violation = expects_violation(arguments);
   const std::string out = arguments.text("--out");
   const std::optional<std::uint64_t> seed = parse_seed(arguments.text("--seed"));
@@ -153,7 +154,7 @@ ExitCode execute_run(const Arguments& arguments) {
     complain("ballast: not deterministic: a second run with the same seed gave another result\n");
     complain(programs().why_not_deterministic(scenario));
   }
-  if (*interrupted() != 0) return ExitCode::interrupted;
+  if (is_interrupted()) return ExitCode::interrupted;
   return verdict_code(expect_violation, scenario, recorded);
 }
 

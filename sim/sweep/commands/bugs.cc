@@ -219,7 +219,7 @@ class BugsSession {
                          : formatted("{} of {} mutants found in most trials\n", killed_mutants_,
                                      harmful_mutants_)))
       return ExitCode::io_error;
-    if (*interrupted() != 0) return ExitCode::interrupted;
+    if (is_interrupted()) return ExitCode::interrupted;
     return all_as_expected_ ? ExitCode::held : ExitCode::violated;
   }
 

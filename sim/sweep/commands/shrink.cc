@@ -67,6 +67,24 @@ std::vector<OutputFile> output_files(const std::string& path_stem, const std::st
            .named_by_user = false}};
 }
 
+// Returns the files of a shrunk run, and the page of both runs. If Ctrl-C leaves no time for their
+// reruns, the story and the page only say so. They still replace those of an earlier result.
+std::pair<ShrunkFiles, std::string> files_and_page(const ShrinkResult& shrunk,
+                                                   const NamedRun& given, const std::string& path,
+                                                   const std::string& path_stem) try {
+  const GracePeriod grace;
+  ShrunkFiles files = shrunk_files(shrunk, path_stem);
+  const PageRun full_run = page_run_of(given, path);
+  std::string page = run_page({&full_run, &files.page}, invocation());
+  return {std::move(files), std::move(page)};
+} catch (const Cancelled&) {
+  const std::string excuse = "Shrinking was interrupted before it could tell the story.\n";
+  ShrunkFiles files = shrunk_files_without_story(shrunk);
+  files.story = formatted("# {} is violated\n\n{}",
+                          markdown(shrunk.outcome.violations.front().property), excuse);
+  return {std::move(files), std::string(report_begins) + excuse};
+}
+
 ResultCell size_cell(const ScheduleSize& size) {
   return object_cell({{"faults", size.faults},
                       {"operations", size.operations},
@@ -149,9 +167,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
              outcome.violations.front().property + "\n");
     return ExitCode::diverged;
   }
-  const ShrunkFiles files = shrunk_files(shrunk, path_stem);
-  const PageRun full_run = page_run_of(given, path);
-  const std::string page = run_page({&full_run, &files.page}, invocation());
+  const auto [files, page] = files_and_page(shrunk, given, path, path_stem);
   try {
     write_files(output_files(path_stem, out, property, files, page), {path});
   } catch (const OutputError&) {
@@ -162,7 +178,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   if (format_of(arguments) == Format::text && !print(files.scenario + "\n"))
     return ExitCode::io_error;
   return show_result(shrink_result(shrunk, files.id, path_stem, consent_arguments(arguments)),
-                     arguments, *interrupted() != 0 ? ExitCode::interrupted : ExitCode::held);
+                     arguments, is_interrupted() ? ExitCode::interrupted : ExitCode::held);
 }
 
 }  // namespace

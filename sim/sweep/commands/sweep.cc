@@ -115,7 +115,6 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
       inputs_of(command, loaded.plan));
   catch_interrupts();
   WorkerPool pool(jobs_or_default(command.jobs, loaded.scenarios));
-  const UnsavedResults unsaved;
   const auto [part, uncounted_failures] =
       record_with_progress(command, loaded, corpus, command_line, pool, directory);
   for (const SweepRow& row : uncounted_failures) {
@@ -124,7 +123,7 @@ ExitCode execute(const SweepCommand& command, const std::string& command_line) {
                        command.consent_flags));
   }
   if (const std::optional<ExampleRun>& first = part.totals.first_diverged;
-      first && *interrupted() == 0) {
+      first && !is_interrupted()) {
     complain(programs().why_not_deterministic(
         loaded.scenario(first->run % loaded.plan.cells.size(), first->seed)));
   }

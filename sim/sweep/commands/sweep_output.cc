@@ -129,6 +129,11 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     // Unless the run was shrunk, its story begins with the sentence above.
     for (std::size_t i = kind.shrunk_schedule.empty() ? 1 : 0; i < kind.story.size(); ++i)
       add_line("    " + kind.story[i]);
+    if (kind.is_recording_interrupted) {
+      add_line("  not recorded yet; --resume records it, and this command repeats the run:");
+      add_verbatim_line(run_command(cell, kind.first.seed) + consent_flags);
+      continue;
+    }
     const std::string folder = formatted("{}/{}", result_path, failure_folder(kind));
     if (const std::string log = program_log_in(folder); !log.empty())
       add_verbatim_line("log: " + visible(log));

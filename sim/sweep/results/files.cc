@@ -24,22 +24,22 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
     const Interval interval = failure_probability(kind.runs, result.sum().conclusive_runs());
-    rows.push_back(
-        {{"id", kind.id},
-         {"property", kind.property},
-         {"code", kind.first.code},
-         {"how", kind.fault_kinds},
-         {"runs", kind.runs},
-         {"at_least", percent(interval.low, Bound::lower)},
-         {"at_most", percent(interval.high, Bound::upper)},
-         {"first_seed", kind.first.seed},
-         {"cell", kind.cell + 1},
-         {"sentence", kind.first.sentence},
-         {"shrunk", kind.shrunk_schedule},
-         {"joined_ids", json_cell(to_json(kind.joined_ids))},
-         {"replay_command", run_command(cell, kind.first.seed)},
-         {"directory", rows.size() < result.totals().recorded_kind_count() ? failure_folder(kind)
-                                                                           : ResultCell()}});
+    const bool is_recorded =
+        rows.size() < result.totals().recorded_kind_count() && !kind.is_recording_interrupted;
+    rows.push_back({{"id", kind.id},
+                    {"property", kind.property},
+                    {"code", kind.first.code},
+                    {"how", kind.fault_kinds},
+                    {"runs", kind.runs},
+                    {"at_least", percent(interval.low, Bound::lower)},
+                    {"at_most", percent(interval.high, Bound::upper)},
+                    {"first_seed", kind.first.seed},
+                    {"cell", kind.cell + 1},
+                    {"sentence", kind.first.sentence},
+                    {"shrunk", kind.shrunk_schedule},
+                    {"joined_ids", json_cell(to_json(kind.joined_ids))},
+                    {"replay_command", run_command(cell, kind.first.seed)},
+                    {"directory", is_recorded ? failure_folder(kind) : ResultCell()}});
   }
   return rows;
 }
@@ -66,8 +66,9 @@ std::string failures_md(const SweepResult& result) {
                       markdown(kind.first.sentence));
     if (!kind.shrunk_schedule.empty())
       text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk_schedule));
-    text += formatted("```\n{}\n```\n\nRecorded in `{}/violation.md`.\n",
-                      run_command(cell, kind.first.seed), failure_folder(kind));
+    text += formatted("```\n{}\n```\n", run_command(cell, kind.first.seed));
+    if (!kind.is_recording_interrupted)
+      text += formatted("\nRecorded in `{}/violation.md`.\n", failure_folder(kind));
   }
   return text;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <span>
 
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
@@ -23,6 +24,23 @@ ShrinkBudget shrink_budget(const Scenario& failing, const SweepRecordOptions& op
               usual_shrink_work * (failing.all_have(Ability::quick_runs) ? 1 : slow_run_factor)};
 }
 
+// Writes a shrunk run into the folder of its failure. If Ctrl-C leaves no time for the rerun that
+// tells its story, the folder keeps the story of the whole run.
+void write_shrunk(FailureKind& kind, const ShrinkResult& shrunk, const PageRun& whole_run,
+                  const ResultDirectory& directory) {
+  const std::string folder = failure_folder(kind) + "/";
+  try {
+    const GracePeriod grace;
+    // A relative path keeps the files identical across directories and shards.
+    const auto story = record_shrunk(shrunk, whole_run, directory, folder, ".");
+    if (!shrunk.scenario.all_have(Ability::visible_steps)) kind.story = story;
+  } catch (const Cancelled&) {
+    const ShrunkFiles files = shrunk_files_without_story(shrunk);
+    directory.write(folder + "shrunk.json", files.scenario);
+    directory.write(folder + "shrunk.repro.json", files.repro);
+  }
+}
+
 // Shrinks a failure and writes the result into its folder. `failing` is `user_scenario` with
 // the seed and the random faults of the run.
 void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scenario& failing,
@@ -31,12 +49,9 @@ void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scen
   const ShrinkResult shrunk =
       shrink(failing, recorded.outcome,
              {.budget = shrink_budget(failing, options), .user_scenario = &user_scenario}, pool);
-  if (!shrunk.reproduced) return;
-  const std::string folder = failure_folder(kind) + "/";
-  // A relative path keeps the files identical across directories and shards.
-  const auto story = record_shrunk(shrunk, recorded.page, directory, folder, ".");
-  if (!failing.all_have(Ability::visible_steps)) kind.story = story;
-  kind.shrunk_schedule = schedule_text(shrunk);
+  if (!shrunk.reproduced && shrunk.is_complete()) return;
+  if (shrunk.reproduced) write_shrunk(kind, shrunk, recorded.page, directory);
+  kind.shrunk_schedule = shrunk.reproduced ? schedule_text(shrunk) : "that of the whole run";
   if (!shrunk.is_complete()) {
     kind.shrunk_schedule +=
         formatted(" ({}{})", to_text(shrunk.ended),
@@ -46,30 +61,46 @@ void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scen
     kind.signature = shrunk_signature(shrunk.scenario, shrunk.outcome);
 }
 
-// Repeats and records the first run of each distinct failure.
-void write_failures(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
-                    const std::string& manifest, WorkerPool& pool,
-                    const ResultDirectory& directory) {
-  SweepTotals& totals = part.totals;
-  for (std::size_t i = 0; i < totals.recorded_kind_count(); ++i) {
-    FailureKind& kind = totals.kinds[i];
-    const Scenario failing = loaded.scenario(kind.cell, kind.first.seed);
-    const std::string folder = failure_folder(kind) + "/";
-    const RecordedRun recorded = record_run(
-        failing, {.recording = {part.plan.trace, part.plan.trace_cap}, .is_violated = true},
-        directory, folder);
-    directory.write(folder + "manifest.json", manifest);
+struct FailingSeed {
+  Scenario scenario;  // This has the seed and the random faults of the run.
+  RecordedRun recorded;
+};
+
+// Repeats the first run of a failure into its folder. Returns nothing if Ctrl-C leaves no time.
+std::optional<FailingSeed> record_failure(const LoadedPlan& loaded, const FailureKind& kind,
+                                          const ResultDirectory& directory) try {
+  const GracePeriod grace;
+  Scenario scenario = loaded.scenario(kind.cell, kind.first.seed);
+  RecordedRun recorded = record_run(
+      scenario, {.recording = {loaded.plan.trace, loaded.plan.trace_cap}, .is_violated = true},
+      directory, failure_folder(kind) + "/");
+  return FailingSeed{std::move(scenario), std::move(recorded)};
+} catch (const Cancelled&) {
+  std::filesystem::remove_all(directory.place(failure_folder(kind)));
+  return std::nullopt;
+}
+
+// Records and shrinks each distinct failure.
+void write_failures(const LoadedPlan& loaded, SweepTotals& totals,
+                    const SweepRecordOptions& options, const std::string& manifest,
+                    WorkerPool& pool, const ResultDirectory& directory) {
+  for (FailureKind& kind : std::span(totals.kinds).first(totals.recorded_kind_count())) {
+    const std::optional<FailingSeed> failing = record_failure(loaded, kind, directory);
+    kind.is_recording_interrupted = !failing;
+    if (!failing) continue;
+    const auto& [scenario, recorded] = *failing;
+    directory.write(failure_folder(kind) + "/manifest.json", manifest);
     // The recorded run must reproduce the failure that the sweep counted.
     const bool is_reproduced = recorded.outcome.verdict == Verdict::violated &&
                                !recorded.diverged &&
-                               failure_id(cause_of(failing, recorded.outcome)) == kind.id;
-    if (recorded.story && !failing.all_have(Ability::visible_steps))
+                               failure_id(cause_of(scenario, recorded.outcome)) == kind.id;
+    if (recorded.story && !scenario.all_have(Ability::visible_steps))
       kind.story = in_short(*recorded.story);
     if (!is_reproduced) totals.note_divergence(kind.first);
-    if (is_reproduced && options.shrink_milliseconds != 0U && !is_cancelled()) {
-      shrink_failure(kind, loaded.scenarios[kind.cell], failing, recorded, options, pool,
+    const bool is_shrinking_off = options.shrink_milliseconds == 0U;
+    if (is_reproduced && !is_shrinking_off && !is_cancelled())
+      shrink_failure(kind, loaded.scenarios[kind.cell], scenario, recorded, options, pool,
                      directory);
-    }
   }
 }
 
@@ -87,9 +118,8 @@ SweepPart new_part(const LoadedPlan& loaded, const Shard& shard) {
 
 // Replays the corpus. An entry with real servers takes their configuration from a swept file, so
 // its result names that file for the command that repeats it.
-std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const SweepPlan& plan,
-                                               const volatile int* interrupted) {
-  std::vector<CorpusCase> cases = replay_corpus(corpus, interrupted);
+std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const SweepPlan& plan) {
+  std::vector<CorpusCase> cases = replay_corpus(corpus);
   for (const Corpus::Entry& entry : corpus.entries) {
     const auto replayed = std::ranges::find(cases, entry.file, &CorpusCase::file);
     if (replayed == cases.end() || !entry.repro.scenario.any_has(Ability::configuration_files))
@@ -101,12 +131,18 @@ std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const Sweep
 }
 
 // Writes and commits the result. Returns the part with the shrunk schedules and any divergences.
-SweepPart write_result(const LoadedPlan& loaded, const SweepPart& part,
-                       const SweepRecordOptions& options, const std::string& manifest,
-                       WorkerPool& pool, ResultDirectory& directory) {
+SweepPart write_result(const LoadedPlan& loaded, SweepPart part, const SweepRecordOptions& options,
+                       const std::string& manifest, WorkerPool& pool, ResultDirectory& directory) {
   // Work on a copy, because a checkpoint must not include the results of write_failures().
   SweepPart final_part = part;
-  write_failures(loaded, final_part, options, manifest, pool, directory);
+  write_failures(loaded, final_part.totals, options, manifest, pool, directory);
+  const UnsavedResults unsaved;
+  if (is_cancelled()) {
+    // All runs may be done, but --resume still has the corpus or the failures to finish.
+    part.ended = final_part.ended = SweepEnd::interrupted;
+    part.complete = final_part.complete = false;
+    directory.replace(part_file, part_json(part));
+  }
   if (!options.shard) {
     final_part.totals.join_kinds_by_signature();
     for (const FailureKind& kind : final_part.totals.kinds) {
@@ -138,8 +174,7 @@ RecordedSweep record_sweep(const LoadedPlan& loaded, const Corpus& corpus,
       checkpoint ? checkpoint->part : new_part(loaded, options.shard.value_or(Shard{}));
   SweepLog sweep_log(directory, part, checkpoint);
   try {
-    if (part.shard.index == 1)
-      part.corpus = replay_corpus_of_sweep(corpus, loaded.plan, interrupted());
+    if (part.shard.index == 1) part.corpus = replay_corpus_of_sweep(corpus, loaded.plan);
     std::vector<SweepRow> uncounted = run_sweep(loaded, options.engine, pool, part, sweep_log);
     sweep_log.close();
     const std::string manifest = manifest_json(options.command_line, wall_milliseconds() - begun);

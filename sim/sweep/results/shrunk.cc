@@ -120,11 +120,16 @@ std::string schedule_text(const ShrinkResult& shrunk) {
   return text.empty() ? empty_schedule_text(shrunk) : text;
 }
 
-ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_stem) {
+ShrunkFiles shrunk_files_without_story(const ShrinkResult& shrunk) {
   ShrunkFiles files;
   files.scenario = minimal_json(shrunk.scenario, shrunk_file_comments(shrunk));
   files.repro = repro_json(shrunk.scenario, shrunk.outcome);
   files.id = failure_id(cause_of(shrunk.scenario, shrunk.outcome));
+  return files;
+}
+
+ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_stem) {
+  ShrunkFiles files = shrunk_files_without_story(shrunk);
   Recording recording(RecordingOptions{});
   StoryBuilder story_builder(shrunk.scenario);
   RecorderPair both(recording, story_builder);

@@ -25,6 +25,8 @@ struct ShrunkFiles {
 // Runs the shrunk scenario again to build its files. `path_stem` is their path without extensions,
 // such as results/latest/shrunk. The commands in the story refer to it.
 ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_stem);
+// Fills in only the scenario, the repro and the id, which need no rerun.
+ShrunkFiles shrunk_files_without_story(const ShrinkResult& shrunk);
 
 // Writes shrunk.json and shrunk.repro.json beside the failure below `prefix` (empty, or a folder
 // ending in "/"), and puts the shrunk story into violation.md and both runs into report.html.

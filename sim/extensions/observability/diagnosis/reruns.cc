@@ -100,7 +100,7 @@ class Pairs {
     pool_.run_all(2 * (results_.size() - done), [&](std::size_t i) {
       SymptomCollector collector(experiment_.with_fault, interval_);
       const std::size_t pair = done + i / 2;
-      experiment_.rerun(pair, /*has_fault=*/i % 2 == 0, collector, nullptr);
+      experiment_.rerun(pair, /*has_fault=*/i % 2 == 0, collector);
       results_[pair][i % 2] = measure(collector.telemetry());
     });
     return results_;

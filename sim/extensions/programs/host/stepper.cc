@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "sim/base/cancellation.h"
 #include "sim/base/escape.h"
 #include "sim/base/work_meter.h"
 #include "sim/extensions/programs/cannot_start.h"
@@ -201,6 +202,7 @@ void Stepper::answer(std::string_view bytes) {
 
 ControlQuestion Stepper::next_question() {
   count_work(work_of::system_call);
+  throw_if_cancelled();
   child_->read_until(control_.get(), output_);
   ControlQuestion question{};
   const iovec parts[] = {{&question, sizeof question}, {buffer_.data(), buffer_.size()}};
