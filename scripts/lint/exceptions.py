@@ -32,7 +32,6 @@ ALLOWED = {
     ("thread", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
     ("mutable static", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
     ("dependencies", "sim/base/assert.cc"): "<cxxabi.h>, for readable names of exceptions",
-    ("clock", "sim/extensions/programs/child.cc"): "how long a program may take to answer",
     ("environment", "sim/extensions/programs/child.cc"): "the variables that a program gets",
     ("global", "sim/extensions/programs/consent.cc"): "who allows programs, which no run reads",
     ("mutable static", "sim/extensions/programs/consent.cc"): "the consent of a test, as above",
@@ -50,7 +49,8 @@ ALLOWED = {
         "the executables of commands, which all runs share",
     ("mutable static", "sim/extensions/programs/host/guest.cc"):
         "the executables of commands, as above",
-    ("file", "sim/extensions/programs/child.cc"): "lists the processes of a slow server",
+    ("dependencies", "sim/extensions/programs/answer_timer.cc"): "asks for the group of a process",
+    ("file", "sim/extensions/programs/answer_timer.cc"): "looks at the processes of a slow program",
     ("file", "sim/extensions/programs/host/real_files.cc"): "decides which files a server sees",
     ("file", "sim/extensions/programs/host/software.cc"): "tells programs from data",
     ("thread", "sim/extensions/programs/host/software.cc"): "its answers, which all runs share",

@@ -10,7 +10,7 @@ COMMANDS = re.compile(r"unity_commands_cxx|ballast_(histories|proxies)_cold\.dir
 ALLOWED = {
     "searches": r"std::(chrono|thread|locale)::.*",  # jobs, their number and their time limit
     # The start and the timeout of a program, and the search for its executable.
-    "extensions_programs": r"getenv|clock_gettime|std::(chrono|locale)::.*",
+    "extensions_programs": r"getenv|std::locale::.*",
     "extensions_programs_host": r"getenv|std::locale::.*",
     "extensions_programs_maelstrom": r"std::locale::.*",
     "extensions_programs_servers": r"std::locale::.*",

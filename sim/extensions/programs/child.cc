@@ -11,11 +11,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <cstdlib>
 #include <cstring>
-#include <ctime>
-#include <filesystem>
 #include <optional>
 #include <span>
 #include <system_error>
@@ -24,6 +21,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/sentence.h"
 #include "sim/base/text.h"
+#include "sim/extensions/programs/answer_timer.h"
 #include "sim/extensions/programs/cannot_start.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/last_words.h"
@@ -113,39 +111,12 @@ bool read_pipe(int pipe, std::string& out) {
   return count > 0 || (count < 0 && errno == EINTR);
 }
 
-// Measures real time from its first use, so that a prompt answer costs no clock reading.
-class Deadline {
- public:
-  explicit Deadline(Duration span) : span_(span.ns) {}
-  bool has_passed() {
-    const auto now = std::chrono::steady_clock::now();
-    if (end_ == decltype(end_){}) end_ = now + span_;
-    return now >= end_;
-  }
-
- private:
-  std::chrono::nanoseconds span_;
-  std::chrono::steady_clock::time_point end_;
-};
-
-Duration cpu_time(int process) {
-  clockid_t clock{};
-  timespec time{};
-  if (clock_getcpuclockid(process, &clock) == 0) clock_gettime(clock, &time);
-  return {std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec};
-}
-
-// A server may compute in any process of its group, while the script that has started it waits.
-Duration cpu_time_with_group(int program, int group) {
-  Duration sum = cpu_time(program);
-  std::error_code error;
-  for (std::filesystem::directory_iterator each("/proc", error), end; !error && each != end;
-       each.increment(error)) {
-    const auto process =
-        static_cast<int>(std::strtol(each->path().filename().c_str(), nullptr, 10));
-    if (process > 0 && process != program && getpgid(process) == group) sum += cpu_time(process);
-  }
-  return sum;
+ProgramError timeout_error(AnswerTimer::Expiry expiry, Duration timeout) {
+  if (expiry == AnswerTimer::Expiry::slept)
+    return {.rule = program_sleeps, .detail = " for " + to_text(timeout), .timed_out = true};
+  return {.rule = {"no_answer", "the program has not answered"},
+          .detail = " within " + to_text(timeout) + " of CPU time",
+          .timed_out = true};
 }
 
 }  // namespace
@@ -294,16 +265,21 @@ std::string Child::take_log(bool remembers) {
   return std::exchange(log_, {});
 }
 
+// Once a program has closed its output, its end is near.
+int Child::poll_milliseconds() const {
+  return stdout_.get() < 0 ? 1 : AnswerTimer::poll_milliseconds;
+}
+
 std::string_view Child::read_line() {
   output_.erase(0, consumed_);
   consumed_ = 0;
-  Deadline deadline(timeout_);
+  AnswerTimer timer(timeout_, program_, guard_);
   std::size_t end = output_.find('\n');
   while (end == std::string::npos) {
     std::array<pollfd, 3> pipes{
         {{stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}, {stdin_.get(), POLLOUT, 0}}};
     // A descendant may hold the pipes of a dead program open, hence the short wait.
-    poll(pipes.data(), written_ < input_.size() ? 3 : 2, stdout_.get() < 0 ? 1 : 50);
+    poll(pipes.data(), written_ < input_.size() ? 3 : 2, poll_milliseconds());
     if (pipes[2].revents != 0) flush();
     if (pipes[1].revents != 0) read_log();
     const std::size_t searched = output_.size();
@@ -315,13 +291,17 @@ std::string_view Child::read_line() {
     throw_if_cancelled();
     if (output_.size() > longest_line)
       throw ProgramError{{"too_much_output", "the program wrote a line of over 64 MiB"}};
-    if (!deadline.has_passed()) continue;
-    throw ProgramError{{"no_answer", "the program has not answered"},
-                       " for " + to_text(timeout_) + " of real time",
-                       output_.empty() ? "; it hangs, or does not flush its standard output"
-                                       : "; its output lacks the newline: " + excerpt(output_),
-                       {},
-                       /*timed_out=*/true};
+    const std::optional<AnswerTimer::Expiry> expiry = timer.poll();
+    if (!expiry) continue;
+    ProgramError error = timeout_error(*expiry, timeout_);
+    if (!output_.empty()) {
+      error.evidence = "; its output lacks the newline: " + excerpt(output_);
+    } else if (*expiry == AnswerTimer::Expiry::slept) {
+      error.evidence = "; it hangs, or does not flush its standard output";
+    } else {
+      error.evidence = "; it loops for ever, or needs a longer \"timeout\"";
+    }
+    throw error;
   }
   consumed_ = end + 1;
   return std::string_view(output_).substr(0, end);
@@ -329,33 +309,19 @@ std::string_view Child::read_line() {
 
 void Child::read_until(int done, std::string& output) {
   if (++waits_ == 0) reap_forks();
-  // On a busy machine, a program that computes gets its time in several rounds.
-  std::optional<Duration> before;  // Reading this is expensive, so only a slow answer does.
-  Deadline slow(timeout_ / 100);
-  Duration used;
-  for (Deadline deadline(timeout_); output.size() <= longest_line;) {
-    if (deadline.has_passed()) {
-      const Duration earlier =
-          std::exchange(used, cpu_time_with_group(program_, guard_) - before.value_or(Duration{}));
-      if (used >= timeout_ || used.ns - earlier.ns < timeout_.ns / 100) break;
-      deadline = Deadline(std::max(timeout_ - used, Duration{timeout_.ns / 4}));
-    }
+  for (AnswerTimer timer(timeout_, program_, guard_); output.size() <= longest_line;) {
     // poll() looks at `done` first, and so sees all output that came before it.
     std::array<pollfd, 3> pipes{
         {{done, POLLIN, 0}, {stdout_.get(), POLLIN, 0}, {stderr_.get(), POLLIN, 0}}};
-    const int ready = poll(pipes.data(), pipes.size(), stdout_.get() < 0 ? 1 : 50);
+    const int ready = poll(pipes.data(), pipes.size(), poll_milliseconds());
     if (ready == 1 && pipes[0].revents != 0) return;
-    if (!before && slow.has_passed()) before = cpu_time_with_group(program_, guard_);
     if (pipes[1].revents != 0 && !read_pipe(stdout_.get(), output)) stdout_.reset();
     if (pipes[2].revents != 0) read_log();
     if (ready == 0) throw_if_ended();
     throw_if_cancelled();
+    if (const auto expiry = timer.poll()) throw timeout_error(*expiry, timeout_);
   }
-  if (output.size() > longest_line)
-    throw ProgramError{{"too_much_output", "the program wrote over 64 MiB at once"}};
-  throw ProgramError{.rule = {"no_answer", "the program has not answered"},
-                     .detail = " for " + to_text(timeout_) + " of real time",
-                     .timed_out = true};
+  throw ProgramError{{"too_much_output", "the program wrote over 64 MiB at once"}};
 }
 
 void Child::await_end() try {

@@ -38,6 +38,9 @@ struct ProgramError {
 };
 
 constexpr StepRule program_ended{"program_ended", "the program ended"};
+// The program may be waiting for something outside it that a busy machine holds up. So this rule
+// accuses nobody, and its run is inconclusive.
+constexpr StepRule program_sleeps{"program_sleeps", "the program has slept without answering"};
 
 // Shortens a program's text, and makes it safe for a sentence.
 std::string excerpt(std::string_view text);
@@ -51,7 +54,7 @@ inline constexpr std::string_view usual_environment[] = {"PATH", "HOME",   "TMPD
 struct Launch {
   std::string command;
   std::string directory = ".";
-  Duration timeout{5'000'000'000};  // the real time that one answer may take
+  Duration timeout{5'000'000'000};  // See answer_timer.h.
   std::string protocol = "ballast";
   std::string options = "{}";                 // JSON, for `hello`
   std::vector<std::string> environment = {};  // names of variables, besides usual_environment
@@ -96,7 +99,7 @@ struct ChildOptions {
 };
 
 // The child and its descendants die with this object, or with the simulator, however that ends.
-// The constructor and read_line() throw ProgramError.
+// The constructor and read_line() throw ProgramError, and every wait may throw Cancelled.
 class Child {
  public:
   static constexpr int first_inherited = 100;
@@ -130,6 +133,7 @@ class Child {
 
  private:
   static void open_pipe(Descriptor& reading, Descriptor& writing);
+  int poll_milliseconds() const;
   void flush();
   void read_log();
   void throw_if_ended() const;

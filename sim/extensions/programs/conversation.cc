@@ -126,7 +126,7 @@ void Conversation::repeat(Channel& channel, std::string_view event, std::string_
     expect_same(event, to_json(traffic.orders), to_json(orders));
 }
 
-// A busy machine can make a correct program miss its deadline, so a hang must happen twice.
+// Somebody may have stopped a correct program for a while, so a hang must happen twice.
 std::string_view Conversation::ask_patiently(std::string_view event,
                                              const std::optional<SocketInput>& input) {
   try {

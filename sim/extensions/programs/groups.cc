@@ -444,7 +444,8 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           "clocks, randomness and files. A Maelstrom node always does.",
                           "false"),
       FieldInfo::optional("timeout", type_info<Duration>(answer_timeouts),
-                          "The real time that one answer of the program may take.",
+                          "The CPU time that one answer of the program may take. If the program "
+                          "sleeps for this long instead, the run is inconclusive.",
                           to_json(usual.timeout)),
       FieldInfo::optional("check_determinism", type_info<bool>(),
                           "Whether a second process of the program must give the same answers.",

@@ -327,7 +327,8 @@ class ProgramNode final : public Process {
         report_.warnings.insert(Note("quit_after_stop",
                                      R"(a program must answer "stop" and all later events; to end )"
                                      R"(the node, it returns the effect {"do": "exit"})"));
-      const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered;
+      const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered ||
+                                    error.rule == program_sleeps;
       context.effects->broken_rule = {error.rule, error.detail, error.evidence, error.quote,
                                       is_wrong_setting};
     }

@@ -59,7 +59,7 @@ class Explanations(Case):
         commands = "./absent", "./service.py", "service.py", " ", "sh 'a", "true", "cat /dev/zero"
         for group, code, fields in [
                 *(({"program": command}, "program_failed", {}) for command in commands),
-                ({"program": "sleep 9", "timeout": "1ms"}, "program_failed", {}),
+                ({"program": "sleep 99", "timeout": "100ms"}, "program_failed", {}),
                 ({"program": ["sh"]}, "wrong_value", {}),
                 ({"program": "true", "directory": "absent"}, "cannot_read", {}),
                 ({"program": "true", "algorithm": "raft"}, "conflict", {}),

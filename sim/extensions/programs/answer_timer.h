@@ -1,0 +1,42 @@
+// Decides when to stop waiting for a program, in a way that does not depend on the machine's load.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "sim/base/time.h"
+
+namespace ballast::external {
+
+// A program that does not answer either computes, or sleeps, or waits for its turn at a CPU or a
+// disk. Only the first two are its own doing, so the timer counts only these, each up to the
+// timeout. Beside twelve busy loops, a program that needs a second of CPU time may thus take a
+// minute.
+//
+// The timer covers all processes of the program's group, because a script may sleep while its child
+// computes. The program sleeps while all their threads do.
+class AnswerTimer {
+ public:
+  enum class Expiry : std::uint8_t { computed, slept };
+
+  // The caller waits for at most this long between two calls of poll().
+  static constexpr int poll_milliseconds = 50;
+
+  // `program` is a process id, and `group` the id of a process group. Reads no clock, so a prompt
+  // answer costs nothing.
+  AnswerTimer(Duration timeout, int program, int group)
+      : timeout_(timeout), program_(program), group_(group) {}
+
+  // Returns what the program has done for the whole timeout, or nothing if the wait goes on.
+  std::optional<Expiry> poll();
+
+ private:
+  Duration timeout_;
+  int program_;
+  int group_;
+  std::optional<std::uint64_t> last_sample_at_;  // This is a value of wall_milliseconds().
+  std::optional<Duration> first_cpu_time_;
+  Duration time_asleep_;
+};
+
+}  // namespace ballast::external
