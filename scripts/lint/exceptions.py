@@ -30,6 +30,8 @@ ALLOWED = {
     ("thread", "sim/kernel/handler_watch.h"):
         "tells the watchdog which handler is running; no world reads it",
     ("thread", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
+    ("dependencies", "sim/kernel/handler_watch.h"): "the CPU clock of a thread, for the watchdog",
+    ("dependencies", "sim/kernel/handler_watch.cc"): "the CPU clock of a thread, as above",
     ("mutable static", "sim/kernel/handler_watch.cc"): "the list of worlds to watch, as above",
     ("dependencies", "sim/base/assert.cc"): "<cxxabi.h>, for readable names of exceptions",
     ("environment", "sim/extensions/programs/child.cc"): "the variables that a program gets",

@@ -17,7 +17,7 @@ ALLOWED = {
     "ballast_programs_cold": r"getenv|std::locale::.*",  # the user's consent, and paths
     "ballast_observability_cold": r"std::locale::.*",  # paths
     "output": r"gmtime_r|std::(chrono|locale)::.*",  # the manifest, and file streams
-    "run": r"std::thread::.*",  # the watchdog
+    "run": r"std::thread::.*|clock_gettime",  # the watchdog
 }
 
 LIBM = ("log log2 log10 log1p exp exp2 expm1 pow sin cos sincos tan asin acos atan atan2 sinh cosh "

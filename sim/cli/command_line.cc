@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <exception>
 #include <new>
+#include <utility>
 
 #include "sim/base/cancellation.h"
 #include "sim/base/json_writer.h"
@@ -34,8 +35,10 @@ namespace {
   std::_Exit(static_cast<int>(code));
 }
 
-// Names a handler after 5 s. After a minute the handler counts as endless, which is a violation.
-void report_stuck_handler(const StuckHandler& stuck) {
+// A handler that has computed for a minute counts as endless, which is a violation. One that
+// sleeps, or gets no CPU, is given up much later and accused of nothing.
+void report_stuck_handler(StuckHandler& stuck) {
+  using namespace literals;
   // A handler cannot be cancelled. The command first gets the time to save what it can without this
   // one.
   if (is_interrupted(/*milliseconds_ago=*/2 * GracePeriod::milliseconds) &&
@@ -43,13 +46,19 @@ void report_stuck_handler(const StuckHandler& stuck) {
     end_program("ballast: interrupted in " + stuck.description() + ", which does not return\n",
                 ExitCode::interrupted);
   }
-  if (stuck.seconds == 5) {
-    complain("ballast: " + stuck.description() +
-             " has not returned for 5 s; Ctrl-C ends the program\n");
-  }
-  if (stuck.seconds == 60) {
-    end_program("VIOLATED  " + stuck.description() + " has not returned for 60 s\n",
+  if (stuck.cpu_time >= 60_s) {
+    end_program("VIOLATED  " + stuck.description() + " has not returned within 60 s of CPU time\n",
                 ExitCode::violated);
+  }
+  if (stuck.real_time >= 600_s) {
+    end_program("INCONCLUSIVE  " + stuck.description() +
+                    " has not returned for 10 minutes; it waits for something, or gets no CPU\n",
+                ExitCode::inconclusive);
+  }
+  const bool has_computed = stuck.cpu_time >= 5_s;
+  if ((has_computed || stuck.real_time >= 60_s) && !std::exchange(stuck.is_announced, true)) {
+    complain(formatted("ballast: {} has not returned {}; Ctrl-C ends the program\n",
+                       stuck.description(), has_computed ? "within 5 s of CPU time" : "for 60 s"));
   }
 }
 

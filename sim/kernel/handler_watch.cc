@@ -1,5 +1,7 @@
 #include "sim/kernel/handler_watch.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <mutex>
 
@@ -9,6 +11,7 @@ namespace {
 struct Watched {
   std::mutex mutex;
   std::vector<const HandlerWatch*> all;
+  std::uint64_t last_world_number = 0;
 };
 
 // Never destroyed, because threads may outlive main().
@@ -22,8 +25,12 @@ Watched& watched() {
 void HandlerWatch::watch(const World& world) {
   Watched& known = watched();
   const std::scoped_lock lock(known.mutex);
-  if (world_ == nullptr) known.all.push_back(this);
+  if (world_ == nullptr) {
+    known.all.push_back(this);
+    world_number_ = ++known.last_world_number;
+  }
   world_ = &world;
+  pthread_getcpuclockid(pthread_self(), &cpu_clock_);
 }
 
 HandlerWatch::~HandlerWatch() {
@@ -40,7 +47,8 @@ std::vector<RunningHandler> HandlerWatch::running() {
   for (const HandlerWatch* watch : known.all) {
     const NodeId node{watch->node_.load(std::memory_order_relaxed)};
     const EventId event{watch->event_.load(std::memory_order_relaxed)};
-    if (node) found.push_back({watch->world_, node, event});
+    if (node)
+      found.push_back({watch->world_, watch->world_number_, node, event, watch->cpu_clock_});
   }
   return found;
 }

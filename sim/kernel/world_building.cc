@@ -38,6 +38,7 @@ void World::reseed(std::uint64_t seed) {
 }
 
 void World::observe(Observer* observer) {
+  handler_watch_.watch(*this);  // A copy of a world is not booted again.
   attached_.observer = observer;
   attached_.world = this;
   attached_.wanted = observer == nullptr ? 0 : observer->wants();

@@ -1,8 +1,11 @@
 #include "sim/run/watchdog.h"
 
+#include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "sim/base/text.h"
@@ -11,30 +14,39 @@
 namespace ballast {
 namespace {
 
-// The running time of a handler is counted in polls, so it is accurate to a quarter of a second.
-constexpr int polls_per_second = 4;
+using namespace literals;
 
-// A handler, and the number of consecutive polls that found it running.
+// Real time is counted in polls, so the time for which the whole process is stopped does not count.
+constexpr Duration poll_interval = 250_ms;
+
+// Returns 0 if the thread has ended.
+Duration cpu_time_of(const RunningHandler& handler) {
+  timespec time{};
+  clock_gettime(handler.cpu_clock, &time);
+  return 1_s * time.tv_sec + Duration{time.tv_nsec};
+}
+
 struct WatchedHandler {
-  RunningHandler handler;
-  int polls = 0;
+  StuckHandler stuck;
+  Duration first_cpu_time;
 };
 
-void poll_forever(void (*report)(const StuckHandler&)) {
+void poll_forever(void (*report)(StuckHandler&)) {
   std::vector<WatchedHandler> running;
   for (;;) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(1000 / polls_per_second));
-    std::vector<WatchedHandler> still_running;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(poll_interval.ns));
+    const std::vector<WatchedHandler> before = std::exchange(running, {});
     for (const RunningHandler& handler : HandlerWatch::running()) {
-      still_running.push_back({handler, 1});
-      for (const WatchedHandler& before : running) {
-        if (before.handler == handler) still_running.back().polls = before.polls + 1;
+      const auto known = std::ranges::find_if(
+          before, [&](const WatchedHandler& each) { return each.stuck.handler == handler; });
+      if (known == before.end()) {
+        running.push_back({{handler, {}, {}}, cpu_time_of(handler)});
+        continue;
       }
-    }
-    running = std::move(still_running);
-    for (const WatchedHandler& watched : running) {
-      if (watched.polls % polls_per_second != 0) continue;
-      report({watched.handler, watched.polls / polls_per_second});
+      StuckHandler& stuck = running.emplace_back(*known).stuck;
+      stuck.cpu_time = cpu_time_of(handler) - known->first_cpu_time;
+      stuck.real_time += poll_interval;
+      if (stuck.real_time >= 1_s) report(stuck);
     }
   }
 }
@@ -48,7 +60,7 @@ std::string StuckHandler::description() const {
          to_text(world.now()) + " (seed " + std::to_string(world.seed()) + ")";
 }
 
-void watch_for_endless_handlers(void (*report)(const StuckHandler&)) {
+void watch_for_endless_handlers(void (*report)(StuckHandler&)) {
   std::thread(poll_forever, report).detach();
 }
 
