@@ -7,6 +7,7 @@ ALLOWED = {
     ("thread_local", "sim/base/assert.cc"):
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",
     ("thread_local", "sim/base/cancellation.cc"): "ends a run, and never changes one that goes on",
+    ("global", "sim/base/work_meter.cc"): "the count of work, which no run reads",
     ("thread_local", "sim/base/work_meter.cc"): "the budget of a search, which no run reads",
     ("thread", "sim/base/cancellation.h"): "a signal handler asks all worlds to poll more often",
     ("global", "sim/base/cancellation.h"): "that request, which changes no run that goes on",

@@ -1,5 +1,6 @@
-// What programs cost, in the units of sim/base/work_meter.h. The figures are those of Python nodes
-// and of the starters of real servers; results/speed.md compares them with the CPU time.
+// What programs cost, in the units of sim/base/work_meter.h. The figures fit nodes in Python, and
+// the starters of real servers. What a program computes cannot be counted, so one server may well
+// cost several times as much as another for the same count.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +15,8 @@ constexpr std::uint64_t process = 20'000;
 constexpr std::uint64_t answer = 40;
 // A hosted program makes a system call that the simulator must serve.
 constexpr std::uint64_t system_call = 20;
+// A real server takes longer to load than a node does, and does more between two calls.
+constexpr std::uint64_t server_factor = 4;
 // A program does not answer within its timeout.
 constexpr std::uint64_t silence(Duration timeout) {
   return static_cast<std::uint64_t>(timeout.ns / 1000);

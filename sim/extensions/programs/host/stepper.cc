@@ -70,7 +70,6 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
       real_files_(real_files),
       sockets_(sockets),
       why_no_host_(why_host_cannot_run()) {
-  count_work(work_of::process);
   int ends[2];
   require_success(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
   control_.reset(ends[0]);
@@ -81,6 +80,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
   now_.input = pipe.st_ino;
   now_.seed = seed;
   now_.is_server = !launch.server.empty();
+  count(work_of::process);
   setup.host_name.copy(now_.host_name, sizeof now_.host_name - 1);
 }
 
@@ -200,8 +200,11 @@ void Stepper::answer(std::string_view bytes) {
   now_.failed_from = now_.inspect = now_.preview_end = 0;
 }
 
+void Stepper::count(std::uint64_t work) const {
+  count_work(now_.is_server ? work * work_of::server_factor : work);
+}
+
 ControlQuestion Stepper::next_question() {
-  count_work(work_of::system_call);
   throw_if_cancelled();
   child_->read_until(control_.get(), output_);
   ControlQuestion question{};
@@ -213,6 +216,9 @@ ControlQuestion Stepper::next_question() {
       attached_.substr(0, static_cast<std::size_t>(question.deferred_bytes));
   attached_.remove_prefix(deferred.size());
   if (now_.host_name[0] != 0) sockets_.serve_deferred(deferred);
+  // How many files a program looks at, such as libraries, differs between machines.
+  if (question.what != control_look && question.what != control_read_real)
+    count(work_of::system_call);
   return question;
 }
 

@@ -53,6 +53,7 @@ class Stepper {
   bool feed();
   void count_lines(std::string_view lines);
   void answer(std::string_view bytes = {});
+  void count(std::uint64_t work) const;
   ControlQuestion next_question();
   void await_wait();
   void serve_files(const ControlQuestion& question);
