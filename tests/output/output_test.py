@@ -67,11 +67,11 @@ class FilesOfOthers(OutputCase):
     def test_every_result_may_be_replaced(self):
         for _ in range(2):
             self.ballast("run", "bug.json", "--out", "run", "--trace", "full", code=1)
-            self.ballast("shrink", "run", "--for", "1s")
+            self.ballast("shrink", "run")
             self.ballast("sweep", "bug.json", "--vary", "network.loss=0,1%", "--seeds", "1..4",
-                         "--profile", "none", "--out", "sweep", "--shrink", "1s", code=1)
+                         "--profile", "none", "--out", "sweep", code=1)
             self.ballast("sweep", "bug.json", "--seeds", "1..4", "--shard", "1/1", "--out", "part",
-                         "--profile", "none", "--shrink", "1s")
+                         "--profile", "none")
             self.ballast("merge", "part", "--out", "merged", code=1)
 
     def test_a_link_is_followed(self):
@@ -220,7 +220,7 @@ class FullDisk(OutputCase):
 
     def test_a_result_is_printed_if_it_cannot_be_written(self):
         self.ballast("run", "bug.json", "--out", "broken", code=1)
-        found = self.ballast("shrink", "broken", "--for", "2s", "--out", "least.json", code=74,
+        found = self.ballast("shrink", "broken", "--out", "least.json", code=74,
                              preexec_fn=limited(200))
         self.assertIn('"faults"', found.stdout)
         self.assertEqual(list(self.folder.glob("least*")), [])
@@ -305,7 +305,7 @@ class Names(OutputCase):
             self.ballast("compare", self.odd, "--vary", "network.loss=0,1%", "--seeds", "1..2"),
             self.ballast("frontier", self.odd, "--vary", "network.loss=0%:1%", "--seeds", "1..2"),
             self.ballast("diagnose", self.odd, "--latency", "1h"),
-            self.ballast("shrink", self.broken, "--for", "1s", "--out", "least"),
+            self.ballast("shrink", self.broken, "--out", "least"),
             self.ballast("run", "no " + self.odd, code=66),
             self.ballast("check", "no " + self.odd, "--model", "register", code=66),
             self.ballast("replay", "no " + self.odd, code=66),
@@ -329,7 +329,7 @@ class Names(OutputCase):
                   "GITHUB_STEP_SUMMARY": str(self.folder / "step.md")}
         shown = self.ballast("sweep", self.odd, self.broken, "--vary", "network.loss=0,1%",
                              "--seeds", "1..3", "--profile", "none", "--out", "sweep",
-                             "--shrink", "1s", env=github, code=1).stdout
+                             env=github, code=1).stdout
         self.harmless(shown, commands=True)
         self.assertIn("\n::error file=", shown)
         pages = [self.folder / "step.md", *self.folder.glob("sweep/**/*.md")]

@@ -143,7 +143,7 @@ class Workloads(simulator.Case):
 
     @pytest.mark.long
     def test_one_bug_with_two_names_is_one_failure(self):
-        self.play(store(skips=1), 1, verb="sweep", options="--seeds 1..30 --shrink 10m")
+        self.play(store(skips=1), 1, verb="sweep", options="--seeds 1..30")
         failure, = self.summary()["failures"]
         self.assertTrue(failure["joined_ids"])
         self.assertEqual(len(list(self.folder.glob("out/failures/*"))), 1)

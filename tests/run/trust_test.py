@@ -103,7 +103,7 @@ class KeptTests(Case):
         self.flaws("forgets")
         scenario = behind("balancer", {"s": register()}, timeout="7s")
         scenario["workload"].update(retry_after=None, timeout="9s")
-        self.play(scenario, 1, verb="sweep", options="--seeds 1..5 --fail-fast --shrink 1m",
+        self.play(scenario, 1, verb="sweep", options="--seeds 1..5 --fail-fast",
                   network={"fifo": True, "latency": "200us"})
         file, = self.folder.glob("out/failures/*/shrunk.repro.json")
         shrunk = json.loads(file.read_text())["scenario"]
@@ -415,5 +415,6 @@ class Costs(Case):
     def test_the_progress_line_names_a_slow_seed(self):
         endless = {"duration": "1000h", "nodes": {"s": RAFT}, "budget": {"events": 10**12}}
         (self.folder / "s.json").write_text(json.dumps(endless))
-        done = self.ballast(*"sweep s.json --seeds 4242 --profile none --for 12s".split(), code=2)
-        self.assertRegex(done.stderr, r"\b4242\b.* \d+ s")
+        with simulator.started(*"sweep s.json --seeds 4242 --profile none".split()) as sweep:
+            line = sweep.stderr.readline()
+        self.assertRegex(line, r"\b4242\b.* \d+ s")

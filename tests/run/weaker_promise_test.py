@@ -22,5 +22,5 @@ class WeakerPromise(Case):
     def test_a_stall_that_needs_no_fault_points_to_the_check(self):
         # The check cuts a participant off, and that alone blocks two-phase commit.
         self.play(shipped("two_phase_commit/three_shards"), 1, verb="sweep",
-                  options="--seeds 1..20 --shrink 100s")
+                  options="--seeds 1..20")
         self.assertIn("liveness", self.summary()["failures"][0]["shrunk"])

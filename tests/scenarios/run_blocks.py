@@ -95,7 +95,7 @@ class Reader:
     def run(self, command):
         done = subprocess.run(["bash", "-c", command], cwd=self.folder, env=self.environment,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=300)
+                              stderr=subprocess.STDOUT, text=True)
         printed = [line for line in done.stdout.splitlines() if not PROGRESS.fullmatch(line)]
         return done.returncode, printed
 

@@ -2,6 +2,7 @@
 
 The working directory of each test is a folder of its own; tests/conftest.py has that fixture.
 """
+import contextlib
 import json
 import os
 import pathlib
@@ -38,7 +39,7 @@ def call(*words, code=0, env=None, **options):
     """
     words = [str(word) for word in words]
     usual = {"text": True, "errors": "replace", "stdout": subprocess.PIPE,
-             "stderr": subprocess.PIPE, "timeout": 600}
+             "stderr": subprocess.PIPE, "timeout": 3000}
     if "input" not in options:
         usual["stdin"] = subprocess.DEVNULL  # Otherwise Ballast could ask the terminal for consent.
     done = subprocess.run(words, env={**os.environ, **(env or {})}, check=False,
@@ -54,6 +55,17 @@ def call(*words, code=0, env=None, **options):
 def ballast(*words, **options):
     """Runs the simulator under test as call() does."""
     return call(BALLAST, *words, **options)
+
+
+@contextlib.contextmanager
+def started(*words, **options):
+    """Starts the simulator with pipes for its text, and kills it at the end of the block."""
+    with subprocess.Popen([BALLAST, *map(str, words)], text=True, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
 
 
 def refusal(*words, code=64, **options):

@@ -26,8 +26,7 @@ def test_a_sweep_of_a_grid():
 
 
 def test_a_sweep_that_shrinks_its_failures():
-    ballast("sweep", RAFT, "--set", "bug=vote_not_persisted", "--seeds", "1..40", "--shrink", "10s",
-            *JOBS, code=1)
+    ballast("sweep", RAFT, "--set", "bug=vote_not_persisted", "--seeds", "1..40", *JOBS, code=1)
 
 
 def test_a_sweep_of_programs():

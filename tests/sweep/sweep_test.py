@@ -220,8 +220,9 @@ class Verdicts(SweepCase):
 
     def test_a_sweep_that_times_out_counts_its_runs(self):
         shown = self.sweep(self.small, "--seeds", "1..1000000", "--for", "700ms", "--min-runs", "3",
-                           "--out", "out")
+                           "--out", "out", code=(0, 2))
         summary = self.read("out/summary.json")
+        self.assertEqual(summary["verdict"], "held" if summary["runs"] >= 3 else "inconclusive")
         self.assertEqual((summary["ended"], summary["complete"]), ("time_over", True))
         self.assertEqual(summary["runs"], len(self.rows("out/runs.csv")))
         self.assertRegex(shown, f"{summary['runs']:,} .*1,000,000")
@@ -337,10 +338,11 @@ class Interruption(SweepCase):
 
     def setUp(self):
         super().setUp()
-        begun = time.monotonic()
+        # A sweep of six CPU-seconds takes at least three on two jobs, however idle the machine is.
+        before = sum(os.times()[2:4])
         self.sweep(self.small, "--seeds", "1..200", "--out", "speed")
-        self.count = max(200, int(200 * 3 / (time.monotonic() - begun)))
-        self.words = ("sweep", self.small, "--seeds", f"1..{self.count}")
+        self.count = max(200, int(200 * 6 / (sum(os.times()[2:4]) - before)))
+        self.words = ("sweep", self.small, "--jobs", "2", "--seeds", f"1..{self.count}")
 
     def whole(self):
         self.ballast(*self.words, "--out", "whole")
@@ -433,7 +435,7 @@ class Interruption(SweepCase):
         sweep = ("sweep", self.small, "--seeds", "1..10000000", "--out", "out")
         process = self.start(*sweep)
         wait_for_file(process, "out.tmp-*/runs.csv")
-        on = self.ballast(*sweep, "--resume", "--for", "200ms")
+        on = self.ballast(*sweep, "--resume", "--for", "1ns", code=2)
         self.assertIsNone(self.saved_runs(on))
         self.assertIsNone(process.poll())
         process.send_signal(signal.SIGINT)

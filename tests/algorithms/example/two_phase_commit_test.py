@@ -103,7 +103,7 @@ class TwoPhaseCommit(simulator.Case):
 
     def test_the_shrunk_failure_still_needs_the_coordinator_gone(self):
         failure = "sweep/failures/" + self.sweep("--fail-fast", "-j1")[0]["failure"]
-        self.ballast("shrink", failure, "--for", "5m")
+        self.ballast("shrink", failure)
         self.ballast("run", f"{failure}/shrunk.json", "--out", "run", code=1)
         node, coordinator = self.assert_blocked()
         story = self.read(f"{failure}/shrunk.md")

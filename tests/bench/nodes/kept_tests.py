@@ -39,7 +39,7 @@ def trial(bug, options, folder):
     algorithm, mistake = bug["id"].split(".")
     (folder / "s.json").write_text(json.dumps(planted(bug)))
     if ballast("sweep", "s.json", "--seeds", options.seeds, "--fail-fast", "--jobs=1",
-               "--shrink", options.shrink, "--out=found") != 1:
+               "--out=found") != 1:
         return "not found"
     failure, = folder.glob("found/failures/*")
     edit(failure.glob("*repro.json"), algorithm, "none")
@@ -55,7 +55,6 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("ballast", type=pathlib.Path, help="the program ballast_nodes")
     parser.add_argument("--seeds", default="1..10000")
-    parser.add_argument("--shrink", default="10s")
     parser.add_argument("--only", default="", help="the beginning of the mistakes' ids")
     options = parser.parse_args()
 

@@ -60,13 +60,13 @@ class Witnesses(simulator.Case):
 
     def test_kept_tests_catch_their_bugs(self):
         subprocess.run([sys.executable, HERE / "kept_tests.py", simulator.BALLAST,
-                        "--only=abd_register", "--seeds=1..500", "--shrink=5m"], check=True)
+                        "--only=abd_register", "--seeds=1..500"], check=True)
 
     def test_a_sweep_finds_and_shrinks_figure_8(self):
         scenario = load("bugs.json")["scenarios"]["student_raft"]
         self.sweep(scenario, 500, 0)
         self.play(scenario, 1, "linearizable", verb="sweep",
-                  options="--seeds 1..500 --fail-fast --shrink 5m --set bug=commits_old_term")
+                  options="--seeds 1..500 --fail-fast --set bug=commits_old_term")
         shrunk, = self.folder.glob("out/failures/*/shrunk.repro.json")
         self.assertLessEqual(len(json.loads(shrunk.read_text())["scenario"]["faults"]), 8)
 

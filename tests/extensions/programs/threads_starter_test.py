@@ -55,10 +55,11 @@ class Case(simulator.Case):
         self.assertIn(old, text)
         (self.node / name).write_text(text.replace(old, new), encoding="utf-8")
 
-    def sweep(self, seeds, *words, code=0, shrink="0s"):
+    def sweep(self, seeds, *words, code=0, shrinks=False):
         """Returns the summary."""
         self.ballast("sweep", self.node / "my-own.json", "--seeds", f"1..{seeds}", "--jobs", "1",
-                     "--fail-fast", "--shrink", shrink, "--out", "out", *words, code=code)
+                     "--fail-fast", "--out", "out", *([] if shrinks else ["--shrink=0s"]), *words,
+                     code=code)
         return self.summary()
 
     def failure(self, name):
@@ -103,7 +104,7 @@ class Threads(Case):
     def test_a_missing_fsync_is_found_and_shrunk(self):
         self.replace("node.go", "\tmust(file.Sync())\n", "")
         self.build()
-        failure, = self.sweep(20, code=1, shrink="60s")["failures"]
+        failure, = self.sweep(20, code=1, shrinks=True)["failures"]
         self.assertRegex(failure["sentence"], "end of JSON input|invalid char")  # Go's own words
         repro = json.loads(self.failure("shrunk.repro.json").read_text(encoding="utf-8"))
         self.assertEqual(len(repro["scenario"]["faults"]), 1)

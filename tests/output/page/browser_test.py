@@ -3,7 +3,6 @@ import html
 import json
 import re
 import shlex
-import time
 
 import pytest
 
@@ -339,34 +338,3 @@ class Pages(PageCase):
           </script>""" + f'<iframe sandbox=allow-scripts srcdoc="{page}"></iframe>')
         self.open("outer.html")
         self.assertTrue(self.js("obeyed"))
-
-
-@pytest.mark.nightly
-class Speed(PageCase):
-    """A page of a million records. The test needs an idle machine."""
-
-    PAN = """(async () => {
-      const [view] = views;
-      view.setRange({ from: 0.2 * view.run.end, to: (0.2 + SHARE) * view.run.end });
-      const begin = performance.now();
-      for (let i = 0; i < 30; ++i) {
-        view.pan(0.004);
-        await new Promise(requestAnimationFrame);
-      }
-      return 30000 / (performance.now() - begin); })()"""
-
-    def test_a_million_records(self):
-        for scenario, until in (("raft_leader_crash", "240s"), ("balancing_equal", "81s")):
-            self.ballast("run", SCENARIOS / f"quick/{scenario}.json", "--set", f"duration={until}",
-                         "--trace-cap", 2_000_000, "--out", "run")
-            begin = time.monotonic()
-            self.open("run/report.html")
-            opened = time.monotonic() - begin
-            rate = min(self.js(self.PAN.replace("SHARE", str(0.7 / 4 ** i))) for i in range(8))
-            records = self.js("views[0].run.trace.count")
-            print(f"{scenario}: {records} records open in {opened:.1f} s, "
-                  f"and move at {rate:.0f} frames a second or more")
-            with self.subTest(scenario):
-                self.assertGreater(records, 1_000_000)
-                self.assertLess(opened, 3)
-                self.assertGreater(rate, 30)

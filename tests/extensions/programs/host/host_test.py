@@ -388,7 +388,7 @@ class Threads(Case):
         self.sweep(counter("racy"), 5, 1, "linearizable", faults=self.STALLS)
         failure = min(self.folder.glob("out/**/repro.json")).parent
         self.assertTrue(self.command_json(f"replay {failure} --allow-programs", 0)["reproduced"])
-        self.command(f"shrink {failure} --out small.json --for 10s --allow-programs", 0)
+        self.command(f"shrink {failure} --out small.json --allow-programs", 0)
         small = (self.folder / "small.json").read_text()
         self.assertEqual(small.count('"stall_thread"'), 1)
         self.command("run small.json --out small --allow-programs", 1, "linearizable")

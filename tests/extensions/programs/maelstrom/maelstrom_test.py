@@ -283,7 +283,7 @@ for m in map(json.loads, sys.stdin):
             {"at": "200ms", "pause": 1, "for": "100ms"}, {"at": "1s", "crash": 1, "for": "100ms"}])
         self.play(1)
         self.assertTrue(self.command_json("replay out", 0)["reproduced"])
-        self.ballast("shrink", "out", "--out", "small.json", "--for", "200s")
+        self.ballast("shrink", "out", "--out", "small.json")
         small = json.loads(re.sub(r"(?m)^//.*", "", (self.folder / "small.json").read_text()))
         self.assertEqual(["crash" in fault for fault in small["faults"]], [True])
         self.assertEqual(["add" in each for each in small["workload"]["script"]], [True])
