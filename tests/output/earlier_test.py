@@ -10,6 +10,7 @@ import time
 import pytest
 
 import simulator
+from notes import require_reason
 from simulator import ballast
 
 pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
@@ -53,12 +54,11 @@ def summary(folder):
     return json.loads(pathlib.Path(folder, "summary.json").read_text())
 
 
-def interrupt_in_a_handler(folder):
-    """Ends a sweep into out/ with SIGTERM, while a handler of a later run does not return."""
+def interrupt_in_a_handler(folder, words=SWEEP.replace("1..3", "1..9").split(), boot=5):
+    """Ends a command into out/ with SIGTERM, while the boot with this number does not return."""
     (folder / "boots").write_text("")
-    (folder / "stuck_at").write_text("5")
+    (folder / "stuck_at").write_text(str(boot))
     (folder / "stuck").unlink(missing_ok=True)
-    words = SWEEP.replace("1..3", "1..9").split()
     with subprocess.Popen([simulator.BALLAST, *words, "--out", "out"]) as sweep:
         while not (folder / "stuck").exists():
             assert sweep.poll() is None
@@ -114,7 +114,39 @@ def test_a_signal_in_a_slow_handler_leaves_the_summary_and_the_finds(bug, folder
     interrupt_in_a_handler(folder)
     told = summary("out")
     assert told["violated"] > 0 and not told["complete"]
-    ballast("replay", f"out/{told['failures'][0]['directory']}")
+    # A busy machine may have had no time to record the failure.
+    failure, = told["failures"]
+    if failure["directory"]:
+        ballast("replay", f"out/{failure['directory']}")
+    ballast(*shlex.split(failure["replay_command"])[1:], code=1)
+
+
+@pytest.mark.needs("programs")
+@pytest.mark.parametrize("options", ["", "--fail-fast"])
+@pytest.mark.parametrize("phase", ["recording", "shrinking"])
+def test_resuming_finishes_the_failures_after_the_last_run(bug, folder, phase, options):
+    words = f"sweep s.json --seeds 1..3 --profile none -j1 {options}".split()
+    ballast(*words, "--out", "whole", code=1)
+    whole = summary("whole")
+    (folder / "boots").write_text("")
+    ballast(*words, "--shrink=0s", "--out", "unshrunk", code=1)
+    boots_with_recording = (folder / "boots").read_text().count("\n")
+    interrupt_in_a_handler(folder, words, boots_with_recording + (phase == "shrinking"))
+    told = summary("out")
+    assert (told["violated"], told["complete"]) == (whole["violated"], False)
+    assert bool(told["failures"][0]["directory"]) == (phase == "shrinking")
+    assert len(failures("out")) == (phase == "shrinking")
+    ballast(*words, "--out", "out", "--resume", code=1)
+    assert summary("out") == whole
+
+
+@pytest.mark.needs("programs")
+def test_an_interrupted_run_of_a_program_keeps_what_it_has_seen(bug, folder):
+    interrupt_in_a_handler(folder, ["run", "s.json", "--set", 'faults=[{"at": "150ms", "crash": 1, '
+                                    '"for": "10ms"}]'], boot=2)
+    told = summary("out")
+    assert told["verdict"] == "inconclusive"
+    assert require_reason(told, "interrupted")["at"] == 160 * 10**6
 
 
 @pytest.mark.needs("programs")

@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include "sim/base/cancellation.h"
+#include "sim/base/work_meter.h"
 #include "sim/output/story/story.h"
 #include "sim/scenario/minimal.h"
 #include "tests/support/figures.h"
@@ -117,6 +119,27 @@ TEST_CASE("stall: a cut-off participant does not shrink into a slow disk") {
   CHECK(failure_id(cause_of(disk_only, run(disk_only))) != id);
   // The default checks stay implicit.
   CHECK(minimal_json(shrunk.scenario).find("agreement") == std::string::npos);
+}
+
+TEST_CASE("stall: a cancelled run ends at once, also within the experiments on its cause") {
+  // A run polls every 64 steps, and may boot a world before it polls again.
+  constexpr std::uint64_t max_work_after_cancellation = 1000;
+  const Scenario scenario = coordinated(participant_down);
+  const WorkMeter whole_run;
+  const RunOutcome complete = run(scenario);
+  const std::uint64_t work = whole_run.units();
+  REQUIRE(work > complete.counters.events + 2 * max_work_after_cancellation);
+  const auto is_interruption = [](const Note& each) { return each.code == "interrupted"; };
+  for (std::uint64_t twentieths = 1; twentieths < 20; ++twentieths) {
+    const WorkMeter meter;
+    const std::uint64_t limit = work * twentieths / 20;
+    const CancelScope scope([&] { return meter.units() >= limit; });
+    const RunOutcome outcome = run(scenario, {.keeps_partial_result = true});
+    CHECK(meter.units() <= limit + max_work_after_cancellation);
+    // Half an experiment must not lead to a diagnosis.
+    CHECK(outcome.verdict == Verdict::inconclusive);
+    CHECK(std::ranges::count_if(outcome.reasons, is_interruption) == 1);
+  }
 }
 
 // The second fault alone violates the same property, and the search tries that candidate first.

@@ -14,6 +14,7 @@ import pytest
 
 import simulator
 import wrong_answers as wrong
+from notes import require_reason
 from simulator import BALLAST, require_violation
 
 pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
@@ -234,9 +235,29 @@ class Mistakes(Case):
         self.scenario({"program": SERVICE, "timeout": "1s", "config": {"flaw": "hangs_once"}})
         self.play((0, 2))
         self.assertEqual(len(self.events("timer")), 10)
-        self.play(1, options="--set nodes.server.config.flaw=hangs")
+        self.play(1, options="--set nodes.server.config.flaw=loops")
         require_violation("out", "assertion", " 1s", '{"event":"timer","now":100000000',
                           code="no_answer")
+
+    def test_a_program_that_sleeps_is_not_accused(self):
+        self.scenario({"program": SERVICE, "timeout": "1s", "config": {"flaw": "hangs"}})
+        self.play(2, '{"event":"timer","now":100000000')
+        require_reason(json.loads(self.result("summary.json")), "wrong_setting",
+                       rule="program_sleeps")
+
+    def test_the_wait_for_a_cpu_does_not_count_against_the_timeout(self):
+        """The answer takes 0.3 CPU-seconds, and so at least 1.5 s beside four busy loops."""
+        self.scenario({"program": SERVICE, "timeout": "700ms", "config": {"flaw": "computes"}},
+                      duration="150ms")
+        cpus = os.sched_getaffinity(0)
+        self.addCleanup(os.sched_setaffinity, 0, cpus)
+        os.sched_setaffinity(0, {min(cpus)})
+        for _ in range(4):
+            loop = subprocess.Popen(["sh", "-c", "while :; do :; done"])
+            self.addCleanup(loop.wait)
+            self.addCleanup(loop.kill)
+        self.play((0, 2))
+        self.assertEqual(len(self.events("message")), 1)  # The slow answer has sent it.
 
     def test_a_lack_of_determinism_is_told_with_the_event_and_both_answers(self):
         self.service({"flaw": "random"})

@@ -44,7 +44,11 @@ class Node:
         if self.flaw == "hangs" or self.flaw == "hangs_once" and not os.path.exists("hung"):
             with open("hung", "a", encoding="utf-8") as file:
                 file.write("x")
-            time.sleep(60)
+            time.sleep(600)
+        if self.flaw in ("loops", "computes"):
+            end = time.process_time() + (0.3 if self.flaw == "computes" else 600)
+            while time.process_time() < end:
+                pass
         odd = {"random": time.time_ns(), "leaks": boots}.get(self.flaw, 0)
         yield {"do": "send", "to": self.me, "type": "Tick", "body": {"odd": odd}}
         yield {"do": "timer", "timer": "tick", "after": 100_000_000}
