@@ -82,5 +82,6 @@ nav:
       - reference/host.md
       - reference/protocol.md
       - reference/results.md
+      - reference/known-limits.md
       - reference/changelog.md
       - reference/stability.md
