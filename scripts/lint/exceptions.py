@@ -93,6 +93,8 @@ ALLOWED = {
     ("floating point", "sim/curve/fit.cc"): "least squares, as above",
     ("floating point", "sim/curve/commands/fit.cc"): "least squares, as above",
     ("closure", "sim/curve/fit.h"): "the model to fit, which no world holds",
+    ("closure", "sim/sweep/shrink/shrink.h"): "reports progress",
+    ("closure", "sim/sweep/shrink/search.cc"): "consumes the results of candidates",
     ("closure", "sim/curve/curve.h"): "reports progress",
     ("closure", "sim/replay/fix.h"): "reports progress",
     ("thread", "sim/command/terminal.h"): "parallel runs report their progress",

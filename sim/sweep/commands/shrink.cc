@@ -157,7 +157,10 @@ ExitCode execute_shrink(const Arguments& arguments) {
   catch_interrupts();
   const std::uint64_t begun = wall_milliseconds();
   WorkerPool pool(jobs_or_default(jobs, {&given.scenario, 1}));
-  const ShrinkResult shrunk = shrink(given.scenario, outcome, {budget}, pool);
+  RunCounter counter("shrinking " + property);
+  const ShrinkResult shrunk = shrink(
+      given.scenario, outcome, {.budget = budget, .progress = [&] { counter.count(); }}, pool);
+  counter.erase();
   if (!shrunk.reproduced && !shrunk.is_complete()) {
     complain("ballast shrink: nothing was removed: " + why_search_ended(shrunk.ended) + "\n");
     return shrunk.ended == ShrinkEnd::interrupted ? ExitCode::interrupted : ExitCode::inconclusive;

@@ -7,6 +7,7 @@
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
+#include "sim/command/terminal.h"
 #include "sim/output/files/manifest.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/shrunk.h"
@@ -46,9 +47,11 @@ void write_shrunk(FailureKind& kind, const ShrinkResult& shrunk, const PageRun& 
 void shrink_failure(FailureKind& kind, const Scenario& user_scenario, const Scenario& failing,
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     WorkerPool& pool, const ResultDirectory& directory) {
-  const ShrinkResult shrunk =
-      shrink(failing, recorded.outcome,
-             {.budget = shrink_budget(failing, options), .user_scenario = &user_scenario}, pool);
+  RunCounter counter("shrinking " + kind.property);
+  ShrinkOptions shrinking{.budget = shrink_budget(failing, options),
+                          .user_scenario = &user_scenario};
+  if (options.engine.display != nullptr) shrinking.progress = [&] { counter.count(); };
+  const ShrinkResult shrunk = shrink(failing, recorded.outcome, shrinking, pool);
   if (!shrunk.reproduced && shrunk.is_complete()) return;
   if (shrunk.reproduced) write_shrunk(kind, shrunk, recorded.page, directory);
   kind.shrunk_schedule = shrunk.reproduced ? schedule_text(shrunk) : "that of the whole run";

@@ -57,6 +57,7 @@ Search::Search(const Scenario& failing, const RunOutcome& outcome, const ShrinkO
                WorkerPool& pool)
     : pool_(pool),
       budget_(options.budget),
+      progress_(options.progress),
       begun_(wall_milliseconds()),
       original_(original_failure_of(failing, outcome, options)),
       best_{failing, outcome} {
@@ -117,6 +118,7 @@ void Search::evaluate_in_order(std::size_t count, const CandidateAt& candidate_a
       count, [&](std::size_t i) { return run_candidate(candidate_at(i)); },
       [&](std::size_t i, Evaluation result) {
         work_spent_ += result.work;
+        if (progress_ && result.kind != Evaluation::Kind::invalid) progress_();
         return consume(i, std::move(result)) && !is_over();
       });
 } catch (const Cancelled&) {

@@ -123,6 +123,7 @@ class Search {
 
   WorkerPool& pool_;
   const ShrinkBudget budget_;
+  const std::function<void()> progress_;
   const std::uint64_t begun_;  // This is a value of wall_milliseconds().
   std::uint64_t work_spent_ = 0;
   OriginalFailure original_;

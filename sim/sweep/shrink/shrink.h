@@ -20,6 +20,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,8 @@ struct ShrinkOptions {
   bool explain = true;
   // Points to the scenario before a profile varied it. If null, every setting may be the user's.
   const Scenario* user_scenario = nullptr;
+  // If this is set, it is called after each run that counts, by one thread at a time.
+  std::function<void()> progress = {};
 };
 
 // The size of a scenario, as shrinking measures it.
