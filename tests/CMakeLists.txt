@@ -54,7 +54,8 @@ foreach(file IN LISTS benchmarks)
   add_dependencies(bench bench_${name})
 endforeach()
 
-# The targets of libFuzzer. Other builds only compile them, so that the gate notices if they break.
+# The targets of libFuzzer. Other builds only compile them, so that `scripts/test --long`
+# notices if they break.
 file(GLOB readers CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} fuzz/*.cc)
 add_custom_target(fuzzers)
 foreach(file IN LISTS readers)
@@ -111,7 +112,7 @@ function(ballast_marker out)
     list(APPEND words ${lines})
   endforeach()
   foreach(word IN LISTS words)
-    if(NOT word MATCHES "^(area|long|nightly|always|heavy|serial)$"
+    if(NOT word MATCHES "^(gate|area|long|nightly|always|heavy|serial)$"
         AND NOT word MATCHES "^(needs|lock|simulator)=")
       message(FATAL_ERROR "${ARGN}: \"Test: ${word}\" is no marker; see tests/README.md")
     endif()
@@ -125,14 +126,16 @@ function(ballast_pytest_marker out file)
   file(READ ${file} text)
   string(REGEX MATCH "\npytestmark = [^\n]*(\n +[^\n]*)*" assignment "${text}")
   string(REGEX REPLACE "[(]\"([a-z_]+)\"" "=\\1" assignment "${assignment}")
-  string(REGEX MATCHALL "mark[.](area|long|nightly|heavy|serial|(needs|lock|simulator)=[a-z_]+)"
+  string(REGEX MATCHALL
+    "mark[.](gate|area|long|nightly|heavy|serial|(needs|lock|simulator)=[a-z_]+)"
     words "${assignment}")
   list(TRANSFORM words REPLACE "^mark[.]" "")
   set(${out} ${words} PARENT_SCOPE)
 endfunction()
 
-# Adds a test with the label of its folder. Exit code 77 means skipped. The targets long_tests and
-# nightly_tests build the programs of these lanes, and tests_FOLDER those of a folder's other tests.
+# Adds a test with the label of its folder. Exit code 77 means skipped. The targets gate_tests,
+# long_tests and nightly_tests build the programs of these lanes. The target tests_FOLDER builds
+# those of a folder's tests, apart from the nightly ones.
 function(ballast_add_test name)
   cmake_parse_arguments(PARSE_ARGV 1 test "" "FOLDER;PROGRAM" "WORDS;LACKING;ENVIRONMENT;COMMAND")
   foreach(word IN LISTS test_WORDS)
@@ -168,13 +171,14 @@ function(ballast_add_test name)
     add_custom_target(${target})
     file(APPEND ${CMAKE_CURRENT_BINARY_DIR}/folders.txt "${test_FOLDER}\n")
   endif()
-  if(nightly IN_LIST test_WORDS)
-    set(target nightly_tests)
-  elseif(long IN_LIST test_WORDS)
-    set(target long_tests)
+  if(NOT nightly IN_LIST test_WORDS)
+    add_dependencies(${target} ${test_PROGRAM})
   endif()
-  add_dependencies(${target} ${test_PROGRAM})
+  if("${test_WORDS}" MATCHES "(^|;)(gate|long|nightly)(;|$)")
+    add_dependencies(${CMAKE_MATCH_2}_tests ${test_PROGRAM})
+  endif()
 endfunction()
+add_custom_target(gate_tests)
 add_custom_target(long_tests)
 add_custom_target(nightly_tests)
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/folders.txt "")  # for scripts/test
@@ -243,20 +247,17 @@ endif()
 
 # --- Python and shell -----------------------------------------------------------------------------
 
-# Adds a Python file as one test for each lane that it has. A case belongs to the slowest lane that
-# it, its class or its file is marked with. The steps of the night start pytest themselves.
+# Adds a Python file as one test for each lane that it has; conftest.py assigns its cases to the
+# lanes. The steps of the night start pytest themselves for the lane `nightly`.
 function(ballast_add_pytest name file words)
-  set(fast_cases "not (area or long or nightly)")
-  set(area_cases "area and not (long or nightly)")
-  set(long_cases "long and not nightly")
   set(lane_of_file fast)
-  if("${words}" MATCHES "(^|;)(area|long|nightly)(;|$)")
+  if("${words}" MATCHES "(^|;)(gate|area|long|nightly)(;|$)")
     set(lane_of_file ${CMAKE_MATCH_2})
     list(REMOVE_ITEM words ${lane_of_file})
   endif()
-  foreach(lane fast area long)
+  foreach(lane fast gate area long)
     set(usual ${ARGN} WORDS ${words} ${lane} ENVIRONMENT BALLAST_BINARY=$<TARGET_FILE:ballast>
-      COMMAND ${BALLAST_PYTEST} -q tests/${file} -m ${${lane}_cases})
+      COMMAND ${BALLAST_PYTEST} -q tests/${file} --lane ${lane})
     file(STRINGS ${file} is_mentioned REGEX "pytest[.]mark[.]${lane}")
     if(lane STREQUAL lane_of_file)
       ballast_add_test(${name} ${usual})
@@ -287,7 +288,7 @@ foreach(file IN LISTS files)
   if(file MATCHES "[.]py$")
     ballast_add_pytest(${name} ${file} "${words}" ${usual})
     set(alone ENVIRONMENT BALLAST_BINARY=$<TARGET_FILE:small_ballast>
-      COMMAND ${BALLAST_PYTEST} -q tests/${file} -m "not (long or nightly)")
+      COMMAND ${BALLAST_PYTEST} -q tests/${file} --lane fast --lane gate --lane area)
   else()
     ballast_add_test(${name} ${usual} WORDS ${words}
       COMMAND tests/${file} $<TARGET_FILE:${program}>)
@@ -324,8 +325,8 @@ foreach(file IN LISTS files)
   file(STRINGS ../${file} has_blocks REGEX "^```(console|json)")
   ballast_marker(words ../${file})
   if(has_blocks AND NOT ballast_absent_parts AND (words OR NOT file MATCHES "^results/"))
-    if(file MATCHES "^scenarios/guide/" AND NOT words MATCHES "long|nightly")
-      list(APPEND words area)
+    if(file MATCHES "^scenarios/guide/" AND NOT words MATCHES "area|long|nightly")
+      list(APPEND words gate)
     endif()
     ballast_add_test(${file} FOLDER scenarios/guide PROGRAM ballast WORDS ${words} heavy
       LACKING ${lacking}

@@ -20,6 +20,8 @@ ALL_SKIPPED = 77
 AMBIENT_VARIABLES = ("NO_COLOR", "CLICOLOR_FORCE", "FORCE_COLOR", "GITHUB_ACTIONS",
                      "GITHUB_STEP_SUMMARY", "BALLAST_SHARD", "BALLAST_ALLOW_PROGRAMS",
                      "BALLAST_SETUP")
+# The lanes besides "fast", which has no marker. README.md says what runs each.
+LANES = ("gate", "area", "long", "nightly")
 
 
 @contextlib.contextmanager
@@ -37,6 +39,19 @@ def sub_test(_case, *names, **values):
     except Exception:
         print(f"failed in the subtest {label}")
         raise
+
+
+def pytest_addoption(parser):
+    parser.addoption("--lane", action="append", choices=("fast", *LANES),
+                     help="run only the tests of this lane; may be repeated")
+
+
+def pytest_collection_modifyitems(config, items):
+    """A test belongs to the lane of its nearest marker: its own, its class's, or its file's."""
+    def lane_of(item):
+        return next((marker.name for marker in item.iter_markers() if marker.name in LANES), "fast")
+    if lanes := config.getoption("lane"):
+        items[:] = [item for item in items if lane_of(item) in lanes]
 
 
 def pytest_configure():

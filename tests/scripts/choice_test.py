@@ -9,7 +9,7 @@ import pytest
 import simulator
 from simulator import BUILD, ROOT
 
-pytestmark = [pytest.mark.area, pytest.mark.heavy]
+pytestmark = [pytest.mark.gate, pytest.mark.heavy]
 
 RAFT = "algorithms/consensus/raft"
 ALWAYS = {"scripts/tidy.sh", "scenarios/fingerprints.sh"}
@@ -51,7 +51,9 @@ class Choice(simulator.Case):
         wanted = {RAFT, f"{RAFT}/paper", f"{RAFT}/etcd.py", f"{RAFT}:mutants",
                   f"{RAFT}/etcd_oracle.py", f"{RAFT}/forwarding.py", f"{RAFT}/elected.py",
                   "algorithms/consensus", "algorithms/consensus/snapshot_size.py",
-                  "algorithms/consensus/large_values.py", *ALWAYS}
+                  "algorithms/consensus/large_values.py", f"{RAFT}/like_etcd.py",
+                  "algorithms/consensus:long", "algorithms/consensus/snapshot_size.py:long",
+                  *ALWAYS}
         self.assertEqual(self.chosen("raft"), wanted)
         self.assertEqual(self.chosen("--changed"), ALWAYS)
         self.write(f"{RAFT}/checks/new.cc")
@@ -73,16 +75,28 @@ class Choice(simulator.Case):
         self.assertLessEqual(self.chosen(), self.chosen("--changed"))
 
     def test_the_sanitizers_run_only_the_area(self):
-        self.assertEqual(self.chosen("--sanitize", "kernel"), self.chosen("kernel") - ALWAYS)
+        self.assertEqual(self.chosen("--sanitize", "kernel"),
+                         self.chosen("kernel") - ALWAYS - {"kernel:long"})
         self.chosen("--sanitize", "--dev", "kernel", code=64)
 
     def test_each_test_belongs_to_the_gate_or_to_the_night(self):
         listed = simulator.call("ctest", "--test-dir", "build/release/tests", "-N").stdout
         # The steps `routers` and `curves` of the night run these pages.
-        chosen = [*self.chosen(), *self.chosen("--long"), *self.chosen("--small"),
+        chosen = [*self.chosen(), *self.chosen("--gate"), *self.chosen("--long"),
+                  *self.chosen("--small"),
                   "scenarios/guide/explanation/inference.md",
                   "scenarios/guide/how-to/what-to-buy.md"]
         self.assertCountEqual(chosen, re.findall(r"Test +#\d+: (\S+)", listed))
+
+    def test_the_gate_searches_for_no_mutants(self):
+        self.assertEqual([name for name in self.chosen("--gate") if "mutants" in name], [])
+
+    def test_the_most_expensive_tests_of_the_gate_include_the_fast_ones(self):
+        for number in range(12):
+            self.write(f"build/release/tests/cpu/{number}", f"{number}.000 0.500 area/t{number}\n")
+        shown = simulator.call("scripts/test", "--gate", env={"PATH": f"bin:{os.environ['PATH']}"})
+        self.assertEqual(re.findall(r"(\S+) +area/t(\d+)", shown.stdout),
+                         [(f"{number}.5", str(number)) for number in range(11, 1, -1)])
 
     def test_an_unknown_area_or_commit_is_refused(self):
         self.chosen("rafft", code=64)
