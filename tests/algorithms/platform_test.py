@@ -8,7 +8,7 @@ import pytest
 import simulator
 from simulator import ROOT
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 SCENARIO = ROOT / "scenarios" / "platform" / "platform.json"
 PAUSED, CUT, HEALED = 41, 61, 151

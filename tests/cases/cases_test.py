@@ -5,7 +5,7 @@ import pytest
 
 import simulator
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROWS = [line.split("\t") for line in (HERE / "expected.tsv").read_text().splitlines()[1:]]

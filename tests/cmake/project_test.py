@@ -74,6 +74,8 @@ class Project(unittest.TestCase):
         cls.printed = [cls.shell(step, CMAKE_EXPORT_COMPILE_COMMANDS="ON")
                        for step in steps.values()]
 
+    @pytest.mark.gate
+    @pytest.mark.needs("release")
     def test_the_printed_steps_lead_to_a_sweep(self):
         self.assertRegex(self.printed[-1], r"HELD\D+0 ")
         self.shell("ctest --test-dir build --no-tests=error", cwd=self.ours)
@@ -106,6 +108,8 @@ class Project(unittest.TestCase):
         self.assertIn("complete -F _gossip_sim gossip_sim",
                       self.shell("build/gossip_sim completion bash", cwd=self.ours))
 
+    @pytest.mark.gate
+    @pytest.mark.needs("release")
     def test_a_new_policy_is_set_beside_the_built_in_ones(self):
         made = simulator.ballast("new", "policy", "sooner", "--json")
         steps = json.loads(made.stdout)["commands"]

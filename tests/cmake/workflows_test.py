@@ -5,7 +5,7 @@ import pytest
 
 from simulator import ROOT, ballast, call
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.gate
 
 ACTIONLINT = shutil.which("actionlint") or str(ROOT / "build/tools/actionlint/bin/actionlint")
 needs_actionlint = pytest.mark.needs_tool(ACTIONLINT, "--actionlint")

@@ -9,7 +9,7 @@ import simulator
 from notes import require_note, require_reason
 from simulator import ROOT, require_error
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 
 class Case(simulator.Case):

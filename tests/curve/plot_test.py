@@ -13,7 +13,7 @@ import pytest
 import simulator
 from simulator import BALLAST, ROOT
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.heavy]
 
 pytest.importorskip("matplotlib", reason="scripts/setup --plot installs matplotlib")
 sys.path.insert(0, str(ROOT / "scripts/plots"))
@@ -106,6 +106,7 @@ class Plots(simulator.Case):
                             for file in files])
         self.assertEqual(*digests)
 
+    @pytest.mark.gate
     def test_several_runs_share_a_picture(self):
         self.ballast("run", "balance.json", "--seed", "2", "--out", "other")
         shown = self.plot("run", "other", "cdf", "queue", "--out", "both").stdout

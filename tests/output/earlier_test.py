@@ -13,7 +13,7 @@ import simulator
 from notes import require_reason
 from simulator import ballast
 
-pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
+pytestmark = [pytest.mark.gate, pytest.mark.usefixtures("allow_programs")]
 
 BUG = simulator.ROOT / "scenarios/bugs/raft_vote_not_persisted.json"
 SWEEP = "sweep s.json --seeds 1..3 --profile none --shrink 0s -j1"

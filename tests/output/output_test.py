@@ -15,7 +15,7 @@ import pytest
 from commands import SMALL, OutputCase
 from simulator import BALLAST, refusal, wait_for_file
 
-pytestmark = [pytest.mark.area, pytest.mark.heavy]
+pytestmark = [pytest.mark.gate, pytest.mark.heavy]
 
 # This name tries to be a command of GitHub's log, a terminal code, the end of a here-document,
 # markup, a formula and a substitution of the shell; the last two turn the direction of writing.

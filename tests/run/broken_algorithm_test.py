@@ -10,7 +10,7 @@ import pytest
 
 import simulator
 
-pytestmark = [pytest.mark.area, pytest.mark.simulator("ballast_with_newcomer")]
+pytestmark = [pytest.mark.gate, pytest.mark.simulator("ballast_with_newcomer")]
 
 
 def scenario(algorithm, group="server"):

@@ -9,7 +9,7 @@ from commands import Case
 from notes import require_note
 from simulator import ROOT, require_error
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 MS = 1_000_000
 EPOCH = 1_738_324_800  # 2025-01-31T12:00:00Z

@@ -8,7 +8,7 @@ import pytest
 import simulator
 from simulator import BALLAST
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 RUN_BLOCKS = pathlib.Path(__file__).with_name("run_blocks.py")
 COMMAND = "printf '%s\\n' first 'took 12 ms' 'a new line' 'sent 7' other 'took 99 ms' last"

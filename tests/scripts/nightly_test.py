@@ -12,7 +12,7 @@ import simulator
 from night import runner
 from simulator import BALLAST, ROOT
 
-pytestmark = [pytest.mark.area, pytest.mark.heavy]
+pytestmark = [pytest.mark.gate, pytest.mark.heavy]
 
 
 class NightCase(unittest.TestCase):

@@ -18,7 +18,7 @@ from commands import Case
 from notes import missed_goals
 from simulator import BALLAST, ROOT, merge_refusals, refusal, require_error, wait_for_file
 
-pytestmark = [pytest.mark.area, pytest.mark.heavy]
+pytestmark = [pytest.mark.gate, pytest.mark.heavy]
 
 RACY = ROOT / "tests/sweep/racy_vote.json"
 

@@ -10,7 +10,7 @@ import simulator
 from notes import require_note, require_reason
 from simulator import ROOT, call, require_entry, require_error, require_violation
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 SCENARIOS = ROOT / "scenarios/monitoring"
 CRASH = {"at": "50s", "crash": 2, "for": "3m"}

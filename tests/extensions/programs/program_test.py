@@ -17,7 +17,7 @@ import wrong_answers as wrong
 from notes import require_reason
 from simulator import BALLAST, require_violation
 
-pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
+pytestmark = [pytest.mark.gate, pytest.mark.usefixtures("allow_programs")]
 
 HERE = pathlib.Path(__file__).resolve().parent
 SERVICE = shlex.quote(sys.executable) + " -S service.py"

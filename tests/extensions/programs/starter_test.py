@@ -11,7 +11,7 @@ import pytest
 import simulator
 from notes import notes_in
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 SHORTER = {"sweep": "--jobs 1", "compare": "--jobs 1 --seeds 1..2",
            "curve": "--jobs 1 --seeds 1..1 --load 1000/s,2000/s --requests 1000 --no-plot"}
@@ -53,6 +53,10 @@ class Language:
             self.skipTest(f"no {self.tool}; scripts/setup --languages installs it")
         super().setUp()
 
+    @pytest.mark.gate
+    def test_the_printed_commands_work(self):
+        self.paste_commands("node", 2)
+
     def compare_with_python(self, kind, seeds):
         """Returns the names of the events in the traces, which must be equal."""
         self.json_of("new", kind, "model")
@@ -93,6 +97,10 @@ class JavaScript(Language, Case):
 @pytest.mark.long
 class Go(Language, Case):
     language, tool = "go", "go"
+
+    @pytest.mark.gate
+    def test_the_printed_commands_work_for_the_raft(self):
+        self.paste_commands("raft", 2)
 
     def test_the_raft_holds_and_acts_like_the_one_in_python(self):
         covered = self.compare_with_python("raft", [2])

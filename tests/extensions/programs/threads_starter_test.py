@@ -8,6 +8,7 @@ import simulator
 
 pytestmark = [
     pytest.mark.long,
+    pytest.mark.heavy,
     pytest.mark.needs("host"),
     pytest.mark.needs_tool("go", "--languages"),
     pytest.mark.needs_tool("gcc", "--languages"),
@@ -70,6 +71,7 @@ class Case(simulator.Case):
 class Threads(Case):
     OPTIONS = ("--language", "go", "--threads")
 
+    @pytest.mark.gate
     def test_the_node_holds_and_repeats(self):
         self.assertEqual(self.build(), "")
         line = self.commands["run"] + " --profile default --seed 2 --json"
@@ -133,6 +135,7 @@ class Kit(Case):
     def test_the_build_asks_for_a_raft(self):
         self.assertIn("cp LAB/src/raft*/*.go", self.build(code=1))
 
+    @pytest.mark.gate
     def test_a_correct_raft_holds(self):
         self.copy_raft()
         self.build()

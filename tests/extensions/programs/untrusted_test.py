@@ -11,7 +11,7 @@ import pytest
 import simulator
 from simulator import BALLAST, merge_refusals
 
-pytestmark = pytest.mark.area
+pytestmark = pytest.mark.gate
 
 # A register that states nothing. With the file `forgets` beside it, it drops every write.
 CELL = """echo started >started

@@ -1,6 +1,6 @@
 #!/bin/sh
 # modules_test.sh BALLAST: runs modules_test.mjs; exit code 77, skipped, where there is no Node.js.
-# Test: area needs=balancing
+# Test: gate needs=balancing
 command -v node >/dev/null || {
   echo "skipped: no Node.js; scripts/setup --browser installs it"
   exit 77

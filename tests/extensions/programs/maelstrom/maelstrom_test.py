@@ -18,7 +18,7 @@ import simulator
 from notes import require_finding, require_reason
 from simulator import COMPILER
 
-pytestmark = [pytest.mark.area, pytest.mark.usefixtures("allow_programs")]
+pytestmark = [pytest.mark.gate, pytest.mark.usefixtures("allow_programs")]
 
 HERE = pathlib.Path(__file__).resolve().parent
 
