@@ -43,7 +43,7 @@ jobs:
           name: debian-12
       - name: Randomise no more address bits than the sanitizers of clang 14 can bear
         run: echo 28 >/proc/sys/vm/mmap_rnd_bits
-      - if: matrix.step.name == 'conda' || matrix.step.name == 'collector'
+      - if: contains(fromJSON('["conda", "collector", "long"]'), matrix.step.name)
         uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -219,6 +219,12 @@ def configurations(night, job):
     return job.log.read_text("utf-8").splitlines()[-1]
 
 
+@step(50 * MINUTE)
+def long(_, job):
+    """the end-to-end tests, mutants and pages of the guide that are too slow for the gate"""
+    job.run("scripts/test", "--long")
+
+
 @step(8 * MINUTE)
 def answers(night, job):
     """no answer of a program may end the simulator, in more rounds than scripts/test has"""
