@@ -4,6 +4,7 @@
 ALLOWED = {
     ("layers", "algorithms/balancing/inference/checks/meter.cc"):
         "quantiles from sim/measure/histogram.h, which itself needs only sim/base",
+    ("portable shell", "scripts/cpus"): "takes getconf where there is no nproc",
     ("thread_local", "sim/base/assert.cc"):
         "the replay command of a failed SIM_ASSERT, which the simulation never reads",
     ("thread_local", "sim/base/cancellation.cc"): "ends a run, and never changes one that goes on",

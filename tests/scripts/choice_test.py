@@ -19,7 +19,7 @@ class Choice(simulator.Case):
     def setUp(self):
         super().setUp()
         self.write(".gitignore", "/build/\n/bin/\n")
-        for name in ("scripts/test", "scripts/progress.sh"):
+        for name in ("scripts/test", "scripts/cpus", "scripts/progress.sh"):
             self.write(name, (ROOT / name).read_text())
         self.write("sim/kernel/disk.h")
         self.write("sim/fault/injector.h", '#include "sim/kernel/disk.h"\n')
