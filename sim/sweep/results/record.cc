@@ -134,7 +134,7 @@ std::vector<CorpusCase> replay_corpus_of_sweep(const Corpus& corpus, const Sweep
 }
 
 // Writes and commits the result. Returns the part with the shrunk schedules and any divergences.
-SweepPart write_result(const LoadedPlan& loaded, SweepPart part, const SweepRecordOptions& options,
+SweepPart write_result(const LoadedPlan& loaded, SweepPart& part, const SweepRecordOptions& options,
                        const std::string& manifest, WorkerPool& pool, ResultDirectory& directory) {
   // Work on a copy, because a checkpoint must not include the results of write_failures().
   SweepPart final_part = part;
