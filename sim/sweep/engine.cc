@@ -19,7 +19,7 @@ namespace ballast {
 namespace {
 
 // A finished row that waits for earlier ones. Its histograms have thousands of buckets, nearly all
-// of them empty. Packing them shrinks the row from about 40 KB to about 5.
+// of them empty, and make a row of Raft take about 50 KB. So it keeps only the used ones.
 class PendingRow {
  public:
   explicit PendingRow(SweepRow row) : row_(std::move(row)) {
@@ -83,8 +83,7 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
   // Rows are stored in order, so one slow run holds back all later ones, and the workers must pause
   // before those fill the memory. The limit grows with their number. So on a machine of any size, a
   // worker pauses only behind a run that takes this many times as long as the average one; the
-  // longest of 1,500 default runs of Raft takes 52 times as long. The rows then take about 1 % of
-  // the memory that the runs may take.
+  // longest of 1,500 default runs of Raft takes 52 times as long.
   static constexpr std::uint64_t pending_rows_per_worker = 4096;
   // The supervisor polls for an interrupt, because a signal handler cannot notify it.
   static constexpr std::chrono::milliseconds interrupt_poll_interval{50};
