@@ -346,6 +346,9 @@ void Child::throw_if_ended() const {
   throw ProgramError{
       .rule = program_ended,
       .detail = ending + (words.empty() ? ", and wrote nothing to standard error" : ""),
+      .evidence = status.si_code != CLD_EXITED && status.si_status == SIGKILL
+                      ? "; if a replay differs, the machine may have run out of memory"
+                      : "",
       .quote = words.empty() && status.si_code != CLD_EXITED ? strsignal(status.si_status) : words,
       .ending = ending,
       .exit_status = status.si_status + (status.si_code == CLD_EXITED ? 0 : 128)};

@@ -192,7 +192,8 @@ class Mistakes(Case):
 
     def test_the_ways_to_end(self):
         for log, end, values in [
-                ("log\nAssertion failed.", "kill -9 $$", ["Killed", ": Assertion failed."]),
+                ("log\nAssertion failed.", "kill -9 $$",
+                 ["Killed", ": Assertion failed.", "memory"]),
                 ("", "sleep 99 & exit 3", [" 3"])]:
             with self.subTest(end):
                 self.canned(log.encode(), on_boot="cat answer >&2; " + end)
