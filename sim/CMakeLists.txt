@@ -3,7 +3,7 @@ file(GLOB_RECURSE embedded CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR
   base/*.tsv
   cli/shells/* cli/starters/* extensions/programs/starters/*
   extensions/histories/*.css extensions/histories/*.js
-  fault/profiles/*.json
+  nemesis/profiles/*.json
   output/page/*.css output/page/*.html output/page/*.js
   scenario/hardware/*.json scenario/regions/*.csv
   sweep/jobs/*)

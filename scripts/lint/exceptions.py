@@ -26,7 +26,7 @@ ALLOWED = {
     ("clock", "sim/trials/wall_clock.cc"): "progress, and the user's time limits; no run reads it",
     ("dependencies", "sim/trials/resources.cc"): "asks the kernel for the CPUs and the memory",
     ("file", "sim/trials/resources.cc"): "the limits of a container, for the number of jobs",
-    ("thread", "sim/trials/baseline_runs.h"): "the threads of a sweep share one result",
+    ("thread", "sim/nemesis/baseline_runs.h"): "the threads of a sweep share one result",
     ("thread", "sim/sweep/engine.cc"): "runs the seeds of a sweep in parallel",
     ("thread", "sim/command/interrupt.cc"): "all threads ask whether Ctrl-C was pressed",
     ("thread", "sim/kernel/handler_watch.h"):

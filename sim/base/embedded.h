@@ -8,7 +8,7 @@
 namespace ballast {
 
 struct EmbeddedFile {
-  std::string_view path;  // from the top of the source tree: "sim/fault/profiles/default.json"
+  std::string_view path;  // from the top of the source tree: "sim/nemesis/profiles/default.json"
   std::string_view text;
 };
 

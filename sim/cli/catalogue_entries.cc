@@ -10,6 +10,7 @@
 #include "sim/cli/commands.h"
 #include "sim/command/load.h"
 #include "sim/command/shipped.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/protocol/register.h"
@@ -17,7 +18,6 @@
 #include "sim/scenario/json.h"
 #include "sim/scenario/metrics.h"
 #include "sim/scenario/programs.h"
-#include "sim/trials/random_faults.h"
 
 namespace ballast::reference {
 namespace {

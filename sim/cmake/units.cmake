@@ -2,9 +2,12 @@
 # against paths from the top of the tree. sim/decisions/0012-build-time.md gives the reasons.
 
 # Cold code runs before or after a run: it reads options, starts runs, or explains their results.
-# All other code is hot, and gets -O2.
+# All other code is hot, and gets -O2. CMake allows only nine pairs of parentheses in a pattern.
+set(ballast_cold_nemesis
+  "/nemesis/baseline_runs[.]|/nemesis/random_faults[.]|/nemesis/run_mix[.]|/nemesis/variations[.]")
 string(JOIN | ballast_cold_sources
   "^sim/(cli|command|curve|replay|scenario|sweep|trials)/"
+  ${ballast_cold_nemesis}
   "^sim/output/(files/|story/|page/page[.]cc$|grid_table[.]cc$|result[.]cc$)"
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
   "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
@@ -21,7 +24,8 @@ set(ballast_hot_sources "^sim/scenario/(json|read_file|recording_file)[.]cc$")
 # hot with cold code, or one part with another.
 set(ballast_merged_units
   commands   "^sim/(cli/|command/|[a-z]+/commands/|[a-z]+/results/|trials/interval)"
-  searches   "^sim/(curve|sweep|trials)/"
+  searches   "^sim/(curve|sweep|trials)/|${ballast_cold_nemesis}"
+  nemesis    "^sim/nemesis/"
   output     "^sim/(output|replay)/"
   protocol   "^sim/protocol/"
   history    "^sim/history/"

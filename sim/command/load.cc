@@ -5,10 +5,10 @@
 
 #include "sim/base/read.h"
 #include "sim/command/terminal.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/settings.h"
-#include "sim/trials/random_faults.h"
 
 namespace ballast {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "sim/base/problems.h"
 #include "sim/command/options.h"
-#include "sim/fault/profile.h"
+#include "sim/nemesis/profile.h"
 #include "sim/scenario/read_file.h"
 #include "sim/scenario/scenario.h"
 

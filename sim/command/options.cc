@@ -5,7 +5,7 @@
 
 #include "sim/base/json_writer.h"
 #include "sim/base/text.h"
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/trials/resources.h"
 
 namespace ballast {

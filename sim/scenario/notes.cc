@@ -457,18 +457,6 @@ std::vector<Note> fault_dependent_notes(const Scenario& s) {
   return found;
 }
 
-// Adds one fault of each kind that the profile draws and that such a note looks for.
-Scenario with_sample_faults(Scenario s, const Profile& profile) {
-  const std::pair<Family, FaultAction> samples[] = {{Family::bandwidth, LinkBandwidth{}},
-                                                    {Family::flapping, Flap{}},
-                                                    {Family::pause, Pause{}},
-                                                    {Family::slow, SlowDisk{}}};
-  for (const auto& [family, action] : samples) {
-    if (lists(profile.families, family)) s.faults.emplace_back().action = action;
-  }
-  return s;
-}
-
 }  // namespace
 
 void find_notes(Scenario& scenario) {
@@ -516,9 +504,12 @@ std::vector<Note> notes_of(const Scenario& scenario) {
   return all;
 }
 
-std::vector<Note> notes_of(const Scenario& scenario, const Profile& profile) {
+std::vector<Note> notes_with_more_faults(const Scenario& scenario,
+                                         std::span<const FaultAction> actions) {
+  Scenario with_more = scenario;
+  for (const FaultAction& action : actions) with_more.faults.emplace_back().action = action;
   const std::vector<Note> before = fault_dependent_notes(scenario);
-  const std::vector<Note> after = fault_dependent_notes(with_sample_faults(scenario, profile));
+  const std::vector<Note> after = fault_dependent_notes(with_more);
   std::vector<Note> all = notes_of(scenario);
   std::erase_if(all, [&](const Note& each) { return lists(before, each) && !lists(after, each); });
   for (const Note& each : after) {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "sim/base/note.h"
-#include "sim/fault/profile.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -18,8 +17,9 @@ void find_notes(Scenario& scenario);
 // Scenario::notes, followed by the notes that depend on the duration and the rate. Commands change
 // these two after a scenario is read.
 std::vector<Note> notes_of(const Scenario& scenario);
-// Returns the notes for runs to which this profile adds random faults.
-std::vector<Note> notes_of(const Scenario& scenario, const Profile& profile);
+// Returns the notes for runs that also have faults of these kinds.
+std::vector<Note> notes_with_more_faults(const Scenario& scenario,
+                                         std::span<const FaultAction> actions);
 
 // Whether the scenario's history cannot show every lost write, and the note that says so.
 bool may_miss_lost_writes(const Scenario& scenario);

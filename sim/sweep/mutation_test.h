@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "sim/fault/profile.h"
+#include "sim/nemesis/profile.h"
 #include "sim/sweep/bug_catalogue.h"
 #include "sim/sweep/shrink/shrink.h"
 #include "sim/trials/worker_pool.h"

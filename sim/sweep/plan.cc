@@ -5,6 +5,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/grid_table.h"
 #include "sim/run/metrics.h"
@@ -12,7 +13,6 @@
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"
 #include "sim/scenario/stores.h"
-#include "sim/trials/random_faults.h"
 
 namespace ballast {
 namespace {

@@ -8,11 +8,11 @@
 
 #include "sim/base/describe.h"
 #include "sim/base/note.h"
-#include "sim/fault/profile.h"
+#include "sim/nemesis/baseline_runs.h"
+#include "sim/nemesis/profile.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/trace_level.h"
 #include "sim/scenario/scenario.h"
-#include "sim/trials/baseline_runs.h"
 #include "sim/trials/seeds.h"
 
 namespace ballast {

@@ -1,7 +1,7 @@
 // Faults that end at events, and the leader of nodes that state no facts, in whole runs.
 #include <doctest/doctest.h>
 
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 #include "tests/support/errors.h"
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"

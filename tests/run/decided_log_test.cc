@@ -5,8 +5,8 @@
 
 #include <vector>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/run/run.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 

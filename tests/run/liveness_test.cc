@@ -3,12 +3,12 @@
 
 #include <set>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/output/files/repro.h"
 #include "sim/run/core.h"
 #include "sim/run/livelock.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"

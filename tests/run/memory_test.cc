@@ -4,9 +4,9 @@
 #include <string>
 
 #include "sim/fault/fault.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
 #include "tests/support/scenario_text.h"

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/protocol/register.h"
 #include "sim/run/run.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::peers_test {

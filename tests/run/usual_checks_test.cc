@@ -1,10 +1,10 @@
 // Every run checks its client history, unless the scenario lists its own checks.
 #include <filesystem>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/minimal.h"
 #include "sim/scenario/stores.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"

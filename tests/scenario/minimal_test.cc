@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <variant>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/protocol/register.h"
 #include "sim/sweep/shrink/recorded_items.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
 #include "tests/support/shrinking.h"

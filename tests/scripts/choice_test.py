@@ -61,14 +61,11 @@ class Choice(simulator.Case):
 
     def test_a_change_in_the_core_concerns_its_folder_and_its_direct_users(self):
         self.write("sim/kernel/disk.cc")
-        # Naming a folder also chooses its subfolders, but a change concerns only direct users.
-        self.assertEqual(self.chosen("--changed"),
-                         self.chosen("kernel", "fault") - {"fault/episodes"})
+        self.assertEqual(self.chosen("--changed"), self.chosen("kernel", "fault"))
 
     def test_a_source_without_a_header_concerns_the_users_of_its_folder(self):
         self.write("sim/kernel/new.cc")
-        self.assertEqual(self.chosen("--changed"),
-                         self.chosen("kernel", "fault", "load") - {"fault/episodes"})
+        self.assertEqual(self.chosen("--changed"), self.chosen("kernel", "fault", "load"))
 
     def test_a_change_in_the_fixtures_concerns_all_fast_tests(self):
         self.write("tests/conftest.py")

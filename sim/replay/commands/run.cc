@@ -6,6 +6,7 @@
 #include "sim/command/metric_options.h"
 #include "sim/command/present.h"
 #include "sim/command/sources.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
@@ -14,7 +15,6 @@
 #include "sim/replay/commands/commands.h"
 #include "sim/run/cause.h"
 #include "sim/scenario/programs.h"
-#include "sim/trials/random_faults.h"
 #include "sim/trials/wall_clock.h"
 
 namespace ballast {

@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/sweep/shrink/passes.h"
 #include "sim/sweep/shrink/recorded_items.h"
-#include "sim/trials/random_faults.h"
 
 namespace ballast::shrinking {
 namespace {

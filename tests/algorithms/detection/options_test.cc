@@ -8,8 +8,8 @@
 
 #include "algorithms/common/detector.h"
 #include "algorithms/detection/swim/swim.h"
-#include "sim/fault/nemesis.h"
 #include "sim/load/pacer.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/run/run.h"
 #include "tests/support/bench.h"
 #include "tests/support/read_text.h"

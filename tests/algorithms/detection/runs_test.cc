@@ -1,6 +1,6 @@
 // Whole runs: the metrics of the meter, the claims of the scenarios, and random faults.
+#include "sim/nemesis/random_faults.h"
 #include "sim/scenario/minimal.h"
-#include "sim/trials/random_faults.h"
 #include "tests/algorithms/detection/fixture.h"
 #include "tests/support/effort.h"
 

@@ -9,8 +9,8 @@
 
 #include "algorithms/locks/database.h"
 #include "sim/base/text.h"
+#include "sim/nemesis/random_faults.h"
 #include "sim/sweep/bug_catalogue.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/effort.h"
 #include "tests/support/errors.h"
 #include "tests/support/shipped.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "algorithms/placement/config.h"
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 #include "tests/support/effort.h"
 #include "tests/support/errors.h"
 #include "tests/support/shipped.h"

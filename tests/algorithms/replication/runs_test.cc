@@ -1,5 +1,5 @@
 // Whole runs: the scenarios show what they claim, and every scheme recovers from random faults.
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 #include "tests/algorithms/replication/fixture.h"
 #include "tests/support/effort.h"
 

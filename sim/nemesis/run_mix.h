@@ -11,8 +11,8 @@
 namespace ballast {
 
 //   families  draws the profile's families of faults at random times
-//   episodes  packs short sequences of related faults; see sim/fault/episodes/episodes.h
-//   dense     is short, and forces many elections; see sim/fault/nemesis_dense.cc
+//   episodes  packs short sequences of related faults; see sim/nemesis/episodes/episodes.h
+//   dense     is short, and forces many elections; see sim/nemesis/dense_runs.cc
 enum class RunStyle : std::uint8_t { families, episodes, dense };
 
 class RunMix {

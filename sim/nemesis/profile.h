@@ -1,5 +1,5 @@
 // A profile tells the nemesis which random faults to generate, and how many. Profiles are JSON; the
-// built-in ones are in sim/fault/profiles/.
+// built-in ones are in sim/nemesis/profiles/.
 #pragma once
 
 #include <algorithm>

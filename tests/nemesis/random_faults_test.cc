@@ -1,5 +1,5 @@
 // Besides faults, a sweep varies the duration of its runs and the network delays.
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 
 #include <doctest/doctest.h>
 

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string_view>
 
-#include "sim/fault/nemesis.h"
+#include "sim/nemesis/baseline_runs.h"
+#include "sim/nemesis/nemesis.h"
 #include "sim/scenario/scenario.h"
-#include "sim/trials/baseline_runs.h"
 
 namespace ballast {
 
@@ -51,5 +51,8 @@ std::string_view pinned_against_dense_runs(const Scenario& scenario);
 // Returns a pinned option that keeps runs from drawing the other options of its group, or an empty
 // string.
 std::string pinned_against_varied_options(const Scenario& scenario);
+
+// Returns the notes on the scenario's settings for runs to which this profile adds faults.
+std::vector<Note> notes_of(const Scenario& scenario, const Profile& profile);
 
 }  // namespace ballast

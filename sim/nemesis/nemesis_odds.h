@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "sim/fault/fault.h"
-#include "sim/fault/odds.h"
+#include "sim/nemesis/odds.h"
 
 namespace ballast {
 

@@ -1,15 +1,15 @@
-#include "sim/trials/variations.h"
+#include "sim/nemesis/variations.h"
 
 #include <algorithm>
 #include <optional>
 #include <vector>
 
 #include "sim/base/sentence.h"
+#include "sim/nemesis/baseline_runs.h"
+#include "sim/nemesis/scenario_odds.h"
 #include "sim/run/round_trip.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/tiers.h"
-#include "sim/trials/baseline_runs.h"
-#include "sim/trials/scenario_odds.h"
 
 namespace ballast {
 namespace {

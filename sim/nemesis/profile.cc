@@ -1,4 +1,4 @@
-#include "sim/fault/profile.h"
+#include "sim/nemesis/profile.h"
 
 #include "sim/base/embedded.h"
 
@@ -6,7 +6,7 @@ namespace ballast {
 
 // The JSON files are embedded in the binary, so a user who copies one gets the built-in profile.
 std::vector<NamedProfile> built_in_profiles() {
-  constexpr std::string_view folder = "sim/fault/profiles/";
+  constexpr std::string_view folder = "sim/nemesis/profiles/";
   std::vector<NamedProfile> profiles;
   for (const EmbeddedFile& file : embedded_files(folder)) {
     const std::string_view name = file.path.substr(folder.size());

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/fault/fault.h"
-#include "sim/fault/profile.h"
+#include "sim/nemesis/profile.h"
 
 namespace ballast {
 

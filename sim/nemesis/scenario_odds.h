@@ -1,11 +1,11 @@
 // The odds and limits with which a sweep varies a scenario around its faults: the network, the
 // clients and the length of the run. The profile says how many runs get each variation. See
-// sim/fault/odds.h for how to read and change these numbers.
+// sim/nemesis/odds.h for how to read and change these numbers.
 #pragma once
 
 #include <cstdint>
 
-#include "sim/fault/odds.h"
+#include "sim/nemesis/odds.h"
 
 namespace ballast {
 

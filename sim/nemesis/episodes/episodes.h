@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "sim/fault/nemesis.h"
+#include "sim/nemesis/nemesis.h"
 
 namespace ballast {
 

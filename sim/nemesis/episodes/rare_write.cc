@@ -1,6 +1,6 @@
 // The episode `rare_write`: nodes crash at a rare kind of write, such as a rename or a snapshot. A
 // crash at a random write nearly always hits an append to the log, which is the best tested path.
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 namespace ballast {
 namespace {

@@ -1,10 +1,10 @@
 // A sweep shares its events among the styles of runs.
-#include "sim/trials/run_mix.h"
+#include "sim/nemesis/run_mix.h"
 
 #include <doctest/doctest.h>
 
+#include "sim/nemesis/random_faults.h"
 #include "sim/run/run.h"
-#include "sim/trials/random_faults.h"
 #include "tests/support/needs.h"
 #include "tests/support/scenario_text.h"
 

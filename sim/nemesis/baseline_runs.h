@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "sim/fault/profile.h"
+#include "sim/nemesis/profile.h"
+#include "sim/nemesis/run_mix.h"
 #include "sim/scenario/scenario.h"
-#include "sim/trials/run_mix.h"
 
 namespace ballast {
 

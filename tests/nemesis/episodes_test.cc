@@ -1,12 +1,12 @@
 // The episodes that the nemesis draws.
-#include "sim/fault/episodes/episodes.h"
+#include "sim/nemesis/episodes/episodes.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <set>
 
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 
 using namespace ballast;
 using namespace literals;

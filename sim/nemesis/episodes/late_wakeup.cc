@@ -3,7 +3,7 @@
 // messages. Here each link gets a lag of its own that outlasts the pause. The backlog then arrives
 // with its original spacing, while the clients are prompt, and the node acts on a world that is
 // long gone.
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 namespace ballast {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/trials/run_mix.h"
+#include "sim/nemesis/run_mix.h"
 
 #include <algorithm>
 #include <numeric>

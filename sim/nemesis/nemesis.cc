@@ -1,11 +1,11 @@
-#include "sim/fault/nemesis.h"
+#include "sim/nemesis/nemesis.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "sim/fault/episodes/episodes.h"
-#include "sim/fault/fault_draws.h"
-#include "sim/fault/nemesis_odds.h"
+#include "sim/nemesis/episodes/episodes.h"
+#include "sim/nemesis/fault_draws.h"
+#include "sim/nemesis/nemesis_odds.h"
 
 namespace ballast {
 namespace {

@@ -1,4 +1,4 @@
-#include "sim/trials/baseline_runs.h"
+#include "sim/nemesis/baseline_runs.h"
 
 #include <algorithm>
 #include <map>

@@ -3,7 +3,7 @@
 // survive each fault alone.
 #include <algorithm>
 
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 namespace ballast {
 namespace {

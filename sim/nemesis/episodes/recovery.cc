@@ -3,7 +3,7 @@
 //
 // Nobody knows how long a recovery takes. So the second fault waits for a number of events at the
 // recovering node, which fits a small algorithm as well as a server that starts for seconds.
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 namespace ballast {
 namespace {

@@ -1,5 +1,5 @@
 // The schedules that the nemesis generates.
-#include "sim/fault/nemesis.h"
+#include "sim/nemesis/nemesis.h"
 
 #include <doctest/doctest.h>
 
@@ -8,7 +8,7 @@
 #include <set>
 
 #include "sim/fault/fault.h"
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 
 using namespace ballast;
 using namespace literals;

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "sim/fault/nemesis.h"
-#include "sim/fault/odds.h"
+#include "sim/nemesis/nemesis.h"
+#include "sim/nemesis/odds.h"
 
 namespace ballast {
 

@@ -5,7 +5,7 @@
 
 #include "sim/base/assert.h"
 #include "sim/base/sort.h"
-#include "sim/fault/fault_draws.h"
+#include "sim/nemesis/fault_draws.h"
 
 namespace ballast {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/fault/episodes/episodes.h"
-#include "sim/fault/fault_draws.h"
+#include "sim/nemesis/episodes/episodes.h"
+#include "sim/nemesis/fault_draws.h"
 
 namespace ballast {
 

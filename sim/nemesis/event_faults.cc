@@ -5,7 +5,7 @@
 // different number of events. Faults are therefore frequent when events are, as during an election.
 #include <algorithm>
 
-#include "sim/fault/fault_draws.h"
+#include "sim/nemesis/fault_draws.h"
 
 namespace ballast {
 namespace {

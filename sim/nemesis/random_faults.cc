@@ -1,4 +1,4 @@
-#include "sim/trials/random_faults.h"
+#include "sim/nemesis/random_faults.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,14 +7,15 @@
 #include "sim/base/assert.h"
 #include "sim/base/mean.h"
 #include "sim/base/sentence.h"
-#include "sim/fault/episodes/episodes.h"
+#include "sim/nemesis/episodes/episodes.h"
+#include "sim/nemesis/scenario_odds.h"
+#include "sim/nemesis/variations.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"
 #include "sim/scenario/tiers.h"
-#include "sim/trials/scenario_odds.h"
-#include "sim/trials/variations.h"
 
 namespace ballast {
 namespace {
@@ -227,7 +228,7 @@ void add_faults(Scenario& scenario, std::vector<Fault> drawn, Stream& random) {
   }
 }
 
-// A dense run is short, and packs many elections into it; see sim/fault/nemesis_dense.cc.
+// A dense run is short, and packs many elections into it; see sim/nemesis/dense_runs.cc.
 void draw_dense_run(Scenario& scenario, const Profile& profile, const Baseline& baseline,
                     Stream& random) {
   NodeGroup& store = scenario.groups[*baseline.store_group];
@@ -570,6 +571,19 @@ std::string pinned_against_varied_options(const Scenario& scenario) {
     if (std::string pinned = vary_options(varied, random); !pinned.empty()) return pinned;
   }
   return {};
+}
+
+// Only a few kinds of faults make a setting matter that has no effect without them.
+std::vector<Note> notes_of(const Scenario& scenario, const Profile& profile) {
+  const std::pair<Family, FaultAction> samples[] = {{Family::bandwidth, LinkBandwidth{}},
+                                                    {Family::flapping, Flap{}},
+                                                    {Family::pause, Pause{}},
+                                                    {Family::slow, SlowDisk{}}};
+  std::vector<FaultAction> drawn;
+  for (const auto& [family, action] : samples) {
+    if (std::ranges::count(profile.families, family) > 0) drawn.push_back(action);
+  }
+  return notes_with_more_faults(scenario, drawn);
 }
 
 }  // namespace ballast

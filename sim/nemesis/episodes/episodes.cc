@@ -1,9 +1,9 @@
-#include "sim/fault/episodes/episodes.h"
+#include "sim/nemesis/episodes/episodes.h"
 
 #include <algorithm>
 
 #include "sim/base/assert.h"
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 namespace ballast {
 namespace {

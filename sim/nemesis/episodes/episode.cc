@@ -1,4 +1,4 @@
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 #include "sim/base/sentence.h"
 

@@ -4,7 +4,7 @@
 //
 // Timeouts are far longer than a round trip, so a fault at a random time would hardly ever fall
 // between an election and the first commit. Slow links stretch that window.
-#include "sim/fault/episodes/episode.h"
+#include "sim/nemesis/episodes/episode.h"
 
 namespace ballast {
 namespace {
