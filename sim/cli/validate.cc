@@ -8,7 +8,7 @@
 #include "sim/command/load.h"
 #include "sim/command/show_result.h"
 #include "sim/output/files/invocation.h"
-#include "sim/run/elections.h"
+#include "sim/run/findings/elections.h"
 #include "sim/run/run.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/offered_load.h"

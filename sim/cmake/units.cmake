@@ -30,6 +30,7 @@ set(ballast_merged_units
   protocol   "^sim/protocol/"
   history    "^sim/history/"
   scenario   "^sim/scenario/"
+  run        "^sim/run/"
   algorithm  "^algorithms/"
   observers  "/observability/.*/(collector|spans|tracer)[.]cc$"
   extension  "${ballast_cold_sources}"

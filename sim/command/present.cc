@@ -8,7 +8,7 @@
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/summary.h"
 #include "sim/run/faults.h"
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 
 namespace ballast {
 namespace {

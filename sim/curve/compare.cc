@@ -5,7 +5,7 @@
 
 #include "sim/base/fingerprint.h"
 #include "sim/measure/latency.h"
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 #include "sim/run/run.h"
 #include "sim/trials/interval.h"
 

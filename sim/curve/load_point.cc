@@ -8,7 +8,7 @@
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/steady_state.h"
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 #include "sim/run/run.h"
 
 namespace ballast {

@@ -1,5 +1,5 @@
 // A metric is a number that describes a run, such as p99 or longest_outage. Every command takes the
-// same metrics: sim/scenario/metrics.h lists them, and sim/run/metrics.h measures them.
+// same metrics: sim/scenario/metrics.h lists them, and sim/run/metrics/metrics.h measures them.
 #pragma once
 
 #include <optional>

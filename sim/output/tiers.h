@@ -6,7 +6,7 @@
 
 #include "sim/measure/metric.h"
 #include "sim/output/result.h"
-#include "sim/run/tier_report.h"
+#include "sim/run/metrics/tier_report.h"
 
 namespace ballast {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
 

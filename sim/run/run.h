@@ -19,9 +19,9 @@
 #include "sim/measure/steady_state.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/meter.h"
-#include "sim/run/outage_report.h"
-#include "sim/run/stall.h"
-#include "sim/run/tier_report.h"
+#include "sim/run/findings/outage_report.h"
+#include "sim/run/liveness/stall.h"
+#include "sim/run/metrics/tier_report.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
-#include "sim/run/excuses.h"
+#include "sim/run/liveness/excuses.h"
 
 namespace ballast {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "sim/protocol/host/effects.h"
-#include "sim/run/core.h"
 #include "sim/run/faults.h"
+#include "sim/run/liveness/core.h"
 #include "sim/scenario/stores.h"
 #include "sim/scenario/tiers.h"
 

@@ -10,14 +10,14 @@
 #include "sim/base/note.h"
 #include "sim/check/checks.h"
 #include "sim/check/voters.h"
-#include "sim/run/catch_up.h"
-#include "sim/run/client_metrics.h"
-#include "sim/run/decided_log.h"
-#include "sim/run/deliveries.h"
 #include "sim/run/leader_feed.h"
+#include "sim/run/metrics/catch_up_tracker.h"
+#include "sim/run/metrics/client_metrics.h"
+#include "sim/run/metrics/tier_meter.h"
 #include "sim/run/run.h"
-#include "sim/run/settled_slots.h"
-#include "sim/run/tier_meter.h"
+#include "sim/run/safety/decided_log.h"
+#include "sim/run/safety/deliveries.h"
+#include "sim/run/safety/settled_slots.h"
 
 namespace ballast {
 

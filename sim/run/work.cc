@@ -5,7 +5,7 @@
 
 #include "sim/base/text.h"
 #include "sim/kernel/world.h"
-#include "sim/run/elections.h"
+#include "sim/run/findings/elections.h"
 #include "sim/scenario/stores.h"
 
 namespace ballast {

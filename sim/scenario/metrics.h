@@ -2,7 +2,7 @@
 // below; the others come from the scenario's meters.
 //
 // To add a metric for every algorithm, list it in `service_metrics` and set it in
-// sim/run/metrics.cc.
+// sim/run/metrics/metrics.cc.
 #pragma once
 
 #include <array>

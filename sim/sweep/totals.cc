@@ -8,7 +8,7 @@
 #include "sim/base/text.h"
 #include "sim/output/result.h"
 #include "sim/run/cause.h"
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 
 namespace ballast {
 namespace {

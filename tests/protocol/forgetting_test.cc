@@ -3,7 +3,7 @@
 
 #include "sim/protocol/checking/proposals.h"
 #include "sim/protocol/checking/slot_table.h"
-#include "sim/run/settled_slots.h"
+#include "sim/run/safety/settled_slots.h"
 
 namespace forgetting_test {
 

@@ -5,8 +5,8 @@
 
 #include "sim/nemesis/random_faults.h"
 #include "sim/output/files/repro.h"
-#include "sim/run/core.h"
-#include "sim/run/livelock.h"
+#include "sim/run/liveness/core.h"
+#include "sim/run/liveness/livelock.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "tests/support/figures.h"

@@ -1,5 +1,5 @@
 // A lack of progress is diagnosed, told as a story, and shrunk without changing its cause.
-#include "sim/run/stall.h"
+#include "sim/run/liveness/stall.h"
 
 #include <doctest/doctest.h>
 

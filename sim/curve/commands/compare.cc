@@ -20,7 +20,7 @@
 #include "sim/output/files/results.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/page/page.h"
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
 #include "sim/trials/wall_clock.h"

@@ -5,7 +5,7 @@
 #include "sim/base/csv.h"
 #include "sim/base/similar_names.h"
 #include "sim/command/load.h"
-#include "sim/run/metrics.h"
+#include "sim/run/metrics/metrics.h"
 
 namespace ballast {
 namespace {

@@ -12,8 +12,8 @@
 #include "sim/output/result.h"
 #include "sim/output/text/names.h"
 #include "sim/output/tiers.h"
-#include "sim/run/metrics.h"
-#include "sim/run/partial_outages.h"
+#include "sim/run/findings/partial_outages.h"
+#include "sim/run/metrics/metrics.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {

@@ -1,7 +1,7 @@
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
 #include "sim/output/story/story.h"
-#include "sim/run/liveness.h"
+#include "sim/run/liveness/liveness.h"
 
 namespace ballast {
 namespace {

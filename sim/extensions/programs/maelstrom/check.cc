@@ -6,7 +6,7 @@
 #include "sim/extensions/programs/maelstrom/body.h"
 #include "sim/extensions/programs/maelstrom/harness.h"
 #include "sim/extensions/programs/maelstrom/judge.h"
-#include "sim/run/core.h"
+#include "sim/run/liveness/core.h"
 #include "sim/run/run_check.h"
 
 namespace ballast {

@@ -1,0 +1,363 @@
+#include "sim/run/findings/outages.h"
+
+#include <algorithm>
+#include <set>
+
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
+#include "sim/measure/latency.h"
+
+namespace ballast {
+namespace {
+
+// A finding is one sentence, so it lists only this many reasons or periods.
+constexpr std::size_t max_listed_in_finding = 2;
+
+// The faults that hold at one time.
+class ActiveFaults {
+ public:
+  ActiveFaults(const FaultTimeline& timeline, Time at) {
+    for (const FaultPeriod& each : timeline.periods()) {
+      if (each.from > at || each.until <= at) continue;
+      if (each.target == FaultTarget::crash || each.target == FaultTarget::pause)
+        down_.insert(each.node);
+      if (each.name == "cut") cuts_.push_back(each.links);
+      if (each.name == cpu_overloaded) overloaded_nodes.insert(each.node);
+    }
+  }
+
+  // Returns those of `nodes` that are running, and that can talk to `peer` if one is given.
+  std::vector<NodeId> working_nodes(std::vector<NodeId> nodes, NodeId peer = {}) const {
+    std::erase_if(nodes, [&](NodeId node) {
+      return down_.contains(node) || std::ranges::any_of(cuts_, [&](const LinkSet& cut) {
+               return cut.contains(node, peer) || cut.contains(peer, node);
+             });
+    });
+    return nodes;
+  }
+
+  bool disconnects(const Group& senders, const Group& receivers) const {
+    return std::ranges::all_of(
+        senders.nodes, [&](NodeId node) { return working_nodes(receivers.nodes, node).empty(); });
+  }
+
+  std::set<NodeId> overloaded_nodes;
+
+ private:
+  std::set<NodeId> down_;
+  std::vector<LinkSet> cuts_;
+};
+
+// Why the faults keep a group from serving; empty if they do not. A stateless group has no
+// `voters`.
+std::optional<Note> why_group_cannot_serve(const Group& group, const Voters* voters,
+                                           const ActiveFaults& faults) {
+  const std::vector<NodeId> up = faults.working_nodes(group.nodes);
+  const std::string name = in_quotes(group.name);
+  if (up.empty())
+    return Note("group_down", formatted("no node of {} is running", name))
+        .with("group", group.name);
+  // A group without quorums, such as the servers of shards, appears to need all its nodes, and "no
+  // quorum" would be wrong for it. Only from three nodes on does that differ from a majority.
+  constexpr std::size_t min_fault_tolerant_size = 3;
+  if (voters == nullptr ||
+      voters->fewest() >= std::max(group.nodes.size(), min_fault_tolerant_size))
+    return {};
+  if (!voters->can_go_on(up)) {
+    return Note("too_few_running", formatted("no quorum, with {} of the {} nodes of {} running",
+                                             up.size(), group.nodes.size(), name))
+        .with("group", group.name)
+        .with("running", up.size());
+  }
+  const auto can_lead = [&](NodeId node) {
+    return voters->can_go_on(faults.working_nodes(up, node));
+  };
+  if (std::ranges::any_of(up, can_lead)) return {};
+  return Note("group_partitioned", formatted("no quorum, because {} is partitioned", name))
+      .with("group", group.name);
+}
+
+// Says what keeps all requests from being served at a moment; empty if nothing plainly does.
+std::optional<Note> why_unavailable_at(const RunContext& run, Time at) {
+  const Scenario& scenario = run.scenario;
+  const auto target =
+      std::ranges::find(scenario.groups, scenario.workload->target, &NodeGroup::name);
+  if (target == scenario.groups.end()) return {};
+  const ActiveFaults faults(run.observer.checks().faults(), at);
+  const std::vector<Group> groups = scenario.node_groups();
+  const auto index = [&](const NodeGroup* group) {
+    return static_cast<std::size_t>(group - scenario.groups.data());
+  };
+  std::set<NodeId> nodes_on_request_path;
+  // These two concern only the groups that serve requests themselves.
+  std::vector<Note> reasons;
+  bool can_any_serve = false;
+  for (const NodeGroup* group : scenario.reached_from(*target)) {
+    const Group& members = groups[index(group)];
+    nodes_on_request_path.insert(members.nodes.begin(), members.nodes.end());
+    const bool is_stateless =
+        group->forwards() || group->algorithm->options(group->config).capacity() > 0;
+    std::optional<Note> why = why_group_cannot_serve(
+        members, is_stateless ? nullptr : &run.observer.voters()[index(group)], faults);
+    if (group == &*target && why) return why;
+    if (!why && group != &*target && faults.disconnects(groups[index(&*target)], members))
+      why = Note("group_cut_off", formatted("{} is cut off from {}", in_quotes(target->name),
+                                            in_quotes(members.name)))
+                .with("group", members.name)
+                .with("proxy", target->name);
+    if (group->forwards()) continue;
+    can_any_serve |= !why;
+    if (why) reasons.push_back(std::move(*why));
+  }
+  if (!reasons.empty() && !can_any_serve) {
+    // The message lists several groups, but a note has room for the code and values of only one.
+    Note first = reasons.front();
+    first.message = first_few(messages_of(reasons), max_listed_in_finding);
+    return first;
+  }
+  if (faults.disconnects(groups.back(), groups[index(&*target)]))
+    return Note("clients_cut_off", "the clients are cut off from " + in_quotes(target->name));
+  for (const NodeId node : faults.overloaded_nodes) {
+    if (nodes_on_request_path.contains(node))
+      return Note("cpu_overloaded", formatted("the CPU of {} is overloaded", node));
+  }
+  return {};
+}
+
+std::string period_text(const Period& period, Time end_of_run) {
+  return formatted("from {} to {}", to_brief_text(period.from),
+                   period.to == end_of_run ? "the end of the run" : to_brief_text(period.to));
+}
+
+// Whether requests failed in the outage. If it lasts to the end of the run, the open requests that
+// are going to fail count too.
+bool has_failures(const OutageReport& report, const RunContext& run) {
+  if (report.outage.failures > 0) return true;
+  if (!report.outage.is_final) return false;
+  const AvailabilityTally& open = run.outcome.open_requests;
+  return report.requests.kind == RequestSet::Kind::all ? run.outcome.ends_in_outage
+                                                       : open.good < open.all;
+}
+
+// Adds what happened in the service during the outage, each with its own times.
+void add_observations(const RunContext& run, const Service& service, OutageReport& report) {
+  const Outage& outage = report.outage;
+  const Time now = run.world.now();
+  const auto is_during = [&](const Period& period) { return period.overlap(outage) > Duration{}; };
+  report.is_worth_reporting = report.has_failures = has_failures(report, run);
+
+  std::vector<std::string> leaderless;
+  for (const Failover& each : service.failovers()) {
+    if (is_during(each)) leaderless.push_back(period_text(each, now));
+  }
+  if (!leaderless.empty())
+    report.observations.push_back(
+        {"no_leader", "no leader " + first_few(leaderless, max_listed_in_finding)});
+  report.is_worth_reporting |= !leaderless.empty();
+
+  const Time middle = outage.from + outage.length() / 2;
+  if (std::optional<Note> obstacle = why_unavailable_at(run, middle)) {
+    obstacle->message = formatted("at {}, {}", to_brief_text(middle), obstacle->message);
+    report.observations.push_back(obstacle->with("at", middle));
+  }
+  for (const auto& [node, download] : run.observer.downloads()) {
+    if (!service.has_node(node) || !is_during({download.from, download.to})) continue;
+    report.observations.push_back(
+        Note("fetching_snapshot",
+             formatted("{} was fetching a snapshot {}", run.scenario.node_names().label(node),
+                       period_text({download.from, download.to}, now)))
+            .with("node", to_text(node)));
+  }
+  const auto& [path, length, until] = run.world.counters().longest_hold;
+  if (is_during({until - length, until}) && until <= outage.to && service.has_node(path.from))
+    report.observations.push_back(
+        {"tcp_backoff", formatted("TCP was backing off until {}", to_brief_text(until))});
+}
+
+// Returns a text such as "writes failed for 8.95 s".
+std::string outage_text(const Scenario& scenario, const OutageReport& report) {
+  const std::string time = rounded(report.outage.downtime());
+  if (report.requests.kind == RequestSet::Kind::all) return "no request succeeded for " + time;
+  return formatted("{} {} for {}", to_text(report.requests, scenario),
+                   report.outage.failures > 0 ? "failed" : "waited", time);
+}
+
+// Returns a text such as ", while 440 reads succeeded", or nothing unless the outage is partial.
+std::string other_requests_text(const OutageReport& report) {
+  const RequestSet::Kind kind = report.requests.kind;
+  if (kind == RequestSet::Kind::all) return {};
+  const std::string words = formatted(
+      ", while {} succeeded",
+      counted(report.other_successes, kind == RequestSet::Kind::writes ? "read" : "other request"));
+  if (report.other_affected_sets == 0) return words;
+  const char* noun = kind == RequestSet::Kind::shard    ? "more shard"
+                     : kind == RequestSet::Kind::client ? "more client"
+                                                        : "more operation";
+  return formatted("{}; {} had an outage too", words, counted(report.other_affected_sets, noun));
+}
+
+// Tells of the earliest failover that has not ended. There must be one.
+Note lack_of_leader(const RunContext& run, const Service& service) {
+  Time from = Time::max();
+  for (const Failover& each : service.failovers()) {
+    if (!each.is_complete) from = std::min(from, each.from);
+  }
+  const std::string subject = run.scenario.groups.size() > 1 ? "a group is " : "";
+  Note note("leaderless",
+            formatted("{}without a leader from {} on", subject, rounded(from - Time{})));
+  return note.with("from", from);
+}
+
+std::optional<Note> impact_of(const RunContext& run, const Service& service,
+                              const MetricValues& metrics) {
+  const RunOutcome& outcome = run.outcome;
+  if (outcome.ends_in_outage) {
+    const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
+    Note impact("unavailable", formatted("unavailable from {} on", rounded(from - Time{})));
+    if (const std::optional<Note> obstacle = why_unavailable_at(run, run.world.now())) {
+      impact.message += ": " + obstacle->message;
+      impact.with("obstacle", *obstacle);
+    }
+    return impact.with("from", from);
+  }
+  // Without clients, no outage shows that the service is down.
+  if (outcome.ends_in_failover && !run.scenario.workload) return lack_of_leader(run, service);
+  for (const OutageReport& each : outcome.outages) {
+    if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
+      return Note("partial_outage", outage_text(run.scenario, each) + other_requests_text(each));
+  }
+  const MetricValue* share = metrics.find("availability");
+  if (share == nullptr || share->value == scale_of(MetricUnit::share)) return {};
+  return Note("reduced_availability",
+              "availability is " + metric_words(MetricUnit::share, share->value));
+}
+
+Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
+  const Outage& outage = report.outage;
+  std::string text = formatted(
+      "{}, {}{}{}", outage_text(scenario, report), period_text(outage, end_of_run),
+      outage.pause == Duration{} ? ""
+                                 : formatted(" (less {} without requests)", rounded(outage.pause)),
+      other_requests_text(report));
+  if (outage.is_final && outage.to < end_of_run) text += ", and none was sent after that";
+  text.replace(0, 1, upper(text.substr(0, 1)));
+  std::vector<std::string> causes;
+  for (const OutageCause& each : report.causes)
+    causes.push_back(formatted("without {}, that shrinks to {}", each.description,
+                               rounded(each.remaining_downtime)));
+  text = joined({text, joined(causes, "; ")}, ": ");
+  text = joined({text, joined(messages_of(report.observations), "; ")}, ". Observed: ");
+  Note finding = report.requests.kind == RequestSet::Kind::all ? Note("outage", text)
+                                                               : Note("partial_outage", text);
+  return finding.with("from", outage.from)
+      .with("to", outage.to)
+      .with("downtime_ns", outage.downtime());
+}
+
+}  // namespace
+
+void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics) {
+  ClientMetrics& clients = run.observer.metrics();
+  const Time now = run.world.now();
+  std::vector<OutageReport>& reports = run.outcome.outages;
+  const auto add = [&](const std::optional<Outage>& outage) {
+    const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
+    if (outage && std::ranges::none_of(reports, is_same)) reports.push_back({{}, *outage});
+  };
+  add(clients.outages().longest(now));
+  // The wait for a service to boot must not hide what happened later.
+  add(clients.outages().longest_after_first_success(now));
+  if (run.outcome.ends_in_outage) add(clients.outages().ongoing(now));
+  if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
+  for (OutageReport& each : reports) add_observations(run, service, each);
+  run.outcome.impact = impact_of(run, service, metrics);
+}
+
+void report_outages(const Scenario& scenario, RunOutcome& outcome) {
+  std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_worth_reporting; });
+  std::vector<Note> findings;
+  for (const OutageReport& each : outcome.outages)
+    findings.push_back(finding_on(scenario, each, outcome.measured_until));
+  outcome.findings.insert(outcome.findings.begin(), findings.begin(), findings.end());
+  if (!std::ranges::all_of(outcome.outages, &OutageReport::has_failures) &&
+      has_bound_on("availability", scenario) && !scenario.workload->latency_limit) {
+    outcome.notes.push_back(
+        {"waiting_counts_as_available",
+         "requests that waited through an outage count as good in the availability; set "
+         "workload.latency_limit to count them as bad",
+         "workload.latency_limit"});
+  }
+}
+
+void report_tcp_backoff(const RunContext& run) {
+  const auto& [path, length, until] = run.world.counters().longest_hold;
+  // One or two losses in a row are normal. Three retransmissions take about 200 + 400 + 800 ms.
+  constexpr Duration notable_backoff = 1400_ms;
+  if (length < notable_backoff) return;
+  run.outcome.findings.push_back(
+      Note("tcp_backoff",
+           formatted(
+               "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
+               run.world.name(path.from), run.world.name(path.to), rounded(length),
+               to_brief_text(until)))
+          .with("held_ns", length)
+          .with("until", until));
+}
+
+void report_failing_clients(const RunContext& run) {
+  RunOutcome& outcome = run.outcome;
+  if (outcome.abandoned > 0)
+    outcome.findings.push_back(Note("requests_abandoned", abandoned_text(outcome.abandoned))
+                                   .with("count", outcome.abandoned));
+  std::set<NodeId> clients = run.observer.metrics().failing_clients();
+  clients.insert(outcome.clients_of_open_failures.begin(), outcome.clients_of_open_failures.end());
+  // A handful of failures falls on few clients by chance. The finding also says little unless at
+  // least half of the clients were spared, and the others are few enough to name.
+  constexpr std::uint64_t min_failures = 5;
+  constexpr std::uint32_t max_named_clients = 4;
+  if (outcome.failures.count() < min_failures ||
+      clients.size() > std::min(run.scenario.client_count() / 2, max_named_clients))
+    return;
+  const std::vector nodes(clients.begin(), clients.end());
+  Findings findings(run.scenario.node_names());
+  outcome.findings.push_back(
+      findings.add("few_clients_failed", {"All failed requests were those of {}", nodes})
+          .with("clients", findings.names_of(nodes)));
+}
+
+// The note would be noise for a script, which places its few requests around the faults on purpose,
+// and for random faults, of which some often miss the requests. A fault that repeats has
+// tested something if any of its firings has met a request.
+void note_idle_faults(const RunContext& run) {
+  if (run.observer.history().invoked_count() == 0 || run.scenario.workload->script ||
+      run.scenario.has_random_faults || !run.observer.violations().empty())
+    return;
+  std::vector<const FaultRecord*> idle_firings;
+  std::set<std::size_t> effective;  // These are indexes into the schedule.
+  for (const FaultRecord& each : run.injector.history()) {
+    const Fault& fault = each.fault;
+    const Time end = fault.lasts ? saturating_add(fault.at, *fault.lasts) : Time::max();
+    const FaultProperties kind = properties_of(fault.action);
+    if (!each.fired || kind.instant || kind.needs == FaultNeeds::clients) continue;
+    if (run.observer.metrics().was_idle({fault.at, end})) {
+      idle_firings.push_back(&each);
+    } else {
+      effective.insert(each.schedule_index);
+    }
+  }
+  std::vector<std::string> idle;
+  for (const FaultRecord* each : idle_firings) {
+    if (effective.contains(each->schedule_index)) continue;
+    idle.push_back(
+        formatted("{} at {}", name_of(each->fault.action), to_brief_text(each->fault.at)));
+  }
+  run.outcome.idle_faults = idle.size();
+  if (idle.empty()) return;
+  constexpr std::size_t max_listed_faults = 3;
+  run.outcome.notes.push_back(
+      {"idle_faults",
+       formatted("{} met no request, and so tested nothing that clients see: {}",
+                 counted(idle.size(), "fault"), first_few(idle, max_listed_faults))});
+}
+
+}  // namespace ballast

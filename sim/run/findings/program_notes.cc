@@ -1,0 +1,51 @@
+#include "sim/run/findings/program_notes.h"
+
+#include "sim/base/text.h"
+#include "sim/protocol/host/program_report.h"
+
+namespace ballast {
+
+void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome) {
+  std::set<std::string> files;
+  const auto report_nodes = [&](std::uint32_t first, std::uint32_t count, const std::string& path) {
+    ProgramReport report;
+    for (NodeId node{first}; node.value < first + count; ++node.value)
+      world.process(node).add_to(report);
+    for (const Note& warning : report.warnings) {
+      outcome.warnings.push_back(warning.labelled(path));
+      outcome.warnings.back().setting = path;
+    }
+    for (const auto& [words, is_used] : report.is_used) {
+      if (!is_used) outcome.unused.push_back(words + " of " + path);
+    }
+    files.merge(report.read_files);
+    files.merge(report.executed);
+  };
+  std::uint32_t first = 1;
+  for (const NodeGroup& group : scenario.groups) {
+    if (group.program) report_nodes(first, group.count, "nodes." + group.name);
+    first += group.count;
+  }
+  // The clients of a real server may run a program too.
+  if (scenario.dialect() != nullptr)
+    report_nodes(first, scenario.client_count(), "workload.clients");
+  outcome.program_files.assign(files.begin(), files.end());
+  for (Note& note : program_notes(outcome.warnings, outcome.unused))
+    outcome.notes.push_back(std::move(note));
+}
+
+std::vector<Note> program_notes(std::vector<Note> warnings,
+                                const std::vector<std::string>& unused) {
+  // Further warnings are only counted, so that they do not bury the verdict.
+  constexpr std::size_t max_shown = 6;
+  std::vector<Note> notes = std::move(warnings);
+  if (const std::size_t count = notes.size(); count > max_shown) {
+    notes.erase(notes.begin() + max_shown, notes.end());
+    notes.push_back({"more_notes", "and " + counted(count - max_shown, "more such note")});
+  }
+  if (!unused.empty())
+    notes.push_back({"unused_files_or_patterns", "unused: " + joined(unused, "; ")});
+  return notes;
+}
+
+}  // namespace ballast

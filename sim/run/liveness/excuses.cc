@@ -1,0 +1,232 @@
+#include "sim/run/liveness/excuses.h"
+
+#include <algorithm>
+#include <set>
+
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+#include "sim/run/liveness/request_classes.h"
+
+namespace ballast {
+namespace {
+
+// Each rule below returns a reason why unanswered requests may not be the nodes' fault, or an empty
+// string if that reason does not apply.
+
+std::string nothing_asked(const MissedDeadline& missed) {
+  if (missed.was_asked) return {};
+  return "no operation was begun after the healing at " + to_text(missed.usage_at_healing.at) +
+         "; this check needs arrivals without a script or a stop";
+}
+
+std::string too_little_asked(const MissedDeadline& missed) {
+  if (missed.was_asked_enough) return {};
+  return std::string("too few operations were begun to rule out ") +
+         (missed.run.scenario.network.loss.is_zero() ? "chance; raise the request rate"
+                                                     : "message loss");
+}
+
+std::string clients_idle(const MissedDeadline& missed) {
+  if (missed.has_unanswered_request) return {};
+  return "the latest operation was answered, but the clients began no other for " +
+         to_text(missed.time_without_answer) + "; raise \"timeout_multiple\" or the request rate";
+}
+
+std::string server_disabled(const MissedDeadline& missed) {
+  if (std::ranges::none_of(missed.run.scenario.groups, &NodeGroup::forwards)) return {};
+  std::set<std::int64_t> disabled;
+  for (const auto& [request, issued] : missed.run.world.pools().commands) {
+    const auto what = static_cast<Administration>(request.command.key);
+    if (what == Administration::disable) disabled.insert(request.command.value);
+    if (what == Administration::enable) disabled.erase(request.command.value);
+  }
+  return disabled.empty()
+             ? ""
+             : "the operator has disabled a server, and the healing does not enable it";
+}
+
+// Returns a reason if replayed traffic may be overloading the servers, because the liveness check
+// cannot slow a recording down. That is assumed if the nodes were working off a backlog, and always
+// for `work` requests, whose servers report no such progress.
+std::string recording_overloads(const MissedDeadline& missed) {
+  const Workload& workload = *missed.run.scenario.workload;
+  if (!std::holds_alternative<Replay>(workload.arrivals) ||
+      (workload.operations.work == 0 && !missed.nodes_worked_on_backlog))
+    return {};
+  return "the replayed requests got no answer, but the check cannot slow down a recording to rule "
+         "out overload; use \"poisson\" arrivals";
+}
+
+std::string resource_overloaded(const MissedDeadline& missed) {
+  const std::string resource =
+      overloaded_resource(missed.run.scenario, missed.run.world, missed.usage_at_healing);
+  return resource.empty() ? ""
+                          : "requests got no answer for " + to_text(missed.time_without_answer) +
+                                ", while " + resource;
+}
+
+// Returns a reason if a snapshot download has advanced in the last quarter of the clients' wait.
+std::string still_downloading(const MissedDeadline& missed) {
+  if (!missed.run.observer.has_downloaded_since(missed.run.world.now() -
+                                                missed.time_without_answer / 4))
+    return {};
+  return "a node was still fetching a snapshot when the wait ended";
+}
+
+std::string voters_lost(const MissedDeadline& missed) {
+  const bool may_lack_voter = has_unknown_voters(missed.run) && !missed.is_all_healed;
+  if (!may_lack_voter && has_quorums(*missed.core, missed.run.world, missed.run.observer.voters()))
+    return {};
+  return "the voters changed, and too few of them can start";
+}
+
+std::string quorum_guessed(const MissedDeadline& missed) {
+  for (std::size_t g = 0; g < missed.run.scenario.groups.size() && !missed.is_all_healed; ++g) {
+    const NodeGroup& group = missed.run.scenario.groups[g];
+    if (!group.takes_commands() || group.traits().states_voters ||
+        missed.run.observer.voters()[g].are_stated())
+      continue;
+    return in_quotes(group.name) +
+           " takes an operator's commands but states no voters, so the majority that stalled may "
+           "be no quorum; state them at each start, as in " +
+           (group.program ? R"({"do": "observe", "fact": {"reconfigured": )"
+                            R"({"index": 0, "voters": 7, "outgoing": 0, "learners": 0}}})"
+                          : "step.observe(Reconfigured{{}, 7})") +
+           " for n1, n2 and n3";
+  }
+  return {};
+}
+
+std::string no_path(const MissedDeadline& missed) {
+  const NodeId first = missed.core->nodes.front();
+  for (const NodeId node : missed.core->nodes) {
+    if (node.value <= missed.run.scenario.server_count() &&
+        !missed.run.world.network().has_path(first, node))
+      return "network.topology has no path between " + to_text(first) + " and " + to_text(node);
+  }
+  return {};
+}
+
+// Returns a reason if lost requests may be holding all connections of a proxy. To test that, it
+// restarts the proxies in a fault-free copy of the simulation, and sees whether answers resume.
+std::string proxy_connections_held(const MissedDeadline& missed) {
+  const Counters& counters = missed.run.world.counters();
+  std::vector<NodeId> proxies;
+  std::string name;
+  NodeId node;
+  for (const NodeGroup& group : missed.run.scenario.groups) {
+    for (std::uint32_t i = 0; i < group.count; ++i) {
+      node = node.next();
+      if (!group.traits(group.config_of(node)).holds_places) continue;
+      proxies.push_back(node);
+      name = group.name;
+    }
+  }
+  if (proxies.empty() || counters.all_dropped() + counters.crashes == 0 ||
+      !answers_after_restart(missed.run.world, proxies, missed.awaited))
+    return {};
+  return "lost requests may hold all connections of " + in_quotes(name) +
+         ", because it waits for their answers; set its per_try_timeout to 10s or less";
+}
+
+// Continues a copy of the simulation with another seed, and returns the time until a client gets an
+// answer, if one does. A longer search mistakes fewer slow algorithms for stuck ones. External
+// programs get a shorter one, because each of their events costs as much as dozens of built-in
+// ones.
+std::optional<Duration> answer_by_chance(const MissedDeadline& missed) {
+  // These lengths are multiples of the events of the run so far.
+  constexpr std::uint64_t long_search = 50;
+  constexpr std::uint64_t short_search = 6;
+  constexpr std::uint64_t shortest_search = 1;
+  std::uint64_t length =
+      missed.run.scenario.all_have(Ability::cheap_experiments) ? long_search : short_search;
+  if (missed.have_programs_spent_allowance) length = shortest_search;
+  return answer_with_another_seed(missed.run.world, length, missed.awaited);
+}
+
+// Returns a reason if the stall may be a streak of split votes: the nodes kept holding elections,
+// and another seed brings an answer. The seed alone is not enough, because a leader that repeats
+// one message forever is stuck, even if it is deposed some day.
+std::string unlucky_timeouts(const MissedDeadline& missed) {
+  const std::optional<Duration> later =
+      missed.nodes_held_elections ? answer_by_chance(missed) : std::nullopt;
+  if (!later) return {};
+  return "no " + (missed.awaited.stuck == nullptr ? "operation" : to_text(*missed.awaited.stuck)) +
+         " was answered for " + to_text(missed.time_without_answer) +
+         ", but chance can end that: with another seed one is answered within " +
+         to_text(1_s * (later->ns / (1_s).ns + 1));
+}
+
+bool was_told_to_change_voters(const World& world) {
+  return std::ranges::any_of(world.pools().commands, [](const auto& issued) {
+    return static_cast<Administration>(issued.first.command.key) !=
+           Administration::transfer_leadership;
+  });
+}
+
+// A client that does not retry learns of a dead or removed server only when a request times out
+// there. With a timeout of 30 s and two such servers, it may need a minute to find a working one.
+bool may_have_asked_only_dead_servers(const MissedDeadline& missed) {
+  if (missed.is_client_retrying) return false;
+  if (!missed.core->left_dead.empty()) return true;
+  const RunContext& run = missed.run;
+  const std::int64_t max_dead = was_told_to_change_voters(run.world)
+                                    ? run.scenario.server_count() - 1
+                                    : run.world.node_count() - std::ssize(missed.core->nodes);
+  // The client may also have spent a timeout on a server of the core that had no leader yet.
+  return max_dead > 0 &&
+         run.scenario.workload->timeout >= missed.time_without_answer / (max_dead + 1);
+}
+
+std::string unlucky_requests(const MissedDeadline& missed) {
+  const bool may_miss = missed.awaited.stuck != nullptr || may_have_asked_only_dead_servers(missed);
+  if (!may_miss || !answer_by_chance(missed)) return {};
+  return "the few requests since the healing have failed by chance, as at a dead node";
+}
+
+struct ExcuseRule {
+  NoteCode code;
+  std::string (*why)(const MissedDeadline&);
+  Excuse::Scope scope;
+  bool needs_no_core = false;
+};
+
+// These are the reasons not to report a stall as a violation, in the order in which they are tried.
+// The last three are expensive, because they simulate a copy of the run.
+constexpr ExcuseRule excuse_rules[] = {
+    // The clients must have asked.
+    {"nothing_asked", nothing_asked, Excuse::Scope::run_unless_optional},
+    {"too_little_asked", too_little_asked, Excuse::Scope::run_unless_optional},
+    {"clients_idle", clients_idle, Excuse::Scope::run_unless_optional},
+    // The healed nodes must be a connected quorum that is allowed to serve.
+    {"server_disabled", server_disabled, Excuse::Scope::run},
+    {"voters_lost", voters_lost, Excuse::Scope::run},
+    {"quorum_guessed", quorum_guessed, Excuse::Scope::run, /*needs_no_core=*/true},
+    {"no_path", no_path, Excuse::Scope::run},
+    // The nodes must not be overloaded, fetching a snapshot, or out of connections.
+    {"recording_overloads", recording_overloads, Excuse::Scope::run_unless_optional},
+    {"still_downloading", still_downloading, Excuse::Scope::sweep},
+    {"resource_overloaded", resource_overloaded, Excuse::Scope::sweep},
+    {"proxy_connections_held", proxy_connections_held, Excuse::Scope::run, /*needs_no_core=*/true},
+    // Other random choices must not end the stall.
+    {"unlucky_timeouts", unlucky_timeouts, Excuse::Scope::sweep},
+    {"unlucky_requests", unlucky_requests, Excuse::Scope::run_unless_optional}};
+
+}  // namespace
+
+std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
+  for (const ExcuseRule& rule : excuse_rules) {
+    if (missed.core == nullptr && !rule.needs_no_core) continue;
+    if (std::string why = rule.why(missed); !why.empty())
+      return Excuse{rule.scope, Note(rule.code, std::move(why))};
+  }
+  return std::nullopt;
+}
+
+bool has_unknown_voters(const RunContext& run) {
+  return run.observer.checks().all_of<FaultTolerance>().empty() &&
+         run.observer.stated(facts<Reconfigured, VotersChanged>()) == 0 &&
+         was_told_to_change_voters(run.world);
+}
+
+}  // namespace ballast

@@ -1,0 +1,58 @@
+// A missed deadline is a violation only if the nodes are to blame. An excuse is a reason why they
+// may not be: nobody asked them, they had no quorum, they were overloaded, or they were unlucky.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "sim/run/liveness/core.h"
+#include "sim/run/run_check.h"
+#include "sim/run/usage.h"
+
+namespace ballast {
+
+// What a check knows when the clients have not got their answers in time.
+struct MissedDeadline {
+  const RunContext& run;
+  // Whether every node that a quorum could need is running and connected.
+  bool is_all_healed = false;
+
+  // The remaining members are set only if the check has healed a chosen quorum, which is `core`.
+  const Core* core = nullptr;
+  UsageMark usage_at_healing = {};
+  Duration time_without_answer = {};
+  AwaitedAnswer awaited = {};
+  // Whether a client has sent any request since the healing, and whether so many have failed that
+  // chance does not explain it.
+  bool was_asked = true;
+  bool was_asked_enough = true;
+  // This is false if the latest request was answered, and the clients have been idle since.
+  bool has_unanswered_request = true;
+  bool is_client_retrying = false;
+  bool nodes_worked_on_backlog = false;
+  bool nodes_held_elections = false;
+  // External programs have grown so slow to simulate that any further simulation must be short.
+  bool have_programs_spent_allowance = false;
+};
+
+struct Excuse {
+  // What becomes inconclusive. If only the run does, the other runs of a sweep decide its verdict.
+  enum class Scope : std::uint8_t {
+    run_unless_optional,  // With Liveness::optional, even the run can hold.
+    run,
+    sweep  // The stall may hide a bug, so other runs cannot make up for this one.
+  };
+  Scope scope;
+  Note why;
+};
+
+// Returns the first reason why the missed deadline may not be the nodes' fault. If there is none,
+// the caller reports a violation.
+std::optional<Excuse> find_excuse(const MissedDeadline& missed);
+
+// Whether an admin command may have changed the set of voters, although no node has reported a
+// change to the checks. It is false if the algorithm has a FaultTolerance, which tracks by itself
+// which nodes are needed.
+bool has_unknown_voters(const RunContext& run);
+
+}  // namespace ballast

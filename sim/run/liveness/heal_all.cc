@@ -1,0 +1,157 @@
+// Liveness that heals everything: throughput returns to a share of its fault-free level. This
+// finds metastable failures, such as retry storms.
+#include "sim/base/text.h"
+#include "sim/run/liveness/core.h"
+#include "sim/run/liveness/excuses.h"
+#include "sim/run/liveness/liveness.h"
+#include "sim/run/liveness/request_classes.h"
+
+namespace ballast {
+namespace {
+
+// Counts the operations that succeed after a given time.
+class AnswerCounter final : public Recorder {
+ public:
+  explicit AnswerCounter(Time from) : from_(from) {}
+
+  OccurrenceMask wants() const override { return 0; }
+  void see(const Occurrence& /*seen*/, const World& /*world*/) override {}
+  void line(const HistoryLine& line) override {
+    const ClientOperation& op = *line.operation;
+    count_ += !line.invocation && op.outcome == Completion::ok && op.returned > from_;
+  }
+  std::uint64_t count() const { return count_; }
+
+ private:
+  Time from_;
+  std::uint64_t count_ = 0;
+};
+
+std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time to) {
+  Scenario baseline = scenario;
+  baseline.faults.clear();
+  baseline.check = {};
+  baseline.statistics.reset();
+  baseline.duration = to - Time{};
+  AnswerCounter answers(from);
+  run(baseline, {.recorder = &answers, .check = false, .follows_open_requests = false});
+  return answers.count();
+}
+
+// Returns the kinds of faults that kept the system from recovering, although they have ended. It
+// reruns the scenario without each kind in turn. A rerun that still fails diagnoses its own,
+// smaller set of faults in the same way.
+StallCause find_faults_that_prevent_recovery(const RunContext& context, Time healed) {
+  Scenario replay = context.scenario;
+  replay.check = {};
+  replay.check.liveness = context.scenario.check.liveness;
+  replay.statistics.reset();
+  replay.duration = healed - Time{};
+  StallCause diagnosis;
+  for (std::size_t kind = AnyFault::names.size(); kind-- > 0;) {
+    bool omitted = false;
+    replay.faults.clear();
+    for (const FaultRecord& each : context.injector.history()) {
+      if (!each.fired) continue;
+      if (each.fault.action.index() == kind) {
+        omitted = true;
+      } else {
+        // Omitting a fault renumbers the events, so the other faults must fire by time alone.
+        replay.faults.emplace_back(each.fault).after_event.reset();
+      }
+    }
+    if (!omitted) continue;
+    if (const RunOutcome outcome = run(replay); outcome.stall) return outcome.stall->diagnosis;
+    diagnosis.kind = StallCause::Kind::after_faults;
+    diagnosis.ended_faults.push_back(AnyFault::names[kind]);
+  }
+  return diagnosis;
+}
+
+// Heals all faults, and checks that throughput returns to a share of its fault-free level.
+class HealAllLiveness final : public RunCheck {
+ public:
+  explicit HealAllLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {}
+
+  void on_operation(const HistoryLine& line) override { request_classes_.record(line, Time{}); }
+
+  // Heals everything, waits for one period, and counts the answers in a second period.
+  void extend(RunExtension& extension) override {
+    const Scenario& scenario = run_.scenario;
+    run_.injector.freeze();
+    const Core core = choose_core(scenario, run_.world, run_.observer.voters());
+    if (core.why_no_quorum) return undecided(*core.why_no_quorum);
+    heal(with_reserves(core), scenario.server_count(), /*may_unhealed_disrupt=*/true, run_.world);
+    run_.observer.listen(*this);
+    run_.observer.metrics().stop_statistics();
+    const Duration period = liveness_limit(scenario);
+    const Time healed = run_.world.now();
+    const Time from =
+        saturating_add(std::max(healed, run_.world.tcp().resumes_at(with_reserves(core))), period);
+    const Time to = saturating_add(from, period);
+    if (!run_until(from, extension)) return;
+    const std::uint64_t before = run_.observer.history().ended_count(Completion::ok);
+    if (!run_until(to, extension)) return;
+    const std::uint64_t answered = run_.observer.history().ended_count(Completion::ok) - before;
+    const std::uint64_t baseline = answered_without_faults(scenario, from, to);
+    if (baseline == 0) {
+      return undecided(
+          {"baseline_answers_nothing",
+           formatted("without its faults the run answers nothing from {} to {}", from, to)});
+    }
+    has_verdict_ = true;
+    // The arrivals of the two runs differ, so allow four standard deviations of the difference of
+    // two Poisson counts. The variance of that difference is the sum of the counts.
+    constexpr std::uint64_t deviations = 4;
+    const std::uint64_t variance = 2 * baseline;
+    const std::uint64_t required_answers = scenario.check.liveness->share.of(baseline);
+    const bool has_recovered = answered >= required_answers ||
+                               (required_answers - answered) * (required_answers - answered) <=
+                                   deviations * deviations * variance;
+    const std::optional<RequestClass> stuck = request_classes_.find_stuck(to, period);
+    if (const std::string why_unsure = request_classes_.why_maybe_stuck(to, period);
+        has_recovered && !stuck && !why_unsure.empty())
+      undecided({"too_little_asked", why_unsure});
+    if ((has_recovered && !stuck) || is_excused({.run = run_, .is_all_healed = true})) return;
+    StallEvidence evidence = observe_stall(run_.world, from);
+    evidence.diagnosis = find_faults_that_prevent_recovery(run_, healed);
+    if (has_recovered) {
+      return raise("class_unanswered",
+                   Sentence("everything was healed at {}, but {}", healed,
+                            request_classes_.describe_unanswered(*stuck)),
+                   to, std::move(evidence));
+    }
+    raise("low_throughput",
+          Sentence("everything was healed at {}, but {} operations were answered from {} to {}, "
+                   "where a run without the faults answers {}",
+                   healed, with_commas(answered), from, to, with_commas(baseline)),
+          to, std::move(evidence));
+  }
+
+  void finish() override {
+    if (!has_verdict_ && run_.outcome.cut_short) undecided(cut_short_at());
+  }
+
+  void report() override { tally(has_verdict_); }
+
+ private:
+  // Returns false if the run stops earlier.
+  bool run_until(Time end, RunExtension& extension) {
+    RunExtension::Result result = extension.step(end);
+    while (result == RunExtension::Result::executed) result = extension.step(end);
+    if (result == RunExtension::Result::stopped) return false;
+    run_.world.advance(end);
+    return true;
+  }
+
+  RequestClasses request_classes_{run_.scenario};
+  bool has_verdict_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<RunCheck> make_heal_all_liveness(const RunContext& run) {
+  return std::make_unique<HealAllLiveness>(run);
+}
+
+}  // namespace ballast

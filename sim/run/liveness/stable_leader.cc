@@ -1,0 +1,71 @@
+// Stable leader: while a connected quorum exists, some leader stays in office for a minimum tenure.
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/run/liveness/connected_quorum.h"
+#include "sim/run/liveness/excuses.h"
+#include "sim/run/run_check.h"
+
+namespace ballast {
+namespace {
+
+class StableLeaderCheck final : public RunCheck {
+ public:
+  explicit StableLeaderCheck(const RunContext& run)
+      : RunCheck(StableLeader::name, run),
+        min_tenure_(inactivity_timeout_of(run.scenario) *
+                    run.scenario.check.stable_leader->min_tenure),
+        max_unstable_time_(inactivity_timeout_of(run.scenario) *
+                           run.scenario.check.stable_leader->timeout_multiple) {}
+
+  Watch watches() const override { return Watch::duration; }
+
+  void after_event() override {
+    if (!quorum_.update(run_)) return;
+    const Time now = run_.world.now();
+    const Time elected = run_.observer.leaders().in_office_since();
+    if (elected < now && now - elected >= min_tenure_) last_stable_at_ = now;
+    const Time since = std::max(quorum_.since(), last_stable_at_);
+    if (now - since <= max_unstable_time_ || is_leaderless() || is_excused({run_})) return;
+    raise(/*code=*/"",
+          Sentence("a quorum of the voters has been up and connected since {}, but no leader was "
+                   "in office for {} after {}; there were {} elections in the run",
+                   quorum_.since(), min_tenure_, since, run_.observer.elections()),
+          now,
+          diagnose_leadership(run_.world, since, max_unstable_time_, run_.observer.leaders(),
+                              min_tenure_));
+  }
+
+  void finish() override {
+    if (last_stable_at_ != Time{}) return;
+    if (is_leaderless())
+      return undecided({"leaderless_algorithm", "the nodes answer without electing a leader"});
+    undecided(Note("ended_before_deadline",
+                   formatted("the run ended before a leader was in office for {}, and before a "
+                             "connected quorum had lasted for the limit of {}; raise \"duration\", "
+                             "or lower \"min_tenure\" or \"timeout_multiple\"",
+                             to_text(min_tenure_), to_text(max_unstable_time_)))
+                  .with("limit_ns", max_unstable_time_));
+  }
+
+  void report() override { tally(last_stable_at_ != Time{}); }
+
+ private:
+  bool is_leaderless() const {
+    return run_.observer.elections() == 0 &&
+           run_.observer.history().ended_count(Completion::ok) > 0;
+  }
+
+  Duration min_tenure_;
+  Duration max_unstable_time_;
+  ConnectedQuorum quorum_;
+  Time last_stable_at_;
+};
+
+const RegisterRunCheck stable_leader_check(
+    {StableLeader::name, StableLeader::doc, 50,
+     &make_if_requested<StableLeaderCheck, &CheckSpec::stable_leader>});
+
+}  // namespace
+
+}  // namespace ballast

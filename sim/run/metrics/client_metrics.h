@@ -1,0 +1,86 @@
+// Measures the client operations of a run: occupancy, availability, outages, steady-state
+// statistics, and the latencies of the current sample.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "sim/base/assert.h"
+#include "sim/load/history.h"
+#include "sim/measure/availability.h"
+#include "sim/measure/occupancy.h"
+#include "sim/measure/steady_state.h"
+#include "sim/run/findings/partial_outages.h"
+#include "sim/run/run.h"
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+class ClientMetrics {
+ public:
+  // `takes_samples` says whether a Sampler reads the latencies of each interval.
+  ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
+                const FaultInjector& injector, bool takes_samples);
+
+  void record(const HistoryLine& line);
+  // Excludes later operations from the statistics, because a check is about to change the load.
+  void stop_statistics() { collects_statistics_ = false; }
+
+  const auto& operations() const { return operations_; }
+  // The throughput from the start of the workload to `now`, or to the end of a finite workload.
+  Throughput throughput(Time now) const;
+
+  // Counts only the requests that have ended; aftermath.h judges the open ones.
+  const AvailabilityTally& availability() const { return availability_; }
+  const OutageTracker& outages() const { return outages_; }
+  const OutageTracker& write_outages() const { return write_outages_; }
+  const LatestRequest& latest_request() const { return latest_request_; }
+  const LatestRequest& latest_write() const { return latest_write_; }
+  // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
+  // REQUIRES that the constructor got `takes_samples`.
+  std::optional<OutageReport> worst_partial_outage(Time now) {
+    SIM_ASSERT(partial_outages_.has_value(), "only a sampled run tracks partial outages");
+    return partial_outages_->worst(now, outages_.ongoing(now));
+  }
+  // Whether no request was open at any time of the period. REQUIRES that a fault began it.
+  bool was_idle(Period period) const;
+  // Returns the clients that have had at least one unsuccessful request.
+  const std::set<NodeId>& failing_clients() const { return failing_clients_; }
+  // Returns when the latest unsuccessful request ended, or the time 0.
+  Time last_failure() const { return last_failure_; }
+  // Null unless the scenario asks for statistics.
+  SteadyState* steady_state() { return steady_state_ ? &*steady_state_ : nullptr; }
+  Histogram& interval_latencies() { return interval_latencies_; }
+  // Checks the bookkeeping: every operation has ended or is open, and Little's law holds.
+  bool is_consistent(Time at) const;
+
+ private:
+  void update_steady_state(const HistoryLine& line);
+  void note_idle_period(const HistoryLine& line);
+
+  const HistoryRecorder& history_;
+  const FaultInjector& injector_;
+  const std::optional<Workload>& workload_;
+  AvailabilityTally availability_;
+  OutageTracker outages_;
+  OutageTracker write_outages_;
+  LatestRequest latest_request_;
+  LatestRequest latest_write_;
+  std::optional<PartialOutages> partial_outages_;
+  std::size_t faults_seen_ = 0;
+  // The periods without an open request, in the order of time. Only those in which a fault began
+  // are kept, so that the list does not grow with the requests.
+  std::vector<Period> idle_periods_;
+  std::set<NodeId> failing_clients_;
+  decltype(RunOutcome::operations) operations_{};
+  Time first_invocation_ = Time::max();
+  Time last_return_;
+  Time last_failure_;
+  Occupancy occupancy_;
+  std::optional<SteadyState> steady_state_;
+  Histogram interval_latencies_;
+  bool takes_samples_;
+  bool collects_statistics_ = true;
+};
+
+}  // namespace ballast

@@ -1,0 +1,42 @@
+#include "sim/run/metrics/service.h"
+
+#include <algorithm>
+#include <set>
+
+#include "sim/scenario/tiers.h"
+
+namespace ballast {
+
+Service::Service(const RunContext& run)
+    : observer_(run.observer),
+      is_in_service_(run.scenario.groups.size() + 1, !run.scenario.workload),
+      failovers_(run.observer.leaders().failovers(run.world.now())) {
+  const Scenario& scenario = run.scenario;
+  is_in_service_.back() = true;
+  for (const NodeGroup& target : scenario.groups) {
+    if (!scenario.workload || target.name != scenario.workload->target) continue;
+    for (const NodeGroup* group : tiers_from(scenario, target))
+      is_in_service_[static_cast<std::size_t>(group - scenario.groups.data())] = true;
+  }
+  gets_requests_ = is_in_service_;
+  if (std::count(is_in_service_.begin(), is_in_service_.end(), false) > 0)
+    add_communicating_groups(run.world);
+  std::erase_if(failovers_, [&](const Failover& each) { return !has_node(each.old_leader); });
+}
+
+// Adds each group that has exchanged a message with the service, until no more are found.
+void Service::add_communicating_groups(const World& world) {
+  std::set<std::pair<std::size_t, std::size_t>> communicating_pairs;
+  for (const auto& [from, to] : world.network().used_links()) {
+    if (std::max(from, to).value <= world.node_count())
+      communicating_pairs.emplace(observer_.group_of(from), observer_.group_of(to));
+  }
+  for (bool has_grown = true; std::exchange(has_grown, false);) {
+    for (const auto& [a, b] : communicating_pairs) {
+      if (is_in_service_[a] != is_in_service_[b])
+        has_grown = is_in_service_[a] = is_in_service_[b] = true;
+    }
+  }
+}
+
+}  // namespace ballast

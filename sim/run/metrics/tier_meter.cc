@@ -1,0 +1,143 @@
+#include "sim/run/metrics/tier_meter.h"
+
+#include <algorithm>
+#include <span>
+
+#include "sim/scenario/tiers.h"
+
+namespace ballast {
+namespace {
+
+std::uint64_t requests_queued_at(NodeId node, const World& world) {
+  if (!world.is_up(node)) return 0;
+  std::uint64_t queued = world.machine(node).cpu.waiting_requests();
+  for (const NodeMetric& metric : world.metrics(node)) {
+    if (metric.name == queued_requests) queued += metric.value;
+  }
+  return queued;
+}
+
+// Observers see an answer before its receiver handles it.
+bool is_awaited_success(const Occurrence& received, bool is_replicated, const World& world) {
+  const Answer& answer = world.pools().answers()[received.payload.slot];
+  if (answer.response.outcome != Outcome::ok) return false;
+  const ReturnPath path = world.pools().path_of(received.payload);
+  if (!path.proxy) return world.process(received.node).awaits_answer(answer.request);
+  return world.proxy_calls().is_open(answer.request, path, received.peer, !is_replicated);
+}
+
+}  // namespace
+
+TierMeter::TierMeter(const Scenario& scenario) {
+  const std::vector<Group> groups = scenario.node_groups();
+  for (const NodeGroup* group : tiers_from(scenario, scenario.workload_target())) {
+    Tier& tier = tiers_.emplace_back();
+    tier.report.group = group->name;
+    tier.report.answers = group->traits().forwarding != Forwarding::direct;
+    tier.nodes = groups[static_cast<std::size_t>(group - scenario.groups.data())].nodes;
+    tier.is_replicated = !group->traits().independent_nodes && !group->forwards();
+    for (const NodeId node : tier.nodes) tier_indices_[node] = tiers_.size() - 1;
+  }
+}
+
+TierMeter::Tier* TierMeter::tier_of(NodeId node) {
+  const std::size_t* index = tier_indices_.find(node);
+  return index == nullptr ? nullptr : &tiers_[*index];
+}
+
+void TierMeter::see(const Occurrence& seen, const World& world) {
+  if ((wants & mask_of(seen.what)) == 0) return;
+  // A message or a timer is seen before its handler runs, so the queue is read one occurrence
+  // later.
+  read_queue(std::exchange(last_active_node_, seen.node), world);
+  if (seen.what == OccurrenceKind::fired) return;
+  if (seen.what == OccurrenceKind::crashed) {
+    std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
+    return;
+  }
+  Tier* own = tier_of(seen.node);
+  Tier* other = tier_of(seen.peer);
+  if (own == other) return;
+  if (other != nullptr) track_transit(seen);
+  if (seen.what == OccurrenceKind::held_up || seen.what == OccurrenceKind::dropped) return;
+  const bool is_received = seen.what == OccurrenceKind::received;
+  if (seen.payload.type == Pools::answer_type) {
+    if (!is_received && own != nullptr) see_answer_sent(*own, seen, world);
+    if (is_received && other != nullptr && is_awaited_success(seen, other->is_replicated, world)) {
+      const RequestId request = world.pools().answers()[seen.payload.slot].request;
+      other->present.good += !std::exchange(other->seen_requests[request], true);
+    }
+  } else if (seen.payload.type == Pools::request_type && is_received && own != nullptr) {
+    see_request_received(*own, seen, world);
+  }
+}
+
+void TierMeter::read_queue(NodeId node, const World& world) {
+  Tier* tier = node ? tier_of(node) : nullptr;
+  if (tier == nullptr) return;
+  const std::uint64_t queued = requests_queued_at(node, world);
+  TierInterval& present = tier->present;
+  present.queued = present.queued - std::exchange(queue_lengths_[node], queued) + queued;
+  present.max_queued = std::max(present.max_queued, present.queued);
+}
+
+void TierMeter::track_transit(const Occurrence& seen) {
+  if (seen.what == OccurrenceKind::sent && seen.payload.type == Pools::request_type) {
+    const Delivery& delivery = *seen.delivery;
+    if (delivery.arrivals > 0)
+      due_times_[seen.message] = std::ranges::min(std::span(delivery.at).first(delivery.arrivals));
+  } else if (seen.what == OccurrenceKind::held_up && due_times_.contains(seen.message)) {
+    due_times_[seen.message] = seen.at;
+  } else if (seen.what == OccurrenceKind::dropped) {
+    due_times_.erase(seen.message);
+  }
+}
+
+void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const World& world) {
+  const auto& requests = static_cast<const Pool<Request>&>(world.pools()[seen.payload]);
+  const Request& request = requests[seen.payload.slot];
+  ++tier.present.attempts;
+  if (tier.seen_requests.find(request.id) == nullptr) tier.seen_requests[request.id] = false;
+  const auto due = due_times_.extract(seen.message);
+  if (!tier.report.answers) return;
+  unanswered_.emplace(std::pair(tier.nodes.front(), request.id),
+                      Arrival{seen.node, requests.path(seen.payload.slot),
+                              due ? std::min(due.mapped(), seen.at) : seen.at});
+}
+
+// An answer belongs to the attempt at its node with its ticket. A store may answer from another
+// node, and a late answer may lack the ticket; the oldest of the closest matches counts then.
+void TierMeter::see_answer_sent(Tier& tier, const Occurrence& seen, const World& world) {
+  const RequestId request = world.pools().answers()[seen.payload.slot].request;
+  const ReturnPath path = world.pools().path_of(seen.payload);
+  const auto [first, last] = unanswered_.equal_range({tier.nodes.front(), request});
+  if (first == last) return;
+  const auto match = std::ranges::max_element(first, last, {}, [&](const auto& each) {
+    return std::pair(each.second.path == path, each.second.node == seen.node);
+  });
+  tier.report.latencies.record(seen.at - match->second.at);
+  unanswered_.erase(match);
+}
+
+void TierMeter::end_interval(const World& world) {
+  for (Tier& tier : tiers_) {
+    tier.present.to = world.now();
+    for (const NodeId node : tier.nodes) read_queue(node, world);
+    const std::uint64_t queued = tier.present.queued;
+    tier.report.intervals.push_back(std::exchange(
+        tier.present,
+        {.from = world.now(), .to = world.now(), .queued = queued, .max_queued = queued}));
+  }
+}
+
+std::vector<TierReport> TierMeter::finish(const World& world) {
+  if (world.now() > tiers_.front().present.from) end_interval(world);
+  std::vector<TierReport> reports;
+  for (Tier& tier : tiers_) {
+    tier.report.requests = tier.seen_requests.size();
+    reports.push_back(std::move(tier.report));
+  }
+  return reports;
+}
+
+}  // namespace ballast
