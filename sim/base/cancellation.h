@@ -15,7 +15,7 @@ struct Cancelled {};
 // a scope around it. A thread without a scope is never cancelled.
 //
 //   const CancelScope scope([&] { return has_answer.load(); });
-//   run(scenario);  // This throws Cancelled soon after has_answer becomes true.
+//   run(scenario, demands);  // This throws Cancelled soon after has_answer becomes true.
 class CancelScope {
  public:
   // The condition is called often, and from every thread that works within this scope. So it must

@@ -312,13 +312,13 @@ std::vector<Note> Checks::findings(Time ended, const NodeNames& names) const {
   return all;
 }
 
-void Checks::finish(Time at, EventId last, bool random_faults) {
+void Checks::finish(Time at, EventId last, bool judges_objectives) {
   guarded({nullptr, last, {}, at, {}, {}}, [&] {
     for (std::size_t g = 0; g < groups_.size(); ++g) {
       for (const std::uint32_t index : checkers_at_[g]) {
         const Member& each = checkers_[index];
         const Active& check = active_[each.check];
-        if (!random_faults || !check.info.judges_objectives) {
+        if (judges_objectives || !check.info.judges_objectives) {
           each.checker().finish(at, last);
         } else if (stated(check.own_facts) > 0) {
           each.checker().undecided("objectives_need_own_faults",

@@ -91,8 +91,8 @@ class Checks {
   // REQUIRES measure().
   std::vector<Note> findings(Time ended, const NodeNames& names) const;
 
-  // Call either function when the run ends. With `random_faults`, objectives stay undecided.
-  void finish(Time at, EventId last, bool random_faults = false);
+  // Call either function when the run ends. See CheckInfo::judges_objectives for the flag.
+  void finish(Time at, EventId last, bool judges_objectives = true);
   void cut_short(Time at, EventId last);
   // Frees all listeners. Violations and counts stay.
   void release();

@@ -94,7 +94,7 @@ Result validate(const std::string& file, const Scenario& scenario) {
 Result fingerprint(const std::string& file, const Scenario& scenario) {
   const std::string again = own_command("run") + shell_quoted(file);
   set_replay_command(again.c_str());
-  const std::string hex = to_hex(run(scenario).fingerprint);
+  const std::string hex = to_hex(run(scenario, demands_of(scenario)).fingerprint);
   set_replay_command(nullptr);
   return {.title = scenario.name,
           .headline = formatted("{} {}", hex, visible(file)),

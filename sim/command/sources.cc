@@ -70,7 +70,8 @@ NamedRun find_run(const std::string& path, const Arguments& arguments) {
 
 PageRun page_run_of(const NamedRun& given, const std::string& path, EventId event) {
   // The log of a story costs much more than a run.
-  const bool violated = run(given.scenario).verdict == Verdict::violated;
+  const bool violated =
+      run(given.scenario, demands_of(given.scenario)).verdict == Verdict::violated;
   const std::optional<Story> story = violated ? story_of(given.scenario) : std::nullopt;
   PageRun page = page_run_around(given.scenario, story ? &*story : nullptr, event);
   page.path = path;

@@ -56,7 +56,7 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
 
 ComparedRun compared_run(const Scenario& scenario) {
   JobDigests jobs;
-  const RunOutcome outcome = run(scenario, {.recorder = &jobs});
+  const RunOutcome outcome = run(scenario, demands_of(scenario), {.recorder = &jobs});
   RunVerdict end{outcome.verdict, outcome.as_expected, ""};
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
   if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;

@@ -23,7 +23,7 @@ struct ProbedRun {
 };
 
 ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& required) {
-  const RunOutcome outcome = run(scenario);
+  const RunOutcome outcome = run(scenario, demands_of(scenario));
   ProbedRun probed{outcome.violations.empty() ? "" : outcome.violations.front().property,
                    outcome.verdict == Verdict::inconclusive, final_metrics_of(outcome),
                    outcome.invoked, outcome.open};

@@ -162,7 +162,7 @@ std::string violation_text(const Scenario& s, const RunOutcome& outcome) {
 std::string violation_as_written(const Scenario& scenario) {
   Scenario s = scenario;
   s.budget.events = std::min<std::uint64_t>(s.budget.events, 5'000'000);
-  const std::string text = violation_text(s, run(s));
+  const std::string text = violation_text(s, run(s, demands_of(s)));
   return text.empty() ? text : "under the scenario's own load, " + text;
 }
 
@@ -294,10 +294,10 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
                      std::uint64_t requests, LoadPurpose purpose) {
   const Scenario s = under_load(scenario, load, seed);
   LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), purpose);
-  RunOutcome outcome = run(s, {.recorder = &window,
-                               .check = purpose == LoadPurpose::checked_metrics,
-                               .stop = &window.stop,
-                               .follows_open_requests = false});
+  RunDemands demands = demands_of(s);
+  demands.checks = purpose == LoadPurpose::checked_metrics;
+  demands.follows_open_requests = false;
+  RunOutcome outcome = run(s, demands, {.recorder = &window, .stop = &window.stop});
   LoadRun measured;
   measured.violated = !outcome.violations.empty();
   if (measured.violated) {

@@ -15,6 +15,13 @@
 namespace ballast {
 namespace {
 
+// A baseline reads only what happens within the duration.
+RunDemands baseline_demands(const Scenario& scenario) {
+  RunDemands demands = demands_of(scenario);
+  demands.follows_open_requests = false;
+  return demands;
+}
+
 // A baseline run stops after this many events. More would refine the estimates, but delay a sweep.
 constexpr std::uint64_t max_baseline_events = 8192;
 // Dense runs and final reads address the nodes one by one, which suits only a small store.
@@ -83,7 +90,7 @@ class ForcedTimerRecorder final : public Recorder {
 // Whether the scenario passes its checks, and at least half of each operation's requests succeed.
 bool serves_clients(Scenario scenario) {
   if (!is_valid(scenario)) return false;
-  const RunOutcome outcome = run(scenario);
+  const RunOutcome outcome = run(scenario, demands_of(scenario));
   return outcome.violations.empty() &&
          std::ranges::all_of(outcome.operations, [](const OperationTally& each) {
            return each.ok * 2 >= each.invoked;
@@ -111,7 +118,7 @@ bool states_forced_election(Scenario scenario, NodeId node, DurationRange electi
   fault.at += Fault::min_firing_gap;
   fault.action = FireTimer{Selector::of({node})};
   scenario.duration = election_timeout.min / 2;
-  const RunOutcome outcome = run(scenario, {.follows_open_requests = false});
+  const RunOutcome outcome = run(scenario, baseline_demands(scenario));
   return outcome.candidacies + outcome.elections > 0;
 }
 
@@ -126,7 +133,7 @@ bool sends_on_forced_timer(Scenario scenario, const Baseline& baseline, bool may
   scenario.duration =
       fault.at - Time{} + Fault::min_firing_gap * (ticks + 1) + round_trip(scenario);
   ForcedTimerRecorder recorder;
-  run(scenario, {.recorder = &recorder, .check = false, .follows_open_requests = false});
+  run(scenario, demands_of(scenario).for_measuring(), {.recorder = &recorder});
   return recorder.has_sent;
 }
 
@@ -186,7 +193,7 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   scenario.check.liveness.reset();
   scenario.budget.events = std::min(scenario.budget.events, max_baseline_events);
   BaselineRecorder recorder(scenario);
-  const RunOutcome outcome = run(scenario, {.recorder = &recorder, .follows_open_requests = false});
+  const RunOutcome outcome = run(scenario, baseline_demands(scenario), {.recorder = &recorder});
   if (!outcome.violations.empty() || !recorder.first_answer_at) return baseline;
   const Ratio extrapolation{static_cast<std::uint64_t>(scenario.duration.ns),
                             static_cast<std::uint64_t>(outcome.ended.ns) + 1};

@@ -422,7 +422,7 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
 // Returns the events of the run, at its own pace, in the duration of the original scenario.
 std::uint64_t extrapolated_events(Scenario drawn, const Scenario& original) {
   drawn.budget.events = std::min(drawn.budget.events, RunCostSamples::max_events_of_dense_run);
-  const RunOutcome outcome = run(drawn, {.check = false, .follows_open_requests = false});
+  const RunOutcome outcome = run(drawn, demands_of(drawn).for_measuring());
   const Ratio extrapolation{static_cast<std::uint64_t>(original.length().ns),
                             static_cast<std::uint64_t>(outcome.ended.ns) + 1};
   return extrapolation.of(outcome.counters.events);

@@ -40,13 +40,13 @@ std::string line_of(const TraceRecord& record, const Names& names) {
 std::vector<TraceRecord> records_of(const Scenario& scenario, std::uint64_t first,
                                     std::uint64_t last) {
   EventWindow window(scenario, first, last);
-  run(scenario, {&window, true, nullptr, {}});
+  run(scenario, demands_of(scenario), {.recorder = &window});
   return std::move(window.records);
 }
 
 Divergence first_divergence(const Scenario& a, const Scenario& b, std::size_t context) {
-  const RunOutcome of_a = run(a);
-  const RunOutcome of_b = run(b);
+  const RunOutcome of_a = run(a, demands_of(a));
+  const RunOutcome of_b = run(b, demands_of(b));
   Divergence result;
   Repro expected;
   expected.fingerprint = of_a.fingerprint;

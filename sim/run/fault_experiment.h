@@ -15,9 +15,10 @@ struct FaultExperiment {
 
   // Runs one side of a pair, without checks. Any thread may call this.
   RunOutcome rerun(std::uint64_t pair, bool has_fault, Recorder& recorder) const {
-    RunOptions options{.recorder = &recorder, .check = false, .follows_open_requests = false};
+    RunOptions options{.recorder = &recorder};
     if (pair > 0) options.reseed = Reseed{fork_event, mix(with_fault.seed) + pair};
-    return run(has_fault ? with_fault : without_fault, options);
+    return run(has_fault ? with_fault : without_fault, demands_of(with_fault).for_measuring(),
+               options);
   }
 };
 

@@ -59,14 +59,15 @@ std::vector<GoalTally> count_goals(const Scenario& scenario, const World& world)
 
 }  // namespace
 
-void conclude(const Scenario& scenario, const World& world, bool checked, RunOutcome& outcome) {
+void conclude(const Scenario& scenario, const World& world, const RunDemands& demands,
+              RunOutcome& outcome) {
   outcome.ended = world.now();
   outcome.counters = world.counters();
   for (std::uint32_t node = 1, last = scenario.server_count(); node <= last; ++node) {
     outcome.servers_up += world.is_up({node});
   }
   outcome.goals = count_goals(scenario, world);
-  detect_vacuous_run(scenario, world, checked, outcome);
+  detect_vacuous_run(scenario, world, demands, outcome);
   std::vector<Note> setting_notes = notes_of(scenario);
   outcome.notes.insert(outcome.notes.begin(), std::make_move_iterator(setting_notes.begin()),
                        std::make_move_iterator(setting_notes.end()));
@@ -84,7 +85,7 @@ void conclude(const Scenario& scenario, const World& world, bool checked, RunOut
                           (!expect.property || outcome.violations.empty() ||
                            outcome.violations.front().property == *expect.property);
   }
-  judge_bounds(scenario, outcome);
+  judge_bounds(scenario, demands, outcome);
 }
 
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {

@@ -6,7 +6,8 @@
 namespace ballast {
 
 // Adds the world's counters and coverage goals, and derives the verdict and the fingerprint from
-// the violations and reasons in the outcome. `checked` says whether the checks were enabled.
-void conclude(const Scenario& scenario, const World& world, bool checked, RunOutcome& outcome);
+// the violations and reasons in the outcome.
+void conclude(const Scenario& scenario, const World& world, const RunDemands& demands,
+              RunOutcome& outcome);
 
 }  // namespace ballast

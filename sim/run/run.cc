@@ -25,16 +25,17 @@ namespace {
 
 class Runner final : public RunExtension {
  public:
-  Runner(const Scenario& scenario, const RunOptions& options)
+  Runner(const Scenario& scenario, const RunDemands& demands, const RunOptions& options)
       : scenario_(scenario),
+        demands_(demands),
         options_(options),
         world_(build_world(scenario)),
         injector_(scenario.faults, scenario.named_groups(), scenario.seed),
-        observer_(scenario, options, injector_),
+        observer_(scenario, demands, options, injector_),
         sampler_(context(), options.recorder),
         cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
-    if (options.check) checks_ = make_run_checks(context());
+    if (demands.checks) checks_ = make_run_checks(context());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
     }
@@ -51,7 +52,7 @@ class Runner final : public RunExtension {
     reseed_if_due();
     stopped_ = observer_.has_violation(world_);
     run_phase([&] { run_duration(); });
-    if (duration_ends_early_ && !scenario_.has_random_faults) outcome_.ended_early = world_.now();
+    if (duration_ends_early_ && demands_.stands_alone) outcome_.ended_early = world_.now();
     std::erase_if(per_event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     // The metrics are taken now, before the liveness check heals faults and extends the run.
@@ -90,7 +91,9 @@ class Runner final : public RunExtension {
   // is_message_storm() judges windows of this many events, so a shorter burst is never a storm.
   static constexpr std::uint64_t storm_window_events = 1 << 20;
 
-  RunContext context() { return {scenario_, world_, injector_, observer_, outcome_, options_}; }
+  RunContext context() {
+    return {scenario_, world_, injector_, observer_, outcome_, demands_, options_};
+  }
 
   // Runs a part of the run that may take long. If that is cancelled and the caller wants the
   // partial result, this cuts the run short and returns false.
@@ -227,7 +230,7 @@ class Runner final : public RunExtension {
 
   // Whether nodes seem to answer each other forever, which would spend the whole event budget. All
   // useful work, a client's request included, begins at a timer, so the sign is that too few timers
-  // fired in the last window of events. Applies only under random faults with the default budget.
+  // fired in the last window of events.
   bool is_message_storm() {
     // The limit is generous, because a false alarm would make a correct run inconclusive.
     constexpr std::uint64_t max_events_per_timer_and_node = 1000;
@@ -236,7 +239,7 @@ class Runner final : public RunExtension {
         world_.counters().timers -
         std::exchange(timers_fired_before_storm_window_, world_.counters().timers);
     const std::uint64_t fan_out = scenario_.workload ? scenario_.workload->fan_out : 1;
-    return scenario_.has_random_faults && scenario_.budget.events == BudgetSpec{}.events &&
+    return demands_.stops_message_storms &&
            (timers + 1) * fan_out * world_.node_count() * max_events_per_timer_and_node <
                storm_window_events;
   }
@@ -323,7 +326,7 @@ class Runner final : public RunExtension {
                             [](const Note& each) { return each.code == "split_vote"; });
       std::ranges::move(findings, std::back_inserter(outcome_.findings));
     }
-    if (options_.check && observer_.violations().empty()) {
+    if (demands_.checks && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);
       for (const auto& check : checks_) run_phase([&] { check->finish(); });
     } else if (outcome_.stall) {
@@ -346,7 +349,7 @@ class Runner final : public RunExtension {
     if (outcome_.stall) run_phase([&] { log_waiting_threads(); });
     outcome_.prefixes = prefix_hasher_.take();
     if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
-    conclude(scenario_, world_, options_.check, outcome_);
+    conclude(scenario_, world_, demands_, outcome_);
     const bool is_expected = scenario_.expect && outcome_.as_expected;
     if (!is_expected &&
         std::ranges::count(outcome_.violations, Liveness::name, &Violation::property) > 0)
@@ -354,6 +357,7 @@ class Runner final : public RunExtension {
   }
 
   const Scenario& scenario_;
+  const RunDemands& demands_;
   const RunOptions& options_;
   World world_;
   FaultInjector injector_;
@@ -383,8 +387,8 @@ class Runner final : public RunExtension {
 
 }  // namespace
 
-RunOutcome run(const Scenario& scenario, const RunOptions& options) {
-  RunOutcome outcome = Runner(scenario, options).run();
+RunOutcome run(const Scenario& scenario, const RunDemands& demands, const RunOptions& options) {
+  RunOutcome outcome = Runner(scenario, demands, options).run();
   try {
     if (options.finds_outage_causes) find_outage_causes(scenario, outcome);
   } catch (const Cancelled&) {

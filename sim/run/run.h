@@ -22,6 +22,7 @@
 #include "sim/run/findings/outage_report.h"
 #include "sim/run/liveness/stall.h"
 #include "sim/run/metrics/tier_report.h"
+#include "sim/scenario/demands.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -234,10 +235,9 @@ class RunProgress {
   virtual void reached(Time now, std::uint64_t events) = 0;
 };
 
-// A run lasts until the end of the scenario, an exhausted budget, or the first violation.
+// Says who watches a run, and how it differs from its scenario.
 struct RunOptions {
   Recorder* recorder = nullptr;
-  bool check = true;  // False disables all checks, as for a rerun that only measures.
   // A recorder that has seen enough sets this flag. The run is then cut short within 256 events.
   const bool* stop = nullptr;
   std::optional<Reseed> reseed = {};
@@ -247,15 +247,16 @@ struct RunOptions {
   std::optional<std::pair<RequestId, EventId>> request_to_deduplicate = {};
   // Whether a recorded run is repeated without its faults, to find the causes of its outages.
   bool finds_outage_causes = false;
-  // Whether a copy of the run may go on, to see how its open requests end; see aftermath.h. A
-  // scenario with bounds in `expect` ignores this option.
-  bool follows_open_requests = true;
   // Whether a run whose work is cancelled returns what it has seen, with the reason "interrupted".
   bool keeps_partial_result = false;
 };
+
+// A run lasts until the end of the scenario, an exhausted budget, or the first violation. To get
+// the verdict that the scenario's file stands for, pass demands_of(scenario).
+//
 // Throws Cancelled if the work is cancelled; see sim/base/cancellation.h. So no caller can mistake
 // half a run for evidence, unless it has asked for the partial result.
-RunOutcome run(const Scenario& scenario, const RunOptions& options = {});
+RunOutcome run(const Scenario& scenario, const RunDemands& demands, const RunOptions& options = {});
 
 // Replaces the scenario's faults with the faults as they fired, with explicit times and nodes.
 Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome);

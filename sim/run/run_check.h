@@ -22,6 +22,7 @@ struct RunContext {
   FaultInjector& injector;
   RunObserver& observer;
   RunOutcome& outcome;  // It is incomplete until the run has ended.
+  const RunDemands& demands;
   const RunOptions& options;
 };
 

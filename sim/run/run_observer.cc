@@ -43,8 +43,8 @@ bool needs_history(const Scenario& scenario) {
          std::ranges::any_of(stores_of(scenario), promises_nothing);
 }
 
-std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunOptions& options) {
-  if (!options.check) return {};
+std::vector<CheckInfo> wanted_checks(const Scenario& scenario, const RunDemands& demands) {
+  if (!demands.checks) return {};
   std::vector<CheckInfo> wanted;
   for (const CheckInfo& info : checks()) {
     if (scenario.check.has(info.name)) wanted.push_back(info);
@@ -64,14 +64,14 @@ std::span<const MeterInfo> wanted_meters(const RunOptions& options) {
 
 }  // namespace
 
-RunObserver::RunObserver(const Scenario& scenario, const RunOptions& options,
-                         FaultInjector& injector)
+RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
+                         const RunOptions& options, FaultInjector& injector)
     : recorder_(options.recorder),
-      has_random_faults_(scenario.has_random_faults),
+      judges_objectives_(demands.judges_objectives),
       injector_(injector),
-      checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, options),
+      checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, demands),
               wanted_meters(options)),
-      history_(options.check && needs_history(scenario), min_failure_latency(scenario)),
+      history_(demands.checks && needs_history(scenario), min_failure_latency(scenario)),
       metrics_(scenario, history_, injector, recorder_ != nullptr),
       client_group_(scenario.groups.size()),
       voters_(initial_voters(scenario)),
@@ -279,7 +279,7 @@ void RunObserver::crashed(const Occurrence& seen) {
 }
 
 void RunObserver::finish(Time at, EventId last, bool cut_short) {
-  cut_short ? checks_.cut_short(at, last) : checks_.finish(at, last, has_random_faults_);
+  cut_short ? checks_.cut_short(at, last) : checks_.finish(at, last, judges_objectives_);
   checks_.release();
 }
 
@@ -332,7 +332,7 @@ void RunObserver::report(RunOutcome& outcome) const {
   for (const Checks::Active& check : checks_.active()) {
     const std::optional<Note>& why = check.decisions.why_undecided;
     outcome.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
-    if (check.info.judges_objectives && !has_random_faults_ && why) {
+    if (check.info.judges_objectives && judges_objectives_ && why) {
       outcome.mark_too_little_work(reason_of_check(check.info.name, *why));
     }
   }

@@ -32,7 +32,8 @@ class OperationListener {
 
 class RunObserver final : public Observer {
  public:
-  RunObserver(const Scenario& scenario, const RunOptions& options, FaultInjector& injector);
+  RunObserver(const Scenario& scenario, const RunDemands& demands, const RunOptions& options,
+              FaultInjector& injector);
   RunObserver(const RunObserver&) = delete;
 
   OccurrenceMask wants() const override;
@@ -122,7 +123,7 @@ class RunObserver final : public Observer {
 
   Recorder* recorder_;
   std::optional<TierMeter> tier_meter_;
-  bool has_random_faults_;
+  bool judges_objectives_;
   FaultInjector& injector_;
   Checks checks_;
   // These nodes have booted or reported something since their state was last compared with their

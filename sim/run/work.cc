@@ -11,14 +11,15 @@
 namespace ballast {
 namespace {
 
-// Makes the run inconclusive. Random faults may by chance prevent any election or success, so under
-// them a sweep can still pass through its other seeds.
-void mark_inconclusive(const Scenario& scenario, Note reason, RunOutcome& outcome) {
-  scenario.has_random_faults ? outcome.mark_too_little_work(std::move(reason))
-                             : outcome.reasons.push_back(std::move(reason));
+// Makes the run inconclusive. Unless it stands alone, a sweep can still pass through its other
+// seeds: random faults may by chance prevent any election or success.
+void mark_inconclusive(const RunDemands& demands, Note reason, RunOutcome& outcome) {
+  demands.stands_alone ? outcome.reasons.push_back(std::move(reason))
+                       : outcome.mark_too_little_work(std::move(reason));
 }
 
-void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
+void require_faults_fired(const Scenario& scenario, const RunDemands& demands,
+                          RunOutcome& outcome) {
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
                                      [](const FaultRecord& fault) { return fault.fired; });
   for (const FaultRecord& fault : outcome.faults) {
@@ -32,7 +33,7 @@ void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
         formatted("the fault \"{}\" due at {} never fired: {}", kind, fault.fault.at,
                   is_suppressed ? fault.why_suppressed : "its trigger or selector never matched"));
     reason.with("fault", kind).with("at", fault.fault.at).with("suppressed", is_suppressed);
-    mark_inconclusive(scenario, std::move(reason), outcome);
+    mark_inconclusive(demands, std::move(reason), outcome);
   }
   const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));
   const auto faults_after_end = static_cast<std::uint64_t>(
@@ -43,7 +44,7 @@ void require_faults_fired(const Scenario& scenario, RunOutcome& outcome) {
   if (any_fired)
     return outcome.notes.push_back(
         {"faults_after_end", text + with_commas(faults_after_end) + " of its faults"});
-  mark_inconclusive(scenario, {"ended_before_faults", text + "its first fault"}, outcome);
+  mark_inconclusive(demands, {"ended_before_faults", text + "its first fault"}, outcome);
 }
 
 bool has_struck(const FaultRecord& firing, const World& world) {
@@ -58,7 +59,7 @@ bool has_struck(const FaultRecord& firing, const World& world) {
 
 // Being armed is enough for a fault to count as fired, which would hide a misspelled kind of write.
 // Of a repeated fault, one firing must strike.
-void require_awaited_writes(const Scenario& scenario, const World& world, RunOutcome& outcome) {
+void require_awaited_writes(const RunDemands& demands, const World& world, RunOutcome& outcome) {
   std::set<std::size_t> settled;  // These index the schedule.
   for (const FaultRecord& each : outcome.faults) {
     if (has_struck(each, world)) settled.insert(each.schedule_index);
@@ -72,7 +73,7 @@ void require_awaited_writes(const Scenario& scenario, const World& world, RunOut
                           "the kind {}",
                           CrashAtWrite::name, each.fault.at, in_quotes(crash->of)));
     reason.with("fault", CrashAtWrite::name).with("at", each.fault.at).with("suppressed", false);
-    mark_inconclusive(scenario, std::move(reason), outcome);
+    mark_inconclusive(demands, std::move(reason), outcome);
   }
 }
 
@@ -110,13 +111,15 @@ bool has_judged_elections(const Scenario& scenario, const RunOutcome& outcome) {
 
 // Explains why a run without clients proves nothing. A scenario that needs no clients must be about
 // elections, or else name its checks, each of which must then have judged something.
-std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunOutcome& outcome) {
+std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunDemands& demands,
+                                              const RunOutcome& outcome) {
   // The checks of `role` and `term` read the nodes' state, and so need no facts.
   if (outcome.counters.facts == 0 && !has_safety_result(outcome))
     return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.selects_safety_checks()) {
-    if (elections_only_note(scenario) && has_judged_elections(scenario, outcome)) return {};
+    if (elections_only_note(scenario, demands) && has_judged_elections(scenario, outcome))
+      return {};
     return Note("no_workload",
                 "no client sent a request: add a \"workload\" or, to judge elections alone, "
                 "\"check\": [\"election_safety\"]");
@@ -223,7 +226,8 @@ std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome
   return {};
 }
 
-void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
+void require_check_results(const Scenario& scenario, const RunDemands& demands,
+                           RunOutcome& outcome) {
   if (const std::string why = why_no_check_covers_store(scenario, outcome); !why.empty())
     return outcome.mark_too_little_work({"store_not_judged", why});
   if (const std::optional<Note> why = why_history_proves_nothing(outcome)) {
@@ -233,7 +237,7 @@ void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
                   [](const CheckTally& tally) { return tally.decided > 0; })) {
     // Random faults may leave a check, such as that of an SLO, without a result in every run.
-    if (named && !scenario.has_random_faults)
+    if (named && demands.stands_alone)
       require_results_of_named_checks(*scenario.check.safety, outcome);
     return;
   }
@@ -255,19 +259,19 @@ void require_check_results(const Scenario& scenario, RunOutcome& outcome) {
 
 }  // namespace
 
-std::optional<Note> elections_only_note(const Scenario& scenario) {
+std::optional<Note> elections_only_note(const Scenario& scenario, const RunDemands& demands) {
   const bool is_staged = !scenario.faults.empty() || stages_first_election(scenario);
-  if (scenario.workload || scenario.has_random_faults || !is_staged || !serves_clients(scenario) ||
+  if (scenario.workload || !demands.stands_alone || !is_staged || !serves_clients(scenario) ||
       scenario.check.selects_safety_checks())
     return {};
   return Note("elections_only", "the scenario has no workload, so no answer to a client is checked",
               "workload");
 }
 
-void detect_vacuous_run(const Scenario& scenario, const World& world, bool checked,
+void detect_vacuous_run(const Scenario& scenario, const World& world, const RunDemands& demands,
                         RunOutcome& outcome) {
-  require_faults_fired(scenario, outcome);
-  require_awaited_writes(scenario, world, outcome);
+  require_faults_fired(scenario, demands, outcome);
+  require_awaited_writes(demands, world, outcome);
   if (outcome.statistics && !outcome.statistics->converged) {
     outcome.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
   }
@@ -279,18 +283,19 @@ void detect_vacuous_run(const Scenario& scenario, const World& world, bool check
   if (split && !outcome.violations.empty())
     outcome.notes.push_back({"no_leader", "no leader: " + split->message});
   if (outcome.reasons.size() > outcome.too_little_work_count) return;
-  const std::optional<Note> idle = scenario.workload ? why_no_success(scenario, outcome)
-                                                     : why_idle_without_workload(scenario, outcome);
-  if (no_leader) mark_inconclusive(scenario, *no_leader, outcome);
-  if (idle) mark_inconclusive(scenario, *idle, outcome);
+  const std::optional<Note> idle = scenario.workload
+                                       ? why_no_success(scenario, outcome)
+                                       : why_idle_without_workload(scenario, demands, outcome);
+  if (no_leader) mark_inconclusive(demands, *no_leader, outcome);
+  if (idle) mark_inconclusive(demands, *idle, outcome);
   if (no_leader || idle || !outcome.violations.empty()) return;
-  if (const auto note = elections_only_note(scenario)) outcome.notes.push_back(*note);
+  if (const auto note = elections_only_note(scenario, demands)) outcome.notes.push_back(*note);
   if (scenario.workload) require_success_of_each_operation(*scenario.workload, outcome);
   require_mandatory_goals(outcome);
-  if (!checked) {
+  if (!demands.checks) {
     outcome.reasons.push_back({"checks_disabled", "nothing was checked"});
   } else if (outcome.reasons.empty()) {
-    require_check_results(scenario, outcome);
+    require_check_results(scenario, demands, outcome);
   }
 }
 

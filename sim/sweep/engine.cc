@@ -165,7 +165,8 @@ class SweepEngine : public std::enable_shared_from_this<SweepEngine> {
     const Scenario scenario = loaded_.scenario(cell, runs_.seed(run));
     const bool random_faults = loaded_.has_random_faults(cell);
     const auto run_once = [&] {
-      return sweep_row(loaded_.plan, run, cell, scenario, ballast::run(scenario), random_faults);
+      return sweep_row(loaded_.plan, run, cell, scenario,
+                       ballast::run(scenario, demands_of(scenario)), random_faults);
     };
     SweepRow row = run_once();
     if (runs_.is_repeated(run)) {

@@ -39,14 +39,14 @@ MutationTrial run_mutation_trial(const Scenario& base, const Profile& profile,
     constexpr std::uint64_t max_events_of_usual_run = 1'000'000;
     scenario.budget.events =
         std::min(scenario.budget.events, std::max(budget, max_events_of_usual_run));
-    const RunOutcome outcome = run(scenario);
+    const RunOutcome outcome = run(scenario, demands_of(scenario));
     ++trial.runs;
     trial.events += outcome.counters.events;
     if (outcome.verdict != Verdict::violated) continue;
     trial.found = true;
     trial.failing_seed = seed;
     trial.property = outcome.violations.front().property;
-    trial.replayed = run(scenario).fingerprint == outcome.fingerprint;
+    trial.replayed = run(scenario, demands_of(scenario)).fingerprint == outcome.fingerprint;
     break;
   }
   return trial;
@@ -99,7 +99,7 @@ MutantResult test_mutant(const MutantInfo& mutant, Scenario base,
   const MutationTrial& first = result.trials.front();
   if (first.found && options.shrink_milliseconds > 0) {
     const Scenario failing = with_random_faults(base, profile, first.failing_seed);
-    const ShrinkResult shrunk = shrink(failing, run(failing),
+    const ShrinkResult shrunk = shrink(failing, run(failing, demands_of(failing)),
                                        {.budget = {.milliseconds = options.shrink_milliseconds},
                                         .explain = false,
                                         .user_scenario = &base},
@@ -117,7 +117,8 @@ ControlResult run_control(Scenario base, std::uint64_t events, const MutationTes
   ControlResult control;
   const BaselineRuns baseline_runs;
   const auto run_seed = [&](std::size_t i) {
-    return run(with_random_faults(base, options.profile, /*seed=*/i + 1, baseline_runs));
+    const Scenario drawn = with_random_faults(base, options.profile, /*seed=*/i + 1, baseline_runs);
+    return run(drawn, demands_of(drawn));
   };
   const auto count_run = [&](std::size_t i, const RunOutcome& outcome) {
     ++control.runs;

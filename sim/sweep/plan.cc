@@ -92,7 +92,7 @@ void LoadedPlan::add_cell(SweepCell cell, Scenario scenario, std::optional<Profi
   if (const std::optional<Note> note =
           profile ? options_not_varied(scenario, *profile) : std::nullopt)
     cell.notes.push_back(*note);
-  if (const auto note = elections_only_note(scenario); note && !profile)
+  if (const auto note = elections_only_note(scenario, demands_of(scenario)); note && !profile)
     cell.notes.push_back(*note);
   if (profile) add_notes_on_commands(scenario, *profile, cell.notes);
   cell.has_own_faults = !scenario.faults.empty();

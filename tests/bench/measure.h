@@ -15,8 +15,8 @@
 #include <thread>
 #include <vector>
 
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/run.h"
 
 namespace ballast::bench {
 

@@ -11,8 +11,8 @@
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/consent.h"
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/run.h"
 
 namespace ballast {
 namespace {

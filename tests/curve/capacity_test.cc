@@ -155,8 +155,7 @@ TEST_CASE("group commit flushes 1 / (F + exp(-L F) / L) times a second, and wait
                {"cpu={}", "disk.flush=1ms", "network.latency=0s", "workload.start=1s",
                 "duration=21s", "workload.arrivals.poisson=2000/s"});
   check_mean(disk, 2'000, flush + flushes * flush * flush / 2);
-  CHECK(static_cast<double>(run(disk, {.check = false}).counters.flushes) / 20 ==
-        within(1, flushes));
+  CHECK(static_cast<double>(run_without_checks(disk).counters.flushes) / 20 == within(1, flushes));
 }
 
 TEST_CASE("a disk serves 1 / F without group commit, and its bandwidth with it") {
@@ -281,7 +280,7 @@ TEST_CASE("overload alone changes no leader") {
                             Settings{"nic.bandwidth=1Gbit/s", "workload.value_size=32000"}}) {
     settings.insert(settings.end(),
                     {"workload.arrivals.poisson=6000/s", "workload.start=1s", "duration=3s"});
-    const RunOutcome outcome = run(group_of("raft", 3, settings), {.check = false});
+    const RunOutcome outcome = run_without_checks(group_of("raft", 3, settings));
     CHECK(outcome.counters.refused > 0);
     CHECK(outcome.elections == 1);
   }

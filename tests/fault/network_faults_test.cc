@@ -4,10 +4,10 @@
 
 #include <string>
 
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "tests/support/needs.h"
 #include "tests/support/print.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 

@@ -6,6 +6,7 @@
 #include "sim/output/record/trace.h"
 #include "sim/run/faults.h"
 #include "sim/scenario/json.h"
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::timeline_test {
@@ -31,7 +32,7 @@ std::vector<FaultPeriod> periods_of(const std::string& faults) {
                "workload": {"clients": 2, "arrivals": {"poisson": "100/s"}}, "faults": [)" +
                faults + "]}",
            "t", {}),
-      {&follower, false});
+      RunDemands().for_measuring(), {.recorder = &follower});
   return {follower.timeline.periods().begin(), follower.timeline.periods().end()};
 }
 

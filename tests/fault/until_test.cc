@@ -7,6 +7,7 @@
 #include "tests/support/needs.h"
 #include "tests/support/read_text.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 namespace until_test {
 

@@ -6,6 +6,7 @@
 
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 

@@ -6,10 +6,10 @@
 #include <set>
 #include <string>
 
-#include "sim/run/run.h"
 #include "sim/scenario/cross_validation.h"
 #include "sim/scenario/json.h"
 #include "tests/support/needs.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;

@@ -7,6 +7,7 @@
 #include "sim/protocol/register.h"
 #include "tests/support/golden.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 namespace ballast {
 
@@ -46,7 +47,7 @@ TEST_CASE("a history that cannot be explained is told by the operations on that 
       { "at": "400ms", "client": 2, "server": 2, "read": 0 } ] },
     "check": [ { "linearizable": "register" } ] })");
   StoryBuilder teller(scenario);
-  const RunOutcome outcome = run(scenario, {&teller, true, nullptr});
+  const RunOutcome outcome = run(scenario, {.recorder = &teller});
   REQUIRE(outcome.verdict == Verdict::violated);
   const Story story = teller.tell(outcome);
   CHECK(story.property == "linearizable");

@@ -3,6 +3,7 @@
 
 #include "sim/output/files/summary.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 

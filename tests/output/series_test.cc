@@ -5,6 +5,7 @@
 #include "tests/support/needs.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using namespace ballast::literals;
@@ -122,7 +123,7 @@ TEST_CASE("a run is recorded with the spread of its requests, and is the same ru
           needs({"balancing"})) {
   const Scenario scenario = scenario_of(spread_scenario);
   Recording recording({TraceLevel::none, 0});
-  const RunOutcome outcome = run(scenario, {&recording, true, nullptr, {}});
+  const RunOutcome outcome = run(scenario, {.recorder = &recording});
   CHECK(outcome.fingerprint == run(scenario).fingerprint);
   // 10/s for 2 s, each endpoint in its turn; each request is under way for 6 ms.
   CHECK(outcome.routed == 19);

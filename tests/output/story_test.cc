@@ -11,6 +11,7 @@
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using namespace ballast::literals;
@@ -26,7 +27,7 @@ struct Told {
 Told tell(const Scenario& scenario) {
   StoryBuilder teller(scenario);
   Told told;
-  told.outcome = run(scenario, {&teller, true, nullptr});
+  told.outcome = run(scenario, {.recorder = &teller});
   REQUIRE(told.outcome.verdict == Verdict::violated);
   told.story = teller.tell(told.outcome);
   told.text = violation_md(scenario, told.story);
@@ -138,7 +139,7 @@ TEST_CASE("a crash shows exactly the records that it loses") {
       small_raft, {"disk.flush=20ms", R"(faults=[{"at":"700ms","crash":"leader","for":"100ms"},)"
                                       R"({"at":"1300ms","crash":"leader","for":"100ms"}])"});
   EventLog log(scenario);
-  run(scenario, {&log, true, nullptr});
+  run(scenario, {.recorder = &log});
   std::vector<std::vector<std::string>> journals(4);  // by node, as JSON
   std::uint64_t lost = 0;
   for (const TraceRecord& logged : log.all()) {
@@ -253,7 +254,7 @@ TEST_CASE("a story does not accuse a paused balancer of holding its requests" *
                                     {"duration=4s", "nodes.balancer.config.timeout=100ms",
                                      R"(faults=[{"at":"500ms","pause":"balancer","for":"3s"}])"});
   EventLog log(scenario);
-  CHECK(run(scenario, {&log, true, nullptr}).violations.empty());
+  CHECK(run(scenario, {.recorder = &log}).violations.empty());
   CHECK(log.violations().empty());
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 

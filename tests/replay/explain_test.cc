@@ -7,6 +7,7 @@
 #include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 #include "tests/support/shrinking.h"
 
 using namespace ballast;
@@ -44,7 +45,7 @@ TEST_CASE("a run is unchanged until the event at which its seed changes") {
   const Scenario scenario = scenario_of(small_raft, {"duration=6s"});
   const RunOutcome plain = run(scenario);
   const auto reseeded = [&](std::uint64_t after, std::uint64_t seed) {
-    return run(scenario, {nullptr, true, nullptr, Reseed{after, seed}});
+    return run(scenario, {.reseed = Reseed{after, seed}});
   };
   CHECK(reseeded(plain.counters.events, 77).fingerprint == plain.fingerprint);
   CHECK(reseeded(2000, 77).fingerprint != plain.fingerprint);

@@ -7,9 +7,9 @@
 #include <variant>
 
 #include "sim/protocol/register.h"
-#include "sim/run/run.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::accounts_test {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "sim/nemesis/random_faults.h"
-#include "sim/run/run.h"
 #include "tests/support/needs.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;

@@ -7,12 +7,12 @@
 #include "sim/output/files/repro.h"
 #include "sim/run/liveness/core.h"
 #include "sim/run/liveness/livelock.h"
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;

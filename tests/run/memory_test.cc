@@ -5,10 +5,10 @@
 
 #include "sim/fault/fault.h"
 #include "sim/nemesis/random_faults.h"
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;

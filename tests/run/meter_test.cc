@@ -8,6 +8,7 @@
 #include "sim/output/result.h"
 #include "sim/sweep/part.h"
 #include "tests/support/needs.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::metering {

@@ -8,7 +8,7 @@
 
 #include "sim/nemesis/random_faults.h"
 #include "sim/protocol/register.h"
-#include "sim/run/run.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 namespace ballast::peers_test {

@@ -10,6 +10,7 @@
 #include "tests/support/golden.h"
 #include "tests/support/notes.h"
 #include "tests/support/print.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using namespace ballast::literals;
@@ -151,8 +152,7 @@ Selector leader() {
 Selector only(std::uint32_t node) { return Selector::of({{node}}); }
 
 // The verdict, and what it rests on.
-std::string judged(const Scenario& s, const RunOptions& options = {}) {
-  const RunOutcome outcome = run(s, options);
+std::string judged(const RunOutcome& outcome) {
   std::string text(name_of(outcome.verdict));
   for (const Violation& violation : outcome.violations) {
     text += "; " + violation.property + ": " + violation.code;
@@ -161,6 +161,7 @@ std::string judged(const Scenario& s, const RunOptions& options = {}) {
   for (const Note& reason : outcome.reasons) text += "; " + data_of(reason);
   return text;
 }
+std::string judged(const Scenario& s) { return judged(run(s)); }
 bool starts_with(const std::string& text, std::string_view with) {
   return std::string_view(text).substr(0, with.size()) == with;
 }
@@ -273,8 +274,8 @@ TEST_CASE("a run in which nothing happened proves nothing") {
 
 TEST_CASE("a run without checks is inconclusive, and has the same fingerprint") {
   const Scenario s = scenario(Manner::honest);
-  CHECK(judged(s, {nullptr, false}) == "inconclusive; checks_disabled");
-  CHECK(run(s, {nullptr, false}).fingerprint == run(s).fingerprint);
+  CHECK(judged(run_without_checks(s)) == "inconclusive; checks_disabled");
+  CHECK(run_without_checks(s).fingerprint == run(s).fingerprint);
 }
 
 TEST_CASE("a fault that never fired makes a run inconclusive, also if it still waits at the end") {
@@ -349,7 +350,7 @@ TEST_CASE("recording a run does not change it") {
   const Scenario s = scenario(Manner::honest);
   const RunOutcome first = run(s);
   Counting recorder;
-  const RunOutcome recorded = run(s, {&recorder, true});
+  const RunOutcome recorded = run(s, {.recorder = &recorder});
   CHECK(recorded.fingerprint == first.fingerprint);
   CHECK(recorded.counters.events == first.counters.events);
   CHECK(recorded.prefixes.hashes == first.prefixes.hashes);
@@ -381,7 +382,7 @@ TEST_CASE("recording changes nothing while faults wait") {
   Scenario s = scenario(Manner::honest);
   s.faults.push_back(fault(1_s, Crash{leader()}, 1_s));
   Counting recorder;
-  CHECK(run(s, {&recorder, true}).fingerprint == run(s).fingerprint);
+  CHECK(run(s, {.recorder = &recorder}).fingerprint == run(s).fingerprint);
 }
 
 TEST_CASE("a shorter run is the beginning of the longer one") {
@@ -430,7 +431,7 @@ TEST_CASE("the operations of a crashed client end unknown") {
   s.faults.push_back(fault(3_s, Crash{only(2)}, 1_s));
   s.workload->timeout = 60_s;
   Counting recorder;
-  const RunOutcome outcome = run(s, {&recorder, true});
+  const RunOutcome outcome = run(s, {.recorder = &recorder});
   CHECK(outcome.info > 10);
   CHECK(recorder.returned == outcome.info);
   CHECK(outcome.invoked == outcome.info + outcome.open);

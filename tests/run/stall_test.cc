@@ -10,6 +10,7 @@
 #include "tests/support/figures.h"
 #include "tests/support/golden.h"
 #include "tests/support/needs.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 #include "tests/support/shrinking.h"
 

@@ -8,6 +8,7 @@
 #include "tests/support/needs.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 

@@ -4,6 +4,7 @@
 #include "sim/run/findings/elections.h"
 #include "tests/support/needs.h"
 #include "tests/support/notes.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
 using namespace ballast;

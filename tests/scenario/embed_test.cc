@@ -9,6 +9,7 @@
 #include "tests/support/figures.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using namespace ballast::literals;

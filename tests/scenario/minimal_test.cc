@@ -10,6 +10,7 @@
 #include "sim/sweep/shrink/recorded_items.h"
 #include "tests/support/needs.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 #include "tests/support/shrinking.h"
 
 namespace ballast::minimal_test {

@@ -7,6 +7,7 @@
 #include "tests/support/print.h"
 #include "tests/support/read_text.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using namespace ballast::literals;
@@ -44,7 +45,7 @@ class Lines final : public Recorder {
 
 Lines watch(const Scenario& scenario) {
   Lines lines;
-  run(scenario, {&lines, true, nullptr, {}});
+  run(scenario, {.recorder = &lines});
   return lines;
 }
 
@@ -80,7 +81,7 @@ TEST_CASE("each state machine gets its own operations and its own history model"
   const auto results = [&](std::string_view machine, std::string_view operations) {
     const Scenario scenario = story(machine, operations);
     Lines lines;
-    CHECK(run(scenario, {&lines, true, nullptr, {}}).verdict == Verdict::held);
+    CHECK(run(scenario, {.recorder = &lines}).verdict == Verdict::held);
     return lines.results;
   };
   CHECK(results("counter", R"([{"at": "1s", "add": 5}, {"at": "1.2s", "add": 2},

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/output/record/recording.h"
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace curves_test {
@@ -60,7 +61,7 @@ std::vector<std::string> cells(const std::string& line) {
 }
 Routing routing(const std::string& file, const Settings& settings) {
   Recording recording({TraceLevel::none, 0});
-  const RunOutcome outcome = run(load_file(file, settings), {&recording, true, nullptr, {}});
+  const RunOutcome outcome = run(load_file(file, settings), {.recorder = &recording});
   CHECK(outcome.violations.empty());
   Routing routing;
   const auto each_row = [](const std::string& csv, auto&& visit) {

@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "tests/support/effort.h"
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace scenarios_test {
@@ -120,9 +121,7 @@ TEST_CASE("turning checks off does not change a run") {
   for (const std::string& file : shipped("quick")) {
     CAPTURE(file);
     const Scenario scenario = load_file(file);
-    RunOptions unchecked;
-    unchecked.check = false;
-    CHECK(run(scenario, unchecked).fingerprint == run(scenario).fingerprint);
+    CHECK(run_without_checks(scenario).fingerprint == run(scenario).fingerprint);
   }
 }
 

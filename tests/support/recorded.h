@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "sim/output/record/recording.h"
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/run.h"
 
 namespace ballast {
 
@@ -69,13 +69,13 @@ inline Written write_down(const Scenario& scenario, const RecordingOptions& opti
   std::ostringstream history;
   std::ostringstream trace;
   Recording recording(options, &history);
-  written.outcome = run(scenario, {&recording, true, nullptr});
+  written.outcome = run(scenario, {.recorder = &recording});
   recording.finish();
   if (recording.trace().left_out() > 0) {
     RecordingOptions of_repeat = options;
     of_repeat.selection = recording.trace().survey().around_faults(recording.trace_cap());
     Recording repeat(of_repeat);
-    run(scenario, {&repeat});
+    run(scenario, {.recorder = &repeat});
     repeat.trace().write(trace);
   } else {
     recording.trace().write(trace);

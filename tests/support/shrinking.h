@@ -2,6 +2,7 @@
 #pragma once
 
 #include "sim/sweep/shrink/shrink.h"
+#include "tests/support/run.h"
 
 namespace ballast {
 

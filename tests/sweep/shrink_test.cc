@@ -16,6 +16,7 @@
 #include "tests/support/golden.h"
 #include "tests/support/print.h"
 #include "tests/support/recorded.h"
+#include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 #include "tests/support/shrinking.h"
 

@@ -474,7 +474,7 @@ std::string ExternalPrograms::why_not_deterministic(const Scenario& scenario) co
   if (programs_digest(scenario).empty()) return {};
   Scenario checked = scenario;
   for (external::Settings* settings : all_settings(checked)) settings->check_determinism = true;
-  for (const Violation& found : run(checked).violations) {
+  for (const Violation& found : run(checked, demands_of(checked)).violations) {
     if (found.code != external::not_deterministic.code) continue;
     return Sentence("ballast: seed {}, {} at {}: {}\n", scenario.seed, found.node, found.at,
                     found.sentence)

@@ -129,10 +129,11 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
 }
 
 std::string fixed_repro_json(const Repro& failure) {
-  return record_json(failure.scenario, run(failure.scenario), [&](JsonWriter& w) {
-    w.member("property", failure.property).member("code", failure.code);
-    w.member("sentence", failure.sentence);
-  });
+  return record_json(failure.scenario, run(failure.scenario, demands_of(failure.scenario)),
+                     [&](JsonWriter& w) {
+                       w.member("property", failure.property).member("code", failure.code);
+                       w.member("sentence", failure.sentence);
+                     });
 }
 
 std::string fixed_command(const std::string& path, std::string_view corpus) {

@@ -477,16 +477,18 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   Scenario heard = scenario;
   const std::unique_ptr<ProgramLog> exchanges = programs().listen(heard);
   std::optional<StoryBuilder> teller;
+  RunDemands demands = demands_of(scenario);
+  demands.checks = options.check;
   const auto record = [&](const Scenario& which, Recording& into, bool tells) {
     const bool is_first_run = &into == &recording;
     std::optional<RecorderPair> both;
     Recorder* recorder = &into;
     if (tells) recorder = &both.emplace(into, teller.emplace(scenario));
-    return run(which, {.recorder = recorder,
-                       .check = options.check,
-                       .progress = wanted.progress,
-                       .finds_outage_causes = is_first_run && wanted.page,
-                       .keeps_partial_result = is_first_run && options.keeps_partial_result});
+    return run(which, demands,
+               {.recorder = recorder,
+                .progress = wanted.progress,
+                .finds_outage_causes = is_first_run && wanted.page && demands.stands_alone,
+                .keeps_partial_result = is_first_run && options.keeps_partial_result});
   };
   result.outcome = record(with_history ? heard : scenario, recording, options.is_violated);
   recording.finish();

@@ -119,16 +119,18 @@ PageRun page_run_around(const Scenario& scenario, const Story* story, EventId ev
   RecordCounter counter(options.trace, event, story != nullptr ? story->at : Time::max());
   Recording first({.trace = options.trace, .trace_cap = options.trace_cap, .page = false});
   RecorderPair both(first, counter);
-  run(scenario, {.recorder = &both, .progress = options.progress});
+  const RunDemands demands = demands_of(scenario);
+  run(scenario, demands, {.recorder = &both, .progress = options.progress});
   if (first.trace().left_out() > 0) {
     const TraceSurvey& survey = first.trace().survey();
     options.selection = event ? survey.around(counter.count(), first.trace_cap())
                               : survey.around_faults(first.trace_cap(), counter.count());
   }
   Recording recording(options);
-  const RunOutcome outcome =
-      run(scenario,
-          {.recorder = &recording, .progress = options.progress, .finds_outage_causes = true});
+  const RunOutcome outcome = run(scenario, demands,
+                                 {.recorder = &recording,
+                                  .progress = options.progress,
+                                  .finds_outage_causes = demands.stands_alone});
   return page_run(scenario, outcome, story, recording);
 }
 

@@ -310,7 +310,7 @@ std::optional<Holdings> Holdings::find(const Invoked& update, Scenario scenario,
   scenario.until = last.at - Time{} + Duration{1};
   const std::unique_ptr<ProgramLog> discarded_output = programs().listen(scenario);
   auto rerun = std::make_unique<EventLog>(scenario);
-  run(scenario, {.recorder = rerun.get()});
+  run(scenario, demands_of(scenario), {.recorder = rerun.get()});
   if (rerun->all().front().number > log.all().front().number ||
       rerun->all().back().number < last.number)
     return std::nullopt;

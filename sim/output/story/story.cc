@@ -11,7 +11,7 @@ Story StoryBuilder::tell(const RunOutcome& outcome) const {
 
 std::optional<Story> story_of(const Scenario& scenario) {
   StoryBuilder builder(scenario);
-  const RunOutcome outcome = run(scenario, {.recorder = &builder});
+  const RunOutcome outcome = run(scenario, demands_of(scenario), {.recorder = &builder});
   if (outcome.violations.empty()) return std::nullopt;
   return builder.tell(outcome);
 }

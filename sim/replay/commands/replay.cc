@@ -196,7 +196,7 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
   set_replay_command(arguments.command_line().c_str());
   RunCounter counter("trying the fix");
   const FixTrial trial = try_fix(records, [&](const Scenario& scenario) {
-    RunOutcome outcome = run(scenario);
+    RunOutcome outcome = run(scenario, demands_of(scenario));
     counter.count();
     return outcome;
   });
@@ -239,7 +239,8 @@ ExitCode execute_replay(const Arguments& arguments) {
   set_replay_command(arguments.command_line().c_str());
   StoryBuilder teller(repro->scenario);
   const bool violated = repro->verdict == Verdict::violated;
-  const RunOutcome outcome = run(repro->scenario, {violated ? &teller : nullptr, true, nullptr});
+  const RunOutcome outcome =
+      run(repro->scenario, demands_of(repro->scenario), {.recorder = violated ? &teller : nullptr});
   set_replay_command(nullptr);
   const Comparison compared = compare(*repro, outcome);
   // If the fingerprints differ, comparing the files adds nothing.

@@ -21,7 +21,7 @@ Rerun::Rerun(const Arguments& arguments)
 }
 
 RunOutcome Rerun::record(Recorder& recorder) {
-  RunOutcome outcome = run(scenario(), {&recorder});
+  RunOutcome outcome = run(scenario(), demands_of(scenario()), {.recorder = &recorder});
   if (named_.repro && !compare(*named_.repro, outcome).same_fingerprint) {
     throw input_error(ErrorCode::diverged,
                       "the run no longer repeats as it was recorded; " + own_command("replay") +

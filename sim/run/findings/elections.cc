@@ -165,9 +165,7 @@ std::string votes_will_split(const Scenario& scenario) {
   Scenario trial = scenario;
   trial.end_at(timeouts->longest() * trial_election_timeouts);
   trial.statistics.reset();
-  return run(trial, {.check = false, .follows_open_requests = false}).elections > 0
-             ? ""
-             : reason->message;
+  return run(trial, demands_of(trial).for_measuring()).elections > 0 ? "" : reason->message;
 }
 
 std::optional<Note> why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {

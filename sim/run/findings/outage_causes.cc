@@ -154,7 +154,7 @@ class CauseSearch {
 }  // namespace
 
 void find_outage_causes(const Scenario& scenario, RunOutcome& outcome) {
-  if (scenario.has_random_faults || !outcome.violations.empty()) return;
+  if (!outcome.violations.empty()) return;
   const bool is_cheap = outcome.counters.events <= max_repeated_events &&
                         scenario.all_have(Ability::cheap_experiments);
   for (OutageReport& report : outcome.outages) {

@@ -330,7 +330,7 @@ void report_failing_clients(const RunContext& run) {
 // tested something if any of its firings has met a request.
 void note_idle_faults(const RunContext& run) {
   if (run.observer.history().invoked_count() == 0 || run.scenario.workload->script ||
-      run.scenario.has_random_faults || !run.observer.violations().empty())
+      !run.demands.stands_alone || !run.observer.violations().empty())
     return;
   std::vector<const FaultRecord*> idle_firings;
   std::set<std::size_t> effective;  // These are indexes into the schedule.

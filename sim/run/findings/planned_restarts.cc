@@ -50,8 +50,8 @@ void PlannedRestarts::report_unfinished_stop() {
     for (const NodeId node : nodes_of(fault.action.get<GracefulStop>().nodes)) {
       if (!run_.world.machine(node).is_stopping()) continue;
       const bool has_bounds = run_.scenario.expect && !run_.scenario.expect->bounds.empty();
-      return (has_bounds && !run_.scenario.has_random_faults ? run_.outcome.reasons
-                                                             : run_.outcome.notes)
+      return (has_bounds && run_.demands.judges_objectives ? run_.outcome.reasons
+                                                           : run_.outcome.notes)
           .push_back({"stop_unfinished",
                       formatted("{} had not ended after the stop at {} when the run did; raise "
                                 "the duration, or lower the grace",
@@ -130,7 +130,7 @@ void PlannedRestarts::report_rollouts() {
                       unfinished->fault.at, run_.world.name(unfinished->node), awaited.clause));
   note.with("remaining", std::uint64_t{unfinished->remaining.size()}).with("awaited", awaited.code);
   // The end of the run always cuts off a recurring fault, and random faults may hold a node down.
-  const bool is_expected = !has_entry_never_completed || run_.scenario.has_random_faults;
+  const bool is_expected = !has_entry_never_completed || !run_.demands.stands_alone;
   (is_expected ? run_.outcome.notes : run_.outcome.reasons).push_back(std::move(note));
 }
 

@@ -27,14 +27,14 @@ class AnswerCounter final : public Recorder {
   std::uint64_t count_ = 0;
 };
 
-std::uint64_t answered_without_faults(const Scenario& scenario, Time from, Time to) {
-  Scenario baseline = scenario;
+std::uint64_t answered_without_faults(const RunContext& original, Time from, Time to) {
+  Scenario baseline = original.scenario;
   baseline.faults.clear();
   baseline.check = {};
   baseline.statistics.reset();
   baseline.duration = to - Time{};
   AnswerCounter answers(from);
-  run(baseline, {.recorder = &answers, .check = false, .follows_open_requests = false});
+  run(baseline, original.demands.for_measuring(), {.recorder = &answers});
   return answers.count();
 }
 
@@ -61,7 +61,8 @@ StallCause find_faults_that_prevent_recovery(const RunContext& context, Time hea
       }
     }
     if (!omitted) continue;
-    if (const RunOutcome outcome = run(replay); outcome.stall) return outcome.stall->diagnosis;
+    if (const RunOutcome outcome = run(replay, context.demands); outcome.stall)
+      return outcome.stall->diagnosis;
     diagnosis.kind = StallCause::Kind::after_faults;
     diagnosis.ended_faults.push_back(AnyFault::names[kind]);
   }
@@ -93,7 +94,7 @@ class HealAllLiveness final : public RunCheck {
     const std::uint64_t before = run_.observer.history().ended_count(Completion::ok);
     if (!run_until(to, extension)) return;
     const std::uint64_t answered = run_.observer.history().ended_count(Completion::ok) - before;
-    const std::uint64_t baseline = answered_without_faults(scenario, from, to);
+    const std::uint64_t baseline = answered_without_faults(run_, from, to);
     if (baseline == 0) {
       return undecided(
           {"baseline_answers_nothing",

@@ -162,13 +162,13 @@ class CoreLiveness final : public RunCheck {
 
   // Whether to go on waiting for a class of requests, such as writes to one shard, that clients
   // sent before the healing but not since. A class that came once in n requests comes again within
-  // 4n in 98 % of all cases. The wait is short if the workload is finite, and under random faults,
-  // where other seeds will meet the class.
+  // 4n in 98 % of all cases. The wait is short if the workload is finite, or if the runs of other
+  // seeds will meet the class.
   bool awaits_rare_class(const ProgressDeadline& deadline) const {
     constexpr std::uint64_t min_awaited_requests = 48;
     constexpr std::uint64_t requests_per_earlier_request = 4;
     if (request_classes_.have_all_recovered()) return false;
-    if (run_.scenario.has_random_faults || run_.scenario.workload->is_finite())
+    if (!run_.demands.stands_alone || run_.scenario.workload->is_finite())
       return requests_since_healing_ < min_awaited_requests &&
              run_.world.now() - deadline.last_answer() < progress_timeout_;
     return requests_since_healing_ <

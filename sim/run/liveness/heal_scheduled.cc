@@ -40,10 +40,9 @@ class ProgressRecorder final : public Recorder {
 
 // Reruns the scenario, and returns true if no operation begun from `healed` on succeeds within the
 // liveness limit. The limit counts from the first of them, and must expire within the run.
-bool misses_deadline(const Scenario& scenario, Time healed) {
+bool misses_deadline(const Scenario& scenario, const RunDemands& demands, Time healed) {
   ProgressRecorder recorder(healed);
-  const Time ended =
-      run(scenario, {.recorder = &recorder, .check = false, .follows_open_requests = false}).ended;
+  const Time ended = run(scenario, demands.for_measuring(), {.recorder = &recorder}).ended;
   const Time deadline = saturating_add(recorder.first().attempted_at, liveness_limit(scenario));
   return deadline < recorder.first().answered_at && deadline <= ended;
 }
@@ -64,7 +63,7 @@ StallCause diagnose_after_faults(const RunContext& context, Time healed) {
     const auto omitted =
         std::erase_if(without.faults, [&](const Fault& f) { return f.action.index() == kind; });
     if (omitted == 0) continue;
-    if (misses_deadline(without, healed)) {
+    if (misses_deadline(without, context.demands, healed)) {
       minimal_scenario = std::move(without);
     } else {
       diagnosis.kind = StallCause::Kind::after_faults;

@@ -42,7 +42,9 @@ bool is_met_under_endless_load(const RunContext& original, const Requirement& li
   endless.workload->stop.reset();
   if (endless.workload->is_finite()) return false;
   endless.expect->bounds = {limit};
-  const RunOutcome outcome = run(endless, {.check = false, .reseed = original.options.reseed});
+  RunDemands demands = original.demands;
+  demands.checks = false;
+  const RunOutcome outcome = run(endless, demands, {.reseed = original.options.reseed});
   return outcome.measured_until >= original.world.now() && !outcome.are_open_failures_estimated &&
          meets(outcome, limit);
 }
@@ -342,9 +344,8 @@ bool are_open_requests_negligible(const RunContext& run) {
 // Whether to simulate a copy of the run past its end, to see how the open requests end. Copying
 // doubles the memory of the simulation, and an external program must repeat all its steps for it.
 bool is_copy_worthwhile(const RunContext& run) {
-  if (run.scenario.has_random_faults) return false;
-  if (has_metric_bounds(run.scenario)) return true;
-  if (run.observer.history().open_count() == 0 || !run.options.follows_open_requests) return false;
+  if (run.demands.judges_objectives && has_metric_bounds(run.scenario)) return true;
+  if (run.observer.history().open_count() == 0 || !run.demands.follows_open_requests) return false;
   if (!run.scenario.all_have(Ability::cheap_experiments)) return !are_open_requests_negligible(run);
   const std::uint64_t bytes_of_world = run.world.bytes_held() + run.world.bytes_of_nodes();
   return (2 * bytes_of_world + run.observer.bytes_held()) >> 20 < run.scenario.budget.megabytes;

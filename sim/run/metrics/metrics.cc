@@ -115,7 +115,7 @@ bool may_hide_log(const NodeGroup& group) {
 
 // Leaves a bound on catch_up_time unjudged, and makes its run inconclusive.
 void give_up_on_catch_ups(const RunContext& run, std::string_view why) {
-  if (run.scenario.has_random_faults || !has_bound_on("catch_up_time", run.scenario)) return;
+  if (!run.demands.judges_objectives || !has_bound_on("catch_up_time", run.scenario)) return;
   run.outcome.reasons.push_back(
       {"catch_up_unknown", formatted("catch_up_time cannot be judged: {}", why)});
 }
@@ -170,7 +170,7 @@ bool ends_before_limit_on_failures(const RunOutcome& outcome, const Requirement&
 }
 
 void give_up_on_last_failure(const RunContext& run) {
-  if (!run.scenario.expect || run.scenario.has_random_faults) return;
+  if (!run.scenario.expect || !run.demands.judges_objectives) return;
   for (const Requirement& each : run.scenario.expect->bounds) {
     if (!ends_before_limit_on_failures(run.outcome, each)) continue;
     run.outcome.reasons.push_back(
@@ -235,7 +235,7 @@ bool is_within_limit_on_losses(const Scenario& scenario, std::uint64_t lost) {
 
 bool final_reads_missed_keys(const RunContext& run) {
   const Scenario& scenario = run.scenario;
-  return scenario.workload && scenario.workload->final_reads && !scenario.has_random_faults &&
+  return scenario.workload && scenario.workload->final_reads && run.demands.judges_objectives &&
          run.observer.violations().empty() &&
          has_unread_write(run.observer.history().kept_operations(),
                           scenario.workload->final_reads->at);
@@ -350,9 +350,9 @@ Note bounds_need_own_faults() {
           "expect"};
 }
 
-void judge_bounds(const Scenario& scenario, RunOutcome& outcome) {
+void judge_bounds(const Scenario& scenario, const RunDemands& demands, RunOutcome& outcome) {
   if (!scenario.expect || scenario.expect->bounds.empty()) return;
-  if (scenario.has_random_faults) return outcome.notes.push_back(bounds_need_own_faults());
+  if (!demands.judges_objectives) return outcome.notes.push_back(bounds_need_own_faults());
   if (outcome.verdict == Verdict::violated && !outcome.as_expected) return;
   if (outcome.cut_short && outcome.verdict == Verdict::inconclusive) {
     // The run may have missed a bound, so the other seeds of a sweep cannot make up for it.

@@ -24,7 +24,7 @@ RunMetrics final_metrics_of(const RunOutcome& outcome);
 bool meets(const RunOutcome& outcome, const Requirement& required);
 
 // Fills in RunOutcome::missed, or adds a note on why the bounds of `expect` do not apply.
-void judge_bounds(const Scenario& scenario, RunOutcome& outcome);
+void judge_bounds(const Scenario& scenario, const RunDemands& demands, RunOutcome& outcome);
 
 // judge_bounds() adds this note under random faults.
 Note bounds_need_own_faults();

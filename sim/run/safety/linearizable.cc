@@ -314,7 +314,7 @@ class LinearizableCheck final : public RunCheck {
     scenario.expect.reset();
     options.reseed = run_.options.reseed;
     const std::unique_ptr<ProgramLog> log = programs().listen(scenario);
-    return ballast::run(scenario, options);
+    return ballast::run(scenario, run_.demands, options);
   }
 
   // Old operations were dropped to save memory, but the violation may involve one. So this reruns

@@ -137,7 +137,7 @@ ExitCode execute_shrink(const Arguments& arguments) {
   const ShrinkBudget budget =
       limit ? ShrinkBudget{.milliseconds = whole_milliseconds(*limit)} : default_budget;
   const NamedRun given = find_run(path, arguments);
-  const RunOutcome outcome = run(given.scenario);
+  const RunOutcome outcome = run(given.scenario, demands_of(given.scenario));
   if (outcome.verdict != Verdict::violated) {
     complain("ballast shrink: this run violates nothing (" + std::string(name_of(outcome.verdict)) +
              ")\n");

@@ -133,7 +133,7 @@ ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_ste
   Recording recording(RecordingOptions{});
   StoryBuilder story_builder(shrunk.scenario);
   RecorderPair both(recording, story_builder);
-  const RunOutcome outcome = run(shrunk.scenario, {&both});
+  const RunOutcome outcome = run(shrunk.scenario, demands_of(shrunk.scenario), {.recorder = &both});
   const std::optional<Story> story =
       outcome.violations.empty() ? std::nullopt : std::optional(story_builder.tell(outcome));
   if (story)

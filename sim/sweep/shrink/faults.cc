@@ -82,7 +82,8 @@ void arm_crashes_late(Search& search) {
   std::optional<CrashRecorder> crashes;
   const auto arm_late = [&](Fault& fault, auto* action) {
     if (action == nullptr || action->nth == 1) return;
-    if (!crashes) run(search.scenario(), {.recorder = &crashes.emplace()});
+    if (!crashes)
+      run(search.scenario(), demands_of(search.scenario()), {.recorder = &crashes.emplace()});
     const std::optional<Time> fired = crashes->first_crash(action->nodes, fault.at);
     if (!fired || *fired - fault.at > fault.lasts.value_or(Duration::max())) return;
     const Duration wait = *fired - fault.at - 1_ns;

@@ -82,13 +82,13 @@ class FateRecorder final : public SendRecorder {
 
 std::vector<ScriptedOperation> record_operations(const Scenario& scenario) {
   OperationRecorder recorder(scenario);
-  run(scenario, {.recorder = &recorder});
+  run(scenario, demands_of(scenario), {.recorder = &recorder});
   return std::move(recorder.operations);
 }
 
 std::vector<MessageSpec> record_message_fates(const Scenario& scenario, MessageDelays delays) {
   FateRecorder recorder(delays);
-  run(scenario, {.recorder = &recorder});
+  run(scenario, demands_of(scenario), {.recorder = &recorder});
   return std::move(recorder.fates);
 }
 

@@ -86,7 +86,7 @@ Evaluation Search::run_candidate(std::optional<Scenario> candidate) const {
       candidate_event_factor * best_.outcome.counters.events + candidate_event_allowance;
   candidate->budget.events = std::min(own_budget.events, max_events);
   const WorkMeter meter;
-  RunOutcome found = run(*candidate);
+  RunOutcome found = run(*candidate, demands_of(*candidate));
   result.work = meter.units();
   candidate->budget = own_budget;
   result.events = found.counters.events;

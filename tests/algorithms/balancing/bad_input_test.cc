@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <string>
 
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "tests/support/errors.h"
 #include "tests/support/print.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 

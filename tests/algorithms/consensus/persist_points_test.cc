@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
-#include "sim/run/run.h"
 #include "sim/scenario/json.h"
+#include "tests/support/run.h"
 
 namespace persist_points_test {
 
@@ -67,7 +67,7 @@ std::string tell(const RunOutcome& outcome) {
 // Returns the number of crashes.
 std::uint64_t crash_at_every(const std::string& cue, OccurrenceKind what, const Case& c) {
   OccurrenceCounter counter(what);
-  const RunOutcome undisturbed = run(load(text_of(c, "")), {&counter, true, nullptr, {}});
+  const RunOutcome undisturbed = run(load(text_of(c, "")), {.recorder = &counter});
   REQUIRE_MESSAGE(undisturbed.verdict == Verdict::held, tell(undisturbed));
   std::uint64_t crashes = 0;
   for (const auto& [node, count] : counter.of) {

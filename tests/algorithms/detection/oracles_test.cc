@@ -4,6 +4,7 @@
 
 #include "algorithms/common/beliefs.h"
 #include "tests/algorithms/detection/fixture.h"
+#include "tests/support/run.h"
 
 namespace ballast::detection {
 namespace {
@@ -155,7 +156,7 @@ TEST_CASE("oracle: an update spreads along SWIM's logistic curve") {
     Samples periods;
     for (scenario.seed = 1; scenario.seed <= 30; ++scenario.seed) {
       Spread spread;
-      run(scenario, {&spread});
+      run(scenario, {.recorder = &spread});
       REQUIRE(spread.times.size() == n);
       periods.push_back(seconds(spread.times[n * 3 / 4 - 1] - spread.times[n / 4 - 1]));
     }

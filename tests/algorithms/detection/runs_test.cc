@@ -3,6 +3,7 @@
 #include "sim/scenario/minimal.h"
 #include "tests/algorithms/detection/fixture.h"
 #include "tests/support/effort.h"
+#include "tests/support/run.h"
 
 namespace ballast::detection {
 namespace {

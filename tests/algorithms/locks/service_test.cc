@@ -13,6 +13,7 @@
 #include "sim/sweep/bug_catalogue.h"
 #include "tests/support/effort.h"
 #include "tests/support/errors.h"
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::locks {

@@ -8,6 +8,7 @@
 #include "sim/nemesis/random_faults.h"
 #include "tests/support/effort.h"
 #include "tests/support/errors.h"
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::placement {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::replication {

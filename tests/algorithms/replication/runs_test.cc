@@ -2,6 +2,7 @@
 #include "sim/nemesis/random_faults.h"
 #include "tests/algorithms/replication/fixture.h"
 #include "tests/support/effort.h"
+#include "tests/support/run.h"
 
 namespace ballast::replication {
 

@@ -98,7 +98,7 @@ std::optional<SmokeTest> talk(const external::Launch& launch, std::uint64_t node
   if (!scenario || !problems.empty()) return std::nullopt;
 
   external::set_listener(*scenario, transcript);
-  const RunOutcome outcome = run(*scenario);
+  const RunOutcome outcome = run(*scenario, demands_of(*scenario));
   result.verdict = outcome.verdict;
   for (const CheckTally& check : outcome.checks) {
     if (check.decided > 0) result.checks.push_back(check.property);

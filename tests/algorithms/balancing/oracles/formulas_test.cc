@@ -6,6 +6,7 @@
 #include <string>
 
 #include "tests/algorithms/balancing/oracles/oracle.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using ballast::oracle::check;

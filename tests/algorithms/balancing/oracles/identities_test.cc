@@ -7,6 +7,7 @@
 
 #include "sim/scenario/json.h"
 #include "tests/algorithms/balancing/oracles/oracle.h"
+#include "tests/support/run.h"
 
 using namespace ballast;
 using ballast::oracle::Queue;
@@ -33,7 +34,8 @@ class Latencies final : public Recorder {
 
 std::vector<std::int64_t> latencies(const Queue& queue) {
   Latencies seen;
-  const RunOutcome outcome = run(scenario_of(queue, R"({ "max_requests": 20000 })"), {&seen});
+  const RunOutcome outcome =
+      run(scenario_of(queue, R"({ "max_requests": 20000 })"), {.recorder = &seen});
   CHECK(outcome.violations.empty());
   seen.all.resize(20'000);
   return seen.all;

@@ -11,6 +11,7 @@
 #include "sim/scenario/json.h"
 #include "tests/support/effort.h"
 #include "tests/support/print.h"
+#include "tests/support/run.h"
 
 namespace ballast::oracle {
 namespace {

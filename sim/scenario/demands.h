@@ -1,0 +1,35 @@
+// Says what a caller wants of a run. The same scenario and seed give the same events within the
+// duration, whatever is demanded.
+#pragma once
+
+namespace ballast {
+
+struct Scenario;
+
+// By default, a run is a test of its own, and everything is demanded of it.
+struct RunDemands {
+  explicit RunDemands() = default;
+
+  // Whether the checks run. Without them, the verdict is inconclusive.
+  bool checks = true;
+  // Whether the bounds of `expect` are judged, and the checks of objectives, such as the time
+  // within which a pager must have alerted.
+  bool judges_objectives = true;
+  // Whether a copy of the run goes on, to see how its open requests end. Judging a bound makes such
+  // a copy in any case.
+  bool follows_open_requests = true;
+  // Whether this one run must show all the work: each fault fires and meets requests, and each
+  // named check decides something. Otherwise the run is one of many that can make up for it.
+  bool stands_alone = true;
+  // Whether the run ends once its nodes seem to answer each other forever.
+  bool stops_message_storms = false;
+
+  // Returns the demands for a run from which the caller only reads events or counts.
+  RunDemands for_measuring() const;
+};
+
+// Returns what the scenario file asks for. Its objectives are meant for its own faults. So a
+// scenario to which a profile has added random ones is only searched for violations.
+RunDemands demands_of(const Scenario& scenario);
+
+}  // namespace ballast
