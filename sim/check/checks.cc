@@ -252,8 +252,7 @@ void Checks::fault_changed(const FaultPeriod& period, Time at) {
   for (FactListener* watcher : fault_watchers_) watcher->on_fault(period, at);
 }
 
-// REQUIRES an exception that is being handled.
-void Checks::report_exception(const StatedFact& place, const char* culprit) {
+Violation violation_from_exception(const StatedFact& place, const char* culprit) {
   Violation violation{"assertion", {}, place.event, place.at, place.node, {place.event}};
   try {
     throw;
@@ -270,7 +269,11 @@ void Checks::report_exception(const StatedFact& place, const char* culprit) {
   }
   if (place.fact != nullptr)
     violation.sentence += Sentence(", on the fact {}", place.fact->kind().name);
-  violations_->raise(std::move(violation));
+  return violation;
+}
+
+void Checks::report_exception(const StatedFact& place, const char* culprit) {
+  violations_->raise(violation_from_exception(place, culprit));
 }
 
 void Checks::report_exception(const StatedFact& heard, const FactListener* culprit) {

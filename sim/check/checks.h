@@ -185,6 +185,10 @@ class Checks {
   std::vector<StateMatchesFacts*> accounts_;  // by group
 };
 
+// Describes the exception that a user's code, the `culprit`, has thrown at `place`. REQUIRES that
+// the exception is being handled.
+[[gnu::cold]] Violation violation_from_exception(const StatedFact& place, const char* culprit);
+
 // The facts that a check depends on, when it runs on these groups.
 FactSet facts_of(const CheckInfo& check, const std::vector<Group>& groups);
 

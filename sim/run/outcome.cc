@@ -127,10 +127,6 @@ RunOutcome& RunOutcome::operator=(const RunOutcome& other) { return *this = RunO
 RunOutcome& RunOutcome::operator=(RunOutcome&&) noexcept = default;
 RunOutcome::~RunOutcome() = default;
 
-Note reason_of_check(std::string_view check, const Note& why) {
-  return why.labelled(check).with("check", check);
-}
-
 void RunOutcome::mark_too_little_work(Note reason) {
   reasons.push_back(std::move(reason));
   ++too_little_work_count;

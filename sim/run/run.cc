@@ -35,9 +35,11 @@ class Runner final : public RunExtension {
         sampler_(context(), options.recorder),
         cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
-    if (demands.checks) checks_ = make_run_checks(context());
+    if (demands.checks) checks_ = make_run_checks(view());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
+      if (auto* listener = dynamic_cast<OperationListener*>(check.get()))
+        observer_.listen(*listener);
     }
   }
 
@@ -50,23 +52,26 @@ class Runner final : public RunExtension {
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
     world_.boot();
     reseed_if_due();
-    stopped_ = observer_.has_violation(world_);
+    status_.is_stopped = observer_.has_violation(world_);
     run_phase([&] { run_duration(); });
-    if (duration_ends_early_ && demands_.stands_alone) outcome_.ended_early = world_.now();
+    if (demands_.stands_alone) outcome_.ended_early = status_.duration_ended_at;
     std::erase_if(per_event_checks_,
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     // The metrics are taken now, before the liveness check heals faults and extends the run.
     if (auto tiers = std::exchange(observer_.tier_meter(), {}))
       outcome_.tiers = tiers->finish(world_);
-    const auto measure = [&] { service_metrics_ = measure_service(context(), stopped_); };
+    const auto measure = [&] { service_metrics_ = measure_service(context(), status_.is_stopped); };
     if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
-    if (!stopped_ && !duration_ends_early_ && scenario_.length() < scenario_.duration)
+    if (!status_.is_stopped && !status_.duration_ended_at &&
+        scenario_.length() < scenario_.duration)
       stop_at_cutoff();
     planned_restarts_.end_duration();
     const bool is_liveness_required = within_fault_model();
     for (const auto& check : checks_) {
       if (!is_liveness_required && check->property() == Liveness::name) continue;
-      if (!stopped_ && observer_.violations().empty()) run_phase([&] { check->extend(*this); });
+      if (!status_.is_stopped && observer_.violations().empty())
+        run_phase([&] { check->extend(*this); });
+      take_report_of(*check);
     }
     finish();
     return std::move(outcome_);
@@ -78,11 +83,19 @@ class Runner final : public RunExtension {
       stop_at_cutoff();
       return Result::stopped;
     }
-    stopped_ = observer_.has_violation(world_);
+    status_.is_stopped = observer_.has_violation(world_);
     if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
     notify_event_checks();
-    return stopped_ ? Result::stopped : Result::executed;
+    return status_.is_stopped ? Result::stopped : Result::executed;
   }
+
+  World& take_over() override {
+    injector_.freeze();
+    observer_.metrics().stop_statistics();
+    return world_;
+  }
+
+  Checks& fact_checks() override { return observer_.checks(); }
 
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
@@ -95,6 +108,46 @@ class Runner final : public RunExtension {
     return {scenario_, world_, injector_, observer_, outcome_, demands_, options_};
   }
 
+  RunView view() const {
+    return {scenario_, demands_, options_, status_, world_, injector_, observer_};
+  }
+
+  // The observer gets the violations, so that the other checks and the metrics know of them.
+  void take_report_of(RunCheck& check) {
+    Report report = check.take_report();
+    if (!report.violations.empty() && observer_.violations().empty()) {
+      outcome_.stall = report.evidence.stall;
+      outcome_.explanation = report.evidence.explanation;
+      outcome_.anomalous_update = report.evidence.anomalous_update;
+      outcome_.duplicate_arrivals = report.evidence.duplicate_arrivals;
+      outcome_.why_repeated = report.evidence.why_repeated;
+    }
+    for (Violation& each : std::exchange(report.violations, {}))
+      observer_.violations().raise(std::move(each));
+    Report sum;
+    const auto swap_with_outcome = [&] {
+      std::swap(sum.reasons, outcome_.reasons);
+      std::swap(sum.too_little_work_count, outcome_.too_little_work_count);
+      std::swap(sum.notes, outcome_.notes);
+      std::swap(sum.findings, outcome_.findings);
+      std::swap(sum.checks, outcome_.checks);
+      std::swap(sum.metrics, outcome_.metrics);
+    };
+    swap_with_outcome();
+    sum.add(std::move(report));
+    swap_with_outcome();
+    if (!sum.healing.at) return;
+    outcome_.healed_at = sum.healing.at;
+    outcome_.unhealed_servers = sum.healing.unhealed_servers;
+    outcome_.recovery_time = sum.healing.recovery_time;
+  }
+
+  void take_news_of(RunCheck& check) {
+    if (!check.has_news()) return;
+    take_report_of(check);
+    status_.is_stopped |= !observer_.violations().empty();
+  }
+
   // Runs a part of the run that may take long. If that is cancelled and the caller wants the
   // partial result, this cuts the run short and returns false.
   template <class Phase>
@@ -104,7 +157,7 @@ class Runner final : public RunExtension {
   } catch (const Cancelled&) {
     if (!options_.keeps_partial_result) throw;
     if (!std::exchange(is_interrupted_, true)) note_interruption();
-    stopped_ = outcome_.cut_short = true;
+    status_.is_stopped = status_.is_cut_short = true;
     return false;
   }
 
@@ -116,7 +169,7 @@ class Runner final : public RunExtension {
   // Executes the events of the scenario's duration, pausing for each fault and each sample.
   void run_duration() {
     const Time end = Time{} + scenario_.length();
-    while (!stopped_ && !duration_ends_early_) {
+    while (!status_.is_stopped && !status_.duration_ended_at) {
       const Time next_pause = std::min({injector_.next_at(), sampler_.next_at(), end});
       if (!execute_until(next_pause - 1_ns)) continue;
       world_.advance(next_pause);
@@ -127,8 +180,8 @@ class Runner final : public RunExtension {
         inject_faults();
         reseed_if_due();
       }
-      stopped_ = observer_.has_violation(world_);
-      if (next_pause == end && !stopped_ && execute_until(end)) return;
+      status_.is_stopped = observer_.has_violation(world_);
+      if (next_pause == end && !status_.is_stopped && execute_until(end)) return;
     }
   }
 
@@ -137,11 +190,12 @@ class Runner final : public RunExtension {
   bool execute_until(Time last) {
     while (world_.step(last)) {
       if (injector_.is_waiting()) inject_faults();
-      stopped_ = observer_.has_violation(world_);
+      status_.is_stopped = observer_.has_violation(world_);
       if (observer_.has_subscription_changed()) world_.observe(&observer_);
       if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
       notify_event_checks();
-      if (stopped_ || duration_ends_early_ || injector_.next_at() <= last) return false;
+      if (status_.is_stopped || status_.duration_ended_at || injector_.next_at() <= last)
+        return false;
     }
     return true;
   }
@@ -154,7 +208,7 @@ class Runner final : public RunExtension {
   void notify_event_checks() {
     for (RunCheck* check : per_event_checks_) {
       check->after_event();
-      stopped_ = stopped_ || !observer_.violations().empty();
+      take_news_of(*check);
     }
   }
 
@@ -165,14 +219,14 @@ class Runner final : public RunExtension {
     prefix_hasher_.hash_if_due(world_);
     if (options_.progress != nullptr) options_.progress->reached(world_.now(), events);
     for (const auto& check : checks_) {
-      if (!stopped_) check->poll();
-      stopped_ = stopped_ || !observer_.violations().empty();
+      if (!status_.is_stopped) check->judge_history_so_far(observer_.kept_history());
+      take_news_of(*check);
     }
-    if (!stopped_) stopped_ = outcome_.cut_short = over_budget(events);
-    duration_ends_early_ = duration_ends_early_ ||
-                           events >= scenario_.budget.duration_events.value_or(never) ||
-                           (observer_.metrics().steady_state() != nullptr &&
-                            observer_.metrics().steady_state()->enough());
+    if (!status_.is_stopped) status_.is_stopped = status_.is_cut_short = over_budget(events);
+    SteadyState* statistics = observer_.metrics().steady_state();
+    if (!status_.duration_ended_at && (events >= scenario_.budget.duration_events.value_or(never) ||
+                                       (statistics != nullptr && statistics->enough())))
+      status_.duration_ended_at = world_.now();
     const std::uint64_t next_regular_event =
         (events / events_per_periodic_work + 1) * events_per_periodic_work;
     next_periodic_work_event_ =
@@ -181,7 +235,7 @@ class Runner final : public RunExtension {
 
   void stop_at_cutoff() {
     world_.advance(cutoff_time_);
-    stopped_ = outcome_.cut_short = true;
+    status_.is_stopped = status_.is_cut_short = true;
   }
 
   // Applies RunOptions::reseed once its event has been executed.
@@ -281,7 +335,7 @@ class Runner final : public RunExtension {
   // silently turn a short fault into a permanent one.
   void note_unmet_end_trigger() {
     for (const FaultRecord& each : outcome_.faults) {
-      if (!each.awaits_until || each.fault.optional || stopped_) continue;
+      if (!each.awaits_until || each.fault.optional || status_.is_stopped) continue;
       return outcome_.notes.push_back(
           {"until_never_came",
            formatted("the \"until\" of the fault {} at {} never came",
@@ -305,9 +359,10 @@ class Runner final : public RunExtension {
   void prefer_linearizability_violation() {
     Violations stall = std::exchange(observer_.violations(), {});
     for (const auto& check : checks_) {
+      const bool is_judged = run_phase([&] { check->judge_history(observer_.kept_history()); });
+      take_report_of(*check);
       // Without the answer, nobody knows which of the two violations a replay would show.
-      if (check->property() == Linearizable::name && !run_phase([&] { check->finish(); }))
-        return outcome_.stall.reset();
+      if (!is_judged) return outcome_.stall.reset();
     }
     if (!observer_.violations().empty()) return outcome_.stall.reset();
     observer_.violations() = std::move(stall);
@@ -327,8 +382,14 @@ class Runner final : public RunExtension {
       std::ranges::move(findings, std::back_inserter(outcome_.findings));
     }
     if (demands_.checks && observer_.violations().empty()) {
-      observer_.finish(world_.now(), world_.last_event(), outcome_.cut_short);
-      for (const auto& check : checks_) run_phase([&] { check->finish(); });
+      observer_.finish(world_.now(), world_.last_event(), status_.is_cut_short);
+      for (const auto& check : checks_) {
+        run_phase([&] {
+          check->judge_history(observer_.kept_history());
+          check->finish();
+        });
+        take_report_of(*check);
+      }
     } else if (outcome_.stall) {
       prefer_linearizability_violation();
     }
@@ -338,7 +399,10 @@ class Runner final : public RunExtension {
     injector_.finish();
     observer_.report(outcome_);
     report_programs(scenario_, world_, outcome_);
-    for (const auto& check : checks_) check->report();
+    for (const auto& check : checks_) {
+      check->sum_up();
+      take_report_of(*check);
+    }
     if (options_.recorder != nullptr) {
       report_failing_clients(context());
       report_tcp_backoff(context());
@@ -347,6 +411,7 @@ class Runner final : public RunExtension {
     note_unmet_end_trigger();
     planned_restarts_.report();
     if (outcome_.stall) run_phase([&] { log_waiting_threads(); });
+    outcome_.cut_short = status_.is_cut_short;
     outcome_.prefixes = prefix_hasher_.take();
     if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
     conclude(scenario_, world_, demands_, outcome_);
@@ -359,6 +424,7 @@ class Runner final : public RunExtension {
   const Scenario& scenario_;
   const RunDemands& demands_;
   const RunOptions& options_;
+  RunStatus status_;
   World world_;
   FaultInjector injector_;
   RunObserver observer_;
@@ -378,11 +444,7 @@ class Runner final : public RunExtension {
   // This many timers had fired when the current window of is_message_storm() began.
   std::uint64_t timers_fired_before_storm_window_ = 0;
   std::uint64_t reseed_event_;
-  bool stopped_ = false;  // A property is violated, or the run is cut short.
   bool is_interrupted_ = false;
-  // The statistics are precise enough, or budget.duration_events is spent. Unlike `stopped_`, this
-  // ends only the scenario's duration: the checks still run their later phases.
-  bool duration_ends_early_ = false;
 };
 
 }  // namespace

@@ -22,6 +22,7 @@
 #include "sim/run/findings/outage_report.h"
 #include "sim/run/liveness/stall.h"
 #include "sim/run/metrics/tier_report.h"
+#include "sim/run/report.h"
 #include "sim/scenario/demands.h"
 #include "sim/scenario/scenario.h"
 
@@ -55,18 +56,6 @@ class Recorder : public Observer {
   // Whether the run should measure RunOutcome::tiers, which takes time and memory for each request.
   virtual bool wants_tiers() const { return false; }
 };
-
-// Says how much one check has judged in a run.
-struct CheckTally {
-  std::string property;
-  // The number of facts, deadlines or operations that were judged. With 0, the check
-  // proves nothing.
-  std::uint64_t decided = 0;
-  std::optional<Note> why_undecided = {};  // This is empty if the check gives no reason.
-};
-
-// Returns a check's reason as one of the whole run, which must say which check it comes from.
-Note reason_of_check(std::string_view check, const Note& why);
 
 // The number of times that any node reached a coverage goal.
 struct GoalTally {

@@ -21,20 +21,19 @@ bool RunCheck::is_excused(const MissedDeadline& missed, bool optional) {
 void RunCheck::raise(std::string code, Sentence sentence, Time at, StallEvidence stall) {
   if (const std::string busy = overloaded_resource(run_.scenario, run_.world); !busy.empty())
     sentence += "; " + busy;
-  Violations& violations = run_.observer.violations();
-  if (violations.empty()) run_.outcome.stall = std::move(stall);
-  violations.raise(
+  report_.evidence.stall = std::move(stall);
+  report_.violations.push_back(
       {std::string(property_), sentence, run_.world.last_event(), at, {}, {}, std::move(code)});
 }
 
 void RunCheck::cannot_judge(const Note& reason) {
-  run_.outcome.reasons.push_back(reason_of_check(property_, reason));
+  report_.reasons.push_back(reason_of_check(property_, reason));
 }
 
 void RunCheck::undecided(const Note& reason, bool optional) {
   if (why_undecided_) return;
   why_undecided_ = reason;
-  if (!optional) run_.outcome.mark_too_little_work(reason_of_check(property_, reason));
+  if (!optional) report_.mark_too_little_work(reason_of_check(property_, reason));
 }
 
 Note RunCheck::cut_short_at() const {
@@ -42,7 +41,7 @@ Note RunCheck::cut_short_at() const {
 }
 
 void RunCheck::tally(std::uint64_t decided) {
-  run_.outcome.checks.push_back({std::string(property_), decided, why_undecided_});
+  report_.checks.push_back({std::string(property_), decided, why_undecided_});
 }
 
 namespace {
@@ -67,7 +66,7 @@ const RunCheckInfo* find_run_check(std::string_view name) {
   return nullptr;
 }
 
-std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run) {
+std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunView& run) {
   std::vector<std::unique_ptr<RunCheck>> all;
   for (const RunCheckInfo& info : all_run_checks()) {
     if (info.make == nullptr) continue;

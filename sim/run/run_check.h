@@ -1,21 +1,22 @@
 // The checks that need more than what nodes report: they look at the world, at the faults, or at
-// the whole client history. Each lives in a file check_NAME.cc or liveness*.cc. Safety checks are
-// Checkers instead (sim/protocol/checking/checker.h).
+// the whole client history. Each has a file in safety/ or liveness/. A check that
+// needs only facts is a Checker instead (sim/protocol/checking/checker.h).
 #pragma once
 
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "sim/run/run.h"
-#include "sim/run/run_observer.h"
+#include "sim/run/report.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
 struct MissedDeadline;
 
-// The parts of a run that a check works with.
+// The parts of a run that its metrics and findings work with.
 struct RunContext {
   const Scenario& scenario;
   World& world;
@@ -26,7 +27,7 @@ struct RunContext {
   const RunOptions& options;
 };
 
-// Lets a check execute events after the scenario's duration, under the run's budgets and safety
+// Lets a check go on with the run after the scenario's duration, under the run's budgets and safety
 // checks.
 class RunExtension {
  public:
@@ -36,21 +37,24 @@ class RunExtension {
     stopped  // The event has violated a property, or the run is cut short.
   };
   virtual Result step(Time limit) = 0;
+  // Stops the schedule of faults and the statistics, because the check is about to heal nodes and
+  // to change the load. Returns the world in which it does that.
+  virtual World& take_over() = 0;
+  // The checks of facts, among them the duties of the nodes.
+  virtual Checks& fact_checks() = 0;
 
  protected:
   ~RunExtension() = default;
 };
 
-// The runner calls the hooks in the order in which they are declared.
-class RunCheck : public OperationListener {
+// The runner calls the hooks in the order in which they are declared, and takes the check's report
+// after each. A check that also derives from OperationListener gets each line of the history.
+class RunCheck {
  public:
-  RunCheck(std::string_view property, const RunContext& run) : run_(run), property_(property) {}
+  RunCheck(std::string_view property, const RunView& run) : run_(run), property_(property) {}
   virtual ~RunCheck() = default;
 
   std::string_view property() const { return property_; }
-
-  // Gets each line of the history, once the check has registered with RunObserver::listen().
-  void on_operation(const HistoryLine& /*line*/) override {}
 
   // A check says whether the runner calls after_event() never, after each event within the
   // scenario's duration, or also in the phases that checks add after it.
@@ -58,19 +62,25 @@ class RunCheck : public OperationListener {
   virtual Watch watches() const { return Watch::nothing; }
   virtual void after_event() {}
 
-  // The runner calls this after every 256th event, in all phases. A check may then raise a
-  // violation, or free the memory of what it has finished judging.
-  virtual void poll() {}
+  // The runner calls this after every 256th event, in all phases. The check may free the part of
+  // the history that it has finished judging.
+  virtual void judge_history_so_far(const KeptHistory& /*history*/) {}
 
   // Runs a further phase after the duration. The runner skips this after a violation, or if the run
   // was cut short. A fault outside the fault model waives only the phase of `liveness`.
   virtual void extend(RunExtension& /*extension*/) {}
 
+  // Judges the history of a run that has ended in a stall, or without a violation.
+  virtual void judge_history(const KeptHistory& /*history*/) {}
   // Judges a run that has ended without a violation, even if it was cut short.
   virtual void finish() {}
+  // Says how much the check has verified. It is called however the run has ended.
+  virtual void sum_up() {}
 
-  // Adds to the outcome how much the check has verified. It is called however the run has ended.
-  virtual void report() {}
+  // Returns what the check has found since the last call.
+  Report take_report() { return std::exchange(report_, {}); }
+  // Whether that holds a violation, or a reason to call the run inconclusive.
+  bool has_news() const { return !report_.violations.empty() || !report_.reasons.empty(); }
 
  protected:
   // Returns true if the missed deadline may not be the nodes' fault, as under overload. It then
@@ -90,7 +100,8 @@ class RunCheck : public OperationListener {
   // Records how many operations or deadlines the check has verified. With 0, it has proved nothing.
   void tally(std::uint64_t decided);
 
-  const RunContext run_;
+  const RunView run_;
+  Report report_;
 
  private:
   std::string_view property_;
@@ -98,7 +109,7 @@ class RunCheck : public OperationListener {
 };
 
 // Creates the checks that the scenario asks for.
-std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunContext& run);
+std::vector<std::unique_ptr<RunCheck>> make_run_checks(const RunView& run);
 
 struct RunCheckInfo {
   std::string_view name;
@@ -106,7 +117,7 @@ struct RunCheckInfo {
   int rank = 0;  // Checks run and are reported in the order of their ranks, lowest first.
   // This function returns null if the scenario does not ask for the check. A property that another
   // check judges along with its own has no such function.
-  std::unique_ptr<RunCheck> (*make)(const RunContext& run) = nullptr;
+  std::unique_ptr<RunCheck> (*make)(const RunView& run) = nullptr;
 };
 
 // Null if no run check has this name.
@@ -119,7 +130,7 @@ struct RegisterRunCheck {
 
 // Creates the check if the scenario sets the member `Option` of CheckSpec, and else returns null.
 template <class Check, auto Option>
-std::unique_ptr<RunCheck> make_if_requested(const RunContext& run) {
+std::unique_ptr<RunCheck> make_if_requested(const RunView& run) {
   return run.scenario.check.*Option ? std::make_unique<Check>(run) : nullptr;
 }
 

@@ -30,6 +30,13 @@ class OperationListener {
   ~OperationListener() = default;
 };
 
+// What a run keeps of the clients' operations, if some check or metric needs them all.
+struct KeptHistory {
+  HistoryRecorder& operations;
+  RequestDeliveries& deliveries;
+  DecidedLog& decided_log;
+};
+
 class RunObserver final : public Observer {
  public:
   RunObserver(const Scenario& scenario, const RunDemands& demands, const RunOptions& options,
@@ -70,10 +77,13 @@ class RunObserver final : public Observer {
   // The runner drops this meter at the end of the duration.
   std::optional<TierMeter>& tier_meter() { return tier_meter_; }
   Checks& checks() { return checks_; }
+  const Checks& checks() const { return checks_; }
   Violations& violations() { return checks_.violations(); }
+  const Violations& violations() const { return checks_.violations(); }
+  const ClientMetrics& metrics() const { return metrics_; }
   ClientMetrics& metrics() { return metrics_; }
   const HistoryRecorder& history() const { return history_; }
-  HistoryRecorder& history() { return history_; }
+  KeptHistory kept_history() { return {history_, deliveries_, decided_log_}; }
   // The latest download of a snapshot by each node, from its first chunk to its last so far.
   struct Download {
     Time from;
@@ -84,8 +94,8 @@ class RunObserver final : public Observer {
   bool has_downloaded_since(Time since) const { return last_chunk_at_ > since; }
   // Downtimes, deliveries and the log are recorded only if the history is kept.
   const std::vector<Downtime>& downtimes() const { return downtimes_; }
-  RequestDeliveries& deliveries() { return deliveries_; }
-  DecidedLog& decided_log() { return decided_log_; }
+  const RequestDeliveries& deliveries() const { return deliveries_; }
+  const DecidedLog& decided_log() const { return decided_log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
   // Returns an object that keeps a copy of leaders() up to date. It must not outlive this observer.
   LeaderFeed leader_feed_for(LeaderTimeline& copy) const {

@@ -56,7 +56,7 @@ bool has_connected_quorum(const Scenario& scenario, const World& world,
 
 }  // namespace
 
-bool ConnectedQuorum::update(const RunContext& run) {
+bool ConnectedQuorum::update(const RunView& run) {
   const std::uint64_t invoked = run.observer.history().invoked_count();
   if (run.observer.connectivity_changes() != seen_changes_) {
     seen_changes_ = run.observer.connectivity_changes();

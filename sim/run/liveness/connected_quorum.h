@@ -12,7 +12,7 @@ namespace ballast {
 class ConnectedQuorum {
  public:
   // Returns whether a connected quorum exists. Call this after every event.
-  bool update(const RunContext& run);
+  bool update(const RunView& run);
 
   // The time of the last change to links, nodes or voters.
   Time since() const { return last_change_at_; }

@@ -21,7 +21,7 @@ constexpr int duty_command_attempts = 10;
 // follower up to date.
 class BackgroundWorkWait {
  public:
-  BackgroundWorkWait(const RunContext& run, RunExtension& extension, Core core,
+  BackgroundWorkWait(const RunView& run, RunExtension& extension, Core core,
                      const std::vector<FaultTolerance*>& fault_tolerances)
       : run_(run),
         extension_(extension),
@@ -31,7 +31,7 @@ class BackgroundWorkWait {
 
   void run() {
     guarded([&] {
-      for (Duty* duty : run_.observer.checks().all_of<Duty>()) {
+      for (Duty* duty : extension_.fact_checks().all_of<Duty>()) {
         if (duty->begin(healing_)) unfinished_duties_.push_back({duty});
       }
     });
@@ -50,14 +50,14 @@ class BackgroundWorkWait {
     for (int i = 0; i < duty_command_attempts; ++i) {
       for (const UnfinishedDuty& each : unfinished_duties_) {
         if (each.remaining_work.command)
-          run_.world.administer(each.remaining_work.node, *each.remaining_work.command);
+          world_.administer(each.remaining_work.node, *each.remaining_work.command);
       }
       if (!wait_for_duties(default_limit / duty_command_attempts)) return;
     }
     // The clients are paused, because under load even a correct follower may stay behind forever.
     for (NodeId client{run_.scenario.server_count() + 1}; client.value <= run_.world.node_count();
          client = client.next()) {
-      run_.world.pause(client);
+      world_.pause(client);
     }
     healing_.clients_paused = true;
     update_remaining_work();
@@ -90,7 +90,7 @@ class BackgroundWorkWait {
   StatedFact current_event(NodeId node = {}) const {
     return {nullptr, run_.world.last_event(), {}, run_.world.now(), node, {}};
   }
-  void guarded(const auto& call) { run_.observer.checks().guarded(current_event(), call); }
+  void guarded(const auto& call) { extension_.fact_checks().guarded(current_event(), call); }
 
   // Returns why even correct nodes may never finish background work, such as catching up a
   // follower, under the scenario's permanent settings. Returns nothing if there is no such reason.
@@ -133,11 +133,11 @@ class BackgroundWorkWait {
     while (!unfinished_duties_.empty() && run_.observer.violations().empty()) {
       const RunExtension::Result result = extension_.step(end);
       if (result == RunExtension::Result::stopped) {
-        if (run_.outcome.cut_short) give_up("cut_short", "the run was cut short");
+        if (run_.status.is_cut_short) give_up("cut_short", "the run was cut short");
         return false;
       }
       if (result == RunExtension::Result::idle) {
-        run_.world.advance(end);
+        world_.advance(end);
         if (unscanned_events > 0) update_remaining_work();
         return !unfinished_duties_.empty();
       }
@@ -162,8 +162,9 @@ class BackgroundWorkWait {
                                     unfinished.remaining_work.sentence, servers, healing_.at));
   }
 
-  const RunContext& run_;
+  const RunView& run_;
   RunExtension& extension_;
+  World& world_ = extension_.take_over();
   Core core_;
   const std::vector<FaultTolerance*>& fault_tolerances_;
   const WaitCost wait_cost_{run_.world};
@@ -173,7 +174,7 @@ class BackgroundWorkWait {
 
 }  // namespace
 
-void await_duties(const RunContext& run, RunExtension& extension, Core core,
+void await_duties(const RunView& run, RunExtension& extension, Core core,
                   const std::vector<FaultTolerance*>& fault_tolerances) {
   BackgroundWorkWait(run, extension, std::move(core), fault_tolerances).run();
 }

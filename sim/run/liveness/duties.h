@@ -10,7 +10,7 @@ namespace ballast {
 
 // Simulates until the nodes of `core` have finished that work, which usually takes few events or
 // none. Raises a violation if the amount of outstanding work stops falling.
-void await_duties(const RunContext& run, RunExtension& extension, Core core,
+void await_duties(const RunView& run, RunExtension& extension, Core core,
                   const std::vector<FaultTolerance*>& fault_tolerances);
 
 }  // namespace ballast

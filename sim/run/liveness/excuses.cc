@@ -169,7 +169,7 @@ bool was_told_to_change_voters(const World& world) {
 bool may_have_asked_only_dead_servers(const MissedDeadline& missed) {
   if (missed.is_client_retrying) return false;
   if (!missed.core->left_dead.empty()) return true;
-  const RunContext& run = missed.run;
+  const RunView& run = missed.run;
   const std::int64_t max_dead = was_told_to_change_voters(run.world)
                                     ? run.scenario.server_count() - 1
                                     : run.world.node_count() - std::ssize(missed.core->nodes);
@@ -223,7 +223,7 @@ std::optional<Excuse> find_excuse(const MissedDeadline& missed) {
   return std::nullopt;
 }
 
-bool has_unknown_voters(const RunContext& run) {
+bool has_unknown_voters(const RunView& run) {
   return run.observer.checks().all_of<FaultTolerance>().empty() &&
          run.observer.stated(facts<Reconfigured, VotersChanged>()) == 0 &&
          was_told_to_change_voters(run.world);

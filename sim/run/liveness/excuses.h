@@ -13,7 +13,7 @@ namespace ballast {
 
 // What a check knows when the clients have not got their answers in time.
 struct MissedDeadline {
-  const RunContext& run;
+  const RunView& run;
   // Whether every node that a quorum could need is running and connected.
   bool is_all_healed = false;
 
@@ -53,6 +53,6 @@ std::optional<Excuse> find_excuse(const MissedDeadline& missed);
 // Whether an admin command may have changed the set of voters, although no node has reported a
 // change to the checks. It is false if the algorithm has a FaultTolerance, which tracks by itself
 // which nodes are needed.
-bool has_unknown_voters(const RunContext& run);
+bool has_unknown_voters(const RunView& run);
 
 }  // namespace ballast

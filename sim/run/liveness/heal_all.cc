@@ -27,7 +27,7 @@ class AnswerCounter final : public Recorder {
   std::uint64_t count_ = 0;
 };
 
-std::uint64_t answered_without_faults(const RunContext& original, Time from, Time to) {
+std::uint64_t answered_without_faults(const RunView& original, Time from, Time to) {
   Scenario baseline = original.scenario;
   baseline.faults.clear();
   baseline.check = {};
@@ -41,7 +41,7 @@ std::uint64_t answered_without_faults(const RunContext& original, Time from, Tim
 // Returns the kinds of faults that kept the system from recovering, although they have ended. It
 // reruns the scenario without each kind in turn. A rerun that still fails diagnoses its own,
 // smaller set of faults in the same way.
-StallCause find_faults_that_prevent_recovery(const RunContext& context, Time healed) {
+StallCause find_faults_that_prevent_recovery(const RunView& context, Time healed) {
   Scenario replay = context.scenario;
   replay.check = {};
   replay.check.liveness = context.scenario.check.liveness;
@@ -70,21 +70,22 @@ StallCause find_faults_that_prevent_recovery(const RunContext& context, Time hea
 }
 
 // Heals all faults, and checks that throughput returns to a share of its fault-free level.
-class HealAllLiveness final : public RunCheck {
+class HealAllLiveness final : public RunCheck, public OperationListener {
  public:
-  explicit HealAllLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {}
+  explicit HealAllLiveness(const RunView& run) : RunCheck(Liveness::name, run) {}
 
-  void on_operation(const HistoryLine& line) override { request_classes_.record(line, Time{}); }
+  void on_operation(const HistoryLine& line) override {
+    if (is_healed_) request_classes_.record(line, Time{});
+  }
 
   // Heals everything, waits for one period, and counts the answers in a second period.
   void extend(RunExtension& extension) override {
     const Scenario& scenario = run_.scenario;
-    run_.injector.freeze();
+    World& world = extension.take_over();
     const Core core = choose_core(scenario, run_.world, run_.observer.voters());
     if (core.why_no_quorum) return undecided(*core.why_no_quorum);
-    heal(with_reserves(core), scenario.server_count(), /*may_unhealed_disrupt=*/true, run_.world);
-    run_.observer.listen(*this);
-    run_.observer.metrics().stop_statistics();
+    heal(with_reserves(core), scenario.server_count(), /*may_unhealed_disrupt=*/true, world);
+    is_healed_ = true;
     const Duration period = liveness_limit(scenario);
     const Time healed = run_.world.now();
     const Time from =
@@ -130,10 +131,10 @@ class HealAllLiveness final : public RunCheck {
   }
 
   void finish() override {
-    if (!has_verdict_ && run_.outcome.cut_short) undecided(cut_short_at());
+    if (!has_verdict_ && run_.status.is_cut_short) undecided(cut_short_at());
   }
 
-  void report() override { tally(has_verdict_); }
+  void sum_up() override { tally(has_verdict_); }
 
  private:
   // Returns false if the run stops earlier.
@@ -141,17 +142,18 @@ class HealAllLiveness final : public RunCheck {
     RunExtension::Result result = extension.step(end);
     while (result == RunExtension::Result::executed) result = extension.step(end);
     if (result == RunExtension::Result::stopped) return false;
-    run_.world.advance(end);
+    extension.take_over().advance(end);
     return true;
   }
 
   RequestClasses request_classes_{run_.scenario};
+  bool is_healed_ = false;
   bool has_verdict_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<RunCheck> make_heal_all_liveness(const RunContext& run) {
+std::unique_ptr<RunCheck> make_heal_all_liveness(const RunView& run) {
   return std::make_unique<HealAllLiveness>(run);
 }
 

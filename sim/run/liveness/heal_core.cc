@@ -75,15 +75,13 @@ class ProgressDeadline {
 };
 
 // Heals a random quorum, the core, and checks that it answers new requests in time.
-class CoreLiveness final : public RunCheck {
+class CoreLiveness final : public RunCheck, public OperationListener {
  public:
-  explicit CoreLiveness(const RunContext& run)
+  explicit CoreLiveness(const RunView& run)
       : RunCheck(Liveness::name, run),
         spec_(*run.scenario.check.liveness),
         server_count_(run.scenario.server_count()),
-        progress_timeout_(liveness_limit(run.scenario)) {
-    run.observer.listen(*this);
-  }
+        progress_timeout_(liveness_limit(run.scenario)) {}
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
@@ -101,7 +99,7 @@ class CoreLiveness final : public RunCheck {
   }
 
   void extend(RunExtension& extension) override {
-    run_.injector.freeze();
+    world_ = &extension.take_over();
     core_ = choose_core(run_.scenario, run_.world, run_.observer.voters());
     if (core_.why_no_quorum) return undecided(*core_.why_no_quorum);
     if (has_unknown_voters(run_)) {
@@ -111,21 +109,20 @@ class CoreLiveness final : public RunCheck {
     if (!may_unhealed_disrupt_)
       leave_tolerated_nodes_dead(core_, run_.scenario, run_.world, fault_tolerances_);
     heal_core();
-    run_.outcome.healed_at = healed_at_ = run_.world.now();
+    report_.healing.at = healed_at_ = run_.world.now();
     for (NodeId node{1}; node.value <= server_count_; node = node.next()) {
       if (!std::ranges::binary_search(core_.nodes, node))
-        run_.outcome.unhealed_servers.push_back(node);
+        report_.healing.unhealed_servers.push_back(node);
     }
     usage_at_healing_ = mark_usage(run_.scenario, run_.world);
     work_at_healing_ = work_done();
-    run_.observer.metrics().stop_statistics();
     ProgressDeadline deadline(healed_at_, backlog_delivered_at(core_.nodes, run_.world),
                               progress_timeout_);
     const WaitResult wait = wait_for_answers(extension, deadline);
     if (wait == WaitResult::answered) judged_count_ = answers_since_healing_;
     if (wait == WaitResult::timed_out) judge_miss(deadline);
     if (wait != WaitResult::stopped && answers_since_healing_ > 0)
-      run_.outcome.recovery_time = first_answer_at_ - healed_at_;
+      report_.healing.recovery_time = first_answer_at_ - healed_at_;
     if (wait != WaitResult::answered) return;
     // A node that was left broken may have become indispensable. It is healed now, because the
     // system cannot re-replicate its data without it.
@@ -134,17 +131,17 @@ class CoreLiveness final : public RunCheck {
     // every node that can start is healed, and the others are cut off.
     if (may_unhealed_disrupt_) {
       core_.nodes = with_reserves(core_);
-      heal(core_.nodes, server_count_, /*may_unhealed_disrupt=*/false, run_.world);
+      heal(core_.nodes, server_count_, /*may_unhealed_disrupt=*/false, *world_);
       reduce_load();
     }
     await_duties(run_, extension, core_, fault_tolerances_);
   }
 
   void finish() override {
-    if (judged_count_ == 0 && run_.outcome.cut_short) undecided(cut_short_at(), spec_.optional);
+    if (judged_count_ == 0 && run_.status.is_cut_short) undecided(cut_short_at(), spec_.optional);
   }
 
-  void report() override { tally(judged_count_); }
+  void sum_up() override { tally(judged_count_); }
 
  private:
   enum class WaitResult : std::uint8_t { answered, timed_out, stopped };
@@ -176,16 +173,16 @@ class CoreLiveness final : public RunCheck {
   }
 
   void heal_core() {
-    heal(core_.nodes, server_count_, may_unhealed_disrupt_, run_.world);
+    heal(core_.nodes, server_count_, may_unhealed_disrupt_, *world_);
     // Maelstrom's services, such as its key-value store, run on a client node. Servers call them
     // without a timeout, so even the unhealed servers must reach the clients.
-    if (run_.scenario.has_pinned_clients()) connect_clients(server_count_, run_.world);
+    if (run_.scenario.has_pinned_clients()) connect_clients(server_count_, *world_);
     reduce_load();
   }
 
   void reduce_load() {
     for (std::uint32_t client = server_count_ + 1; client <= run_.world.node_count(); ++client) {
-      run_.world.impose({client}, condition::RateMultiplier{{1, load_divisor_}});
+      world_->impose({client}, condition::RateMultiplier{{1, load_divisor_}});
     }
   }
 
@@ -363,7 +360,7 @@ class CoreLiveness final : public RunCheck {
   }
 
   void judge_miss(const ProgressDeadline& deadline) {
-    World& world = run_.world;
+    World& world = *world_;
     world.advance(deadline.deadline());
     const std::optional<RequestClass> stuck =
         has_enough_answers() ? request_classes_.find_stuck(world.now(), progress_timeout_)
@@ -403,6 +400,7 @@ class CoreLiveness final : public RunCheck {
       run_.observer.checks().all_of<FaultTolerance>();
   const FactSet work_facts_ = FactSet::with(FactActivity::work);
   const FactSet candidacy_facts_ = FactSet::with(FactActivity::contest);
+  World* world_ = nullptr;  // This is set once the check has taken over.
   Core core_;
   LivelockDetector livelock_;
   std::uint64_t load_divisor_ = first_load_divisor;
@@ -428,7 +426,7 @@ class CoreLiveness final : public RunCheck {
 
 }  // namespace
 
-std::unique_ptr<RunCheck> make_core_liveness(const RunContext& run) {
+std::unique_ptr<RunCheck> make_core_liveness(const RunView& run) {
   return std::make_unique<CoreLiveness>(run);
 }
 

@@ -50,7 +50,7 @@ bool misses_deadline(const Scenario& scenario, const RunDemands& demands, Time h
 // Returns the kinds of faults that caused the missed deadline, although they have ended. It reruns
 // the scenario without each kind in turn, and leaves a kind out for good if the deadline is still
 // missed.
-StallCause diagnose_after_faults(const RunContext& context, Time healed) {
+StallCause diagnose_after_faults(const RunView& context, Time healed) {
   Scenario minimal_scenario = context.scenario;
   minimal_scenario.faults.clear();
   for (const FaultRecord& each : context.injector.history()) {
@@ -74,11 +74,9 @@ StallCause diagnose_after_faults(const RunContext& context, Time healed) {
 }
 
 // Lets the faults end as scheduled, and checks that a new operation then succeeds in time.
-class ScheduledLiveness final : public RunCheck {
+class ScheduledLiveness final : public RunCheck, public OperationListener {
  public:
-  explicit ScheduledLiveness(const RunContext& run) : RunCheck(Liveness::name, run) {
-    run.observer.listen(*this);
-  }
+  explicit ScheduledLiveness(const RunView& run) : RunCheck(Liveness::name, run) {}
 
   void on_operation(const HistoryLine& line) override {
     const Time healed = run_.injector.healed_at().value_or(Time::max());
@@ -100,7 +98,7 @@ class ScheduledLiveness final : public RunCheck {
       if (!has_verdict_) undecided({"too_little_asked", why_unsure});
       return;
     }
-    if (run_.outcome.cut_short) return undecided(cut_short_at());
+    if (run_.status.is_cut_short) return undecided(cut_short_at());
     if (!healed) return undecided({"fault_not_ended", "a fault had not ended when the run did"});
     if (first_after_healing_.attempted_at == Time::max()) {
       return undecided(Note("nothing_asked",
@@ -128,7 +126,7 @@ class ScheduledLiveness final : public RunCheck {
           StallEvidence{first_after_healing_.attempted_at, diagnose_after_faults(run_, *healed)});
   }
 
-  void report() override { tally(has_verdict_); }
+  void sum_up() override { tally(has_verdict_); }
 
  private:
   FirstAttemptAndAnswer first_after_healing_;
@@ -138,7 +136,7 @@ class ScheduledLiveness final : public RunCheck {
 
 }  // namespace
 
-std::unique_ptr<RunCheck> make_scheduled_liveness(const RunContext& run) {
+std::unique_ptr<RunCheck> make_scheduled_liveness(const RunView& run) {
   return std::make_unique<ScheduledLiveness>(run);
 }
 

@@ -5,7 +5,7 @@
 namespace ballast {
 namespace {
 
-std::unique_ptr<RunCheck> make_liveness(const RunContext& run) {
+std::unique_ptr<RunCheck> make_liveness(const RunView& run) {
   const CheckSpec& check = run.scenario.check;
   if (check.heals(Heal::scheduled)) return make_scheduled_liveness(run);
   if (check.heals(Heal::core)) return make_core_liveness(run);

@@ -38,8 +38,8 @@ Note weaker_liveness_note();
 
 // These REQUIRE that the scenario asks for the check.
 Duration liveness_limit(const Scenario& scenario);
-std::unique_ptr<RunCheck> make_scheduled_liveness(const RunContext& run);
-std::unique_ptr<RunCheck> make_core_liveness(const RunContext& run);
-std::unique_ptr<RunCheck> make_heal_all_liveness(const RunContext& run);
+std::unique_ptr<RunCheck> make_scheduled_liveness(const RunView& run);
+std::unique_ptr<RunCheck> make_core_liveness(const RunView& run);
+std::unique_ptr<RunCheck> make_heal_all_liveness(const RunView& run);
 
 }  // namespace ballast

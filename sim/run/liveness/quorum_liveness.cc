@@ -9,14 +9,12 @@
 namespace ballast {
 namespace {
 
-class QuorumLivenessCheck final : public RunCheck {
+class QuorumLivenessCheck final : public RunCheck, public OperationListener {
  public:
-  explicit QuorumLivenessCheck(const RunContext& run)
+  explicit QuorumLivenessCheck(const RunView& run)
       : RunCheck(QuorumLiveness::name, run),
         max_time_without_answer_(inactivity_timeout_of(run.scenario) *
-                                 run.scenario.check.quorum_liveness->timeout_multiple) {
-    run.observer.listen(*this);
-  }
+                                 run.scenario.check.quorum_liveness->timeout_multiple) {}
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
@@ -66,7 +64,7 @@ class QuorumLivenessCheck final : public RunCheck {
     }
   }
 
-  void report() override { tally(answers_with_quorum_); }
+  void sum_up() override { tally(answers_with_quorum_); }
 
  private:
   Duration max_time_without_answer_;

@@ -11,7 +11,7 @@ namespace {
 
 class StableLeaderCheck final : public RunCheck {
  public:
-  explicit StableLeaderCheck(const RunContext& run)
+  explicit StableLeaderCheck(const RunView& run)
       : RunCheck(StableLeader::name, run),
         min_tenure_(inactivity_timeout_of(run.scenario) *
                     run.scenario.check.stable_leader->min_tenure),
@@ -48,7 +48,7 @@ class StableLeaderCheck final : public RunCheck {
                   .with("limit_ns", max_unstable_time_));
   }
 
-  void report() override { tally(last_stable_at_ != Time{}); }
+  void sum_up() override { tally(last_stable_at_ != Time{}); }
 
  private:
   bool is_leaderless() const {

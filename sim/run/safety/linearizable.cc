@@ -139,7 +139,7 @@ bool is_same_violation(const LinearizabilityResult& a, const LinearizabilityResu
 
 class LinearizableCheck final : public RunCheck {
  public:
-  explicit LinearizableCheck(const RunContext& run)
+  explicit LinearizableCheck(const RunView& run)
       : RunCheck(Linearizable::name, run),
         options_(*run.scenario.check.linearizable),
         model_(model_of(options_.model)),
@@ -156,8 +156,8 @@ class LinearizableCheck final : public RunCheck {
     }
   }
 
-  void poll() override {
-    HistoryRecorder& history = run_.observer.history();
+  void judge_history_so_far(const KeptHistory& kept) override {
+    HistoryRecorder& history = kept.operations;
     if (history.kept_operations().size() < next_check_size_) return;
     Operations operations = history.kept_operations();
     const LinearizabilityResult result = check_history(stores_.front(), operations);
@@ -168,27 +168,27 @@ class LinearizableCheck final : public RunCheck {
     had_state_dependent_answer_ =
         had_state_dependent_answer_ || has_state_dependent_answer(operations, model_);
     run_.observer.decided_log().assign_slots(operations);
-    run_.observer.decided_log().forget();
-    run_.observer.deliveries().forget();
+    kept.decided_log.forget();
+    kept.deliveries.forget();
     history.keep_only(open_operations(operations, model_, run_.world.now()));
     dropped_successes_ += result.succeeded - succeeded_among(history.kept_operations());
     has_dropped_operations_ = true;
-    // If little could be forgotten, doubling avoids checking the same operations at every poll.
+    // If little could be forgotten, doubling avoids checking the same operations at every call.
     next_check_size_ = std::max(min_operations_per_check, 2 * history.kept_operations().size());
   }
 
-  void finish() override {
-    Operations all = run_.observer.history().take();
+  void judge_history(const KeptHistory& kept) override {
+    Operations all = kept.operations.take();
     if (stores_.size() > 1) return check_each_store(all);
     if (stores_.front().promise.empty()) return;
     const LinearizabilityResult result = check_history(stores_.front(), all);
     report_result(stores_.front(), std::move(all), result);
   }
 
-  void report() override {
+  void sum_up() override {
     if (why_store_untested_) undecided(*why_store_untested_, /*optional=*/true);
     if (successes_checked_for_weaker_model_ > 0)
-      run_.outcome.checks.push_back(
+      report_.checks.push_back(
           {std::string(Linearizable::weaker), successes_checked_for_weaker_model_});
     if (successes_checked_for_linearizability_ > 0 || successes_checked_for_weaker_model_ == 0)
       tally(successes_checked_for_linearizability_);
@@ -218,7 +218,7 @@ class LinearizableCheck final : public RunCheck {
     std::vector<RequestDeliveries::ByRequest> requests_by_store;
     for (const Store& store : stores_)
       requests_by_store.push_back(run_.observer.deliveries().executions(run_.scenario, store));
-    for (std::size_t i = 0; i < stores_.size() && run_.observer.violations().empty(); ++i) {
+    for (std::size_t i = 0; i < stores_.size() && report_.violations.empty(); ++i) {
       if (stores_[i].promise.empty()) continue;
       Operations store_history;
       bool has_shared_success = false;
@@ -283,18 +283,18 @@ class LinearizableCheck final : public RunCheck {
                   "no read succeeded after a write of its key; ask for both, with few keys"});
     }
     if (result.answer == Linearizability::unknown)
-      run_.outcome.reasons.push_back(
+      report_.reasons.push_back(
           Note("consistency_undecided", result.sentence.text()).with("check", property_of(store)));
     if (result.answer != Linearizability::no) return;
-    run_.outcome.explanation = result.explanation;
-    run_.outcome.anomalous_update = result.update;
-    run_.observer.violations().raise({property_of(store),
-                                      result.sentence,
-                                      run_.world.last_event(),
-                                      result.at,
-                                      result.client,
-                                      {},
-                                      std::string(result.anomaly)});
+    report_.evidence.explanation = result.explanation;
+    report_.evidence.anomalous_update = result.update;
+    report_.violations.push_back({property_of(store),
+                                  result.sentence,
+                                  run_.world.last_event(),
+                                  result.at,
+                                  result.client,
+                                  {},
+                                  std::string(result.anomaly)});
   }
 
   // Records why the client history says nothing about this store's consistency. That makes the run
@@ -436,14 +436,15 @@ class LinearizableCheck final : public RunCheck {
     for (const Subject subject : result.sentence.subjects()) headline.about(subject);
     result.sentence = headline.about(op.request);
     result.update = op.request;
-    run_.outcome.duplicate_arrivals = {first.event, second.event};
-    run_.outcome.why_repeated = run_.observer.deliveries().why_repeated(run_.scenario, op.request);
+    report_.evidence.duplicate_arrivals = {first.event, second.event};
+    report_.evidence.why_repeated =
+        run_.observer.deliveries().why_repeated(run_.scenario, op.request);
   }
 
   const Linearizable& options_;
   history::Model model_;
   std::vector<Store> stores_;
-  std::size_t next_check_size_;  // poll() checks the history when it has this many operations.
+  std::size_t next_check_size_;  // The history is checked when it has this many operations.
   // Says why the history has not tested a store, if other checks cover that store.
   std::optional<Note> why_store_untested_;
   bool has_dropped_operations_ = false;

@@ -14,7 +14,7 @@ constexpr const char* term_monotonic_property = "term_monotonic";
 
 class TermsCheck final : public RunCheck {
  public:
-  explicit TermsCheck(const RunContext& run) : RunCheck("terms", run) {
+  explicit TermsCheck(const RunView& run) : RunCheck("terms", run) {
     NodeId first{1};
     for (const NodeGroup& group : run.scenario.groups) {
       const std::string_view term_field = group.traits().term_field;
@@ -35,15 +35,18 @@ class TermsCheck final : public RunCheck {
     if (id.value >= nodes_.size() || !nodes_[id.value].group || !world.is_up(id)) return;
     if (!run_.observer.violations().empty()) return;
     const StatedFact here{nullptr, world.last_event(), {}, world.now(), id, world.incarnation(id)};
-    run_.observer.checks().guarded(here, [&] { check_state(nodes_[id.value], here); }, "state");
+    try {
+      check_state(nodes_[id.value], here);
+    } catch (...) {
+      report_.violations.push_back(violation_from_exception(here, "state"));
+    }
   }
 
-  void report() override {
-    for (CheckTally& tally : run_.outcome.checks) {
-      if (tally.decided > 0) continue;
-      if (tally.property == election_safety_property) tally.decided = first_leader_by_term_.size();
-      if (tally.property == term_monotonic_property) tally.decided = term_changes_;
-    }
+  void sum_up() override {
+    if (run_.scenario.check.has(election_safety_property))
+      report_.checks.push_back({election_safety_property, first_leader_by_term_.size()});
+    if (run_.scenario.check.has(term_monotonic_property))
+      report_.checks.push_back({term_monotonic_property, term_changes_});
   }
 
  private:
@@ -117,12 +120,12 @@ class TermsCheck final : public RunCheck {
   void report_violation(const char* property, const Sentence& sentence, const TermObservation& a,
                         const TermObservation& b) {
     if (!run_.scenario.check.has(property)) return;
-    run_.observer.violations().raise({property,
-                                      sentence,
-                                      run_.world.last_event(),
-                                      run_.world.now(),
-                                      b.origin.node,
-                                      {a.origin.event, b.origin.event}});
+    report_.violations.push_back({property,
+                                  sentence,
+                                  run_.world.last_event(),
+                                  run_.world.now(),
+                                  b.origin.node,
+                                  {a.origin.event, b.origin.event}});
   }
 
   std::vector<WatchedNode> nodes_;  // The index is the node's number.
@@ -131,7 +134,7 @@ class TermsCheck final : public RunCheck {
   std::uint64_t term_changes_ = 0;
 };
 
-const RegisterRunCheck terms_check({"terms", {}, 1, [](const RunContext& run) {
+const RegisterRunCheck terms_check({"terms", {}, 1, [](const RunView& run) {
                                       return std::unique_ptr<RunCheck>(new TermsCheck(run));
                                     }});
 

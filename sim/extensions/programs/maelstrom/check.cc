@@ -12,14 +12,12 @@
 namespace ballast {
 namespace {
 
-class MaelstromCheck final : public RunCheck {
+class MaelstromCheck final : public RunCheck, public OperationListener {
  public:
-  MaelstromCheck(const RunContext& run, const maelstrom::Options& options)
+  MaelstromCheck(const RunView& run, const maelstrom::Options& options)
       : RunCheck(maelstrom::property, run),
         options_(options),
-        servers_(run.scenario.server_count()) {
-    run.observer.listen(*this);
-  }
+        servers_(run.scenario.server_count()) {}
 
   void on_operation(const HistoryLine& line) override {
     const ClientOperation& op = *line.operation;
@@ -36,9 +34,7 @@ class MaelstromCheck final : public RunCheck {
   // Heals everything, lets the nodes settle, and reads from each of them.
   void extend(RunExtension& extension) override {
     if (!is_eventual(options_.workload)) return;
-    World& world = run_.world;
-    run_.injector.freeze();
-    run_.observer.metrics().stop_statistics();
+    World& world = extension.take_over();
     std::vector<NodeId> all;
     for (NodeId node{1}; node.value <= world.node_count(); ++node.value) all.push_back(node);
     heal(all, servers_, true, world);
@@ -65,16 +61,16 @@ class MaelstromCheck final : public RunCheck {
     if (succeeded_ == 0) return;
     const auto [call, sentence, code] = judge_calls(options_, calls_, read_all_);
     if (call != nullptr) {
-      run_.observer.violations().raise({std::string(maelstrom::property),
-                                        sentence,
-                                        run_.world.last_event(),
-                                        std::min(call->operation.returned, run_.world.now()),
-                                        call->id.client,
-                                        {},
-                                        code});
+      report_.violations.push_back({std::string(maelstrom::property),
+                                    sentence,
+                                    run_.world.last_event(),
+                                    std::min(call->operation.returned, run_.world.now()),
+                                    call->id.client,
+                                    {},
+                                    code});
     } else if (!sentence.empty()) {
       cannot_judge({"consistency_undecided", sentence.text()});
-    } else if (is_eventual(options_.workload) && run_.outcome.cut_short) {
+    } else if (is_eventual(options_.workload) && run_.status.is_cut_short) {
       undecided(cut_short_at());
     } else if (is_eventual(options_.workload) && (updates_ == 0 || !reading_)) {
       undecided(reading_ ? Note("no_update_succeeded", "no update succeeded")
@@ -82,22 +78,22 @@ class MaelstromCheck final : public RunCheck {
     }
   }
 
-  void report() override {
+  void sum_up() override {
     if (options_.workload != maelstrom::WorkloadKind::lin_kv) tally(succeeded_);
     if (!calls_.empty()) measure();
     if (options_.first_id == 0 && !run_.observer.violations().empty()) {
-      run_.outcome.notes.push_back(
+      report_.notes.push_back(
           {"node_numbers_differ", "Ballast counts the nodes from n1, so its n1 is Maelstrom's n0"});
     }
   }
 
  private:
-  void measure() const {
+  void measure() {
     const auto& [per_operation, median, longest] = maelstrom::metrics;
     std::uint64_t messages = run_.world.counters().sent;
     for (const maelstrom::Call& call : calls_)
       messages -= std::min<std::uint64_t>(messages, call.reply.is(Value::Kind::null) ? 1 : 2);
-    MetricValues& values = run_.outcome.metrics;
+    MetricValues& values = report_.metrics;
     values.set(per_operation, messages, calls_.size());
     const std::uint64_t tenths = (messages * 10 + calls_.size() / 2) / calls_.size();
     std::string finding =
@@ -112,8 +108,7 @@ class MaelstromCheck final : public RunCheck {
       finding += formatted("; the stable latency has a median of {} and a maximum of {}",
                            rounded(stable[stable.size() / 2]), rounded(stable.back()));
     }
-    if (run_.options.recorder != nullptr)
-      run_.outcome.findings.push_back({"message_cost", finding});
+    if (run_.is_recorded()) report_.findings.push_back({"message_cost", finding});
   }
 
   bool has_logs() const { return options_.workload == maelstrom::WorkloadKind::kafka; }
@@ -122,7 +117,7 @@ class MaelstromCheck final : public RunCheck {
   void wait(Time end, RunExtension& extension, std::size_t call = SIZE_MAX) {
     while (!stopped_ && (call >= calls_.size() || calls_[call].operation.returned == Time::max())) {
       const RunExtension::Result result = extension.step(end);
-      if (result == RunExtension::Result::idle) return run_.world.advance(end);
+      if (result == RunExtension::Result::idle) return extension.take_over().advance(end);
       stopped_ = result == RunExtension::Result::stopped;
     }
   }
@@ -136,7 +131,7 @@ class MaelstromCheck final : public RunCheck {
     for (int failures = 0; failures < max_failures && !stopped_;) {
       const std::size_t number = calls_.size();
       const Time end = saturating_add(run_.world.now(), run_.scenario.workload->timeout);
-      maelstrom::begin_final_read(run_.world, {servers_ + 1}, server, key, offset);
+      maelstrom::begin_final_read(extension.take_over(), {servers_ + 1}, server, key, offset);
       wait(end, extension, number);
       if (number == calls_.size() || !calls_[number].operation.succeeded()) {
         wait(end, extension);
@@ -164,7 +159,7 @@ class MaelstromCheck final : public RunCheck {
   bool stopped_ = false;  // by a violation or a budget
 };
 
-std::unique_ptr<RunCheck> make_maelstrom_check(const RunContext& run) {
+std::unique_ptr<RunCheck> make_maelstrom_check(const RunView& run) {
   const auto options = maelstrom::options_of(run.scenario.groups.front().config);
   return std::unique_ptr<RunCheck>(options ? new MaelstromCheck(run, *options) : nullptr);
 }

@@ -1,0 +1,31 @@
+// Shows a run that is under way to its checks, metrics and findings. None of them can change it.
+#pragma once
+
+#include "sim/run/run.h"
+#include "sim/run/run_observer.h"
+
+namespace ballast {
+
+// Says whether a run has ended before its scenario does.
+struct RunStatus {
+  bool is_stopped = false;    // A property is violated, or the run is cut short.
+  bool is_cut_short = false;  // A budget, an interrupt or `until` has stopped the run.
+  // The time at which precise statistics or budget.duration_events ended the scenario's duration.
+  // That does not stop the run: the checks still get their later phases.
+  std::optional<Time> duration_ended_at;
+};
+
+struct RunView {
+  const Scenario& scenario;
+  const RunDemands& demands;
+  const RunOptions& options;
+  const RunStatus& status;
+  const World& world;
+  const FaultInjector& injector;
+  const RunObserver& observer;
+
+  // Only a recorded run has findings, so that they cost a sweep nothing.
+  bool is_recorded() const { return options.recorder != nullptr; }
+};
+
+}  // namespace ballast
