@@ -107,6 +107,7 @@ ALLOWED = {
     ("mutable static", "sim/protocol/any_fact.cc"): "the register of facts, likewise",
     ("mutable static", "sim/protocol/checking/checker.cc"): "the register of checks, likewise",
     ("mutable static", "sim/protocol/checking/meter.cc"): "the register of meters, likewise",
+    ("mutable static", "sim/scenario/metrics.cc"): "the register of metrics, likewise",
     ("mutable static", "sim/run/run_check.cc"): "the register of run checks, likewise",
     ("mutable static", "sim/extensions/programs/dialect.cc"): "the register of dialects, likewise",
     ("mutable static", "sim/scenario/recording_file.cc"): "the parser of access logs, likewise",

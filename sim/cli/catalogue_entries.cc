@@ -134,9 +134,9 @@ Entry metric_entry(const MetricInfo& metric, const std::string& where) {
 
 std::vector<Entry> metric_entries() {
   std::vector<Entry> entries;
-  for (const MetricInfo& metric : request_metrics)
+  for (const MetricInfo& metric : request_metric_infos())
     entries.push_back(metric_entry(metric, "every workload"));
-  for (const MetricInfo& metric : service_metrics)
+  for (const MetricInfo& metric : service_metric_infos())
     entries.push_back(metric_entry(metric, "every algorithm"));
   for (const MeterInfo& meter : meters()) {
     std::string where;

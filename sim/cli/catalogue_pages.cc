@@ -60,9 +60,10 @@ std::string metrics_table(std::span<const MetricInfo> metrics) {
 }
 
 std::string metrics_page() {
-  std::string text = formatted("{}## Every workload\n\n{}\n## Every algorithm\n\n{}",
-                               reference_opening("Metrics", "describe metrics"),
-                               metrics_table(request_metrics), metrics_table(service_metrics));
+  std::string text =
+      formatted("{}## Every workload\n\n{}\n## Every algorithm\n\n{}",
+                reference_opening("Metrics", "describe metrics"),
+                metrics_table(request_metric_infos()), metrics_table(service_metric_infos()));
   for (const MeterInfo& meter : meters()) {
     if (meter.metrics.empty()) continue;
     std::string where;

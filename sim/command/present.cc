@@ -8,7 +8,6 @@
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/summary.h"
 #include "sim/run/faults.h"
-#include "sim/run/metrics/metrics.h"
 
 namespace ballast {
 namespace {
@@ -50,13 +49,14 @@ std::string activity(const RunOutcome& outcome) {
   const auto some = [](std::uint64_t count, std::string_view noun, TextPattern<1> pattern) {
     return count == 0 ? "" : formatted(pattern, counted(count, noun));
   };
-  return joined(
-      {some(outcome.elections, "election", "{}"),
-       some(outcome.elections == 0 ? outcome.candidacies : 0, "attempt", "no leader in {}"),
-       some(outcome.decisions, "decision", "{}"), if_any(outcome.routed, "{} routed"),
-       some(counters.refused, "request", "{} refused for overload"),
-       counters.crashes == 1 ? "1 crash" : if_any(counters.crashes, "{} crashes"),
-       some(counters.records_lost, "record", "{} lost")});
+  return joined({some(outcome.activity.elections(), "election", "{}"),
+                 some(outcome.activity.elections() == 0 ? outcome.activity.candidacies : 0,
+                      "attempt", "no leader in {}"),
+                 some(outcome.activity.decisions, "decision", "{}"),
+                 if_any(outcome.activity.routed, "{} routed"),
+                 some(counters.refused, "request", "{} refused for overload"),
+                 counters.crashes == 1 ? "1 crash" : if_any(counters.crashes, "{} crashes"),
+                 some(counters.records_lost, "record", "{} lost")});
 }
 
 std::string messages(const Counters& counters) {
@@ -86,18 +86,22 @@ std::string faults(const RunOutcome& outcome, const NodeNames& names) {
 
 void add_requests(const RunOutcome& outcome, const Requests& requests,
                   std::vector<ResultLine>& lines) {
-  if (outcome.invoked == 0) return;
+  if (outcome.operations.invoked == 0) return;
   const LatencySummary latency = latency_summary(requests.answered, requests.failed);
   lines.push_back(
       {"operations",
        formatted(
            "{} failed: {} ok{}{}{}{}; {} ok/s", share_text(latency.failed, latency.requests),
-           with_commas(outcome.ok), outcome.fail == 0 ? "" : ", " + counted(outcome.fail, "error"),
-           if_any(outcome.info, ", {} unanswered"), if_any(outcome.open, ", {} open at the end"),
-           is_backlog(outcome.open, outcome.invoked)
-               ? formatted(" ({})", share_text(outcome.open, outcome.invoked))
+           with_commas(outcome.operations.ok),
+           outcome.operations.fail == 0 ? "" : ", " + counted(outcome.operations.fail, "error"),
+           if_any(outcome.operations.info, ", {} unanswered"),
+           if_any(outcome.operations.open, ", {} open at the end"),
+           is_backlog(outcome.operations.open, outcome.operations.invoked)
+               ? formatted(" ({})", share_text(outcome.operations.open, outcome.operations.invoked))
                : "",
-           fixed_point(static_cast<std::int64_t>((outcome.throughput.milli() + 50) / 100), 1))});
+           fixed_point(
+               static_cast<std::int64_t>((outcome.metrics.requests.throughput.milli() + 50) / 100),
+               1))});
   if (latency.requests == 0) return;
   // With too few requests, a high percentile is only another name for the maximum.
   lines.push_back(
@@ -108,42 +112,44 @@ void add_requests(const RunOutcome& outcome, const Requests& requests,
   if (latency.failed == 0) return;
   lines.push_back({"latency", std::string(failures_count)});
   lines.push_back({"latency", p99_of_successes(requests)});
-  if (outcome.open_failures == 0) return;
+  if (outcome.service.open_requests.failures == 0) return;
   lines.push_back(
-      {"latency",
-       formatted(
-           "the failures include {} still open at {}, which {}",
-           counted(outcome.open_failures, "request"), to_brief_text(outcome.measured_until),
-           outcome.are_open_failures_estimated ? "may never be answered" : "would fail later")});
+      {"latency", formatted("the failures include {} still open at {}, which {}",
+                            counted(outcome.service.open_requests.failures, "request"),
+                            to_brief_text(outcome.service.measured_until),
+                            outcome.service.open_requests.are_estimated ? "may never be answered"
+                                                                        : "would fail later")});
 }
 
-// Whether a metric tells the reader of this run nothing. summary.json has it all the same.
-bool says_nothing(const MetricValue& metric, const RunOutcome& outcome) {
-  const std::string_view name = metric.info.name;
-  // The cost in messages means something only beside that of another run.
-  if (is_shown_on_request(name) || name == "messages_per_operation") return true;
-  if (name == "availability") return metric.value == scale_of(metric.info.unit);
-  // If nothing went wrong, the longest wait for a success is an ordinary latency.
-  const bool is_calm = outcome.faults.empty() && outcome.failures.count() == 0;
-  return metric.value == 0 || (name == "longest_outage" && is_calm);
+// Whether a metric tells the reader of this run something. summary.json has it in any case.
+bool is_eventful(const Metric& metric, const MetricValue& value, const RunOutcome& outcome) {
+  if (!value.is_observed() || value.value == metric.calm_value) return false;
+  const bool had_trouble = !outcome.faults.empty() || outcome.metrics.requests.failed.count() > 0;
+  return metric.shown == MetricShown::if_eventful ||
+         (metric.shown == MetricShown::after_trouble && had_trouble);
 }
 
-void add_values(const RunOutcome& outcome, const RunMetrics& metrics, std::span<const Metric> asked,
+std::string value_line(const Metric& metric, const MetricValue& value) {
+  if (!value.is_observed()) return metric.name + " has no value in this run";
+  return joined({metric.name, value.code.text() == "failover_unfinished" ? "at least" : "",
+                 metric_words(metric.unit, value.value), metric.per},
+                " ");
+}
+
+// The algorithms' own metrics come first. Those that were asked for and are not among the observed
+// values of the service, such as a percentile, come last.
+void add_values(const Scenario& scenario, const RunOutcome& outcome, std::span<const Metric> asked,
                 std::vector<ResultLine>& lines) {
-  for (const MetricValue& metric : metrics.others.all()) {
-    const auto& [info, value] = metric;
-    if (says_nothing(metric, outcome) && index_of(asked, info.name) == asked.size()) continue;
-    const bool is_lower_bound = info.name == "failover_time" && outcome.ends_in_failover;
-    lines.push_back({"metrics", joined({std::string(info.name), is_lower_bound ? "at least" : "",
-                                        metric_words(info.unit, value), std::string(info.per)},
-                                       " ")});
+  const std::vector<Metric> known = metrics_for(scenario);
+  for (const auto& [name, value] : outcome.metrics.others.all()) {
+    const std::optional<Metric> metric = find_metric(name, known);
+    if (!metric || !value.is_observed()) continue;
+    if (is_eventful(*metric, value, outcome) || index_of(asked, name) < asked.size())
+      lines.push_back({"metrics", value_line(*metric, value)});
   }
   for (const Metric& each : asked) {
-    if (metrics.others.find(each.name) != nullptr) continue;
-    const std::optional<std::uint64_t> value = metrics.value(each);
-    lines.push_back({"metrics", formatted("{} {}", each.name,
-                                          value ? metric_words(each.unit, *value)
-                                                : "has no value in this run")});
+    if (!outcome.metrics.others.of(each.name).is_observed())
+      lines.push_back({"metrics", value_line(each, outcome.metrics.value(each))});
   }
 }
 
@@ -187,8 +193,8 @@ Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const St
                 .notes = outcome.notes};
   // The headline has the first missed bound, or else the first reason.
   const bool has_bound = leads_with_missed_bound(outcome);
-  for (std::size_t i = has_bound ? 1 : 0; i < outcome.missed.size(); ++i)
-    result.explanation.push_back({"", outcome.missed[i].message});
+  for (std::size_t i = has_bound ? 1 : 0; i < outcome.expectation.missed.size(); ++i)
+    result.explanation.push_back({"", outcome.expectation.missed[i].message});
   if (outcome.verdict == Verdict::inconclusive) {
     for (std::size_t i = has_bound ? 0 : 1; i < outcome.reasons.size(); ++i)
       result.explanation.push_back(
@@ -208,16 +214,15 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
       {"happened", activity(outcome)},
       {"messages", messages(outcome.counters)},
       {"faults", faults(outcome, scenario.node_names())}};
-  const RunMetrics metrics = metrics_of(outcome);
-  add_requests(outcome, metrics.requests, lines);
+  add_requests(outcome, outcome.metrics.requests, lines);
   if (outcome.statistics) {
     for (const std::string& each : to_text(*outcome.statistics))
       lines.push_back({"statistics", each});
   }
-  if (outcome.recovery_time)
-    lines.push_back(
-        {"recovery", rounded(*outcome.recovery_time) + " from healing to the first answer"});
-  add_values(outcome, metrics, asked, lines);
+  if (outcome.healing.recovery_time)
+    lines.push_back({"recovery", rounded(*outcome.healing.recovery_time) +
+                                     " from healing to the first answer"});
+  add_values(scenario, outcome, asked, lines);
   for (const Note& each : outcome.findings)
     lines.push_back({"findings", visible(each.message) + "."});
   add_checks(scenario, outcome, lines);

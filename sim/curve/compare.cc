@@ -5,7 +5,7 @@
 
 #include "sim/base/fingerprint.h"
 #include "sim/measure/latency.h"
-#include "sim/run/metrics/metrics.h"
+#include "sim/run/run.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -19,7 +19,7 @@ struct ComparedRun {
   std::uint64_t abandoned = 0;
   bool has_failover = false;
   bool has_idle_faults = false;
-  bool has_incomplete_final_reads = false;
+  std::optional<Note> incomplete_final_reads;
   std::vector<std::uint64_t> jobs;
 };
 
@@ -54,27 +54,32 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
   return both == 0 || a[both - 1] == b[both - 1];
 }
 
+std::optional<Note> note_on_final_reads(const RunOutcome& outcome) {
+  const auto note = std::ranges::find(outcome.notes, "final_reads_incomplete", &Note::code);
+  return note == outcome.notes.end() ? std::nullopt : std::optional(*note);
+}
+
 ComparedRun compared_run(const Scenario& scenario) {
   JobDigests jobs;
   const RunOutcome outcome = run(scenario, demands_of(scenario), {.recorder = &jobs});
-  RunVerdict end{outcome.verdict, outcome.as_expected, ""};
+  RunVerdict end{outcome.verdict, outcome.expectation.as_expected, ""};
   if (!outcome.reasons.empty()) end.why = outcome.reasons.front().message;
   if (outcome.verdict == Verdict::inconclusive) end.reason_code = outcome.reasons.front().code;
   const std::optional<ExpectSpec>& expect = scenario.expect;
-  end.misses_bound = !outcome.missed.empty();
+  end.misses_bound = !outcome.expectation.missed.empty();
   end.proves_nothing = outcome.verdict == Verdict::inconclusive &&
-                       !(expect && outcome.as_expected && expect->bounds.empty());
+                       !(expect && outcome.expectation.as_expected && expect->bounds.empty());
   if (!outcome.violations.empty())
     end.why = outcome.violations.front().sentence.brief(scenario.node_names());
   return {end,
-          metrics_of(outcome),
+          outcome.metrics,
           outcome.statistics,
-          outcome.invoked,
-          outcome.open,
-          outcome.abandoned,
-          outcome.metrics.find("failover_time") != nullptr,
-          outcome.idle_faults > 0,
-          outcome.has_incomplete_final_reads,
+          outcome.operations.invoked,
+          outcome.operations.open,
+          outcome.operations.abandoned,
+          outcome.service.failovers.count() > 0 || outcome.service.ends_in_failover,
+          outcome.outages.idle_faults > 0,
+          note_on_final_reads(outcome),
           jobs.digests()};
 }
 
@@ -218,7 +223,7 @@ const MetricComparison& PairedComparison::of(std::string_view metric) const {
 bool PairedComparison::fails_more(std::size_t a, std::size_t b) const {
   const Requests& of_a = variants[a].requests;
   const Requests& of_b = variants[b].requests;
-  const MetricComparison& failed = of("failed");
+  const MetricComparison& failed = of(failed_metric.info.name);
   constexpr WideSigned one_percent = scale_of(MetricUnit::share) / 100 << fine_bits;
   return failed.is_better(b, a) || (failed.values[a].value - failed.values[b].value > one_percent &&
                                     failure_rates_differ(of_a.failed.count(), of_a.count(),
@@ -261,10 +266,9 @@ PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
     totals.abandoned += each.abandoned;
     totals.with_failover += each.has_failover;
     totals.with_idle_faults += each.has_idle_faults;
-    totals.has_incomplete_final_reads |= each.has_incomplete_final_reads;
+    if (each.incomplete_final_reads) totals.incomplete_final_reads = each.incomplete_final_reads;
     totals.verdicts.push_back(each.end);
-    const std::uint64_t failed = each.metrics.requests.value("failed").value_or(0);
-    if (failed > 0) result.test_confidence = for_all(confidence, 2);
+    if (each.metrics.requests.failed.count() > 0) result.test_confidence = for_all(confidence, 2);
     if (!same_jobs(each.jobs, runs[i - i % count]->jobs)) result.same_jobs = false;
   }
   for (std::size_t k = 0; k < metrics.size(); ++k)

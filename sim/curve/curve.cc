@@ -280,8 +280,9 @@ class CurveMeasurer {
   bool confirm(std::size_t line, OfferedLoad load) {
     const SeedList seeds = confirming_seeds(seeds_);
     // Some metrics, such as lost_writes, come from the checks.
-    const LoadPurpose purpose =
-        options_.objective->metric.is_pooled ? LoadPurpose::metrics : LoadPurpose::checked_metrics;
+    const LoadPurpose purpose = options_.objective->metric.is_pooled()
+                                    ? LoadPurpose::metrics
+                                    : LoadPurpose::checked_metrics;
     std::vector<LoadRun> runs(seeds.size());
     pool_.run_all(runs.size(), [&](std::size_t i) {
       runs[i] =
@@ -325,9 +326,10 @@ class CurveMeasurer {
   void add_run(CurvePoint& point, const LoadRun& run, std::uint64_t place) const {
     point.add(run);
     if (const std::optional<Requirement>& objective = options_.objective) {
-      point.is_unfinished |= std::ranges::count(run.unfinished, objective->metric.name) > 0;
-      const std::optional<std::uint64_t> value = run.metrics.value(objective->metric);
-      point.has_run_beyond_objective |= !value || !objective->is_met_by(*value);
+      const MetricValue value = run.metrics.value(objective->metric);
+      const bool is_met = objective->status_for(value) == BoundStatus::met;
+      point.is_unfinished |= value.kind == MetricValue::Kind::at_least && !is_met;
+      point.has_run_beyond_objective |= !is_met;
     }
     point.totals.add(options_.metrics, run.metrics, place);
     for (std::size_t r = 0; r < resource_count; ++r) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "sim/run/metrics/metrics.h"
 #include "sim/run/run.h"
 #include "sim/trials/interval.h"
 
@@ -23,12 +22,20 @@ struct ProbedRun {
 };
 
 ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& required) {
-  const RunOutcome outcome = run(scenario, demands_of(scenario));
+  RunDemands demands = demands_of(scenario);
+  demands.judges_objectives = true;
+  const RunOutcome outcome = run(scenario, demands);
   ProbedRun probed{outcome.violations.empty() ? "" : outcome.violations.front().property,
-                   outcome.verdict == Verdict::inconclusive, final_metrics_of(outcome),
-                   outcome.invoked, outcome.open};
-  for (const Requirement& each : required) {
-    const bool met = !probed.inconclusive && meets(outcome, each);
+                   outcome.verdict == Verdict::inconclusive, outcome.metrics,
+                   outcome.operations.invoked, outcome.operations.open};
+  probed.metrics.others = {};
+  for (std::size_t i = 0; i < required.size(); ++i) {
+    const Requirement& each = required[i];
+    const MetricValue& value = outcome.expectation.values[i];
+    if (!probed.metrics.others.has(each.metric.name) &&
+        outcome.metrics.value(each.metric).is_observed())
+      probed.metrics.others.set(each.metric.name, value);
+    const bool met = !probed.inconclusive && each.status_for(value) == BoundStatus::met;
     if (!met && probed.broken.empty()) probed.broken = each.metric.name;
   }
   return probed;

@@ -8,7 +8,6 @@
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/steady_state.h"
-#include "sim/run/metrics/metrics.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -317,13 +316,7 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   for (const Usage& used : window.usage) measured.refused += used.refused;
   measured.metrics.requests = {
       window.answered, window.failed, {measured.ok, static_cast<std::uint64_t>(length.ns)}};
-  measured.metrics.others = final_metrics_of(outcome).others;
-  if (outcome.ends_in_outage) measured.unfinished = {"longest_outage", "write_outage"};
-  if (outcome.ends_in_failover) measured.unfinished.emplace_back("failover_time");
-  for (const OngoingPeriod& each : outcome.ongoing_periods) {
-    if (each.metric == "catch_up_time" && !each.has_ended)
-      measured.unfinished.emplace_back(each.metric);
-  }
+  measured.metrics.others = std::move(outcome.metrics.others);
   measured.busiest = busiest_of(s, window.usage, length);
   return measured;
 }

@@ -55,8 +55,7 @@ struct RequestCounts {
 
 // The window of one run.
 struct LoadRun : RequestCounts {
-  RunMetrics metrics;                        // all but those of the requests cover the whole run
-  std::vector<std::string_view> unfinished;  // The metrics that the end of the run has cut off.
+  RunMetrics metrics;  // all but those of the requests cover the whole run
   std::array<BusiestNode, resource_count> busiest;
   std::string trouble;  // why the window is incomplete: a violation, or a budget
   bool violated = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/parse.h"
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
@@ -35,6 +36,11 @@ std::string quotient_text(WideSigned total, WideSigned divisor, WideSigned enoug
 
 }  // namespace
 
+Metric metric_from(const MetricInfo& info, RequestStatistic statistic) {
+  return {std::string(info.name), info.unit,  info.higher_is_better, statistic,
+          info.is_heavy_tailed,   info.shown, info.calm_value,       std::string(info.per)};
+}
+
 std::optional<Ratio> percentile_of(std::string_view name) {
   if (!name.starts_with('p') || name.size() > 9) return std::nullopt;
   std::string digits(name.substr(1));
@@ -55,38 +61,51 @@ void Requests::add(const Requests& other) {
   throughput.ns += other.throughput.ns;
 }
 
-std::optional<std::uint64_t> Requests::value(std::string_view name) const {
-  if (count() == 0) return std::nullopt;
-  // The share rounds up, so that one failure among millions still breaks "failed<=0".
-  if (name == "failed")
-    return (failed.count() * scale_of(MetricUnit::share) + count() - 1) / count();
-  if (name == "throughput") return throughput.milli() * 1000;
-  if (name == "mean") return static_cast<std::uint64_t>((answered.sum() + failed.sum()) / count());
-  const Duration latency =
-      name == "max" ? std::max(answered.max(), failed.max())
-                    : all_requests(answered, failed).quantile(percentile_of(name).value());
-  return static_cast<std::uint64_t>(latency.ns);
+MetricValue Requests::value(const Metric& metric) const {
+  if (count() == 0) return {};
+  switch (metric.statistic) {
+    case RequestStatistic::failed:
+      // The share rounds up, so that one failure among millions still breaks "failed<=0".
+      return MetricValue::exact((failed.count() * scale_of(MetricUnit::share) + count() - 1) /
+                                count());
+    case RequestStatistic::throughput:
+      return MetricValue::exact(throughput.milli() * 1000);
+    case RequestStatistic::mean:
+      return MetricValue::exact(
+          static_cast<std::uint64_t>((answered.sum() + failed.sum()) / count()));
+    case RequestStatistic::max:
+      return MetricValue::exact(std::max(answered.max(), failed.max()));
+    case RequestStatistic::percentile:
+    case RequestStatistic::none:
+      break;
+  }
+  SIM_ASSERT(metric.is_pooled(), "the metric is one of the requests");
+  return MetricValue::exact(
+      all_requests(answered, failed).quantile(percentile_of(metric.name).value()));
 }
 
-std::optional<std::uint64_t> RunMetrics::value(const Metric& metric) const {
-  if (metric.is_pooled) return requests.value(metric.name);
-  const MetricValue* found = others.find(metric.name);
-  return found == nullptr ? std::nullopt : std::optional(found->value);
+MetricValue RunMetrics::value(const Metric& metric) const {
+  return metric.is_pooled() ? requests.value(metric) : others.of(metric.name);
 }
 
 std::optional<Quotient> RunMetrics::part(const Metric& metric) const {
-  if (!metric.is_pooled) {
-    const std::optional<std::uint64_t> own = value(metric);
-    return own ? std::optional(Quotient{*own, 1}) : std::nullopt;
+  if (!metric.is_pooled()) {
+    const MetricValue own = value(metric);
+    return own.is_observed() ? std::optional(Quotient{own.value, 1}) : std::nullopt;
   }
   const Wide scale = scale_of(metric.unit);
   const auto& [answered, failed, throughput] = requests;
   if (requests.count() == 0) return std::nullopt;
-  if (metric.name == "failed") return Quotient{scale * failed.count(), requests.count()};
-  if (metric.name == "mean") return Quotient{answered.sum() + failed.sum(), requests.count()};
-  if (metric.name == "throughput")
-    return Quotient{scale * throughput.ok * 1'000'000'000, throughput.ns};
-  return Quotient{};
+  switch (metric.statistic) {
+    case RequestStatistic::failed:
+      return Quotient{scale * failed.count(), requests.count()};
+    case RequestStatistic::mean:
+      return Quotient{answered.sum() + failed.sum(), requests.count()};
+    case RequestStatistic::throughput:
+      return Quotient{scale * throughput.ok * 1'000'000'000, throughput.ns};
+    default:
+      return Quotient{};
+  }
 }
 
 void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
@@ -109,7 +128,7 @@ void MetricTotals::add(const MetricTotals& other) {
 std::optional<std::uint64_t> MetricTotals::value(std::span<const Metric> metrics,
                                                  std::size_t index) const {
   if (runs.runs(index) == 0) return std::nullopt;
-  if (metrics[index].is_pooled) return requests.value(metrics[index].name);
+  if (metrics[index].is_pooled()) return requests.value(metrics[index]).number();
   Wide total = 0;
   for (const Quotient& part : runs.parts(index)) total += part.total;
   return static_cast<std::uint64_t>(total / runs.runs(index));
@@ -123,11 +142,11 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   e.runs = runs.runs(index);
   if (e.runs == 0) return e;
   const Metric& metric = metrics[index];
-  if (metric.is_pooled) e.value = WideSigned{requests.value(metric.name).value_or(0)} << fine_bits;
+  if (metric.is_pooled()) e.value = WideSigned{requests.value(metric).value} << fine_bits;
   if (metric.is_heavy_tailed) return {.runs = e.runs, .value = e.value};
   if (may_spare_leader_by_luck(spared_leader_group_size.value_or(0), e.runs, confidence))
     return {.runs = e.runs, .value = e.value, .lacks_lost_leader = true};
-  if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled)
+  if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled())
     runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);
   // A few shares can exceed 100 %, such as that of the replicas that moved.
   const auto is_within_whole = [&](const Quotient& part) {

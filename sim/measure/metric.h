@@ -1,5 +1,5 @@
 // A metric is a number that describes a run, such as p99 or longest_outage. Every command takes the
-// same metrics: sim/scenario/metrics.h lists them, and sim/run/metrics/metrics.h measures them.
+// same metrics: sim/scenario/metrics.h lists them, and sim/run/metrics/ measures them.
 #pragma once
 
 #include <optional>
@@ -12,27 +12,41 @@
 
 namespace ballast {
 
+// Says which figure of the requests a metric is; see Requests::value(). Over several runs, such a
+// metric is that of all their requests together. Any other is the mean of the runs that have it.
+BALLAST_ENUM(RequestStatistic, none, failed, mean, percentile, max, throughput);
+
+// Holds what a command must know of a metric. See MetricInfo for most members.
 struct Metric {
   std::string name;
   MetricUnit unit = MetricUnit::count;
   bool higher_is_better = false;
-  // Whether the value comes from Requests::value(). Over several runs, such a metric is that of all
-  // their requests together. Any other metric is the mean of the runs that have a value.
-  bool is_pooled = false;
-  bool is_heavy_tailed = false;  // See MetricInfo.
+  RequestStatistic statistic = RequestStatistic::none;
+  bool is_heavy_tailed = false;
+  MetricShown shown = MetricShown::if_eventful;
+  std::uint64_t calm_value = 0;
+  std::string per = {};
 
   // Names a column or a JSON key: "p99_ns", "lost_writes".
   std::string key() const { return unit == MetricUnit::duration ? name + "_ns" : name; }
-  bool is_latency() const { return is_pooled && unit == MetricUnit::duration; }
+  bool is_pooled() const { return statistic != RequestStatistic::none; }
+  bool is_share_of_failures() const { return statistic == RequestStatistic::failed; }
+  bool is_latency() const { return is_pooled() && unit == MetricUnit::duration; }
   // Whether it is a percentile or the maximum. All other metrics are means.
-  bool is_order_statistic() const { return is_latency() && name != "mean"; }
+  bool is_order_statistic() const { return is_latency() && statistic != RequestStatistic::mean; }
 
   static constexpr auto fields =
-      Fields{field("name", &Metric::name).needed(), field("unit", &Metric::unit).needed(),
+      Fields{field("name", &Metric::name).needed(),
+             field("unit", &Metric::unit).needed(),
              field("higher_is_better", &Metric::higher_is_better).needed(),
-             field("is_pooled", &Metric::is_pooled).needed(),
-             field("is_heavy_tailed", &Metric::is_heavy_tailed)};
+             field("statistic", &Metric::statistic).needed(),
+             field("is_heavy_tailed", &Metric::is_heavy_tailed),
+             field("shown", &Metric::shown),
+             field("calm_value", &Metric::calm_value),
+             field("per", &Metric::per)};
 };
+
+Metric metric_from(const MetricInfo& info, RequestStatistic statistic = RequestStatistic::none);
 
 // The share that the name of a percentile stands for: p5, p95, p99.9, or p999 for short. Nothing
 // for any other name.
@@ -59,9 +73,8 @@ struct Requests {
 
   std::uint64_t count() const { return answered.count() + failed.count(); }
   void add(const Requests& other);
-  // The value of failed, mean, max, throughput or a percentile, on the scale of MetricValue::value.
-  // Nothing if there was no request.
-  std::optional<std::uint64_t> value(std::string_view name) const;
+  // Nothing is observed if there was no request. REQUIRES a pooled metric.
+  MetricValue value(const Metric& metric) const;
 
   static constexpr auto fields = Fields{field("answered", &Requests::answered).needed(),
                                         field("failed", &Requests::failed).needed(),
@@ -75,8 +88,7 @@ struct RunMetrics {
   // size of that group. Otherwise it is 0.
   std::uint32_t spared_leader_group_size = 0;
 
-  // On the scale of MetricValue::value; nothing if the run has no value for the metric.
-  std::optional<std::uint64_t> value(const Metric& metric) const;
+  MetricValue value(const Metric& metric) const;
   // The run's part of the metric's mean over several runs. That of an order statistic is empty.
   std::optional<Quotient> part(const Metric& metric) const;
 };

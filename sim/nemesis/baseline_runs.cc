@@ -92,7 +92,7 @@ bool serves_clients(Scenario scenario) {
   if (!is_valid(scenario)) return false;
   const RunOutcome outcome = run(scenario, demands_of(scenario));
   return outcome.violations.empty() &&
-         std::ranges::all_of(outcome.operations, [](const OperationTally& each) {
+         std::ranges::all_of(outcome.operations.by_kind, [](const OperationTally& each) {
            return each.ok * 2 >= each.invoked;
          });
 }
@@ -119,7 +119,7 @@ bool states_forced_election(Scenario scenario, NodeId node, DurationRange electi
   fault.action = FireTimer{Selector::of({node})};
   scenario.duration = election_timeout.min / 2;
   const RunOutcome outcome = run(scenario, baseline_demands(scenario));
-  return outcome.candidacies + outcome.elections > 0;
+  return outcome.activity.candidacies + outcome.activity.elections() > 0;
 }
 
 // Nodes that state no elections can show one only by their messages. This fires a follower's timer
@@ -198,8 +198,8 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   const Ratio extrapolation{static_cast<std::uint64_t>(scenario.duration.ns),
                             static_cast<std::uint64_t>(outcome.ended.ns) + 1};
   baseline.events = extrapolation.of(outcome.counters.events);
-  baseline.requests = extrapolation.of(outcome.invoked);
-  baseline.median_latency = outcome.latencies.quantile({1, 2});
+  baseline.requests = extrapolation.of(outcome.operations.invoked);
+  baseline.median_latency = outcome.metrics.requests.answered.quantile({1, 2});
   baseline.first_answer_at = *recorder.first_answer_at;
   baseline.rare_writes = recorder.rare_writes();
   const std::vector<Store> stores = stores_of(scenario);

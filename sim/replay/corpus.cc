@@ -120,7 +120,7 @@ CorpusResult judge_entry(const Repro& repro, const RunOutcome& outcome) {
       std::any_of(outcome.checks.begin(), outcome.checks.end(), [&](const CheckTally& check) {
         return check.property == repro.property && check.decided > 0;
       });
-  return outcome.is_starved() && tested ? CorpusResult::held : CorpusResult::inconclusive;
+  return outcome.is_starved && tested ? CorpusResult::held : CorpusResult::inconclusive;
 }
 
 std::vector<CorpusCase> replay_corpus(const Corpus& corpus) {

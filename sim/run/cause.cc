@@ -47,7 +47,7 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   cause.property = first.property;
   cause.code = first.code;
   cause.quote = without_numbers(first.quote);
-  if (outcome.stall) cause.diagnosis = outcome.stall->diagnosis;
+  if (outcome.evidence.stall) cause.diagnosis = outcome.evidence.stall->diagnosis;
   return cause;
 }
 

@@ -16,7 +16,6 @@ void Report::mark_too_little_work(Note reason) {
 }
 
 void Report::add(Report later) {
-  if (violations.empty() && !later.violations.empty()) evidence = std::move(later.evidence);
   std::ranges::move(later.violations, std::back_inserter(violations));
   std::ranges::move(later.reasons, std::back_inserter(reasons));
   too_little_work_count += later.too_little_work_count;
@@ -30,8 +29,7 @@ void Report::add(Report later) {
       earlier->decided = tally.decided;
     }
   }
-  for (const auto& [info, value] : later.metrics.all())
-    metrics.set(info, value, scale_of(info.unit));
+  for (const auto& [name, value] : later.metrics.all()) metrics.set(name, value);
   if (later.healing.at) healing = std::move(later.healing);
 }
 

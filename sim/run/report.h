@@ -59,8 +59,11 @@ struct Report {
 
   // Makes the run inconclusive because it has tested too little, as when no read succeeded.
   void mark_too_little_work(Note reason);
-  // Appends a later report. Two parts may judge one property, one by the facts of the nodes and one
-  // by their state. The later tally then counts only if the earlier one has decided nothing.
+  // Whether some reason is one that other seeds cannot make up for.
+  bool has_firm_reason() const { return reasons.size() > too_little_work_count; }
+  // Appends a later report, but not its evidence. Two parts may judge one property, one by the
+  // facts of the nodes and one by their state. The later tally then counts only if the earlier one
+  // has decided nothing.
   void add(Report later);
 };
 

@@ -12,16 +12,35 @@
 #include "sim/run/findings/planned_restarts.h"
 #include "sim/run/findings/program_notes.h"
 #include "sim/run/liveness/liveness.h"
-#include "sim/run/metrics/metrics.h"
-#include "sim/run/outcome.h"
+#include "sim/run/metrics/measurement.h"
 #include "sim/run/prefix.h"
 #include "sim/run/run_check.h"
 #include "sim/run/safety/request_deduplicator.h"
 #include "sim/run/sampler.h"
 #include "sim/run/usage.h"
+#include "sim/run/verdict.h"
 
 namespace ballast {
 namespace {
+
+// Notes a fault whose `until` event never came. Otherwise a misspelt message or timer would
+// silently turn a short fault into a permanent one.
+Report report_unmet_end_trigger(const MeasuredRun& run) {
+  Report report;
+  for (const FaultRecord& each : run.injector.history()) {
+    if (!each.awaits_until || each.fault.optional || run.status.is_stopped) continue;
+    report.notes.push_back(
+        {"until_never_came",
+         formatted("the \"until\" of the fault {} at {} never came",
+                   in_quotes(name_of(each.fault.action)), to_text(each.fault.at))});
+    break;
+  }
+  return report;
+}
+
+// Each of these reads the run when all its events and checks are over.
+constexpr Report (*final_reporters[])(const MeasuredRun&) = {
+    &report_failing_clients, &report_tcp_backoff, &report_unmet_end_trigger};
 
 class Runner final : public RunExtension {
  public:
@@ -32,9 +51,10 @@ class Runner final : public RunExtension {
         world_(build_world(scenario)),
         injector_(scenario.faults, scenario.named_groups(), scenario.seed),
         observer_(scenario, demands, options, injector_),
-        sampler_(context(), options.recorder),
+        sampler_(view(), observer_),
         cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
+    for (OperationListener* metric : measurement_.listeners()) observer_.listen(*metric);
     if (demands.checks) checks_ = make_run_checks(view());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
@@ -54,27 +74,9 @@ class Runner final : public RunExtension {
     reseed_if_due();
     status_.is_stopped = observer_.has_violation(world_);
     run_phase([&] { run_duration(); });
-    if (demands_.stands_alone) outcome_.ended_early = status_.duration_ended_at;
-    std::erase_if(per_event_checks_,
-                  [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
-    // The metrics are taken now, before the liveness check heals faults and extends the run.
-    if (auto tiers = std::exchange(observer_.tier_meter(), {}))
-      outcome_.tiers = tiers->finish(world_);
-    const auto measure = [&] { service_metrics_ = measure_service(context(), status_.is_stopped); };
-    if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
-    if (!status_.is_stopped && !status_.duration_ended_at &&
-        scenario_.length() < scenario_.duration)
-      stop_at_cutoff();
-    planned_restarts_.end_duration();
-    const bool is_liveness_required = within_fault_model();
-    for (const auto& check : checks_) {
-      if (!is_liveness_required && check->property() == Liveness::name) continue;
-      if (!status_.is_stopped && observer_.violations().empty())
-        run_phase([&] { check->extend(*this); });
-      take_report_of(*check);
-    }
-    finish();
-    return std::move(outcome_);
+    end_duration();
+    run_later_phases();
+    return finish();
   }
 
   Result step(Time limit) override {
@@ -104,10 +106,6 @@ class Runner final : public RunExtension {
   // is_message_storm() judges windows of this many events, so a shorter burst is never a storm.
   static constexpr std::uint64_t storm_window_events = 1 << 20;
 
-  RunContext context() {
-    return {scenario_, world_, injector_, observer_, outcome_, demands_, options_};
-  }
-
   RunView view() const {
     return {scenario_, demands_, options_, status_, world_, injector_, observer_};
   }
@@ -115,31 +113,11 @@ class Runner final : public RunExtension {
   // The observer gets the violations, so that the other checks and the metrics know of them.
   void take_report_of(RunCheck& check) {
     Report report = check.take_report();
-    if (!report.violations.empty() && observer_.violations().empty()) {
-      outcome_.stall = report.evidence.stall;
-      outcome_.explanation = report.evidence.explanation;
-      outcome_.anomalous_update = report.evidence.anomalous_update;
-      outcome_.duplicate_arrivals = report.evidence.duplicate_arrivals;
-      outcome_.why_repeated = report.evidence.why_repeated;
-    }
+    if (!report.violations.empty() && observer_.violations().empty())
+      report_.evidence = std::move(report.evidence);
     for (Violation& each : std::exchange(report.violations, {}))
       observer_.violations().raise(std::move(each));
-    Report sum;
-    const auto swap_with_outcome = [&] {
-      std::swap(sum.reasons, outcome_.reasons);
-      std::swap(sum.too_little_work_count, outcome_.too_little_work_count);
-      std::swap(sum.notes, outcome_.notes);
-      std::swap(sum.findings, outcome_.findings);
-      std::swap(sum.checks, outcome_.checks);
-      std::swap(sum.metrics, outcome_.metrics);
-    };
-    swap_with_outcome();
-    sum.add(std::move(report));
-    swap_with_outcome();
-    if (!sum.healing.at) return;
-    outcome_.healed_at = sum.healing.at;
-    outcome_.unhealed_servers = sum.healing.unhealed_servers;
-    outcome_.recovery_time = sum.healing.recovery_time;
+    report_.add(std::move(report));
   }
 
   void take_news_of(RunCheck& check) {
@@ -162,7 +140,7 @@ class Runner final : public RunExtension {
   }
 
   void note_interruption() {
-    outcome_.reasons.push_back(
+    report_.reasons.push_back(
         Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
   }
 
@@ -202,7 +180,8 @@ class Runner final : public RunExtension {
 
   void inject_faults() {
     injector_.act(world_);
-    if (!injector_.rollouts().empty()) planned_restarts_.advance();
+    if (!injector_.rollouts().empty())
+      injector_.continue_rollouts(world_, planned_restarts_.nodes_behind());
   }
 
   void notify_event_checks() {
@@ -246,12 +225,12 @@ class Runner final : public RunExtension {
     reseed_event_ = never;
   }
 
-  // Returns whether the run must be cut short, and if so adds the reason to the outcome.
+  // Returns whether the run must be cut short, and if so adds the reason to the report.
   bool over_budget(std::uint64_t events) {
     // Sent messages count too, because each is a future event.
     if (std::max(events, world_.counters().sent) >= scenario_.budget.events) {
       const std::string busy = overloaded_resource(scenario_, world_);
-      outcome_.reasons.push_back(
+      report_.reasons.push_back(
           Note("event_budget_spent", formatted("the budget of {} events was spent at {}{}",
                                                with_commas(scenario_.budget.events), world_.now(),
                                                busy.empty() ? "" : ", while " + busy))
@@ -259,7 +238,7 @@ class Runner final : public RunExtension {
       return true;
     }
     if (events >= storm_window_end_ && is_message_storm()) {
-      outcome_.reasons.push_back(
+      report_.reasons.push_back(
           Note("message_storm", formatted("a storm of messages that no timer or client drives went "
                                           "on at {}; set budget.events to let it run",
                                           world_.now()))
@@ -272,7 +251,7 @@ class Runner final : public RunExtension {
     }
     constexpr std::uint64_t bytes_per_megabyte = 1 << 20;
     if (bytes_held(events) / bytes_per_megabyte >= scenario_.budget.megabytes) {
-      outcome_.reasons.push_back(
+      report_.reasons.push_back(
           Note("memory_budget_spent",
                formatted("the budget of {} MB of memory was spent at {}",
                          with_commas(scenario_.budget.megabytes), world_.now()))
@@ -321,7 +300,7 @@ class Runner final : public RunExtension {
   bool within_fault_model() {
     for (const FaultRecord& fault : injector_.history()) {
       if (!fault.outside_model) continue;
-      outcome_.notes.push_back(
+      report_.notes.push_back(
           {"outside_fault_model",
            formatted("the fault \"{}\" at {} left the fault model: liveness is waived, and a "
                      "violation of safety shows what the algorithm relies on",
@@ -331,18 +310,6 @@ class Runner final : public RunExtension {
     return true;
   }
 
-  // Notes a fault whose `until` event never came. Otherwise a misspelt message or timer would
-  // silently turn a short fault into a permanent one.
-  void note_unmet_end_trigger() {
-    for (const FaultRecord& each : outcome_.faults) {
-      if (!each.awaits_until || each.fault.optional || status_.is_stopped) continue;
-      return outcome_.notes.push_back(
-          {"until_never_came",
-           formatted("the \"until\" of the fault {} at {} never came",
-                     in_quotes(name_of(each.fault.action)), to_text(each.fault.at))});
-    }
-  }
-
   void log_waiting_threads() {
     bool has_logged = false;
     const std::uint32_t servers = scenario_.server_count();
@@ -350,7 +317,7 @@ class Runner final : public RunExtension {
       has_logged |= world_.process(node).log_waits(node);
     }
     if (has_logged)
-      outcome_.notes.push_back(
+      report_.notes.push_back(
           {"thread_waits_logged", "program.log ends with the places where the threads wait"});
   }
 
@@ -362,25 +329,40 @@ class Runner final : public RunExtension {
       const bool is_judged = run_phase([&] { check->judge_history(observer_.kept_history()); });
       take_report_of(*check);
       // Without the answer, nobody knows which of the two violations a replay would show.
-      if (!is_judged) return outcome_.stall.reset();
+      if (!is_judged) return report_.evidence.stall.reset();
     }
-    if (!observer_.violations().empty()) return outcome_.stall.reset();
+    if (!observer_.violations().empty()) return report_.evidence.stall.reset();
     observer_.violations() = std::move(stall);
   }
 
-  void finish() {
-    sampler_.finish();
-    report_metrics(context(), service_metrics_);
-    if (options_.recorder != nullptr) {
-      const NodeNames names = scenario_.node_names();
-      std::vector<Note> findings = election_findings(observer_.leaders(), names);
-      std::ranges::move(observer_.checks().findings(world_.now(), names),
-                        std::back_inserter(findings));
-      // A split vote is told before the election that settles it.
-      std::stable_partition(findings.begin(), findings.end(),
-                            [](const Note& each) { return each.code == "split_vote"; });
-      std::ranges::move(findings, std::back_inserter(outcome_.findings));
+  // The metrics are taken now, before the liveness check heals faults and extends the run.
+  void end_duration() {
+    std::erase_if(per_event_checks_,
+                  [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
+    std::vector<TierReport> tiers;
+    if (auto meter = std::exchange(observer_.tier_meter(), {})) tiers = meter->finish(world_);
+    const auto measure = [&] { report_.add(measurement_.end_duration(tiers)); };
+    if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
+    outages_ = observe_outages(measurement_.measured_run(), measurement_.values_of_duration());
+    report_.add(report_idle_faults(view()));
+    if (!status_.is_stopped && !status_.duration_ended_at &&
+        scenario_.length() < scenario_.duration)
+      stop_at_cutoff();
+    report_.add(planned_restarts_.end_duration());
+  }
+
+  void run_later_phases() {
+    const bool is_liveness_required = within_fault_model();
+    for (const auto& check : checks_) {
+      if (!is_liveness_required && check->property() == Liveness::name) continue;
+      if (status_.is_stopped || !observer_.violations().empty()) return;
+      run_phase([&] { check->extend(*this); });
+      take_report_of(*check);
     }
+  }
+
+  // The meters and the history must be read before this, because the checks free both.
+  void finish_checks() {
     if (demands_.checks && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), status_.is_cut_short);
       for (const auto& check : checks_) {
@@ -390,35 +372,54 @@ class Runner final : public RunExtension {
         });
         take_report_of(*check);
       }
-    } else if (outcome_.stall) {
+    } else if (report_.evidence.stall) {
       prefer_linearizability_violation();
     }
-    ClientMetrics& metrics = observer_.metrics();
-    SIM_ASSERT(metrics.is_consistent(world_.now()),
+    SIM_ASSERT(observer_.metrics().is_consistent(world_.now()),
                "time in the system is the sum of all sojourns");
     injector_.finish();
-    observer_.report(outcome_);
-    report_programs(scenario_, world_, outcome_);
+    report_.add(observer_.report());
+  }
+
+  // The findings on outages come first, because they concern the clients.
+  void explain_outages() {
+    try {
+      if (options_.finds_outage_causes) find_outage_causes(view(), outages_.reports);
+    } catch (const Cancelled&) {
+      if (!options_.keeps_partial_result) throw;
+      report_.notes.push_back(
+          {"causes_untested", "the reruns that look for the causes of outages were interrupted"});
+    }
+    Report told = report_outages(scenario_, measurement_.service_report().measured_until, outages_);
+    std::swap(told.findings, report_.findings);
+    report_.add(std::move(told));
+  }
+
+  RunOutcome finish() {
+    sampler_.finish();
+    report_.add(measurement_.end_run(observer_.measure(world_.now(), world_.last_event())));
+    report_.add(report_leaders_and_meters(view()));
+    finish_checks();
+    RunOutcome outcome = counts_of(view());
+    std::ranges::move(program_notes(outcome.programs.warnings, outcome.programs.unused),
+                      std::back_inserter(report_.notes));
     for (const auto& check : checks_) {
       check->sum_up();
       take_report_of(*check);
     }
-    if (options_.recorder != nullptr) {
-      report_failing_clients(context());
-      report_tcp_backoff(context());
-    }
-    outcome_.faults = injector_.history();
-    note_unmet_end_trigger();
-    planned_restarts_.report();
-    if (outcome_.stall) run_phase([&] { log_waiting_threads(); });
-    outcome_.cut_short = status_.is_cut_short;
-    outcome_.prefixes = prefix_hasher_.take();
-    if (metrics.steady_state() != nullptr) outcome_.statistics = metrics.steady_state()->report();
-    conclude(scenario_, world_, demands_, outcome_);
-    const bool is_expected = scenario_.expect && outcome_.as_expected;
-    if (!is_expected &&
-        std::ranges::count(outcome_.violations, Liveness::name, &Violation::property) > 0)
-      outcome_.notes.push_back(weaker_liveness_note());
+    for (const auto reporter : final_reporters) report_.add(reporter(measurement_.measured_run()));
+    report_.add(planned_restarts_.report());
+    if (report_.evidence.stall) run_phase([&] { log_waiting_threads(); });
+    explain_outages();
+    outcome.metrics = measurement_.run_metrics(std::move(report_.metrics));
+    outcome.service = measurement_.service_report();
+    outcome.outages = std::move(outages_);
+    outcome.prefixes = prefix_hasher_.take();
+    if (SteadyState* statistics = observer_.metrics().steady_state())
+      outcome.statistics = statistics->report();
+    std::vector<MetricValue> values_of_bounds = measurement_.values_of_bounds(outcome.metrics);
+    return with_verdict(view(), std::move(outcome), std::move(report_),
+                        std::move(values_of_bounds));
   }
 
   const Scenario& scenario_;
@@ -428,13 +429,14 @@ class Runner final : public RunExtension {
   World world_;
   FaultInjector injector_;
   RunObserver observer_;
-  RunOutcome outcome_;
-  MetricValues service_metrics_;
+  Report report_;  // This is the sum of what all parts have reported so far.
+  Measurement measurement_{view()};
+  OutageFindings outages_;
   Sampler sampler_;
   PrefixHasher prefix_hasher_;
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> per_event_checks_;
-  PlannedRestarts planned_restarts_{context()};
+  PlannedRestarts planned_restarts_{view()};
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;
   std::uint64_t next_periodic_work_event_ = 0;
@@ -450,16 +452,7 @@ class Runner final : public RunExtension {
 }  // namespace
 
 RunOutcome run(const Scenario& scenario, const RunDemands& demands, const RunOptions& options) {
-  RunOutcome outcome = Runner(scenario, demands, options).run();
-  try {
-    if (options.finds_outage_causes) find_outage_causes(scenario, outcome);
-  } catch (const Cancelled&) {
-    if (!options.keeps_partial_result) throw;
-    outcome.notes.push_back(
-        {"causes_untested", "the reruns that look for the causes of outages were interrupted"});
-  }
-  report_outages(scenario, outcome);
-  return outcome;
+  return Runner(scenario, demands, options).run();
 }
 
 }  // namespace ballast

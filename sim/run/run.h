@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -12,16 +11,12 @@
 #include "sim/fault/injector.h"
 #include "sim/kernel/world.h"
 #include "sim/load/history.h"
-#include "sim/measure/availability.h"
-#include "sim/measure/histogram.h"
 #include "sim/measure/metric.h"
-#include "sim/measure/outages.h"
 #include "sim/measure/steady_state.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/meter.h"
 #include "sim/run/findings/outage_report.h"
-#include "sim/run/liveness/stall.h"
-#include "sim/run/metrics/tier_report.h"
+#include "sim/run/metrics/service_report.h"
 #include "sim/run/report.h"
 #include "sim/scenario/demands.h"
 #include "sim/scenario/scenario.h"
@@ -53,7 +48,8 @@ class Recorder : public Observer {
   virtual void begin(const Scenario& /*scenario*/, const World& /*world*/) {}
   virtual void line(const HistoryLine& /*line*/) {}
   virtual void sample(const Sample& /*sample*/) {}
-  // Whether the run should measure RunOutcome::tiers, which takes time and memory for each request.
+  // Whether the run should measure ServiceReport::tiers, which takes time and memory for each
+  // request.
   virtual bool wants_tiers() const { return false; }
 };
 
@@ -82,34 +78,9 @@ struct OperationTally {
   std::uint64_t ok = 0;
 };
 
-// Everything that a run has found: its verdict with the evidence, its counts and its metrics.
-struct RunOutcome {
-  Verdict verdict = Verdict::inconclusive;
-  std::vector<Note> reasons;  // Each says why the run is inconclusive.
-  // Counts the `reasons` that only say that this run tested too little, which other seeds can fix.
-  std::size_t too_little_work_count = 0;
-  bool cut_short = false;              // A budget, an interrupt or `until` has stopped the run.
-  std::vector<Note> notes;             // These remarks do not affect the verdict.
-  std::vector<Violation> violations;   // A run stops at once, so all come from one event.
-  std::optional<StallEvidence> stall;  // This is set if the first violation is a stall.
-  std::string explanation;             // Proves why the history is not linearizable, if so.
-  // If the violation is the duplicate execution of a request, these hold the events of its two
-  // arrivals, and a sentence that names the setting which repeated it.
-  std::vector<EventId> duplicate_arrivals;
-  std::string why_repeated;
-  // If the history is not linearizable, this may name the update that was missed or applied twice.
-  std::optional<RequestId> anomalous_update;
-  // The simulated time at which the run stopped, after any phases that checks have added.
-  Time ended;
-  // The time at which precise statistics or budget.duration_events ended the scenario's duration.
-  // This is never set under random faults.
-  std::optional<Time> ended_early;
-  std::uint64_t fingerprint = 0;
-  PrefixHashes prefixes;
-  Counters counters;
-
-  // These count client operations in Jepsen's terms: `ok` took effect, `fail` did not, and the
-  // outcome of `info` is unknown.
+// Counts the client operations in Jepsen's terms: `ok` took effect, `fail` did not, and the outcome
+// of `info` is unknown.
+struct OperationCounts {
   std::uint64_t invoked = 0;
   std::uint64_t ok = 0;
   std::uint64_t fail = 0;
@@ -117,89 +88,78 @@ struct RunOutcome {
   std::uint64_t abandoned = 0;  // Counts those of `info` whose client crashed while they were open.
   std::uint64_t open = 0;       // Counts those that had not returned when the run ended.
   // The index is the Operation.
-  std::array<OperationTally, enumerators(Operation{}).size()> operations{};
-  Throughput throughput;
-  // These hold the latencies of the successful and of the failed requests; a failure counts at
-  // least the client's timeout. A request that is open at the end of the duration counts with its
-  // eventual result; see aftermath.h.
-  Histogram latencies;
-  Histogram failures;
-  std::uint64_t open_failures = 0;  // The number of `failures` that were still open at the end.
-  std::set<NodeId> clients_of_open_failures;
-  // Whether those failures are estimates, because the requests were not simulated to their end.
-  bool are_open_failures_estimated = false;
-  // Holds the outages and failovers that were followed past the end of the run to test `expect`.
-  std::vector<OngoingPeriod> ongoing_periods;
-  AvailabilityTally open_requests;  // What the requests that were open add to the availability.
-  // The final reads have missed a written key, so lost_writes is only a lower bound.
-  bool has_incomplete_final_reads = false;
-  // This is the size of a group whose leader the faults have missed by chance, or else 0.
-  std::uint32_t spared_leader_group_size = 0;
-  Time measured_until;  // The service_metrics end here, before a check heals the faults.
-  Histogram failovers;  // Holds the lengths of the completed failovers; see leader_timeline.h.
-  bool has_serving_leader = false;  // A group that gets the requests has had a leader.
-  bool ends_in_failover = false;
-  // Whether the service is down at the end. A request that merely waits is not enough.
-  bool ends_in_outage = false;
-  std::optional<Outage> longest_outage;  // This is the longest outage of the whole service.
-  std::vector<OutageReport> outages;     // Holds those worth reporting, if the run is recorded.
-  // Sums up for the headline of a recorded run how its clients were affected, as in "unavailable
-  // from 10.0 s on".
-  std::optional<Note> impact;
-  std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
-  std::uint64_t elections = 0;
-  std::uint64_t candidacies = 0;    // Counts how often any node stood for election.
-  std::uint32_t servers_up = 0;     // Counts the servers that were running at the end.
-  std::uint64_t decisions = 0;      // Sums the decided slots of all groups.
-  std::uint64_t routed = 0;         // Counts how often a balancer has routed a request.
-  std::vector<FaultRecord> faults;  // This also holds those that never fired.
-  std::vector<CheckTally> checks;   // The safety checks come first, then the RunChecks.
-  std::vector<GoalTally> goals;     // The algorithms appear in the order of the scenario.
-  MetricValues metrics;             // metrics_of() adds the latencies and the throughput.
+  std::array<OperationTally, enumerators(Operation{}).size()> by_kind{};
+};
 
-  // Tells the user what happened, such as elections and outages, in sentences without full stops.
-  // It is empty unless the run is recorded.
-  std::vector<Note> findings;
-
-  // This is empty unless some group calls another, and the recorder wants it.
-  std::vector<TierReport> tiers;
-  // This is set if the scenario asks for statistics.
-  std::optional<StatisticsReport> statistics;
-
-  // The time from when the liveness check healed a quorum until a new request first succeeded.
-  std::optional<Duration> recovery_time;
-  // The time of that healing, and the servers that it left out.
-  std::optional<Time> healed_at;
-  std::vector<NodeId> unhealed_servers;
-
+// What the servers have done in all phases of a run.
+struct ServerActivity {
   LeaderTimeline leaders;
-  // The slowest change of leaders, up to when all running followers had heard from the new one. It
-  // is empty if no change got that far.
-  std::optional<LeaderChange> leader_change;
-  // The election time of the leader that is in office at the end, if any.
-  std::optional<Time> leader_since;
+  std::uint64_t candidacies = 0;  // Counts how often any node stood for election.
+  std::uint64_t decisions = 0;    // Sums the decided slots of all groups.
+  std::uint64_t routed = 0;       // Counts how often a balancer has routed a request.
 
-  // The warnings of programs and real servers, and the files and patterns that they never used; see
-  // ProgramReport. `notes` has both too. A sweep repeats the warnings of any run, but only what was
-  // unused in every run.
+  std::uint64_t elections() const { return leaders.elections(); }
+  // Returns the election time of the leader that is in office at the end, if any.
+  std::optional<Time> leader_since() const;
+};
+
+// What programs and real servers have to report; see ProgramReport. A sweep repeats the warnings of
+// any run, but only the files and patterns that were unused in every run.
+struct ProgramRemarks {
   std::vector<Note> warnings;
   std::vector<std::string> unused;
   // The absolute paths of the binaries, libraries and other real files that the programs have read.
-  std::vector<std::string> program_files;
+  std::vector<std::string> files;
+};
 
-  // Whether the verdict is the one that the scenario expects; true if it expects none.
-  bool as_expected = true;
-  // This has a note for each bound of `expect` that the run has missed.
-  std::vector<Note> missed;
+// Compares a run with its scenario's `expect`.
+struct Expectation {
+  bool as_expected = true;   // The verdict is the expected one, or the scenario expects none.
+  std::vector<Note> missed;  // This has a note for each bound that the run has missed.
+  // Holds the value on which each bound is judged, unless the run is not to judge objectives. An
+  // outage that was under way at the end counts here with its part after the end.
+  std::vector<MetricValue> values;
+};
 
-  // Makes the run inconclusive because it has tested too little, as when no read succeeded. Runs
-  // with other seeds can make up for that.
-  void mark_too_little_work(Note reason);
+// Everything that a run has found. Each paragraph names the one place that fills it in.
+struct RunOutcome {
+  // with_verdict() derives these from the reports of all parts.
+  Verdict verdict = Verdict::inconclusive;
   // Whether the run is inconclusive only because it has tested too little. A sweep over many seeds
   // counts such runs, but can still pass.
-  bool is_starved() const {
-    return verdict == Verdict::inconclusive && too_little_work_count == reasons.size();
-  }
+  bool is_starved = false;
+  Expectation expectation;
+  std::vector<Violation> violations;  // A run stops at once, so all come from one event.
+  ViolationEvidence evidence;
+  std::vector<Note> reasons;  // Each says why the run is inconclusive.
+  std::vector<Note> notes;    // These remarks do not affect the verdict.
+  // Tells the user what happened, such as elections and outages, in sentences without full stops.
+  // It is empty unless the run is recorded.
+  std::vector<Note> findings;
+  std::vector<CheckTally> checks;  // The safety checks come first, then the RunChecks.
+  HealingReport healing;
+  std::uint64_t fingerprint = 0;
+
+  // counts_of() reads these from the world and its observer.
+  Time ended;              // This lies after any phases that checks have added.
+  bool cut_short = false;  // A budget, an interrupt or `until` has stopped the run.
+  Counters counters;
+  OperationCounts operations;
+  ServerActivity activity;
+  std::vector<FaultRecord> faults;  // This also holds those that never fired.
+  std::vector<GoalTally> goals;     // The algorithms appear in the order of the scenario.
+  ProgramRemarks programs;
+
+  // These come from the Measurement. The latencies count a request that is open at the end of the
+  // duration with its eventual result.
+  RunMetrics metrics;
+  ServiceReport service;
+  // This comes from findings/outages.h.
+  OutageFindings outages;
+
+  // The runner collects these two itself. `statistics` is set if the scenario asks for them.
+  std::optional<StatisticsReport> statistics;
+  PrefixHashes prefixes;
 
   // The special members are defined out of line, so that they are compiled only once.
   RunOutcome();

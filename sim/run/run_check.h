@@ -16,17 +16,6 @@ namespace ballast {
 
 struct MissedDeadline;
 
-// The parts of a run that its metrics and findings work with.
-struct RunContext {
-  const Scenario& scenario;
-  World& world;
-  FaultInjector& injector;
-  RunObserver& observer;
-  RunOutcome& outcome;  // It is incomplete until the run has ended.
-  const RunDemands& demands;
-  const RunOptions& options;
-};
-
 // Lets a check go on with the run after the scenario's duration, under the run's budgets and safety
 // checks.
 class RunExtension {

@@ -39,7 +39,7 @@ bool needs_history(const Scenario& scenario) {
   if (scenario.check.linearizable) return true;
   if (!scenario.workload) return false;
   const auto promises_nothing = [](const Store& store) { return store.promise.empty(); };
-  return has_bound_on("lost_writes", scenario) ||
+  return needs_for_metrics(scenario, MetricNeeds::history) ||
          std::ranges::any_of(stores_of(scenario), promises_nothing);
 }
 
@@ -260,7 +260,7 @@ void RunObserver::record(const HistoryLine& line) {
   if (recorder_ != nullptr) recorder_->line(line);
   metrics_.record(line);
   injector_.leaders().set_client_outage_start(
-      std::min(metrics_.outages().down_since(), metrics_.write_outages().down_since()));
+      std::min(metrics_.outages().down_since(), metrics_.outages(OutageOf::writes).down_since()));
   for (OperationListener* listener : listeners_) listener->on_operation(line);
 }
 
@@ -311,46 +311,43 @@ std::uint64_t RunObserver::decisions() const {
   }
 }
 
-void RunObserver::report_log_lines(RunOutcome& outcome) const {
-  outcome.warnings.assign(host_warnings_.begin(), host_warnings_.end());
-  if (client_error_counts_.empty()) return;
-  const auto top_error = std::ranges::max_element(client_error_counts_, {},
-                                                  [](const auto& each) { return each.second; });
-  outcome.notes.push_back({"frequent_client_error", "the most common error: " + top_error->first});
-}
-
-void RunObserver::report(RunOutcome& outcome) const {
-  report_log_lines(outcome);
+Report RunObserver::report() const {
+  Report report;
+  if (!client_error_counts_.empty()) {
+    const auto top = std::ranges::max_element(client_error_counts_, {},
+                                              [](const auto& each) { return each.second; });
+    report.notes.push_back({"frequent_client_error", "the most common error: " + top->first});
+  }
   for (const Violation& violation : checks_.violations().all()) {
     if (violation.property == wrong_setting_property) {
-      outcome.reasons.push_back(
+      report.reasons.push_back(
           Note("wrong_setting", violation.sentence.text()).with("rule", violation.code));
     } else {
-      outcome.violations.push_back(violation);
+      report.violations.push_back(violation);
     }
   }
   for (const Checks::Active& check : checks_.active()) {
     const std::optional<Note>& why = check.decisions.why_undecided;
-    outcome.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
+    report.checks.push_back({std::string(check.info.name), checks_.decided(check), why});
     if (check.info.judges_objectives && judges_objectives_ && why) {
-      outcome.mark_too_little_work(reason_of_check(check.info.name, *why));
+      report.mark_too_little_work(reason_of_check(check.info.name, *why));
     }
   }
-  outcome.operations = metrics_.operations();
-  outcome.invoked = history_.invoked_count();
-  outcome.ok = history_.ended_count(Completion::ok);
-  outcome.fail = history_.ended_count(Completion::fail);
-  outcome.info = history_.ended_count(Completion::info);
-  outcome.abandoned = abandoned_requests_;
-  outcome.open = history_.open_count();
-  outcome.elections = elections();
-  outcome.leaders = leaders();
-  outcome.candidacies = stated(facts<Campaigned>());
-  outcome.leader_change = leaders().longest_change();
-  if (const Time since = leaders().in_office_since(); since < Time::max())
-    outcome.leader_since = since;
-  outcome.decisions = decisions();
-  outcome.routed = routed_requests_;
+  return report;
+}
+
+OperationCounts RunObserver::operation_counts() const {
+  return {.invoked = history_.invoked_count(),
+          .ok = history_.ended_count(Completion::ok),
+          .fail = history_.ended_count(Completion::fail),
+          .info = history_.ended_count(Completion::info),
+          .abandoned = abandoned_requests_,
+          .open = history_.open_count(),
+          .by_kind = metrics_.operations()};
+}
+
+ServerActivity RunObserver::activity() const {
+  return {leaders(), stated(facts<Campaigned>()), decisions(), routed_requests_};
 }
 
 }  // namespace ballast

@@ -71,8 +71,11 @@ class RunObserver final : public Observer {
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last, bool cut_short);
-  // Copies the violations and the counts into the outcome.
-  void report(RunOutcome& outcome) const;
+  // Reports the violations, and how much each check of facts has judged.
+  Report report() const;
+  OperationCounts operation_counts() const;
+  ServerActivity activity() const;
+  const std::set<Note>& host_warnings() const { return host_warnings_; }
 
   // The runner drops this meter at the end of the duration.
   std::optional<TierMeter>& tier_meter() { return tier_meter_; }
@@ -129,7 +132,6 @@ class RunObserver final : public Observer {
   void record(const HistoryLine& line);
   void crashed(const Occurrence& seen);
   void record_log_line(const Occurrence& line);
-  void report_log_lines(RunOutcome& outcome) const;
 
   Recorder* recorder_;
   std::optional<TierMeter> tier_meter_;

@@ -13,11 +13,12 @@ constexpr Duration min_sample_interval = 1_ms;
 
 }  // namespace
 
-Sampler::Sampler(const RunContext& run, Recorder* recorder)
+Sampler::Sampler(const RunView& run, RunObserver& observer)
     : run_(run),
-      recorder_(recorder),
+      observer_(observer),
+      recorder_(run.options.recorder),
       interval_(std::max(min_sample_interval, run.scenario.length() / samples_per_run)),
-      next_at_(recorder == nullptr ? Time::max() : Time{} + interval_) {}
+      next_at_(recorder_ == nullptr ? Time::max() : Time{} + interval_) {}
 
 void Sampler::take() {
   SIM_ASSERT(recorder_ != nullptr, "no sample is due without a recorder");
@@ -32,7 +33,7 @@ void Sampler::take() {
   sample.received -= last_totals_.received;
   sample.dropped -= last_totals_.dropped;
   sample.elections -= last_totals_.elections;
-  Histogram& latencies = run_.observer.metrics().interval_latencies();
+  Histogram& latencies = observer_.metrics().interval_latencies();
   sample.p50 = latencies.quantile({1, 2});
   sample.p99 = latencies.quantile({99, 100});
   sample.max = latencies.max();
@@ -40,7 +41,7 @@ void Sampler::take() {
     sample.nodes_up += run_.world.is_up({node});
   }
   latencies.clear();
-  if (auto& tiers = run_.observer.tier_meter()) tiers->end_interval(run_.world);
+  if (auto& tiers = observer_.tier_meter()) tiers->end_interval(run_.world);
   recorder_->sample(sample);
   last_totals_ = now;
   next_at_ = saturating_add(next_at_, interval_);

@@ -1,14 +1,14 @@
 // Divides a recorded run into about a hundred intervals, and gives the recorder a Sample of each.
 #pragma once
 
-#include "sim/run/run_check.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
 class Sampler {
  public:
   // Without a recorder, no sample is ever due.
-  Sampler(const RunContext& run, Recorder* recorder);
+  Sampler(const RunView& run, RunObserver& observer);
 
   Time next_at() const { return next_at_; }
   void take();
@@ -18,7 +18,8 @@ class Sampler {
  private:
   Sample totals() const;
 
-  const RunContext run_;
+  const RunView run_;
+  RunObserver& observer_;  // Each sample begins a new interval of its latencies and tiers.
   Recorder* recorder_;
   Duration interval_;
   Time next_at_;

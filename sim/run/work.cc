@@ -13,13 +13,14 @@ namespace {
 
 // Makes the run inconclusive. Unless it stands alone, a sweep can still pass through its other
 // seeds: random faults may by chance prevent any election or success.
-void mark_inconclusive(const RunDemands& demands, Note reason, RunOutcome& outcome) {
-  demands.stands_alone ? outcome.reasons.push_back(std::move(reason))
-                       : outcome.mark_too_little_work(std::move(reason));
+void mark_inconclusive(const RunDemands& demands, Note reason, Report& report) {
+  demands.stands_alone ? report.reasons.push_back(std::move(reason))
+                       : report.mark_too_little_work(std::move(reason));
 }
 
-void require_faults_fired(const Scenario& scenario, const RunDemands& demands,
-                          RunOutcome& outcome) {
+void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report& report) {
+  const Scenario& scenario = run.scenario;
+  const RunDemands& demands = run.demands;
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
                                      [](const FaultRecord& fault) { return fault.fired; });
   for (const FaultRecord& fault : outcome.faults) {
@@ -33,18 +34,19 @@ void require_faults_fired(const Scenario& scenario, const RunDemands& demands,
         formatted("the fault \"{}\" due at {} never fired: {}", kind, fault.fault.at,
                   is_suppressed ? fault.why_suppressed : "its trigger or selector never matched"));
     reason.with("fault", kind).with("at", fault.fault.at).with("suppressed", is_suppressed);
-    mark_inconclusive(demands, std::move(reason), outcome);
+    mark_inconclusive(demands, std::move(reason), report);
   }
-  const Time end = std::min(Time{} + scenario.length(), outcome.ended_early.value_or(Time::max()));
+  Time end = Time{} + scenario.length();
+  if (demands.stands_alone) end = std::min(end, run.status.duration_ended_at.value_or(end));
   const auto faults_after_end = static_cast<std::uint64_t>(
       std::count_if(scenario.faults.begin(), scenario.faults.end(),
                     [&](const Fault& fault) { return !fault.optional && fault.at > end; }));
   if (faults_after_end == 0 || !outcome.violations.empty()) return;
   const std::string text = "the run was cut short at " + to_text(end) + ", before ";
   if (any_fired)
-    return outcome.notes.push_back(
+    return report.notes.push_back(
         {"faults_after_end", text + with_commas(faults_after_end) + " of its faults"});
-  mark_inconclusive(demands, {"ended_before_faults", text + "its first fault"}, outcome);
+  mark_inconclusive(demands, {"ended_before_faults", text + "its first fault"}, report);
 }
 
 bool has_struck(const FaultRecord& firing, const World& world) {
@@ -59,7 +61,8 @@ bool has_struck(const FaultRecord& firing, const World& world) {
 
 // Being armed is enough for a fault to count as fired, which would hide a misspelled kind of write.
 // Of a repeated fault, one firing must strike.
-void require_awaited_writes(const RunDemands& demands, const World& world, RunOutcome& outcome) {
+void require_awaited_writes(const RunDemands& demands, const World& world,
+                            const RunOutcome& outcome, Report& report) {
   std::set<std::size_t> settled;  // These index the schedule.
   for (const FaultRecord& each : outcome.faults) {
     if (has_struck(each, world)) settled.insert(each.schedule_index);
@@ -73,7 +76,7 @@ void require_awaited_writes(const RunDemands& demands, const World& world, RunOu
                           "the kind {}",
                           CrashAtWrite::name, each.fault.at, in_quotes(crash->of)));
     reason.with("fault", CrashAtWrite::name).with("at", each.fault.at).with("suppressed", false);
-    mark_inconclusive(demands, std::move(reason), outcome);
+    mark_inconclusive(demands, std::move(reason), report);
   }
 }
 
@@ -103,7 +106,7 @@ bool has_judged_elections(const Scenario& scenario, const RunOutcome& outcome) {
   const auto is_staged = [&](const Tenure& each) {
     return !each.is_renewal && each.from >= staged_from;
   };
-  return std::ranges::any_of(outcome.leaders.tenures(), is_staged) &&
+  return std::ranges::any_of(outcome.activity.leaders.tenures(), is_staged) &&
          std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
            return tally.decided > 0 && tally.property == "election_safety";
          });
@@ -135,8 +138,8 @@ std::optional<Note> why_idle_without_workload(const Scenario& scenario, const Ru
 }
 
 std::optional<Note> why_no_success(const Scenario& scenario, const RunOutcome& outcome) {
-  if (outcome.ok > 0) return {};
-  if (outcome.invoked > 0) return Note("no_success", "no client operation succeeded");
+  if (outcome.operations.ok > 0) return {};
+  if (outcome.operations.invoked > 0) return Note("no_success", "no client operation succeeded");
   const Workload& workload = *scenario.workload;
   const Time start = Time{} + workload.start;
   if (workload.script || outcome.ended > start)
@@ -162,31 +165,33 @@ Note why_operation_is_untested(std::string_view name, const OperationTally& tall
 
 // Each kind of operation must succeed at least once. For example, a store that fails every read is
 // linearizable, whatever it does with the writes.
-void require_success_of_each_operation(const Workload& workload, RunOutcome& outcome) {
+void require_success_of_each_operation(const Workload& workload, const RunOutcome& outcome,
+                                       Report& report) {
   for (const Operation operation : operations_of(workload)) {
-    const OperationTally& tally = outcome.operations[static_cast<std::size_t>(operation)];
+    const OperationTally& tally = outcome.operations.by_kind[static_cast<std::size_t>(operation)];
     if (tally.ok > 0) continue;
     const std::string_view name = name_of(operation);
-    outcome.mark_too_little_work(
+    report.mark_too_little_work(
         why_operation_is_untested(name, tally, outcome).with("operation", name));
   }
 }
 
-void require_mandatory_goals(RunOutcome& outcome) {
+void require_mandatory_goals(const RunOutcome& outcome, Report& report) {
   for (const GoalTally& goal : outcome.goals) {
     if (goal.count > 0 || goal.if_idle.empty()) continue;
-    outcome.mark_too_little_work(
+    report.mark_too_little_work(
         Note("idle_algorithm", formatted("{} had nothing to do: {}", goal.algorithm, goal.if_idle))
             .with("algorithm", goal.algorithm));
   }
 }
 
 // Makes the run inconclusive if a check that the user has named verified nothing, and says why.
-void require_results_of_named_checks(const std::vector<std::string>& names, RunOutcome& outcome) {
+void require_results_of_named_checks(const std::vector<std::string>& names,
+                                     const RunOutcome& outcome, Report& report) {
   for (const CheckTally& tally : outcome.checks) {
     if (tally.decided > 0 || !tally.why_undecided) continue;
     if (std::count(names.begin(), names.end(), tally.property) == 0) continue;
-    outcome.mark_too_little_work(reason_of_check(tally.property, *tally.why_undecided));
+    report.mark_too_little_work(reason_of_check(tally.property, *tally.why_undecided));
   }
 }
 
@@ -227,18 +232,18 @@ std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome
 }
 
 void require_check_results(const Scenario& scenario, const RunDemands& demands,
-                           RunOutcome& outcome) {
+                           const RunOutcome& outcome, Report& report) {
   if (const std::string why = why_no_check_covers_store(scenario, outcome); !why.empty())
-    return outcome.mark_too_little_work({"store_not_judged", why});
+    return report.mark_too_little_work({"store_not_judged", why});
   if (const std::optional<Note> why = why_history_proves_nothing(outcome)) {
-    return outcome.mark_too_little_work(reason_of_check(Linearizable::name, *why));
+    return report.mark_too_little_work(reason_of_check(Linearizable::name, *why));
   }
   const bool named = scenario.check.selects_safety_checks();
   if (std::any_of(outcome.checks.begin(), outcome.checks.end(),
                   [](const CheckTally& tally) { return tally.decided > 0; })) {
     // Random faults may leave a check, such as that of an SLO, without a result in every run.
     if (named && demands.stands_alone)
-      require_results_of_named_checks(*scenario.check.safety, outcome);
+      require_results_of_named_checks(*scenario.check.safety, outcome, report);
     return;
   }
   std::string reasons;
@@ -254,7 +259,7 @@ void require_check_results(const Scenario& scenario, const RunDemands& demands,
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
                     : "; the nodes stated no fact that a check reads";
   }
-  outcome.mark_too_little_work({"no_check_decided", "no check decided anything" + reasons});
+  report.mark_too_little_work({"no_check_decided", "no check decided anything" + reasons});
 }
 
 }  // namespace
@@ -268,35 +273,38 @@ std::optional<Note> elections_only_note(const Scenario& scenario, const RunDeman
               "workload");
 }
 
-void detect_vacuous_run(const Scenario& scenario, const World& world, const RunDemands& demands,
-                        RunOutcome& outcome) {
-  require_faults_fired(scenario, demands, outcome);
-  require_awaited_writes(demands, world, outcome);
+Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Report& earlier) {
+  const Scenario& scenario = run.scenario;
+  const RunDemands& demands = run.demands;
+  Report report;
+  require_faults_fired(run, outcome, report);
+  require_awaited_writes(demands, run.world, outcome, report);
   if (outcome.statistics && !outcome.statistics->converged) {
-    outcome.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
+    report.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});
   }
-  const bool leaderless = outcome.elections == 0 && (outcome.ok == 0 || outcome.candidacies > 0);
-  const std::optional<Note> no_leader =
-      leaderless ? why_no_leader(scenario, outcome) : std::nullopt;
+  const bool leaderless = outcome.activity.elections() == 0 &&
+                          (outcome.operations.ok == 0 || outcome.activity.candidacies > 0);
+  const std::optional<Note> no_leader = leaderless ? why_no_leader(run) : std::nullopt;
   // Split votes also help to explain a violation.
   const std::optional<Note> split = leaderless ? split_votes(scenario) : std::nullopt;
   if (split && !outcome.violations.empty())
-    outcome.notes.push_back({"no_leader", "no leader: " + split->message});
-  if (outcome.reasons.size() > outcome.too_little_work_count) return;
+    report.notes.push_back({"no_leader", "no leader: " + split->message});
+  if (earlier.has_firm_reason() || report.has_firm_reason()) return report;
   const std::optional<Note> idle = scenario.workload
                                        ? why_no_success(scenario, outcome)
                                        : why_idle_without_workload(scenario, demands, outcome);
-  if (no_leader) mark_inconclusive(demands, *no_leader, outcome);
-  if (idle) mark_inconclusive(demands, *idle, outcome);
-  if (no_leader || idle || !outcome.violations.empty()) return;
-  if (const auto note = elections_only_note(scenario, demands)) outcome.notes.push_back(*note);
-  if (scenario.workload) require_success_of_each_operation(*scenario.workload, outcome);
-  require_mandatory_goals(outcome);
+  if (no_leader) mark_inconclusive(demands, *no_leader, report);
+  if (idle) mark_inconclusive(demands, *idle, report);
+  if (no_leader || idle || !outcome.violations.empty()) return report;
+  if (const auto note = elections_only_note(scenario, demands)) report.notes.push_back(*note);
+  if (scenario.workload) require_success_of_each_operation(*scenario.workload, outcome, report);
+  require_mandatory_goals(outcome, report);
   if (!demands.checks) {
-    outcome.reasons.push_back({"checks_disabled", "nothing was checked"});
-  } else if (outcome.reasons.empty()) {
-    require_check_results(scenario, demands, outcome);
+    report.reasons.push_back({"checks_disabled", "nothing was checked"});
+  } else if (earlier.reasons.empty() && report.reasons.empty()) {
+    require_check_results(scenario, demands, outcome, report);
   }
+  return report;
 }
 
 }  // namespace ballast

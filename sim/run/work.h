@@ -1,14 +1,14 @@
 // Keeps a run from passing vacuously: a run in which nothing happened proves nothing.
 #pragma once
 
-#include "sim/run/run.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
-// Adds the reasons why a run is inconclusive without a violation: unfired faults, no leader, no
-// operations.
-void detect_vacuous_run(const Scenario& scenario, const World& world, const RunDemands& demands,
-                        RunOutcome& outcome);
+// Returns the reasons why a run is inconclusive without a violation: unfired faults, no leader, no
+// operations. The outcome needs its counts, violations and checks. `earlier` has the reasons of all
+// other parts, whose mere consequences are left out.
+Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Report& earlier);
 
 // A scenario without a workload can hold by its elections alone if it stages something: it has
 // faults, scripted messages or bounds of its own. For such a scenario, this returns the note that

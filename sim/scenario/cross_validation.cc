@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/base/similar_names.h"
+#include "sim/base/sort.h"
 #include "sim/kernel/node_size.h"
 #include "sim/scenario/fault_problems.h"
 #include "sim/scenario/peer_views.h"

@@ -372,8 +372,7 @@ std::string meaning_for_key(const FormatPlace& setting, std::string_view key) {
 
 // Returns an empty string unless every scenario has a metric of this name.
 std::string meaning_of_metric(std::string_view name) {
-  using Metrics = std::span<const MetricInfo>;
-  for (const Metrics metrics : {Metrics(request_metrics), Metrics(service_metrics)}) {
+  for (const std::vector<MetricInfo>& metrics : {request_metric_infos(), service_metric_infos()}) {
     const auto found = std::ranges::find(metrics, name, &MetricInfo::name);
     if (found != metrics.end())
       return formatted("expect.{}: {}", name, first_sentence(std::string(found->summary)));
@@ -383,7 +382,8 @@ std::string meaning_of_metric(std::string_view name) {
 
 std::string meanings_of_service_metrics() {
   std::vector<std::string> lines;
-  for (const MetricInfo& each : service_metrics) lines.push_back(meaning_of_metric(each.name));
+  for (const MetricInfo& each : service_metric_infos())
+    lines.push_back(meaning_of_metric(each.name));
   return joined(lines, "\n");
 }
 

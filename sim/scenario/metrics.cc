@@ -1,6 +1,8 @@
 #include "sim/scenario/metrics.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 #include "sim/base/parse.h"
 #include "sim/base/text.h"
@@ -12,22 +14,60 @@ namespace {
 
 constexpr std::array<std::string_view, 5> signs{"<=", ">=", "<", ">", "="};  // by Relation
 
+// The list is sorted on insertion, so that nothing depends on the link order.
+std::vector<ServiceMetric>& all_service_metrics() {
+  static std::vector<ServiceMetric> all;
+  return all;
+}
+
 }  // namespace
+
+std::span<const ServiceMetric> service_metrics() { return all_service_metrics(); }
+
+void register_service_metric(const ServiceMetric& metric) {
+  std::vector<ServiceMetric>& all = all_service_metrics();
+  const auto key = [](const ServiceMetric& each) { return std::pair(each.rank, each.info.name); };
+  all.insert(std::ranges::upper_bound(all, key(metric), {}, key), metric);
+}
+
+std::vector<MetricInfo> request_metric_infos() {
+  std::vector<MetricInfo> all;
+  for (const RequestMetric& each : request_metrics) all.push_back(each.info);
+  return all;
+}
+
+std::vector<MetricInfo> service_metric_infos() {
+  std::vector<MetricInfo> all;
+  for (const ServiceMetric& each : service_metrics()) all.push_back(each.info);
+  return all;
+}
+
+bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs) {
+  return std::ranges::any_of(service_metrics(), [&](const ServiceMetric& each) {
+    return each.needs == needs && has_bound_on(each.info, scenario);
+  });
+}
+
+std::optional<Note> caveat_on(const Metric& metric, const Scenario& scenario) {
+  for (const ServiceMetric& each : service_metrics()) {
+    if (each.info.name == metric.name && each.caveat != nullptr) return each.caveat(scenario);
+  }
+  return std::nullopt;
+}
 
 std::vector<Metric> metrics_for(const Scenario& scenario) {
   std::vector<Metric> all;
-  const auto add = [&](std::span<const MetricInfo> list, bool is_pooled) {
+  for (const RequestMetric& each : request_metrics) all.push_back(each.metric());
+  const auto add = [&](std::span<const MetricInfo> list) {
     for (const MetricInfo& info : list) {
       const std::size_t place = index_of(all, info.name);
       all.resize(std::max(all.size(), place + 1));
-      all[place] = {std::string(info.name), info.unit, info.higher_is_better, is_pooled,
-                    info.is_heavy_tailed};
+      all[place] = metric_from(info);
     }
   };
-  add(request_metrics, true);
-  add(service_metrics, false);
-  add(meter_metrics(scenario.node_groups()), false);
-  if (const ClientDialect* dialect = scenario.dialect()) add(dialect->metrics(), false);
+  add(service_metric_infos());
+  add(meter_metrics(scenario.node_groups()));
+  if (const ClientDialect* dialect = scenario.dialect()) add(dialect->metrics());
   add_metrics(all, scenario.asked_metrics);
   return all;
 }
@@ -41,7 +81,7 @@ void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more) {
 std::optional<Metric> find_metric(std::string_view name, std::span<const Metric> known) {
   if (const std::size_t place = index_of(known, name); place < known.size()) return known[place];
   if (!percentile_of(name)) return std::nullopt;
-  return Metric{std::string(name), MetricUnit::duration, false, /*is_pooled=*/true};
+  return Metric{std::string(name), MetricUnit::duration, false, RequestStatistic::percentile};
 }
 
 std::string_view Requirement::sign() const { return signs[static_cast<std::size_t>(relation)]; }
@@ -51,8 +91,19 @@ bool Requirement::is_met_by(std::uint64_t value) const {
   return sign().find(found) != std::string_view::npos;
 }
 
-bool has_bound_on(std::string_view metric, const Scenario& scenario) {
-  const auto is_on_metric = [&](const Requirement& bound) { return bound.metric.name == metric; };
+BoundStatus Requirement::status_for(const MetricValue& observed) const {
+  if (!observed.is_observed()) return BoundStatus::undecided;
+  const bool is_met = is_met_by(observed.value);
+  // Whether each higher value gives the same answer.
+  const bool is_settled = is_limit() ? !is_met && observed.value >= bound : is_met;
+  if (!observed.is_exact() && !is_settled) return BoundStatus::undecided;
+  return is_met ? BoundStatus::met : BoundStatus::missed;
+}
+
+bool has_bound_on(const MetricInfo& metric, const Scenario& scenario) {
+  const auto is_on_metric = [&](const Requirement& bound) {
+    return bound.metric.name == metric.name;
+  };
   return scenario.expect && std::ranges::any_of(scenario.expect->bounds, is_on_metric);
 }
 

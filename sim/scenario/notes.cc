@@ -474,22 +474,6 @@ void find_notes(Scenario& scenario) {
   }
 }
 
-// Where reads may be stale, a history cannot tell whether an overwritten value was lost.
-bool may_miss_lost_writes(const Scenario& s) {
-  if (!s.workload || is_held_to_linearizability(s)) return false;
-  if (!s.workload->write_once || !s.workload->final_reads) return true;
-  const auto may_follow_reads = [&](const Fault& fault) {
-    return fault.every || fault.at >= s.workload->final_reads->at;
-  };
-  return std::ranges::any_of(s.faults, may_follow_reads);
-}
-
-Note inexact_lost_writes_note() {
-  return {"lost_writes_inexact",
-          "lost_writes misses a write that nobody reads in time, and may count a stale read; it is "
-          "exact with workload.write_once, and workload.final_reads after the faults"};
-}
-
 std::vector<Note> notes_of(const Scenario& scenario) {
   std::vector<Note> all = scenario.notes;
   for (const std::string& each : scenario.caveats) all.push_back({"caveat", visible(each)});
@@ -497,10 +481,11 @@ std::vector<Note> notes_of(const Scenario& scenario) {
     all.push_back(std::move(*unplayed));
   if (std::optional<Note> overload = overload_warning(scenario))
     all.push_back(std::move(*overload));
-  const auto limits_losses = [](const Requirement& bound) { return bound.limits("lost_writes"); };
-  if (scenario.expect && std::ranges::any_of(scenario.expect->bounds, limits_losses) &&
-      may_miss_lost_writes(scenario))
-    all.push_back(inexact_lost_writes_note());
+  if (!scenario.expect) return all;
+  for (const Requirement& bound : scenario.expect->bounds) {
+    const std::optional<Note> caveat = caveat_on(bound.metric, scenario);
+    if (caveat && bound.is_limit() && !lists(all, *caveat)) all.push_back(*caveat);
+  }
   return all;
 }
 

@@ -21,10 +21,6 @@ std::vector<Note> notes_of(const Scenario& scenario);
 std::vector<Note> notes_with_more_faults(const Scenario& scenario,
                                          std::span<const FaultAction> actions);
 
-// Whether the scenario's history cannot show every lost write, and the note that says so.
-bool may_miss_lost_writes(const Scenario& scenario);
-Note inexact_lost_writes_note();
-
 // The notes of several scenarios, such as the cells of a grid.
 struct LabelledNotes {
   std::string label;

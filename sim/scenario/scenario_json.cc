@@ -203,7 +203,7 @@ bool report_unknown_check(const NamedBody& named, const std::vector<std::string_
   std::string sentence =
       formatted("no check is called {}; `ballast list checks` has them all", in_quotes(named.name));
   std::vector<std::string_view> metrics;
-  for (const MetricInfo& each : service_metrics) metrics.push_back(each.name);
+  for (const ServiceMetric& each : service_metrics()) metrics.push_back(each.info.name);
   const std::string_view check = closest(named.name, checks);
   const std::string_view metric = closest(named.name, metrics);
   if (check.empty() && !metric.empty())

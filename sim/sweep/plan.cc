@@ -8,7 +8,7 @@
 #include "sim/nemesis/random_faults.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/grid_table.h"
-#include "sim/run/metrics/metrics.h"
+#include "sim/run/metrics/bounds.h"
 #include "sim/run/work.h"
 #include "sim/scenario/notes.h"
 #include "sim/scenario/programs.h"

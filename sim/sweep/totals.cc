@@ -8,7 +8,6 @@
 #include "sim/base/text.h"
 #include "sim/output/result.h"
 #include "sim/run/cause.h"
-#include "sim/run/metrics/metrics.h"
 
 namespace ballast {
 namespace {
@@ -49,28 +48,29 @@ ResultRow run_columns(const SweepPlan& plan, const SweepRow& row, const RunOutco
   for (const auto& [key, count] : std::initializer_list<std::pair<const char*, std::uint64_t>>{
            {"events", row.events},
            {"sim_ns", row.sim_ns},
-           {"ok", outcome.ok},
-           {"fail", outcome.fail},
-           {"info", outcome.info},
-           {"open", outcome.open},
+           {"ok", outcome.operations.ok},
+           {"fail", outcome.operations.fail},
+           {"info", outcome.operations.info},
+           {"open", outcome.operations.open},
            {"sent", counters.sent},
            {"dropped", row.dropped_messages},
            {"duplicated", counters.duplicated},
            {"crashes", row.crashes},
            {"records_lost", counters.records_lost},
-           {"decisions", outcome.decisions},
-           {"routed", outcome.routed},
+           {"decisions", outcome.activity.decisions},
+           {"routed", outcome.activity.routed},
            {"faults", row.fired_fault_count},
            {"workload_ok", requests.throughput.ok},
            {"workload_ns", requests.throughput.ns}})
     add(key, count);
   add("failed_share", share_cell(requests.failed.count(), requests.count()));
   add("recovery_ns", row.recovery);
-  const std::optional<LeaderChange>& change = outcome.leader_change;
+  const std::optional<LeaderChange>& change = outcome.activity.leaders.longest_change();
   add("elected_ns", change ? change->elected : ResultCell());
   add("followed_ns", change ? change->followed : ResultCell());
   add("term", change ? std::uint64_t{change->term.value} : ResultCell());
-  add("leader_since_ns", outcome.leader_since ? *outcome.leader_since - Time{} : ResultCell());
+  add("leader_since_ns",
+      outcome.activity.leader_since() ? *outcome.activity.leader_since() - Time{} : ResultCell());
   add("fingerprint", to_hex(outcome.fingerprint));
   for (std::size_t i = 0; i < plan.metrics.size(); ++i) {
     add(plan.metrics[i].key(),
@@ -106,18 +106,18 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   } else if (outcome.verdict == Verdict::inconclusive) {
     row.sentence = outcome.reasons.front().message;
     row.code = outcome.reasons.front().code;
-    row.starved = outcome.is_starved();
+    row.starved = outcome.is_starved;
   }
   for (const CheckTally& check : outcome.checks) {
     if (check.decided == 0 && check.why_undecided) row.undecided_checks.push_back(check);
   }
   row.events = outcome.counters.events;
   row.sim_ns = static_cast<std::uint64_t>(outcome.ended.ns);
-  row.invoked_operations = outcome.invoked;
-  row.ok_operations = outcome.ok;
-  row.open_operations = outcome.open;
-  row.elections = outcome.elections;
-  row.decisions = outcome.decisions;
+  row.invoked_operations = outcome.operations.invoked;
+  row.ok_operations = outcome.operations.ok;
+  row.open_operations = outcome.operations.open;
+  row.elections = outcome.activity.elections();
+  row.decisions = outcome.activity.decisions;
   row.crashes = outcome.counters.crashes;
   row.dropped_messages = outcome.counters.all_dropped();
   for (const FaultRecord& each : outcome.faults) {
@@ -125,18 +125,19 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     ++row.fired_fault_count;
     add_faults(row.fired_faults, {std::string(name_of(each.fault.action)), 1});
   }
-  row.as_expected = outcome.as_expected;
-  if (!outcome.missed.empty()) row.missed_bound = outcome.missed.front().message;
-  row.has_idle_faults = outcome.idle_faults > 0;
-  row.metrics.add(plan.metrics, metrics_of(outcome), run / plan.cells.size());
-  row.failovers = outcome.failovers;
-  row.ends_in_failover = outcome.ends_in_failover;
-  row.ends_in_outage = outcome.ends_in_outage;
-  row.longest_outage = outcome.longest_outage;
-  row.recovery = outcome.recovery_time;
+  row.as_expected = outcome.expectation.as_expected;
+  if (!outcome.expectation.missed.empty())
+    row.missed_bound = outcome.expectation.missed.front().message;
+  row.has_idle_faults = outcome.outages.idle_faults > 0;
+  row.metrics.add(plan.metrics, outcome.metrics, run / plan.cells.size());
+  row.failovers = outcome.service.failovers;
+  row.ends_in_failover = outcome.service.ends_in_failover;
+  row.ends_in_outage = outcome.service.ends_in_outage;
+  row.longest_outage = outcome.service.longest_outage;
+  row.recovery = outcome.healing.recovery_time;
   row.goals = outcome.goals;
-  row.warnings = outcome.warnings;
-  row.unused_files_and_patterns = outcome.unused;
+  row.warnings = outcome.programs.warnings;
+  row.unused_files_and_patterns = outcome.programs.unused;
   row.csv = csv_line(run_columns(plan, row, outcome));
   return row;
 }

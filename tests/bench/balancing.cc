@@ -38,7 +38,7 @@ Scenario scenario(const std::string& policy, unsigned endpoints, const std::stri
 }
 
 double rate(const bench::Timed& run) {
-  return static_cast<double>(run.outcome.ok) / run.seconds / 1e6;
+  return static_cast<double>(run.outcome.operations.ok) / run.seconds / 1e6;
 }
 
 // Two choices over queues in the plainest way: events in a std::priority_queue, nothing else.
@@ -167,7 +167,7 @@ std::string cost(const std::string& policy, unsigned endpoints, std::uint64_t re
   const bench::Timed both = bench::best_of(repeats, twice, true);
   if (both.seconds <= first.seconds) return "lost in noise";
   const auto extra_ns = static_cast<std::uint64_t>((both.seconds - first.seconds) * 1e9);
-  return with_commas(extra_ns / (both.outcome.ok - first.outcome.ok)) + " ns";
+  return with_commas(extra_ns / (both.outcome.operations.ok - first.outcome.operations.ok)) + " ns";
 }
 
 void growth(int repeats) {
@@ -219,7 +219,7 @@ int main(int argc, char** argv) {
         bench::timed(scenario("power_of_d_choices", endpoints, argv[3], requests), true);
     std::printf("%llu events, %llu requests\n",
                 static_cast<unsigned long long>(one.outcome.counters.events),
-                static_cast<unsigned long long>(one.outcome.ok));
+                static_cast<unsigned long long>(one.outcome.operations.ok));
     return 0;
   }
   if (part == "memory" && argc == 3) {

@@ -40,7 +40,7 @@ void nodes(int repeats) {
     const bench::Timed run = bench::best_of(repeats, world, true);
     const bench::Timed unchecked = bench::best_of(repeats, world, false);
     const auto events = static_cast<double>(run.outcome.counters.events);
-    const auto commands = static_cast<double>(run.outcome.ok);
+    const auto commands = static_cast<double>(run.outcome.operations.ok);
     std::printf("| %u | %.1f | %.2f | %.2f | %.2f | %.2f | %.0f |\n", count, events / commands,
                 run.seconds * 1e6 / commands, run.seconds * 1e6 / commands / count,
                 events / run.seconds / 1e6, events / unchecked.seconds / 1e6,
@@ -80,7 +80,7 @@ int main(int argc, char** argv) {
                      true);
     std::printf("%llu events, %llu commands\n",
                 static_cast<unsigned long long>(one.outcome.counters.events),
-                static_cast<unsigned long long>(one.outcome.ok));
+                static_cast<unsigned long long>(one.outcome.operations.ok));
     return 0;
   }
   const int repeats = argc > 2 ? std::max(1, std::atoi(argv[2])) : 3;

@@ -109,7 +109,7 @@ inline Footprint footprint(const Scenario& scenario, bool check) {
   const pid_t child = fork();
   if (child == 0) {
     const Timed timed_run = timed(scenario, check);
-    Footprint own{timed_run.seconds, 0, timed_run.outcome.ok};
+    Footprint own{timed_run.seconds, 0, timed_run.outcome.operations.ok};
     const bool told = ::write(result[1], &own, sizeof own) == static_cast<ssize_t>(sizeof own);
     _exit(told ? 0 : 70);
   }

@@ -9,6 +9,7 @@
 #include "sim/curve/load_point.h"
 #include "sim/measure/over_runs.h"
 #include "tests/support/needs.h"
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 using namespace ballast;
@@ -35,7 +36,8 @@ const std::string unbatched = R"("max_batch": 1, "max_in_flight": 1000)";
 // In seconds, or for each second.
 double value_of(const LoadRun& run, std::string_view metric) {
   REQUIRE_MESSAGE(run.trouble.empty(), run.trouble);
-  const auto value = static_cast<double>(run.metrics.requests.value(metric).value());
+  const auto value = static_cast<double>(
+      run.metrics.value(*find_metric(metric, metrics_for({}))).number().value());
   return value / (metric == "throughput" || metric == "failed" ? 1e6 : 1e9);
 }
 
@@ -52,8 +54,8 @@ void check_mean(const Scenario& scenario, std::uint64_t per_second, double exact
   std::vector<std::int64_t> means;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, 10'000);
-    means.push_back(
-        static_cast<std::int64_t>(run.metrics.requests.value("mean").value() << fine_bits));
+    means.push_back(static_cast<std::int64_t>(
+        run.metrics.value(*find_metric("mean", metrics_for({}))).value << fine_bits));
   }
   const Estimate mean = estimate(means, {999, 1000});
   const double half = static_cast<double>(mean.half_width) / 1024e9;
@@ -282,7 +284,7 @@ TEST_CASE("overload alone changes no leader") {
                     {"workload.arrivals.poisson=6000/s", "workload.start=1s", "duration=3s"});
     const RunOutcome outcome = run_without_checks(group_of("raft", 3, settings));
     CHECK(outcome.counters.refused > 0);
-    CHECK(outcome.elections == 1);
+    CHECK(outcome.activity.elections() == 1);
   }
 }
 

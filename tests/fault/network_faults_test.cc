@@ -126,7 +126,7 @@ TEST_CASE(
 
 TEST_CASE("a mute or isolated leader is replaced") {
   const auto elections = [](const std::string& faults) {
-    return run(scenario_of(scenario_text("raft", "none", 5, "4s", faults))).elections;
+    return run(scenario_of(scenario_text("raft", "none", 5, "4s", faults))).activity.elections();
   };
   CHECK(elections("") == 1);
   CHECK(elections(R"({"at": "2s", "drop_outbound": "leader", "for": "1s"})") == 2);
@@ -186,7 +186,7 @@ TEST_CASE("undetected corruption breaks a correct Raft, and detected corruption 
 TEST_CASE("clients that are cut off are not answered until they reach the servers again") {
   const auto answered = [](const std::string& faults) {
     const RunOutcome outcome = run(scenario_of(scenario_text("raft", "none", 3, "4s", faults)));
-    return outcome.latencies.max();
+    return outcome.metrics.requests.answered.max();
   };
   CHECK(answered("") < Duration{500'000'000});
   CHECK(answered(R"({"at": "1s", "client_only": "all", "for": "1500ms"})") > Duration{800'000'000});

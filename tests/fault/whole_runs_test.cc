@@ -102,7 +102,7 @@ TEST_CASE("correct algorithms are safe under all faults within their model" * ne
       CAPTURE(seed);
       CHECK(outcome.violations.empty());
       for (const FaultRecord& record : outcome.faults) CHECK(!record.outside_model);
-      ok += outcome.ok;
+      ok += outcome.operations.ok;
       for_each_field(sum, [&](const auto& field, auto& total) {
         total += outcome.counters.node_faults.*(field.member);
       });
@@ -208,7 +208,7 @@ TEST_CASE("a rate fault changes the rate of the selected clients while it lasts"
       "nodes": { "server": { "count": 3, "algorithm": "raft" } },
       "workload": { "clients": 2, "arrivals": { "periodic": "20/s" } }, "faults": [)" +
                                     fault + "] }");
-    return run(scenario).invoked;
+    return run(scenario).operations.invoked;
   };
   const std::uint64_t plain = invoked("");
   CHECK(plain == 200);
@@ -234,8 +234,8 @@ TEST_CASE("requests that are sent twice are executed once") {
     const RunOutcome outcome = run(scenario);
     const RunOutcome once = run(cluster("raft", ""));
     CHECK(outcome.verdict == Verdict::held);
-    CHECK(outcome.invoked == once.invoked);
-    CHECK(outcome.counters.node_faults.submitted_twice >= outcome.invoked);
+    CHECK(outcome.operations.invoked == once.operations.invoked);
+    CHECK(outcome.counters.node_faults.submitted_twice >= outcome.operations.invoked);
     CHECK(outcome.counters.sent > once.counters.sent);
   }
 }

@@ -6,9 +6,10 @@
 namespace ballast::over_runs_test {
 
 constexpr MetricInfo outage{"longest_outage", MetricUnit::duration, {}};
-const std::vector<Metric> metrics{{"longest_outage", MetricUnit::duration},
-                                  {"p99", MetricUnit::duration, false, /*is_pooled=*/true},
-                                  {"failed", MetricUnit::share, false, /*is_pooled=*/true}};
+const std::vector<Metric> metrics{
+    {"longest_outage", MetricUnit::duration},
+    {"p99", MetricUnit::duration, false, RequestStatistic::percentile},
+    {"failed", MetricUnit::share, false, RequestStatistic::failed}};
 
 RunMetrics with_outage(std::uint64_t nanoseconds) {
   RunMetrics run;

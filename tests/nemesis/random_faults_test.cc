@@ -179,7 +179,7 @@ TEST_CASE("even the shortest run has a liveness phase, unless it is dense") {
     CHECK(outcome.violations.empty());
     if (drawn.duration > 2_s || outcome.verdict != Verdict::held) continue;
     ++brief;
-    CHECK(outcome.recovery_time.has_value());
+    CHECK(outcome.healing.recovery_time.has_value());
     CHECK(outcome.ended - Time{} > drawn.duration);
   }
   CHECK(brief > 5);
@@ -195,6 +195,6 @@ TEST_CASE("a request without a timeout counts only the time that it has waited")
   waits.faults = base.faults;
   REQUIRE(waits.workload->timeout > waits.duration);
   const RunOutcome outcome = run(waits);
-  CHECK(outcome.failures.count() > 0);
-  CHECK(outcome.failures.max() <= waits.duration);
+  CHECK(outcome.metrics.requests.failed.count() > 0);
+  CHECK(outcome.metrics.requests.failed.max() <= waits.duration);
 }

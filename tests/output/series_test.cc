@@ -126,7 +126,7 @@ TEST_CASE("a run is recorded with the spread of its requests, and is the same ru
   const RunOutcome outcome = run(scenario, {.recorder = &recording});
   CHECK(outcome.fingerprint == run(scenario).fingerprint);
   // 10/s for 2 s, each endpoint in its turn; each request is under way for 6 ms.
-  CHECK(outcome.routed == 19);
+  CHECK(outcome.activity.routed == 19);
   const std::string queue = recording.spread().queue_csv(outcome.ended);
   CHECK(queue.find("\n1,114000000\n") != std::string::npos);
   CHECK(recording.spread().endpoints_csv(outcome.ended).find("n2,7,") != std::string::npos);
@@ -141,10 +141,10 @@ TEST_CASE("the time without a leader is measured") {
     "network": { "latency": "1ms" },
     "faults": [ { "at": "2s", "crash": "leader" } ] })");
   const RunOutcome outcome = run(scenario);
-  REQUIRE(outcome.elections == 2);
-  REQUIRE(outcome.failovers.count() == 1);
+  REQUIRE(outcome.activity.elections() == 2);
+  REQUIRE(outcome.service.failovers.count() == 1);
   // A timeout and a round trip. Followers have heard of the
   // leader a heartbeat ago at most.
-  CHECK(outcome.failovers.min() > 80_ms);
-  CHECK(outcome.failovers.max() < 210_ms);
+  CHECK(outcome.service.failovers.min() > 80_ms);
+  CHECK(outcome.service.failovers.max() < 210_ms);
 }

@@ -210,8 +210,8 @@ TEST_CASE("history and metrics add up to the summary") {
     CHECK(text_at(line, "client").starts_with("c"));
     ++types[text_at(line, "type")];
   }
-  CHECK(types["invoke"] == run.outcome.invoked);
-  CHECK(types["ok"] == run.outcome.ok);
+  CHECK(types["invoke"] == run.outcome.operations.invoked);
+  CHECK(types["ok"] == run.outcome.operations.ok);
 
   std::istringstream csv(run.metrics);
   std::string header;
@@ -232,5 +232,5 @@ TEST_CASE("history and metrics add up to the summary") {
     invoked += numbers[2];
   }
   CHECK(last_to == static_cast<std::uint64_t>(run.outcome.ended.ns));
-  CHECK(invoked == run.outcome.invoked);
+  CHECK(invoked == run.outcome.operations.invoked);
 }

@@ -44,8 +44,8 @@ TEST_CASE("a cluster with permanent faults recovers once a quorum is healed") {
       s.seed = seed;
       const RunOutcome outcome = run(s);
       CHECK(outcome.verdict == Verdict::held);
-      REQUIRE(outcome.recovery_time.has_value());
-      CHECK(*outcome.recovery_time < 5_s);
+      REQUIRE(outcome.healing.recovery_time.has_value());
+      CHECK(*outcome.healing.recovery_time < 5_s);
       CHECK(outcome.ended > Time{} + 3_s);
     }
   }
@@ -97,7 +97,7 @@ TEST_CASE("an algorithm that makes no progress after healing violates liveness")
     const RunOutcome outcome = run(s);
     REQUIRE(outcome.verdict == Verdict::violated);
     CHECK(outcome.violations.front().property == "liveness");
-    is_livelock = outcome.stall.value().is_livelock;
+    is_livelock = outcome.evidence.stall.value().is_livelock;
     const std::string sentence = outcome.violations.front().sentence.text();
     CHECK(outcome.violations.front().code == "no_answer");
     CHECK_MESSAGE(figures_in(sentence).include("6s"), sentence);
@@ -433,7 +433,7 @@ TEST_CASE("recurring states are not a livelock if another seed escapes them") {
   // All five stand for election at the same instant, for ever.
   const RunOutcome coincide = judged(R"("150ms")", 1);
   REQUIRE(coincide.verdict == Verdict::violated);
-  CHECK(coincide.stall.value().is_livelock);
+  CHECK(coincide.evidence.stall.value().is_livelock);
   check_golden("run/livelock", coincide.violations.front().sentence.text());
 }
 

@@ -59,12 +59,12 @@ TEST_CASE("meters: a meter sees the truth, and runs only for its algorithms" * n
       {"at": "10ms", "for": "7ms", "pause": "n1"},
       {"at": "50ms", "for": "5ms", "crash": ["n1", "n2"]})"));
   for (const MetricInfo& each : {messages, delay, paused_for, boots_per_crash})
-    REQUIRE(outcome.metrics.find(each.name) != nullptr);
-  CHECK(outcome.metrics.find(messages.name)->value == outcome.counters.sent);
-  CHECK(outcome.metrics.find(delay.name)->value == 3'000'000);
-  CHECK(outcome.metrics.find(paused_for.name)->value == 7'000'000);
-  CHECK(outcome.metrics.find(boots_per_crash.name)->value == 1'000'000);
-  CHECK(run(metered("paxos", "3ms")).metrics.find(delay.name) == nullptr);
+    REQUIRE(outcome.metrics.others.of(each.name).is_observed());
+  CHECK(outcome.metrics.others.of(messages.name).value == outcome.counters.sent);
+  CHECK(outcome.metrics.others.of(delay.name).value == 3'000'000);
+  CHECK(outcome.metrics.others.of(paused_for.name).value == 7'000'000);
+  CHECK(outcome.metrics.others.of(boots_per_crash.name).value == 1'000'000);
+  CHECK(!run(metered("paxos", "3ms")).metrics.others.of(delay.name).is_observed());
 }
 
 TEST_CASE("meters: a sweep has a column for each metric, and skips runs without a value") {

@@ -80,7 +80,7 @@ int random_faults_of_front(const Scenario& scenario) {
 TEST_CASE("peers: a node calls another group and gets the answers") {
   const RunOutcome outcome = run(store_and_front(true));
   CHECK(outcome.violations.empty());
-  CHECK(outcome.ok >= 19);
+  CHECK(outcome.operations.ok >= 19);
 }
 
 TEST_CASE("peers: random faults hit the other groups only if a group connects") {

@@ -193,11 +193,12 @@ TEST_CASE("a run that serves its clients without a violation holds") {
   s.check.liveness = Liveness{.within = 5_s, .heal = Heal::scheduled};
   const RunOutcome outcome = run(s);
   CHECK(outcome.verdict == Verdict::held);
-  CHECK(outcome.as_expected);
+  CHECK(outcome.expectation.as_expected);
   CHECK(outcome.ended == Time{} + 10_s);
-  CHECK(outcome.ok > 150);
-  CHECK(outcome.invoked == outcome.ok + outcome.fail + outcome.info + outcome.open);
-  CHECK(outcome.latencies.count() == outcome.ok);
+  CHECK(outcome.operations.ok > 150);
+  CHECK(outcome.operations.invoked == outcome.operations.ok + outcome.operations.fail +
+                                          outcome.operations.info + outcome.operations.open);
+  CHECK(outcome.metrics.requests.answered.count() == outcome.operations.ok);
 }
 
 TEST_CASE("a run ends at the first violation") {
@@ -210,11 +211,11 @@ TEST_CASE("a run ends at the first violation") {
   CHECK(outcome.violations.front().at == Time{} + 1_s);
   CHECK(outcome.ended == Time{} + 1_s);
   CHECK(outcome.counters.events == outcome.violations.front().event.value);
-  CHECK(outcome.as_expected);
+  CHECK(outcome.expectation.as_expected);
   s.expect->property = "validity";
-  CHECK(!run(s).as_expected);
+  CHECK(!run(s).expectation.as_expected);
   s.expect = ExpectSpec{};
-  CHECK(!run(s).as_expected);
+  CHECK(!run(s).expectation.as_expected);
 }
 
 TEST_CASE("an algorithm that breaks its own rule is a violation") {
@@ -305,7 +306,7 @@ TEST_CASE("progress is violated if nothing is answered in time once the last fau
   s.faults.push_back(fault(3500_ms, Pause{only(1)}, 500_ms));
   REQUIRE(judged(s) == "violated; liveness: no_answer");
   const RunOutcome outcome = run(s);
-  const Time asked = outcome.stall.value().since;
+  const Time asked = outcome.evidence.stall.value().since;
   CHECK((Time{} + 4_s <= asked && asked < Time{} + 5_s));
   CHECK(figures_in(outcome.violations.front().sentence) ==
         formatted("healed 4.000, asked {}, limit 2s", asked));
@@ -360,8 +361,8 @@ TEST_CASE("recording a run does not change it") {
   CHECK(run(other).fingerprint != first.fingerprint);
 
   CHECK(recorder.begun == 1);
-  CHECK(recorder.invoked == first.invoked);
-  CHECK(recorder.returned == first.ok + first.fail + first.info);
+  CHECK(recorder.invoked == first.operations.invoked);
+  CHECK(recorder.returned == first.operations.ok + first.operations.fail + first.operations.info);
   CHECK(recorder.samples.size() == 100);
   std::uint64_t sent = 0;
   std::uint64_t ok = 0;
@@ -375,7 +376,7 @@ TEST_CASE("recording a run does not change it") {
   }
   CHECK(until == Time{} + 10_s);
   CHECK(sent == first.counters.sent);
-  CHECK(ok == first.ok);
+  CHECK(ok == first.operations.ok);
 }
 
 TEST_CASE("recording changes nothing while faults wait") {
@@ -422,8 +423,8 @@ TEST_CASE("client facts that a server states do not enter the history") {
   Scenario s = scenario(Manner::posing);
   const RunOutcome outcome = run(s);
   CHECK(outcome.violations.empty());
-  CHECK(outcome.ok > 0);
-  CHECK(outcome.ok + outcome.open == outcome.invoked);
+  CHECK(outcome.operations.ok > 0);
+  CHECK(outcome.operations.ok + outcome.operations.open == outcome.operations.invoked);
 }
 
 TEST_CASE("the operations of a crashed client end unknown") {
@@ -432,9 +433,9 @@ TEST_CASE("the operations of a crashed client end unknown") {
   s.workload->timeout = 60_s;
   Counting recorder;
   const RunOutcome outcome = run(s, {.recorder = &recorder});
-  CHECK(outcome.info > 10);
-  CHECK(recorder.returned == outcome.info);
-  CHECK(outcome.invoked == outcome.info + outcome.open);
+  CHECK(outcome.operations.info > 10);
+  CHECK(recorder.returned == outcome.operations.info);
+  CHECK(outcome.operations.invoked == outcome.operations.info + outcome.operations.open);
 }
 
 TEST_CASE("the faults of a run, written back, make the same run again") {
@@ -455,7 +456,7 @@ TEST_CASE("the faults of a run, written back, make the same run again") {
     s.check.liveness = Liveness{.within = 5_s, .heal = Heal::scheduled};
     const RunOutcome first = run(s);
     CHECK(first.verdict == Verdict::held);
-    CHECK(first.elections >= 3);
+    CHECK(first.activity.elections() >= 3);
     s.faults.clear();
     for (const FaultRecord& record : first.faults) s.faults.push_back(record.fault);
     REQUIRE(s.faults.size() == 4);

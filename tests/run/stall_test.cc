@@ -46,7 +46,8 @@ Scenario blocking(const std::string& faults) {
   for (;; ++scenario.seed) {
     REQUIRE(scenario.seed < 100);
     const RunOutcome outcome = run(scenario);
-    if (outcome.stall && outcome.stall->diagnosis.kind == StallCause::Kind::blocked)
+    if (outcome.evidence.stall &&
+        outcome.evidence.stall->diagnosis.kind == StallCause::Kind::blocked)
       return scenario;
   }
 }
@@ -64,8 +65,8 @@ Scenario pinned(const std::string& faults) {
 
 StallCause diagnosis_of(const Scenario& scenario) {
   const RunOutcome outcome = run(scenario);
-  REQUIRE(outcome.stall.has_value());
-  return outcome.stall->diagnosis;
+  REQUIRE(outcome.evidence.stall.has_value());
+  return outcome.evidence.stall->diagnosis;
 }
 
 StallCause blocked_by(Obstacle obstacle) { return {StallCause::Kind::blocked, {obstacle}}; }

@@ -76,7 +76,7 @@ TEST_CASE("a recorded file becomes part of the scenario, which then runs without
   }
   const Scenario again = scenario_of(resolved);
   CHECK(resolved_json(again) == resolved);
-  CHECK(run(again).ok == 2);
+  CHECK(run(again).operations.ok == 2);
 }
 
 TEST_CASE("every bad line of a recording is named with its file and line") {

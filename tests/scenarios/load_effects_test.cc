@@ -24,12 +24,12 @@ RunOutcome run_with(const std::string& file, Settings settings) {
 Duration p99(const std::string& file, const Settings& settings) {
   const RunOutcome outcome = run_with(file, settings);
   CHECK(outcome.violations.empty());
-  REQUIRE(outcome.latencies.count() > 0);
-  return outcome.latencies.quantile({99, 100});
+  REQUIRE(outcome.metrics.requests.answered.count() > 0);
+  return outcome.metrics.requests.answered.quantile({99, 100});
 }
 // The share of invoked operations that succeeded, in thousandths.
 std::uint64_t answered_milli(const RunOutcome& outcome) {
-  return outcome.ok * 1'000 / outcome.invoked;
+  return outcome.operations.ok * 1'000 / outcome.operations.invoked;
 }
 
 // How often each node was chosen, and how often a key moved to another node.
@@ -146,7 +146,8 @@ TEST_CASE("a hundred servers make 1 % slow answers 63 %, and hedging makes them 
     // Find from the quantiles the percentage of requests over 100 ms.
     std::uint64_t fast = 0;
     for (std::uint64_t percent = 1; percent <= 100; ++percent) {
-      if (outcome.latencies.quantile({percent, 100}) < Duration{100'000'000}) fast = percent;
+      if (outcome.metrics.requests.answered.quantile({percent, 100}) < Duration{100'000'000})
+        fast = percent;
     }
     return 100 - fast;
   };
@@ -156,8 +157,8 @@ TEST_CASE("a hundred servers make 1 % slow answers 63 %, and hedging makes them 
   CHECK((59 <= slow && slow <= 68));
   CHECK(slow_percent(hedged) <= 2);
   // Hedging costs one percent more requests.
-  CHECK(hedged.routed > hedged.invoked * 100);
-  CHECK(hedged.routed < hedged.invoked * 100 * 102 / 100);
+  CHECK(hedged.activity.routed > hedged.operations.invoked * 100);
+  CHECK(hedged.activity.routed < hedged.operations.invoked * 100 * 102 / 100);
   const std::uint64_t one =
       slow_percent(run_with(curves + "tail_at_scale.json", {"workload.fan_out=1"}));
   CHECK(one <= 2);
@@ -209,8 +210,8 @@ TEST_CASE("slow start protects a cold server from overload") {
   const RunOutcome spared = run_with(curves + "slow_start.json", {});
   const RunOutcome overloaded =
       run_with(curves + "slow_start.json", {"nodes.balancer.config.slow_start=null"});
-  CHECK(spared.fail < 40);  // the requests in flight at the crash
-  CHECK(overloaded.fail > 20 * spared.fail);
+  CHECK(spared.operations.fail < 40);  // the requests in flight at the crash
+  CHECK(overloaded.operations.fail > 20 * spared.operations.fail);
 }
 
 TEST_CASE("a black hole attracts the least loaded, and is ejected as an outlier") {
@@ -218,11 +219,11 @@ TEST_CASE("a black hole attracts the least loaded, and is ejected as an outlier"
   const RunOutcome attracted = run_with(file, {});
   const RunOutcome even = run_with(file, {"nodes.balancer.config.policy=round_robin"});
   const RunOutcome ejected = run_with(file, {"nodes.balancer.config.outlier={}"});
-  CHECK(attracted.fail * 5 > attracted.invoked);  // more than a fifth
-  CHECK(even.fail * 9 < even.invoked);            // a tenth
-  CHECK(even.fail * 11 > even.invoked);
-  CHECK(ejected.fail < 10);
-  CHECK(run_with("scenarios/balancing/black_hole.json", {}).fail == 5);
+  CHECK(attracted.operations.fail * 5 > attracted.operations.invoked);  // more than a fifth
+  CHECK(even.operations.fail * 9 < even.operations.invoked);            // a tenth
+  CHECK(even.operations.fail * 11 > even.operations.invoked);
+  CHECK(ejected.operations.fail < 10);
+  CHECK(run_with("scenarios/balancing/black_hole.json", {}).operations.fail == 5);
 }
 
 TEST_CASE("a retry storm stays down; a budget, a breaker, or a single attempt ends it") {
@@ -256,7 +257,8 @@ TEST_CASE("the map of the retry storm: stable below the threshold, above it down
 TEST_CASE("a leader change causes a spike, and a storm if retries have no budget") {
   const RunOutcome spike = run_with(curves + "store_behind_balancers.json", {});
   CHECK(spike.verdict == Verdict::held);
-  CHECK(spike.latencies.max() > spike.latencies.quantile({1, 2}) * 20);
+  CHECK(spike.metrics.requests.answered.max() >
+        spike.metrics.requests.answered.quantile({1, 2}) * 20);
   const std::string storm = curves + "leader_change_storm.json";
   for (const char* seed : {"seed=1", "seed=2", "seed=3"}) {
     CAPTURE(seed);

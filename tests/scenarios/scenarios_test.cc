@@ -88,9 +88,9 @@ TEST_CASE("every shipped scenario says what it shows, and gets its verdict and i
     CHECK(scenario.expect.has_value());
     const RunOutcome outcome = run(scenario);
     INFO(tell(outcome));
-    CHECK(outcome.as_expected);
+    CHECK(outcome.expectation.as_expected);
     CHECK_MESSAGE(to_hex(outcome.fingerprint) == fingerprints[file], "see scripts/update");
-    for (const Note& missed : outcome.missed) FAIL_CHECK(missed.message);
+    for (const Note& missed : outcome.expectation.missed) FAIL_CHECK(missed.message);
   }
 }
 

@@ -20,7 +20,6 @@
 #include "sim/output/files/results.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/page/page.h"
-#include "sim/run/metrics/metrics.h"
 #include "sim/scenario/notes.h"
 #include "sim/trials/grid.h"
 #include "sim/trials/wall_clock.h"
@@ -51,7 +50,7 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
     if (totals[v]->with_idle_faults > 0)
       own.push_back(
           {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
-    if (totals[v]->has_incomplete_final_reads) own.push_back(incomplete_final_reads_note());
+    if (totals[v]->incomplete_final_reads) own.push_back(*totals[v]->incomplete_final_reads);
     if (ends_in_warmup(variants[v])) {
       const ChosenJobModel& jobs = variants[v].workload->jobs;
       own.push_back(
@@ -121,7 +120,9 @@ void note_reordering(const std::vector<Scenario>& variants, const GridAxis& axis
 std::string agreement(const GridAxis& axis, const PairedComparison& compared) {
   std::vector<std::string> sentences;
   for (std::size_t model = 0; model < axis.values.size(); model += 2) {
-    std::vector<std::string> names{"failed", "p50", "p99"};
+    std::vector<std::string> names;
+    for (const RequestMetric& each : {failed_metric, p50_metric, p99_metric})
+      names.emplace_back(each.info.name);
     std::erase_if(names, [&](const std::string& name) {
       const std::vector<MetricEstimate>& values = compared.of(name).values;
       const WideSigned real = values[model + 1].value, off = values[model].value - real;
@@ -188,7 +189,7 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
 // Adds the bounds of --require to those that the scenarios expect.
 ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup) {
   ChoiceQuestion question{.metrics = setup.asked, .confidence = setup.confidence};
-  if (question.metrics.empty()) question.metrics = parse_metrics("p99", setup.known);
+  if (question.metrics.empty()) question.metrics = {p99_metric.metric()};
   const std::vector<Requirement> required =
       parse_requirements("--require", arguments.all("--require"), setup.known);
   for (Scenario& scenario : setup.grid.scenarios) {
@@ -199,7 +200,7 @@ ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup)
     for (const Requirement& each : bounds) add_metrics(question.metrics, {&each.metric, 1});
   }
   question.named_count = question.metrics.size();
-  add_metrics(question.metrics, parse_metrics("failed", setup.known));
+  add_metrics(question.metrics, std::array{failed_metric.metric()});
   if (!arguments.has("--may-miss")) return question;
   const std::optional<Ratio> share = parse_ratio(arguments.text("--may-miss")).value;
   if (!share || share->numerator >= share->denominator)
@@ -237,6 +238,18 @@ ExitCode choose_setting(const ComparisonSetup& setup, const ChoiceQuestion& ques
   return code;
 }
 
+// A scenario with a bound on a metric has already brought its caveat as a warning.
+void note_caveats(const ComparisonSetup& setup, Result& result) {
+  for (const Metric& metric : setup.asked) {
+    for (const Scenario& variant : setup.grid.scenarios) {
+      const std::optional<Note> caveat = caveat_on(metric, variant);
+      if (!caveat) continue;
+      if (std::ranges::count(result.warnings, *caveat) == 0) result.notes.push_back(*caveat);
+      break;
+    }
+  }
+}
+
 std::string default_directory(const VariantGrid& grid, const std::string& file) {
   std::string name = "compare";
   for (const GridAxis& axis : grid.axes) name += "-" + axis.path.substr(axis.path.rfind('.') + 1);
@@ -270,12 +283,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   const bool has_real = !arguments.has("--vary") && variants.size() > files.size();
   ExitCode code = question ? choose_setting(setup, *question, seeds, pool, result)
                            : compare_values(setup, seeds, has_real, pool, result);
-  if (find_metric("lost_writes", setup.asked) &&
-      std::ranges::any_of(variants, may_miss_lost_writes)) {
-    // A scenario with a bound on the metric has already brought this note as a warning.
-    const Note note = inexact_lost_writes_note();
-    if (std::ranges::count(result.warnings, note) == 0) result.notes.push_back(note);
-  }
+  note_caveats(setup, result);
   if (directory) {
     const std::string picture = is_grid ? "heat" : question ? "metrics" : "compare";
     directory->write("summary.json", result_json(result));

@@ -231,7 +231,7 @@ void choose_metrics(const Arguments& arguments, Curves& curves) {
   }
   if (!std::ranges::all_of(curves.variants,
                            [](const Scenario& each) { return each.faults.empty(); }))
-    add_metrics(curves.shown, parse_metrics("failed", plan.metrics));
+    add_metrics(curves.shown, std::array{failed_metric.metric()});
   add_metrics(plan.metrics, curves.shown);
 }
 

@@ -267,7 +267,7 @@ class Fit {
         double sum = 0;
         double count = 0;
         for (const LoadRun& run : own) {
-          const std::optional<std::uint64_t> value = run.metrics.value(each.metric);
+          const std::optional<std::uint64_t> value = run.metrics.value(each.metric).number();
           sum += static_cast<double>(value.value_or(0));
           count += value.has_value();
         }

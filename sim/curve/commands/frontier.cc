@@ -133,7 +133,8 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
         {"probability_low", number_cell(decimal(interval.low, Bound::lower))},
         {"probability_high", number_cell(decimal(interval.high, Bound::upper))},
         {"failed_share",
-         metrics.empty() || index_of(metrics, "failed") < metrics.size() ? "" : "failed",
+         metrics.empty() || std::ranges::any_of(metrics, &Metric::is_share_of_failures) ? ""
+                                                                                        : "failed",
          share_cell(requests.failed.count(), requests.count())},
         {"open_share", metrics.empty() ? "" : "open", share_cell(each.open, each.invoked)}};
     for (std::size_t k = 0; k < metrics.size(); ++k) {

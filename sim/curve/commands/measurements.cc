@@ -5,7 +5,6 @@
 #include "sim/base/csv.h"
 #include "sim/base/similar_names.h"
 #include "sim/command/load.h"
-#include "sim/run/metrics/metrics.h"
 
 namespace ballast {
 namespace {

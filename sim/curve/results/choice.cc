@@ -67,7 +67,7 @@ class ChoiceReport {
 
   bool fails_more() const {
     return std::ranges::any_of(choice_.trade_offs, [&](const TradeOff& each) {
-      return question_.metrics[each.metric].name == "failed";
+      return question_.metrics[each.metric].is_share_of_failures();
     });
   }
 
@@ -157,7 +157,7 @@ class ChoiceReport {
     const MetricEstimate& fresh = choice_.settings[*choice_.chosen].fresh->metrics[0].values[0];
     const std::string value = estimate_cell(objective.unit, {fresh.runs, fresh.value}).text;
     const std::string name =
-        objective.name == "failed" ? "share of failed requests" : objective.name;
+        objective.is_share_of_failures() ? "share of failed requests" : objective.name;
     const std::string subject = in_words(*choice_.chosen);
     if (acceptable == 1) {
       return formatted("Only {} {}; it has {} {}.", subject,
@@ -190,7 +190,7 @@ class ChoiceReport {
     for (const TradeOff& each : choice_.trade_offs) {
       const Metric& metric = question_.metrics[each.metric];
       parts.push_back(formatted(
-          "in {} (by {}) than {}", metric.name == "failed" ? "failed requests" : metric.name,
+          "in {} (by {}) than {}", metric.is_share_of_failures() ? "failed requests" : metric.name,
           metric_words(metric.unit, each.gain, 1 << fine_bits), in_words(each.setting)));
     }
     return parts.empty() ? "" : "but the choice is significantly worse " + enumerated(parts);

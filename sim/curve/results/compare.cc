@@ -37,7 +37,7 @@ class ComparisonReport {
     const MetricComparison& deciding = deciding_metric();
     const Answer by_metric = answer_by(deciding);
     // If failures make the latencies of all values a timeout, the failures still tell them apart.
-    const MetricComparison& failed = all_.of("failed");
+    const MetricComparison& failed = all_.of(failed_metric.info.name);
     const bool is_open = !by_metric.winner && (asked_.empty() || deciding.metric.is_latency()) &&
                          !deciding.is_better(deciding.best, failed.best);
     const Answer by_failures = answer_by(failed);
@@ -90,8 +90,8 @@ class ComparisonReport {
       if (name != names_[v]) table.footnotes.push_back(formatted("{} is {}", name, names_[v]));
       const VariantTotals& each = all_.variants[v];
       const std::string remarks = joined(
-          {shows(all_.of("p99")) ? p99_of_successes(each.requests) : "", failover_remark(each),
-           abandoned_text(each.abandoned),
+          {shows(all_.of(p99_metric.info.name)) ? p99_of_successes(each.requests) : "",
+           failover_remark(each), abandoned_text(each.abandoned),
            each.runs_missing_bound() > 0
                ? counted(each.runs_missing_bound(), "run") + " did not meet the bounds of expect"
                : "",
@@ -102,7 +102,7 @@ class ComparisonReport {
       if (!remarks.empty()) table.footnotes.push_back(formatted("{}: {}", name, remarks));
     }
     table.add_caveats_of_cells();
-    if (std::ranges::any_of(all_.of("failed").values, &MetricEstimate::value))
+    if (std::ranges::any_of(all_.of(failed_metric.info.name).values, &MetricEstimate::value))
       table.footnotes.emplace_back(failures_count);
     table.footnotes.emplace_back(all_.same_jobs
                                      ? "every value got the same requests at the same times"
@@ -143,14 +143,17 @@ class ComparisonReport {
     const std::string& name = each.metric.name;
     if (index_of(asked_, name) < asked_.size()) return true;
     if (each.values[each.best].runs == 0) return false;
-    return name == "failed" || (asked_.empty() && !is_shown_on_request(name) && name != "p999" &&
-                                name != "max" && (name == "p99" || !each.is_tie()));
+    if (each.metric.is_share_of_failures()) return true;
+    const bool decides_by_default = &each == &all_.of(p99_metric.info.name);
+    return asked_.empty() && each.metric.shown != MetricShown::on_request &&
+           (decides_by_default || !each.is_tie());
   }
 
  private:
   // Without requests, the first metric decides in which the values differ.
   const MetricComparison& deciding_metric() const {
-    const MetricComparison& first = all_.of(asked_.empty() ? "p99" : asked_.front().name);
+    const MetricComparison& first =
+        all_.of(asked_.empty() ? p99_metric.info.name : asked_.front().name);
     if (!asked_.empty() || first.values[first.best].runs > 0) return first;
     const auto differs = std::ranges::find_if_not(all_.metrics, &MetricComparison::is_tie);
     return differs == all_.metrics.end() ? first : *differs;
@@ -182,7 +185,7 @@ class ComparisonReport {
   std::string trade_offs(const MetricComparison& deciding) const {
     std::vector<std::string> parts;
     for (const Metric& metric : asked_) {
-      if (metric.name == deciding.metric.name || metric.name == "failed") continue;
+      if (metric.name == deciding.metric.name || metric.is_share_of_failures()) continue;
       const MetricComparison& other = all_.of(metric.name);
       if (!other.is_better(other.best, deciding.best)) continue;
       const auto value = [&](std::size_t v) {
@@ -225,7 +228,7 @@ class ComparisonReport {
                  : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));
     };
     const bool wins = level.empty() && safer.empty() && unknown.empty();
-    const bool is_failures = metric.name == "failed";
+    const bool is_failures = metric.is_share_of_failures();
     const std::string lead =
         formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
                   wins ? "wins with" : "has", metric.higher_is_better ? "highest" : "lowest",
@@ -280,7 +283,8 @@ Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
   const auto [headline, winner] = report.answer();
   std::vector<std::string> shown;
   for (const MetricComparison& each : compared.metrics) {
-    if (report.shows(each) && each.metric.name != "failed") shown.push_back(each.metric.name);
+    if (report.shows(each) && !each.metric.is_share_of_failures())
+      shown.push_back(each.metric.name);
   }
   return {.tables = {report.values(), report.pairs(), report.for_people()},
           .headline = headline + report.caveat(),

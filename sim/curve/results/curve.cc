@@ -120,7 +120,7 @@ std::optional<std::uint64_t> value_at(const Curves& curves, std::size_t line,
 std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
   std::vector<std::uint64_t> p99s;
   for (std::size_t i = 0; i < curves.lines.size(); ++i)
-    p99s.push_back(value_at(curves, i, "p99", milli).value_or(MetricValue::most));
+    p99s.push_back(value_at(curves, i, p99_metric.info.name, milli).value_or(MetricValue::most));
   std::vector<std::size_t> fastest;
   for (std::size_t i = 0; i < p99s.size(); ++i) {
     if (p99s[i] * 100 <= std::ranges::min(p99s) * (100 + level_percent)) fastest.push_back(i);
@@ -280,7 +280,8 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
         {"refused", point.refused}};
     for (std::size_t k = 0; k < metrics.size(); ++k) {
       const Metric& metric = metrics[k];
-      const bool is_shown = metric.name == "failed" || metric.name == "throughput" ||
+      const bool is_shown = metric.is_share_of_failures() ||
+                            metric.statistic == RequestStatistic::throughput ||
                             index_of(curves.shown, metric.name) < curves.shown.size();
       const bool is_steady = !point.is_overloaded || !metric.is_latency();
       row.push_back({metric.key(), is_shown ? metric.name : "",

@@ -16,7 +16,7 @@ std::string entry_of_file(const std::string& path) {
 
 ProgramFiles program_files_of(const RunOutcome& outcome) {
   ProgramFiles files;
-  for (const std::string& path : outcome.program_files) files.insert(entry_of_file(path));
+  for (const std::string& path : outcome.programs.files) files.insert(entry_of_file(path));
   return files;
 }
 
@@ -37,7 +37,7 @@ std::vector<std::string> changed_program_files(const ProgramFiles& recorded,
   const std::vector<std::string> gone = unread_program_files(recorded, replay);
   std::vector<std::string> changed;
   ProgramFiles known = recorded;  // This also keeps out a second path of the same file.
-  for (const std::string& path : replay.program_files) {
+  for (const std::string& path : replay.programs.files) {
     if (std::ranges::count(gone, name_of_file(path)) > 0 &&
         known.insert(entry_of_file(path)).second)
       changed.push_back(path);

@@ -13,7 +13,6 @@
 #include "sim/output/text/names.h"
 #include "sim/output/tiers.h"
 #include "sim/run/findings/partial_outages.h"
-#include "sim/run/metrics/metrics.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -60,22 +59,25 @@ void write_counts(JsonWriter& w, const RunOutcome& outcome) {
       .member("flushes", counters.flushes);
   w.member("records", counters.records).member("records_lost", counters.records_lost);
   w.member("facts", counters.facts).member("crashes", counters.crashes);
-  w.member("restarts", counters.restarts).member("elections", outcome.elections);
-  w.member("decisions", outcome.decisions).member("routed", outcome.routed);
+  w.member("restarts", counters.restarts).member("elections", outcome.activity.elections());
+  w.member("decisions", outcome.activity.decisions).member("routed", outcome.activity.routed);
   w.end_object();
   w.key("fault_counts");
   write_json(w, counters.node_faults);
 }
 
 void write_operations(JsonWriter& w, const RunOutcome& outcome) {
-  const LatencySummary latency = latency_summary(outcome.latencies, outcome.failures);
+  const LatencySummary latency =
+      latency_summary(outcome.metrics.requests.answered, outcome.metrics.requests.failed);
   w.key("operations").begin_object().key("failed_share");
   const std::string failed = share_decimal(latency.failed, latency.requests);
   failed.empty() ? w.null() : w.raw(failed);
-  w.member("invoked", outcome.invoked).member("ok", outcome.ok).member("fail", outcome.fail);
-  w.member("info", outcome.info).member("open", outcome.open);
+  w.member("invoked", outcome.operations.invoked)
+      .member("ok", outcome.operations.ok)
+      .member("fail", outcome.operations.fail);
+  w.member("info", outcome.operations.info).member("open", outcome.operations.open);
   w.key("ok_per_second");
-  w.raw(fixed_point(static_cast<std::int64_t>(outcome.throughput.milli()), 3));
+  w.raw(fixed_point(static_cast<std::int64_t>(outcome.metrics.requests.throughput.milli()), 3));
   w.end_object();
   w.key("latency_ns").begin_object();
   w.member("count", latency.requests).member("failed", latency.failed);
@@ -85,10 +87,9 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
 }
 
 void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
-  const RunMetrics values = metrics_of(outcome);
   w.key("metrics").begin_object();
   for (const Metric& metric : metrics_for(scenario)) {
-    if (const auto value = values.value(metric))
+    if (const auto value = outcome.metrics.value(metric).number())
       w.key(metric.key()).raw(metric_decimal(metric.unit, *value));
   }
   w.end_object();
@@ -96,9 +97,10 @@ void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
 
 std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {
   if (!scenario.expect) return {};
-  if (outcome.as_expected && outcome.missed.empty()) return ", as expected";
-  if (outcome.as_expected)
-    return formatted(", NOT AS EXPECTED: {} missed", counted(outcome.missed.size(), "bound"));
+  if (outcome.expectation.as_expected && outcome.expectation.missed.empty()) return ", as expected";
+  if (outcome.expectation.as_expected)
+    return formatted(", NOT AS EXPECTED: {} missed",
+                     counted(outcome.expectation.missed.size(), "bound"));
   const std::optional<std::string>& property = scenario.expect->property;
   return formatted(", NOT AS EXPECTED: the scenario expects it to be {}{}",
                    scenario.expect->verdict,
@@ -106,13 +108,13 @@ std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {
 }
 
 void write_leader_change(JsonWriter& w, const RunOutcome& outcome) {
-  if (!outcome.leader_change) {
+  if (!outcome.activity.leaders.longest_change()) {
     w.null();
     return;
   }
-  w.begin_object().member("elected_ns", outcome.leader_change->elected.ns);
-  w.member("followed_ns", outcome.leader_change->followed.ns);
-  w.member("term", outcome.leader_change->term.value).end_object();
+  w.begin_object().member("elected_ns", outcome.activity.leaders.longest_change()->elected.ns);
+  w.member("followed_ns", outcome.activity.leaders.longest_change()->followed.ns);
+  w.member("term", outcome.activity.leaders.longest_change()->term.value).end_object();
 }
 
 void write_faults(JsonWriter& w, const RunOutcome& outcome) {
@@ -130,7 +132,7 @@ void write_faults(JsonWriter& w, const RunOutcome& outcome) {
 
 void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
   w.key("outages").begin_array();
-  for (const OutageReport& each : outcome.outages) {
+  for (const OutageReport& each : outcome.outages.reports) {
     w.begin_object().member("of", to_text(each.requests, scenario));
     w.member("from", each.outage.from.ns).member("to", each.outage.to.ns);
     w.member("downtime_ns", each.outage.downtime().ns).member("failed", each.outage.failures);
@@ -149,12 +151,12 @@ void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
 }  // namespace
 
 bool leads_with_missed_bound(const RunOutcome& outcome) {
-  return !outcome.missed.empty() && outcome.violations.empty();
+  return !outcome.expectation.missed.empty() && outcome.violations.empty();
 }
 
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
   if (leads_with_missed_bound(outcome))
-    return formatted("{}  {}", missed_word, outcome.missed.front().message);
+    return formatted("{}  {}", missed_word, outcome.expectation.missed.front().message);
   const std::string word = upper(name_of(outcome.verdict));
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();
@@ -162,12 +164,13 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
                      first.witnesses.empty() ? "" : ", event " + with_commas(first.event.value),
                      expectation(scenario, outcome));
   }
-  const bool are_all_idle = outcome.idle_faults > 0 && outcome.idle_faults == outcome.faults.size();
-  const std::string reservation = outcome.verdict == Verdict::inconclusive
-                                      ? outcome.reasons.front().message
-                                  : outcome.impact ? "safe, but " + outcome.impact->message
-                                  : are_all_idle   ? "safe, but no fault met a request"
-                                                   : "";
+  const bool are_all_idle =
+      outcome.outages.idle_faults > 0 && outcome.outages.idle_faults == outcome.faults.size();
+  const std::string reservation =
+      outcome.verdict == Verdict::inconclusive ? outcome.reasons.front().message
+      : outcome.outages.impact                 ? "safe, but " + outcome.outages.impact->message
+      : are_all_idle                           ? "safe, but no fault met a request"
+                                               : "";
   return joined({word + expectation(scenario, outcome), reservation}, ": ");
 }
 
@@ -216,12 +219,12 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
   w.member("headline", run_headline(scenario, outcome));
-  if (outcome.impact) write_json(w.key("impact"), outcome.impact);
-  if (outcome.ends_in_outage) write_json(w.key("final_outage"), outcome.impact);
+  if (outcome.outages.impact) write_json(w.key("impact"), outcome.outages.impact);
+  if (outcome.service.ends_in_outage) write_json(w.key("final_outage"), outcome.outages.impact);
   w.key("expected");
   scenario.expect ? w.value(name_of(scenario.expect->verdict)) : w.null();
-  w.member("as_expected", outcome.as_expected && outcome.missed.empty());
-  if (!outcome.missed.empty()) write_json(w.key("missed"), outcome.missed);
+  w.member("as_expected", outcome.expectation.as_expected && outcome.expectation.missed.empty());
+  if (!outcome.expectation.missed.empty()) write_json(w.key("missed"), outcome.expectation.missed);
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
   write_program_identity(w, scenario, outcome);
   w.key("reasons");
@@ -229,14 +232,16 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.key("notes");
   write_json(w, outcome.notes);
   write_json(w.key("findings"), outcome.findings);
-  if (!outcome.tiers.empty())
-    w.key("tiers").raw(list_cell(tier_table(outcome.tiers, outcome.throughput).rows).json);
+  if (!outcome.service.tiers.empty())
+    w.key("tiers").raw(
+        list_cell(tier_table(outcome.service.tiers, outcome.metrics.requests.throughput).rows)
+            .json);
   w.key("recovery_ns");
-  outcome.recovery_time ? w.value(outcome.recovery_time->ns) : w.null();
+  outcome.healing.recovery_time ? w.value(outcome.healing.recovery_time->ns) : w.null();
   w.key("leader_change");
   write_leader_change(w, outcome);
   w.key("leader_since");
-  outcome.leader_since ? w.value(outcome.leader_since->ns) : w.null();
+  outcome.activity.leader_since() ? w.value(outcome.activity.leader_since()->ns) : w.null();
   write_violations(w, names, outcome);
   w.member("time", outcome.ended.ns).member("events", outcome.counters.events);
   write_counts(w, outcome);
@@ -246,10 +251,11 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
     write_json(w, *outcome.statistics);
   }
   write_metrics(w, scenario, outcome);
-  w.member("measured_until", outcome.measured_until.ns);
+  w.member("measured_until", outcome.service.measured_until.ns);
   w.key("open_requests").begin_object();
-  w.member("good", static_cast<std::uint64_t>(outcome.open_requests.good));
-  w.member("all", static_cast<std::uint64_t>(outcome.open_requests.all)).end_object();
+  w.member("good", static_cast<std::uint64_t>(outcome.service.open_requests.availability.good));
+  w.member("all", static_cast<std::uint64_t>(outcome.service.open_requests.availability.all))
+      .end_object();
   write_outages(w, scenario, outcome);
   write_faults(w, outcome);
   w.key("coverage").begin_object();

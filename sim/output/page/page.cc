@@ -91,8 +91,8 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   for (NodeId node{1}; node.value <= scenario.server_count(); ++node.value)
     w.value(names.label(node));
   w.end_array().member("metrics", recording.metrics_csv());
-  if (!outcome.tiers.empty())
-    w.key("tiers").raw(list_cell(tier_intervals(outcome.tiers).rows).json);
+  if (!outcome.service.tiers.empty())
+    w.key("tiers").raw(list_cell(tier_intervals(outcome.service.tiers).rows).json);
   w.member("meant_to_fail", is_meant_to_fail(scenario));
   w.key("faults").begin_array();
   for (const FaultRecord& each : outcome.faults) {
@@ -103,7 +103,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
     w.member("lasts", each.fault.lasts.value_or(Duration{}).ns).end_object();
   }
   w.end_array().key("leaders").begin_array();
-  for (const Tenure& each : outcome.leaders.tenures()) {
+  for (const Tenure& each : outcome.activity.leaders.tenures()) {
     w.begin_object().member("node", each.node.value).member("from", each.from.ns);
     w.member("to", std::min(each.to, outcome.ended).ns).end_object();
   }

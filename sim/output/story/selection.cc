@@ -66,7 +66,7 @@ class StorySelector {
       selection_.statements.push_back(
           {witness, Statement::Happened{follow_causes(*witness)}, /*is_witness=*/true});
     }
-    if (outcome_.stall) {
+    if (outcome_.evidence.stall) {
       add_stall();
     } else {
       select_duplicate_arrivals();
@@ -139,7 +139,7 @@ class StorySelector {
 
   // A stall has no conflicting facts, and involves every server.
   void add_stall() {
-    selection_.stall = select_stall(*outcome_.stall, violation_.at, log_, names_);
+    selection_.stall = select_stall(*outcome_.evidence.stall, violation_.at, log_, names_);
     selection_.statements.clear();
     if (violation_.at == outcome_.ended) selection_.event = violation_.event;
     for (const StallSelection::Row& row : selection_.stall->rows) {
@@ -233,7 +233,7 @@ class StorySelector {
 
   // Returns the time of the earliest sentence that the story has so far.
   Time earliest_sentence_time() const {
-    Time first = outcome_.stall ? outcome_.stall->since : violation_.at;
+    Time first = outcome_.evidence.stall ? outcome_.evidence.stall->since : violation_.at;
     const auto include = [&](const TraceRecord* record) {
       if (record != nullptr) first = std::min(first, record->at);
     };
@@ -249,7 +249,7 @@ class StorySelector {
   // A server may react to a cause only after its timeout, so the excerpt starts that much earlier.
   Time start_of_log_excerpt() const {
     const Time start = earliest_sentence_time() - inactivity_timeout_of(scenario_);
-    if (!outcome_.stall) return start;
+    if (!outcome_.evidence.stall) return start;
     // A stall often begins with a restart, so the excerpt includes the last start of a server.
     for (auto each = log_.all().rbegin(); each != log_.all().rend(); ++each) {
       if (each->what == OccurrenceKind::booted && !names_.is_client(each->node))
@@ -304,15 +304,15 @@ class StorySelector {
   }
 
   // Whether the violation is a history that is not linearizable.
-  bool is_history_violation() const { return !outcome_.explanation.empty(); }
+  bool is_history_violation() const { return !outcome_.evidence.explanation.empty(); }
 
   // If the violation needs a request that arrived twice, both arrivals are witnesses.
   void select_duplicate_arrivals() {
-    for (const EventId event : outcome_.duplicate_arrivals) {
+    for (const EventId event : outcome_.evidence.duplicate_arrivals) {
       const TraceRecord* arrival = log_.start_of(event);
       if (arrival == nullptr) continue;
       add_candidate_row(arrival, Relevance::witness);
-      const bool is_first = event == outcome_.duplicate_arrivals.front();
+      const bool is_first = event == outcome_.evidence.duplicate_arrivals.front();
       selection_.statements.push_back(
           {arrival, Statement::DeliveredTwice{.is_first = is_first}, /*is_witness=*/true});
     }
@@ -348,8 +348,8 @@ class StorySelector {
   // Adds what became of the update that the wrong answer has missed. The statement of that answer
   // is the last so far, and stays behind those of the trail that share its event.
   void add_trail(const TraceRecord& answer) {
-    if (outcome_.anomalous_update && outcome_.duplicate_arrivals.empty())
-      trail_ = follow_update(scenario_, log_, *outcome_.anomalous_update, answer);
+    if (outcome_.evidence.anomalous_update && outcome_.evidence.duplicate_arrivals.empty())
+      trail_ = follow_update(scenario_, log_, *outcome_.evidence.anomalous_update, answer);
     selection_.followed_update = trail_.update;
     std::vector<Statement>& statements = selection_.statements;
     // The trail has a fuller statement about the acknowledgement.
@@ -404,7 +404,7 @@ class StorySelector {
 
   // Finds who led when the answer was sent, and what that leader knew.
   void select_leader(const TraceRecord& answer) {
-    const Tenure* tenure = outcome_.leaders.latest_election(answer.node, answer.event);
+    const Tenure* tenure = outcome_.activity.leaders.latest_election(answer.node, answer.event);
     if (tenure == nullptr) return;
     const TraceRecord* elected = nullptr;
     for (const TraceRecord* each : log_.of(tenure->election)) {
@@ -562,7 +562,8 @@ class StorySelector {
     if (appended != nullptr && appended->index.value == selection_.disputed_entry) return 3;
     if (row.fact->is<Truncated>()) return 2;
     const Relevance relevance = candidate_rows_.at(row.number);
-    return row.fact->is<Elected>() || (outcome_.stall && relevance >= Relevance::last_progress);
+    return row.fact->is<Elected>() ||
+           (outcome_.evidence.stall && relevance >= Relevance::last_progress);
   }
 
   // The witnesses alone say what clashes, but not how the nodes got there.

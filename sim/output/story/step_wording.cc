@@ -45,7 +45,7 @@ class StatementWriter {
   StepWords operator()(const Statement::DeliveredTwice& delivered) const {
     return {names_.brief(
         {"{} received {} from {}{}.", record_->node, *record_->request, record_->peer,
-         delivered.is_first ? "" : ", its second delivery. " + outcome_.why_repeated})};
+         delivered.is_first ? "" : ", its second delivery. " + outcome_.evidence.why_repeated})};
   }
 
   StepWords operator()(const Statement::Answered& answered) const {
@@ -85,7 +85,7 @@ class StatementWriter {
     const Scenario& scenario = words_.scenario();
     if (injected.crashed_node)
       return {spoiled_pause_sentence(*injected.fault, injected.crashed_node, names_)};
-    std::optional<Time> liveness_start = outcome_.healed_at;
+    std::optional<Time> liveness_start = outcome_.healing.at;
     if (scenario.check.heals(Heal::all) && outcome_.ended > Time{} + scenario.length())
       liveness_start = Time{} + scenario.length();
     return {fault_sentence(*injected.fault, scenario, liveness_start)};

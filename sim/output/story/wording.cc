@@ -73,7 +73,7 @@ class StoryWriter {
     story.summary = property.summary;
     story.source = property.source;
     story.sentence = names_.brief(violation.sentence);
-    story.explanation = outcome_.explanation;
+    story.explanation = outcome_.evidence.explanation;
     story.at = violation.at;
     story.event = selection_.event;
     story.disputed_entry = selection_.disputed_entry;
@@ -82,7 +82,7 @@ class StoryWriter {
       story.earlier_violations.push_back(line_of(*earlier));
     }
     if (selection_.stall) {
-      story.diagnosis = describe_stall(*outcome_.stall, *selection_.stall,
+      story.diagnosis = describe_stall(*outcome_.evidence.stall, *selection_.stall,
                                        describe_active_faults(log_.faults(), violation.at), names_);
     }
     story.steps = steps_in_words(selection_, words_, outcome_);

@@ -14,23 +14,37 @@ std::vector<MeterInfo>& all_meters() {
 
 }  // namespace
 
+MetricValue MetricValue::exact(Duration length) {
+  SIM_ASSERT(length.ns >= 0, "a metric is not negative");
+  return exact(static_cast<std::uint64_t>(length.ns));
+}
+
+MetricValue MetricValue::quotient(MetricUnit unit, Wide total, Wide divisor) {
+  if (divisor == 0) return {};
+  const Wide rounded = (total * scale_of(unit) + divisor / 2) / divisor;
+  return exact(static_cast<std::uint64_t>(std::min<Wide>(rounded, most)));
+}
+
 void MetricValues::set(const MetricInfo& metric, Wide total, Wide divisor) {
-  if (divisor == 0) return;
-  SIM_ASSERT(find(metric.name) == nullptr, "a metric is set once in a run");
-  const Wide value = (total * scale_of(metric.unit) + divisor / 2) / divisor;
-  all_.push_back({metric, static_cast<std::uint64_t>(std::min<Wide>(value, MetricValue::most))});
+  set(metric.name, MetricValue::quotient(metric.unit, total, divisor));
 }
 
 void MetricValues::set(const MetricInfo& metric, Duration total, Wide divisor) {
-  SIM_ASSERT(total.ns >= 0, "a metric is not negative");
-  set(metric, static_cast<Wide>(total.ns), divisor);
+  set(metric, MetricValue::exact(total).value, divisor);
 }
 
-const MetricValue* MetricValues::find(std::string_view name) const {
-  for (const MetricValue& metric : all_) {
-    if (metric.info.name == name) return &metric;
-  }
-  return nullptr;
+void MetricValues::set(std::string_view name, MetricValue value) {
+  SIM_ASSERT(!has(name), "a metric is set once in a run");
+  all_.push_back({std::string(name), std::move(value)});
+}
+
+bool MetricValues::has(std::string_view name) const {
+  return std::ranges::find(all_, name, &Entry::name) != all_.end();
+}
+
+MetricValue MetricValues::of(std::string_view name) const {
+  const auto found = std::ranges::find(all_, name, &Entry::name);
+  return found == all_.end() ? MetricValue{} : found->value;
 }
 
 Note& Findings::add(NoteCode code, const Sentence& sentence) {

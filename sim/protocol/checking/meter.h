@@ -22,9 +22,11 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/base/note.h"
@@ -43,6 +45,13 @@ constexpr std::uint64_t scale_of(MetricUnit unit) {
   return unit == MetricUnit::number || unit == MetricUnit::share ? 1'000'000 : 1;
 }
 
+// Says when people see a metric that they have not asked for. The result files have it in any case.
+//   if_eventful    unless it has its calm value
+//   after_trouble  likewise, but a single run shows it only if it had a fault or a failure
+//   over_runs      likewise, but a single run never shows it
+//   on_request     never
+BALLAST_ENUM(MetricShown, if_eventful, after_trouble, over_runs, on_request);
+
 struct MetricInfo {
   std::string_view name;  // unique among the meters of a run
   MetricUnit unit = MetricUnit::count;
@@ -52,29 +61,64 @@ struct MetricInfo {
   // Rare runs decide the mean of a heavy-tailed metric. An interval from a sample without them
   // would not cover that mean, so it gets none.
   bool is_heavy_tailed = false;
+  MetricShown shown = MetricShown::if_eventful;
+  std::uint64_t calm_value = 0;  // The metric has this value in a run in which nothing goes wrong.
 };
 
+// What a run has observed of a metric: its exact value, a limit that the value reaches at least, or
+// nothing. An outage that is still under way at the end of the run gives such a limit.
 struct MetricValue {
+  enum class Kind : std::uint8_t { not_observed, at_least, exact };
   // The largest value. It exceeds every duration, and every bound that a scenario can give.
   static constexpr std::uint64_t most = ~std::uint64_t{0} >> 1;
 
-  MetricInfo info;
-  std::uint64_t value = 0;  // multiplied by scale_of(info.unit)
+  Kind kind = Kind::not_observed;
+  std::uint64_t value = 0;  // This is multiplied by scale_of() the metric's unit.
+  // If the value is not exact, these become the reason why a bound cannot be judged. An exact value
+  // may have words in `why` that follow its number in the message of a missed bound.
+  NoteCode code = "not_observed";
+  std::string why = {};     // This is a clause, such as "the run ends without a leader".
+  std::string advice = {};  // This says what to add to the scenario. It may be empty.
+
+  static MetricValue exact(std::uint64_t value) { return {Kind::exact, value}; }
+  static MetricValue exact(Duration length);
+  static MetricValue at_least(std::uint64_t value) { return {Kind::at_least, value}; }
+  static MetricValue at_least(Duration length) { return at_least(exact(length).value); }
+  // Returns `total / divisor`, which is not observed if the divisor is 0.
+  static MetricValue quotient(MetricUnit unit, Wide total, Wide divisor);
+  MetricValue because(NoteCode its_code, std::string its_why, std::string its_advice = {}) const {
+    return {kind, value, its_code, std::move(its_why), std::move(its_advice)};
+  }
+
+  bool is_exact() const { return kind == Kind::exact; }
+  bool is_observed() const { return kind != Kind::not_observed; }
+  // Returns the value or its limit, and nothing if it was not observed.
+  std::optional<std::uint64_t> number() const {
+    return is_observed() ? std::optional(value) : std::nullopt;
+  }
 };
 
 // The metrics of one run. Several runs are summarised by the mean of the runs that have a value.
 class MetricValues {
  public:
-  // Sets the metric to `total / divisor`. If the divisor is 0, the metric has no value in this run.
+  struct Entry {
+    std::string name;
+    MetricValue value;
+  };
+
+  // Sets the metric to `total / divisor`. If the divisor is 0, the metric is not observed.
   void set(const MetricInfo& metric, Wide total, Wide divisor = 1);
   void set(const MetricInfo& metric, Duration total, Wide divisor = 1);
+  // A metric is set at most once.
+  void set(std::string_view name, MetricValue value);
 
-  // Null if the metric has no value.
-  const MetricValue* find(std::string_view name) const;
-  const std::vector<MetricValue>& all() const { return all_; }
+  bool has(std::string_view name) const;
+  // A metric that was not set is not observed.
+  MetricValue of(std::string_view name) const;
+  const std::vector<Entry>& all() const { return all_; }
 
  private:
-  std::vector<MetricValue> all_;
+  std::vector<Entry> all_;
 };
 
 // Collects what a meter has to say about a run. Scripts read the code and any values:

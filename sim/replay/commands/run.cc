@@ -68,8 +68,8 @@ ExitCode verdict_code(bool expect_violation, const Scenario& scenario,
     if (verdict == Verdict::violated) return ExitCode::held;
     return verdict == Verdict::held ? ExitCode::violated : ExitCode::inconclusive;
   }
-  return worse(exit_code(scenario.expect, verdict, recorded.outcome.as_expected),
-               recorded.outcome.missed.empty() ? ExitCode::held : ExitCode::too_slow);
+  return worse(exit_code(scenario.expect, verdict, recorded.outcome.expectation.as_expected),
+               recorded.outcome.expectation.missed.empty() ? ExitCode::held : ExitCode::too_slow);
 }
 
 Result run_result(const Arguments& arguments, const Scenario& scenario, const RecordedRun& recorded,
@@ -80,8 +80,9 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
     result.title = scenario.name;
     result.method = formatted("{}, seed {}", arguments.text("FILE"), scenario.seed);
     result.details = run_details(scenario, recorded.outcome, scenario.asked_metrics);
-    if (!recorded.outcome.tiers.empty())
-      result.tables.push_back(tier_table(recorded.outcome.tiers, recorded.outcome.throughput));
+    if (!recorded.outcome.service.tiers.empty())
+      result.tables.push_back(
+          tier_table(recorded.outcome.service.tiers, recorded.outcome.metrics.requests.throughput));
   }
   const std::string consent = consent_arguments(arguments);
   result.next = {
@@ -93,7 +94,7 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
       {"replay", own_command("replay") + shell_quoted(results) + consent},
       {"when fixed",
        story == nullptr || is_meant_to_fail(scenario) ? "" : fixed_command(results) + consent},
-      {"plot", recorded.outcome.ok == 0 ? "" : plot_command(results)}};
+      {"plot", recorded.outcome.operations.ok == 0 ? "" : plot_command(results)}};
   return result;
 }
 

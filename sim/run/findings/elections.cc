@@ -129,8 +129,6 @@ Sentence elections_of_group(const std::vector<Tenure>& tenures) {
   return words;
 }
 
-}  // namespace
-
 std::vector<Note> election_findings(const LeaderTimeline& leaders, const NodeNames& names) {
   // A sharded service has many groups, whose elections would crowd out the other findings.
   constexpr std::size_t max_groups = 3;
@@ -153,6 +151,21 @@ std::vector<Note> election_findings(const LeaderTimeline& leaders, const NodeNam
   return findings.all();
 }
 
+}  // namespace
+
+Report report_leaders_and_meters(const RunView& run) {
+  Report report;
+  if (!run.is_recorded()) return report;
+  const NodeNames names = run.scenario.node_names();
+  report.findings = election_findings(run.observer.leaders(), names);
+  std::ranges::move(run.observer.checks().findings(run.world.now(), names),
+                    std::back_inserter(report.findings));
+  // A split vote is told before the election that settles it.
+  std::ranges::stable_partition(report.findings,
+                                [](const Note& each) { return each.code == "split_vote"; });
+  return report;
+}
+
 std::optional<Note> split_votes(const Scenario& scenario) {
   const std::optional<ElectionTimeouts> timeouts = election_timeouts_of(scenario);
   return timeouts ? split_votes(*timeouts, scenario) : std::nullopt;
@@ -165,25 +178,30 @@ std::string votes_will_split(const Scenario& scenario) {
   Scenario trial = scenario;
   trial.end_at(timeouts->longest() * trial_election_timeouts);
   trial.statistics.reset();
-  return run(trial, demands_of(trial).for_measuring()).elections > 0 ? "" : reason->message;
+  return run(trial, demands_of(trial).for_measuring()).activity.elections() > 0 ? ""
+                                                                                : reason->message;
 }
 
-std::optional<Note> why_no_leader(const Scenario& scenario, const RunOutcome& outcome) {
+std::optional<Note> why_no_leader(const RunView& run) {
+  const Scenario& scenario = run.scenario;
   const std::optional<ElectionTimeouts> all = election_timeouts_of(scenario);
-  if (all && outcome.ended - Time{} < all->shortest()) {
+  if (all && run.world.now() - Time{} < all->shortest()) {
     return Note("ended_before_election",
                 formatted("no leader: the run ended at {}, before the first election timeout of {}",
-                          outcome.ended, with_spaced_unit(all->shortest())))
+                          run.world.now(), with_spaced_unit(all->shortest())))
         .with("timeout_ns", all->shortest());
   }
-  if (all && outcome.servers_up < all->quorum) {
+  std::uint32_t servers_up = 0;
+  for (std::uint32_t node = 1, last = scenario.server_count(); node <= last; ++node)
+    servers_up += run.world.is_up({node});
+  if (all && servers_up < all->quorum) {
     return Note("too_few_up_to_elect",
-                formatted("no leader: only {} of {} nodes were up in the end",
-                          to_text(outcome.servers_up), to_text(scenario.server_count())))
-        .with("nodes", outcome.servers_up);
+                formatted("no leader: only {} of {} nodes were up in the end", to_text(servers_up),
+                          to_text(scenario.server_count())))
+        .with("nodes", servers_up);
   }
   if (const std::optional<Note> split = split_votes(scenario)) return split->labelled("no leader");
-  if (outcome.candidacies > 0)
+  if (run.observer.stated(facts<Campaigned>()) > 0)
     return Note("no_candidate_elected", "nodes stood for election, but none was elected");
   if (!all) return {};
   return Note("no_candidate", "no leader: no node stood for election");

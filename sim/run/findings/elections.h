@@ -4,12 +4,13 @@
 #include <optional>
 #include <string>
 
-#include "sim/run/run.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
-// Returns a finding on who was elected when, for each of the first few groups that had a leader.
-std::vector<Note> election_findings(const LeaderTimeline& leaders, const NodeNames& names);
+// Returns a finding on who was elected when, for each of the first few groups that had a leader,
+// and the findings of the meters. REQUIRES that the meters have been measured, and not yet freed.
+Report report_leaders_and_meters(const RunView& run);
 
 // Returns a reason why every election may split the vote, if there is one: "all five election
 // timeouts are 300 ms".
@@ -20,6 +21,6 @@ std::string votes_will_split(const Scenario& scenario);
 
 // Why no leader was elected in a run without any: "no leader: the run ended at 0.100 s, before the
 // first election timeout of 150 ms". Empty for algorithms that elect none.
-std::optional<Note> why_no_leader(const Scenario& scenario, const RunOutcome& outcome);
+std::optional<Note> why_no_leader(const RunView& run);
 
 }  // namespace ballast

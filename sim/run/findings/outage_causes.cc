@@ -66,13 +66,14 @@ void disarm(Fault& fault) {
 // Tests the faults that had fired by the end of one outage.
 class CauseSearch {
  public:
-  CauseSearch(const Scenario& scenario, const RunOutcome& outcome, OutageReport& report)
+  CauseSearch(const Scenario& scenario, const std::vector<FaultRecord>& faults,
+              OutageReport& report)
       : scenario_(scenario), report_(report) {
     scenario_.until = report.outage.to - Time{};
     scenario_.expect.reset();
     scenario_.statistics.reset();
     scenario_.budget.events = std::min(scenario.budget.events, max_rerun_events);
-    for (const FaultRecord& each : outcome.faults) {
+    for (const FaultRecord& each : faults) {
       if (each.fired && each.fault.at < report.outage.to)
         firings_[each.schedule_index].push_back(&each);
     }
@@ -153,12 +154,13 @@ class CauseSearch {
 
 }  // namespace
 
-void find_outage_causes(const Scenario& scenario, RunOutcome& outcome) {
-  if (!outcome.violations.empty()) return;
-  const bool is_cheap = outcome.counters.events <= max_repeated_events &&
+void find_outage_causes(const RunView& run, std::vector<OutageReport>& reports) {
+  if (!run.observer.violations().empty()) return;
+  const Scenario& scenario = run.scenario;
+  const bool is_cheap = run.world.counters().events <= max_repeated_events &&
                         scenario.all_have(Ability::cheap_experiments);
-  for (OutageReport& report : outcome.outages) {
-    CauseSearch search(scenario, outcome, report);
+  for (OutageReport& report : reports) {
+    CauseSearch search(scenario, run.injector.history(), report);
     if (is_cheap && search.suspect_fault_count() <= max_tested_faults) {
       search.run();
     } else {

@@ -6,14 +6,14 @@
 // leader still hits the leader.
 #pragma once
 
-#include "sim/run/run.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
-// Sets the `causes` of each of RunOutcome::outages, and marks those that faults have caused for the
+// Sets the `causes` of each report, and marks those that faults have caused for the
 // report. Does nothing after a violation. A run with external programs, over a
 // million events or over a dozen faults is too expensive to repeat. An outage of the whole service
 // is then marked without a cause, if something like a lost quorum was observed during it.
-void find_outage_causes(const Scenario& scenario, RunOutcome& outcome);
+void find_outage_causes(const RunView& run, std::vector<OutageReport>& reports);
 
 }  // namespace ballast

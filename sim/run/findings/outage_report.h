@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,13 +45,12 @@ struct OutageReport {
   std::vector<OutageCause> causes = {};
 };
 
-// An outage or a failover that was under way at the end of the run, as far as it was followed.
-struct OngoingPeriod {
-  std::string_view metric;  // This has static storage.
-  Duration length = {};
-  bool has_ended = true;
-  bool outlasts_workload = false;  // An outage has ended only because the workload has.
-  bool is_known = true;            // The facts of the nodes show how long a catch-up has taken.
+// Says how the clients of a run were affected. Only a recorded run has reports and an impact.
+struct OutageFindings {
+  std::vector<OutageReport> reports;
+  // Sums the harm up for the headline, as in "unavailable from 10.0 s on".
+  std::optional<Note> impact;
+  std::uint64_t idle_faults = 0;  // Counts the scenario's faults during which no request was open.
 };
 
 }  // namespace ballast

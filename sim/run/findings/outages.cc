@@ -6,6 +6,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
+#include "sim/run/metrics/availability.h"
 
 namespace ballast {
 namespace {
@@ -78,7 +79,7 @@ std::optional<Note> why_group_cannot_serve(const Group& group, const Voters* vot
 }
 
 // Says what keeps all requests from being served at a moment; empty if nothing plainly does.
-std::optional<Note> why_unavailable_at(const RunContext& run, Time at) {
+std::optional<Note> why_unavailable_at(const RunView& run, Time at) {
   const Scenario& scenario = run.scenario;
   const auto target =
       std::ranges::find(scenario.groups, scenario.workload->target, &NodeGroup::name);
@@ -131,23 +132,23 @@ std::string period_text(const Period& period, Time end_of_run) {
 
 // Whether requests failed in the outage. If it lasts to the end of the run, the open requests that
 // are going to fail count too.
-bool has_failures(const OutageReport& report, const RunContext& run) {
+bool has_failures(const OutageReport& report, const MeasuredRun& run) {
   if (report.outage.failures > 0) return true;
   if (!report.outage.is_final) return false;
-  const AvailabilityTally& open = run.outcome.open_requests;
-  return report.requests.kind == RequestSet::Kind::all ? run.outcome.ends_in_outage
+  const AvailabilityTally& open = run.aftermath.open_requests.availability;
+  return report.requests.kind == RequestSet::Kind::all ? run.aftermath.ends_in_outage
                                                        : open.good < open.all;
 }
 
 // Adds what happened in the service during the outage, each with its own times.
-void add_observations(const RunContext& run, const Service& service, OutageReport& report) {
+void add_observations(const MeasuredRun& run, OutageReport& report) {
   const Outage& outage = report.outage;
   const Time now = run.world.now();
   const auto is_during = [&](const Period& period) { return period.overlap(outage) > Duration{}; };
   report.is_worth_reporting = report.has_failures = has_failures(report, run);
 
   std::vector<std::string> leaderless;
-  for (const Failover& each : service.failovers()) {
+  for (const Failover& each : run.service.failovers()) {
     if (is_during(each)) leaderless.push_back(period_text(each, now));
   }
   if (!leaderless.empty())
@@ -161,7 +162,7 @@ void add_observations(const RunContext& run, const Service& service, OutageRepor
     report.observations.push_back(obstacle->with("at", middle));
   }
   for (const auto& [node, download] : run.observer.downloads()) {
-    if (!service.has_node(node) || !is_during({download.from, download.to})) continue;
+    if (!run.service.has_node(node) || !is_during({download.from, download.to})) continue;
     report.observations.push_back(
         Note("fetching_snapshot",
              formatted("{} was fetching a snapshot {}", run.scenario.node_names().label(node),
@@ -169,7 +170,7 @@ void add_observations(const RunContext& run, const Service& service, OutageRepor
             .with("node", to_text(node)));
   }
   const auto& [path, length, until] = run.world.counters().longest_hold;
-  if (is_during({until - length, until}) && until <= outage.to && service.has_node(path.from))
+  if (is_during({until - length, until}) && until <= outage.to && run.service.has_node(path.from))
     report.observations.push_back(
         {"tcp_backoff", formatted("TCP was backing off until {}", to_brief_text(until))});
 }
@@ -197,9 +198,9 @@ std::string other_requests_text(const OutageReport& report) {
 }
 
 // Tells of the earliest failover that has not ended. There must be one.
-Note lack_of_leader(const RunContext& run, const Service& service) {
+Note lack_of_leader(const MeasuredRun& run) {
   Time from = Time::max();
-  for (const Failover& each : service.failovers()) {
+  for (const Failover& each : run.service.failovers()) {
     if (!each.is_complete) from = std::min(from, each.from);
   }
   const std::string subject = run.scenario.groups.size() > 1 ? "a group is " : "";
@@ -208,10 +209,9 @@ Note lack_of_leader(const RunContext& run, const Service& service) {
   return note.with("from", from);
 }
 
-std::optional<Note> impact_of(const RunContext& run, const Service& service,
+std::optional<Note> impact_of(const MeasuredRun& run, const std::vector<OutageReport>& reports,
                               const MetricValues& metrics) {
-  const RunOutcome& outcome = run.outcome;
-  if (outcome.ends_in_outage) {
+  if (run.aftermath.ends_in_outage) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
     Note impact("unavailable", formatted("unavailable from {} on", rounded(from - Time{})));
     if (const std::optional<Note> obstacle = why_unavailable_at(run, run.world.now())) {
@@ -221,15 +221,17 @@ std::optional<Note> impact_of(const RunContext& run, const Service& service,
     return impact.with("from", from);
   }
   // Without clients, no outage shows that the service is down.
-  if (outcome.ends_in_failover && !run.scenario.workload) return lack_of_leader(run, service);
-  for (const OutageReport& each : outcome.outages) {
+  if (!run.scenario.workload &&
+      !std::ranges::all_of(run.service.failovers(), &Failover::is_complete))
+    return lack_of_leader(run);
+  for (const OutageReport& each : reports) {
     if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
       return Note("partial_outage", outage_text(run.scenario, each) + other_requests_text(each));
   }
-  const MetricValue* share = metrics.find("availability");
-  if (share == nullptr || share->value == scale_of(MetricUnit::share)) return {};
+  const MetricValue share = metrics.of(availability_metric.name);
+  if (!share.is_observed() || share.value == scale_of(MetricUnit::share)) return {};
   return Note("reduced_availability",
-              "availability is " + metric_words(MetricUnit::share, share->value));
+              "availability is " + metric_words(MetricUnit::share, share.value));
 }
 
 Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
@@ -254,84 +256,13 @@ Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_o
       .with("downtime_ns", outage.downtime());
 }
 
-}  // namespace
-
-void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics) {
-  ClientMetrics& clients = run.observer.metrics();
-  const Time now = run.world.now();
-  std::vector<OutageReport>& reports = run.outcome.outages;
-  const auto add = [&](const std::optional<Outage>& outage) {
-    const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
-    if (outage && std::ranges::none_of(reports, is_same)) reports.push_back({{}, *outage});
-  };
-  add(clients.outages().longest(now));
-  // The wait for a service to boot must not hide what happened later.
-  add(clients.outages().longest_after_first_success(now));
-  if (run.outcome.ends_in_outage) add(clients.outages().ongoing(now));
-  if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
-  for (OutageReport& each : reports) add_observations(run, service, each);
-  run.outcome.impact = impact_of(run, service, metrics);
-}
-
-void report_outages(const Scenario& scenario, RunOutcome& outcome) {
-  std::erase_if(outcome.outages, [](const OutageReport& each) { return !each.is_worth_reporting; });
-  std::vector<Note> findings;
-  for (const OutageReport& each : outcome.outages)
-    findings.push_back(finding_on(scenario, each, outcome.measured_until));
-  outcome.findings.insert(outcome.findings.begin(), findings.begin(), findings.end());
-  if (!std::ranges::all_of(outcome.outages, &OutageReport::has_failures) &&
-      has_bound_on("availability", scenario) && !scenario.workload->latency_limit) {
-    outcome.notes.push_back(
-        {"waiting_counts_as_available",
-         "requests that waited through an outage count as good in the availability; set "
-         "workload.latency_limit to count them as bad",
-         "workload.latency_limit"});
-  }
-}
-
-void report_tcp_backoff(const RunContext& run) {
-  const auto& [path, length, until] = run.world.counters().longest_hold;
-  // One or two losses in a row are normal. Three retransmissions take about 200 + 400 + 800 ms.
-  constexpr Duration notable_backoff = 1400_ms;
-  if (length < notable_backoff) return;
-  run.outcome.findings.push_back(
-      Note("tcp_backoff",
-           formatted(
-               "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
-               run.world.name(path.from), run.world.name(path.to), rounded(length),
-               to_brief_text(until)))
-          .with("held_ns", length)
-          .with("until", until));
-}
-
-void report_failing_clients(const RunContext& run) {
-  RunOutcome& outcome = run.outcome;
-  if (outcome.abandoned > 0)
-    outcome.findings.push_back(Note("requests_abandoned", abandoned_text(outcome.abandoned))
-                                   .with("count", outcome.abandoned));
-  std::set<NodeId> clients = run.observer.metrics().failing_clients();
-  clients.insert(outcome.clients_of_open_failures.begin(), outcome.clients_of_open_failures.end());
-  // A handful of failures falls on few clients by chance. The finding also says little unless at
-  // least half of the clients were spared, and the others are few enough to name.
-  constexpr std::uint64_t min_failures = 5;
-  constexpr std::uint32_t max_named_clients = 4;
-  if (outcome.failures.count() < min_failures ||
-      clients.size() > std::min(run.scenario.client_count() / 2, max_named_clients))
-    return;
-  const std::vector nodes(clients.begin(), clients.end());
-  Findings findings(run.scenario.node_names());
-  outcome.findings.push_back(
-      findings.add("few_clients_failed", {"All failed requests were those of {}", nodes})
-          .with("clients", findings.names_of(nodes)));
-}
-
-// The note would be noise for a script, which places its few requests around the faults on purpose,
-// and for random faults, of which some often miss the requests. A fault that repeats has
-// tested something if any of its firings has met a request.
-void note_idle_faults(const RunContext& run) {
+// Describes the faults that met no request. That would be noise for a script, which places its few
+// requests around the faults on purpose, and for random faults, of which some often miss the
+// requests. A fault that repeats has tested something if any of its firings has met a request.
+std::vector<std::string> idle_faults_of(const RunView& run) {
   if (run.observer.history().invoked_count() == 0 || run.scenario.workload->script ||
       !run.demands.stands_alone || !run.observer.violations().empty())
-    return;
+    return {};
   std::vector<const FaultRecord*> idle_firings;
   std::set<std::size_t> effective;  // These are indexes into the schedule.
   for (const FaultRecord& each : run.injector.history()) {
@@ -351,13 +282,99 @@ void note_idle_faults(const RunContext& run) {
     idle.push_back(
         formatted("{} at {}", name_of(each->fault.action), to_brief_text(each->fault.at)));
   }
-  run.outcome.idle_faults = idle.size();
-  if (idle.empty()) return;
+  return idle;
+}
+
+}  // namespace
+
+OutageFindings observe_outages(const MeasuredRun& run, const MetricValues& metrics) {
+  OutageFindings found;
+  found.idle_faults = idle_faults_of(run).size();
+  if (!run.is_recorded()) return found;
+  const ClientMetrics& clients = run.observer.metrics();
+  const Time now = run.world.now();
+  std::vector<OutageReport>& reports = found.reports;
+  const auto add = [&](const std::optional<Outage>& outage) {
+    const auto is_same = [&](const OutageReport& each) { return each.outage.from == outage->from; };
+    if (outage && std::ranges::none_of(reports, is_same)) reports.push_back({{}, *outage});
+  };
+  add(clients.outages().longest(now));
+  // The wait for a service to boot must not hide what happened later.
+  add(clients.outages().longest_after_first_success(now));
+  if (run.aftermath.ends_in_outage) add(clients.outages().ongoing(now));
+  if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
+  for (OutageReport& each : reports) add_observations(run, each);
+  found.impact = impact_of(run, reports, metrics);
+  return found;
+}
+
+Report report_outages(const Scenario& scenario, Time measured_until, OutageFindings& outages) {
+  std::erase_if(outages.reports, [](const OutageReport& each) { return !each.is_worth_reporting; });
+  Report report;
+  for (const OutageReport& each : outages.reports)
+    report.findings.push_back(finding_on(scenario, each, measured_until));
+  if (!std::ranges::all_of(outages.reports, &OutageReport::has_failures) &&
+      has_bound_on(availability_metric, scenario) && !scenario.workload->latency_limit) {
+    report.notes.push_back(
+        {"waiting_counts_as_available",
+         "requests that waited through an outage count as good in the availability; set "
+         "workload.latency_limit to count them as bad",
+         "workload.latency_limit"});
+  }
+  return report;
+}
+
+Report report_tcp_backoff(const MeasuredRun& run) {
+  const auto& [path, length, until] = run.world.counters().longest_hold;
+  // One or two losses in a row are normal. Three retransmissions take about 200 + 400 + 800 ms.
+  constexpr Duration notable_backoff = 1400_ms;
+  Report report;
+  if (!run.is_recorded() || length < notable_backoff) return report;
+  report.findings.push_back(
+      Note("tcp_backoff",
+           formatted(
+               "TCP held up a message from {} to {} for {}, until {}: its retransmissions back off",
+               run.world.name(path.from), run.world.name(path.to), rounded(length),
+               to_brief_text(until)))
+          .with("held_ns", length)
+          .with("until", until));
+  return report;
+}
+
+Report report_failing_clients(const MeasuredRun& run) {
+  Report report;
+  if (!run.is_recorded()) return report;
+  if (const std::uint64_t abandoned = run.observer.operation_counts().abandoned; abandoned > 0)
+    report.findings.push_back(
+        Note("requests_abandoned", abandoned_text(abandoned)).with("count", abandoned));
+  std::set<NodeId> clients = run.aftermath.open_requests.failing_clients;
+  const std::set<NodeId>& earlier = run.observer.metrics().failing_clients();
+  clients.insert(earlier.begin(), earlier.end());
+  // A handful of failures falls on few clients by chance. The finding also says little unless at
+  // least half of the clients were spared, and the others are few enough to name.
+  constexpr std::uint64_t min_failures = 5;
+  constexpr std::uint32_t max_named_clients = 4;
+  if (run.aftermath.failure_latencies.count() < min_failures ||
+      clients.size() > std::min(run.scenario.client_count() / 2, max_named_clients))
+    return report;
+  const std::vector nodes(clients.begin(), clients.end());
+  Findings findings(run.scenario.node_names());
+  report.findings.push_back(
+      findings.add("few_clients_failed", {"All failed requests were those of {}", nodes})
+          .with("clients", findings.names_of(nodes)));
+  return report;
+}
+
+Report report_idle_faults(const RunView& run) {
+  Report report;
+  const std::vector<std::string> idle = idle_faults_of(run);
+  if (idle.empty()) return report;
   constexpr std::size_t max_listed_faults = 3;
-  run.outcome.notes.push_back(
+  report.notes.push_back(
       {"idle_faults",
        formatted("{} met no request, and so tested nothing that clients see: {}",
                  counted(idle.size(), "fault"), first_few(idle, max_listed_faults))});
+  return report;
 }
 
 }  // namespace ballast

@@ -1,25 +1,23 @@
 // Describes the outages that the clients of a run have seen, and what else happened at that time.
 #pragma once
 
-#include "sim/run/metrics/service.h"
+#include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 
-// Sets RunOutcome::impact, and puts into RunOutcome::outages those that may be worth reporting: the
-// longest, the longest after the first success, the final, and the worst that hit only some
-// requests. Call this at the end of the duration.
-void observe_outages(const RunContext& run, const Service& service, const MetricValues& metrics);
-// Drops the outages that are not worth reporting, and describes each of the others in a sentence at
-// the front of RunOutcome::findings.
-void report_outages(const Scenario& scenario, RunOutcome& outcome);
+// Finds the outages that may be worth reporting: the longest, the longest after the first success,
+// the final, and the worst that hit only some requests. Call this at the end of the duration, and
+// pass the values of its metrics.
+OutageFindings observe_outages(const MeasuredRun& run, const MetricValues& metrics);
+// Drops the outages that are not worth reporting, and returns a finding on each of the others.
+Report report_outages(const Scenario& scenario, Time measured_until, OutageFindings& outages);
 
-// Adds a finding if clients crashed with open requests, and if all failed requests were those of a
-// few clients. Call this at the end.
-void report_failing_clients(const RunContext& run);
-// Adds a finding if TCP has held up a message for long, which can outlast the fault.
-void report_tcp_backoff(const RunContext& run);
-
-// Sets RunOutcome::idle_faults, and adds a note on them.
-void note_idle_faults(const RunContext& run);
+// Returns a note on the faults that met no request, if any. Call this at the end of the duration.
+Report report_idle_faults(const RunView& run);
+// Returns a finding if clients crashed with open requests, and if all failed requests were those of
+// a few clients.
+Report report_failing_clients(const MeasuredRun& run);
+// Returns a finding if TCP has held up a message for long, which can outlast the fault.
+Report report_tcp_backoff(const MeasuredRun& run);
 
 }  // namespace ballast

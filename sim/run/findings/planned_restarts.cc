@@ -11,21 +11,16 @@
 
 namespace ballast {
 
-void PlannedRestarts::advance() {
+std::vector<NodeId> PlannedRestarts::nodes_behind() const {
   std::vector<NodeId> behind = run_.injector.nodes_to_catch_up();
   std::erase_if(behind, [this](NodeId node) { return has_caught_up(node); });
-  run_.injector.continue_rollouts(run_.world, behind);
+  return behind;
 }
 
-void PlannedRestarts::end_duration() {
-  if (run_.observer.violations().empty()) report_unfinished_stop();
+Report PlannedRestarts::end_duration() {
   for (const Rollout& each : run_.injector.rollouts())
     awaited_by_rollouts_.push_back(awaited_by(each));
-}
-
-void PlannedRestarts::report() {
-  note_overlapping_rollouts();
-  report_rollouts();
+  return run_.observer.violations().empty() ? report_unfinished_stop() : Report{};
 }
 
 const CatchUpTracker& PlannedRestarts::log_of(NodeId node) const {
@@ -40,7 +35,8 @@ bool PlannedRestarts::has_caught_up(NodeId node) const {
 }
 
 // Most of the cost of a stop comes when the process ends, so no bound can be judged before that.
-void PlannedRestarts::report_unfinished_stop() {
+Report PlannedRestarts::report_unfinished_stop() const {
+  Report report;
   for (const FaultRecord& each : run_.injector.history()) {
     const Fault& fault = each.fault;
     if (!each.fired || fault.optional) continue;
@@ -50,14 +46,15 @@ void PlannedRestarts::report_unfinished_stop() {
     for (const NodeId node : nodes_of(fault.action.get<GracefulStop>().nodes)) {
       if (!run_.world.machine(node).is_stopping()) continue;
       const bool has_bounds = run_.scenario.expect && !run_.scenario.expect->bounds.empty();
-      return (has_bounds && run_.demands.judges_objectives ? run_.outcome.reasons
-                                                           : run_.outcome.notes)
+      (has_bounds && run_.demands.judges_objectives ? report.reasons : report.notes)
           .push_back({"stop_unfinished",
                       formatted("{} had not ended after the stop at {} when the run did; raise "
                                 "the duration, or lower the grace",
                                 run_.world.name(node), fault.at)});
+      return report;
     }
   }
+  return report;
 }
 
 PlannedRestarts::Awaited PlannedRestarts::awaited_by(const Rollout& rollout) const {
@@ -76,19 +73,19 @@ PlannedRestarts::Awaited PlannedRestarts::awaited_by(const Rollout& rollout) con
 }
 
 // A recurring restart that overtakes itself stops several nodes at a time.
-void PlannedRestarts::note_overlapping_rollouts() {
+std::optional<Note> PlannedRestarts::overlapping_rollouts() const {
   std::map<std::size_t, Time> ends;  // This maps an entry of the schedule to its latest end.
   for (const Rollout& each : run_.injector.rollouts()) {
     if (!each.node) continue;
     Time& end = ends[entry_of(each)];
     if (each.fault.at < end)
-      return run_.outcome.notes.push_back(
-          {"rolling_restarts_overlap",
-           formatted("the rolling restart of {} began before the previous one had ended, so "
-                     "several nodes may have been down at once",
-                     each.fault.at)});
+      return Note("rolling_restarts_overlap",
+                  formatted("the rolling restart of {} began before the previous one had ended, so "
+                            "several nodes may have been down at once",
+                            each.fault.at));
     end = each.stage == Rollout::Stage::ended ? each.wait_ends_at : Time::max();
   }
+  return std::nullopt;
 }
 
 // Returns the index in the scenario's faults. REQUIRES that the rollout has stopped a node.
@@ -97,7 +94,9 @@ std::size_t PlannedRestarts::entry_of(const Rollout& rollout) const {
 }
 
 // Half a rolling restart says too little about its cost, because the leader may be still to come.
-void PlannedRestarts::report_rollouts() {
+Report PlannedRestarts::report() const {
+  Report report;
+  if (const std::optional<Note> overlap = overlapping_rollouts()) report.notes.push_back(*overlap);
   const Rollout* unfinished = nullptr;
   std::optional<Duration> longest;
   bool lacks_leader = false;
@@ -115,14 +114,14 @@ void PlannedRestarts::report_rollouts() {
     }
   }
   if (lacks_leader)
-    run_.outcome.notes.push_back(
+    report.notes.push_back(
         {"restart_order_without_leader",
          "the order of a rolling restart had no effect, because no node was seen to lead"});
-  if (longest && run_.options.recorder != nullptr)
-    run_.outcome.findings.push_back(
+  if (longest && run_.is_recorded())
+    report.findings.push_back(
         Note("rolling_restart_ended", "A rolling restart took " + rounded(*longest))
             .with("duration", *longest));
-  if (unfinished == nullptr || !run_.outcome.violations.empty()) return;
+  if (unfinished == nullptr || !run_.observer.violations().empty()) return report;
   const auto index = static_cast<std::size_t>(unfinished - run_.injector.rollouts().data());
   const Awaited& awaited = awaited_by_rollouts_.at(index);
   Note note("rolling_restart_unfinished",
@@ -131,7 +130,8 @@ void PlannedRestarts::report_rollouts() {
   note.with("remaining", std::uint64_t{unfinished->remaining.size()}).with("awaited", awaited.code);
   // The end of the run always cuts off a recurring fault, and random faults may hold a node down.
   const bool is_expected = !has_entry_never_completed || !run_.demands.stands_alone;
-  (is_expected ? run_.outcome.notes : run_.outcome.reasons).push_back(std::move(note));
+  (is_expected ? report.notes : report.reasons).push_back(std::move(note));
+  return report;
 }
 
 }  // namespace ballast

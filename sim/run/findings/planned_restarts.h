@@ -6,20 +6,20 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/run/run_check.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
 class PlannedRestarts {
  public:
-  explicit PlannedRestarts(const RunContext& run) : run_(run) {}
+  explicit PlannedRestarts(const RunView& run) : run_(run) {}
 
-  // Lets each rolling restart go on whose wait is over. Call this after each event.
-  void advance();
+  // Returns the nodes that have been started again, and for which a rolling restart still waits.
+  std::vector<NodeId> nodes_behind() const;
   // Notes what is still under way. Call this once, before the liveness check heals any node.
-  void end_duration();
-  // Adds the findings, notes and reasons to the outcome. REQUIRES end_duration().
-  void report();
+  Report end_duration();
+  // REQUIRES end_duration().
+  Report report() const;
 
  private:
   // Says what a rolling restart waits for, as a code and as a clause about its latest node.
@@ -32,11 +32,10 @@ class PlannedRestarts {
   bool has_caught_up(NodeId node) const;
   Awaited awaited_by(const Rollout& rollout) const;
   std::size_t entry_of(const Rollout& rollout) const;
-  void report_unfinished_stop();
-  void note_overlapping_rollouts();
-  void report_rollouts();
+  Report report_unfinished_stop() const;
+  std::optional<Note> overlapping_rollouts() const;
 
-  RunContext run_;
+  RunView run_;
   std::vector<Awaited> awaited_by_rollouts_;  // The order is that of FaultInjector::rollouts().
 };
 

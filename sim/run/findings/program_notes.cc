@@ -5,18 +5,21 @@
 
 namespace ballast {
 
-void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome) {
+ProgramRemarks program_remarks(const RunView& run) {
+  const Scenario& scenario = run.scenario;
+  ProgramRemarks remarks;
+  remarks.warnings.assign(run.observer.host_warnings().begin(), run.observer.host_warnings().end());
   std::set<std::string> files;
   const auto report_nodes = [&](std::uint32_t first, std::uint32_t count, const std::string& path) {
     ProgramReport report;
     for (NodeId node{first}; node.value < first + count; ++node.value)
-      world.process(node).add_to(report);
+      run.world.process(node).add_to(report);
     for (const Note& warning : report.warnings) {
-      outcome.warnings.push_back(warning.labelled(path));
-      outcome.warnings.back().setting = path;
+      remarks.warnings.push_back(warning.labelled(path));
+      remarks.warnings.back().setting = path;
     }
     for (const auto& [words, is_used] : report.is_used) {
-      if (!is_used) outcome.unused.push_back(words + " of " + path);
+      if (!is_used) remarks.unused.push_back(words + " of " + path);
     }
     files.merge(report.read_files);
     files.merge(report.executed);
@@ -29,9 +32,8 @@ void report_programs(const Scenario& scenario, const World& world, RunOutcome& o
   // The clients of a real server may run a program too.
   if (scenario.dialect() != nullptr)
     report_nodes(first, scenario.client_count(), "workload.clients");
-  outcome.program_files.assign(files.begin(), files.end());
-  for (Note& note : program_notes(outcome.warnings, outcome.unused))
-    outcome.notes.push_back(std::move(note));
+  remarks.files.assign(files.begin(), files.end());
+  return remarks;
 }
 
 std::vector<Note> program_notes(std::vector<Note> warnings,

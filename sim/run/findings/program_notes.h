@@ -5,13 +5,12 @@
 #include <vector>
 
 #include "sim/base/note.h"
-#include "sim/run/run.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
-// Adds the reports of all nodes to the `warnings`, `unused`, `notes` and `program_files` of the
-// outcome.
-void report_programs(const Scenario& scenario, const World& world, RunOutcome& outcome);
+// Collects the reports of all nodes.
+ProgramRemarks program_remarks(const RunView& run);
 
 // Returns a note for each of the first few warnings, and one note for all that is unused.
 std::vector<Note> program_notes(std::vector<Note> warnings, const std::vector<std::string>& unused);

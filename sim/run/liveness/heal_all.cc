@@ -61,8 +61,8 @@ StallCause find_faults_that_prevent_recovery(const RunView& context, Time healed
       }
     }
     if (!omitted) continue;
-    if (const RunOutcome outcome = run(replay, context.demands); outcome.stall)
-      return outcome.stall->diagnosis;
+    if (const RunOutcome outcome = run(replay, context.demands); outcome.evidence.stall)
+      return outcome.evidence.stall->diagnosis;
     diagnosis.kind = StallCause::Kind::after_faults;
     diagnosis.ended_faults.push_back(AnyFault::names[kind]);
   }

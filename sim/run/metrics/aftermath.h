@@ -6,38 +6,103 @@
 // faults.
 #pragma once
 
-#include <set>
+#include <map>
+#include <optional>
+#include <vector>
 
-#include "sim/run/metrics/service.h"
+#include "sim/run/metrics/service_report.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
-// Holds a run's request statistics, completed with what became of the requests, outages and
-// failovers that were still under way at the end of the scenario's duration.
+// Holds the requests of a run, completed with what became of those that were still open at the end
+// of the scenario's duration.
 struct Aftermath {
-  // These hold the latencies of the successful and of the failed requests. A request that was still
-  // open at the end of the duration counts with its eventual result.
+  // These hold the latencies of the successful and of the failed requests. A failure counts as at
+  // least the client's timeout.
   Histogram latencies;
   Histogram failure_latencies;
-  // Each of these clients had a request that was still open and then counted as failed.
-  std::set<NodeId> clients_of_open_failures;
-  AvailabilityTally open_requests;  // This counts only the requests that were still open.
-  // Whether a request fails in the outage that was under way, before any succeeds.
-  bool outage_has_failures = false;
-  // Holds the outages and failovers that were followed past the end of the run to test `expect`.
-  std::vector<OngoingPeriod> ongoing_periods;
-  // Whether the results of open requests were estimated instead of simulated to their end.
-  bool is_estimated = false;
+  OpenRequests open_requests;
+  bool ends_in_outage = false;  // See ServiceReport.
 };
 
-// Follows the open requests until they end. If `expect` has a bound on an outage, a failover or a
-// catch-up that is under way, follows that until it ends or exceeds the bound. If that takes too
-// many events, it adds a note. An outage that outlasts a finite workload makes a run with such a
-// bound inconclusive, unless a rerun without workload.stop meets the bound.
-//
-// The results are only estimated from the age of the open requests if a copy of the run is too
-// expensive, if the faults are random, or if a violation or a budget has stopped the run
-// (`was_stopped`).
-Aftermath find_aftermath(const RunContext& run, const Service& service, bool was_stopped);
+// Whether to simulate a copy of the run past its end. Copying doubles the memory of the simulation,
+// and an external program must repeat all its steps for it.
+bool is_copy_worthwhile(const RunView& run);
+
+// Estimates the results of the open requests without a copy. One counts as failed once it has
+// waited longer than the slowest success. It lowers the availability from then on, or from the
+// latency limit if that is shorter. Younger requests do not count.
+Aftermath estimate_aftermath(const RunView& run);
+
+// Describes the outage that was under way at the end of the duration, as far as a copy has come.
+struct FinalOutage {
+  Duration downtime;
+  // A success ends the outage. It also ends when no request is open, provided that none has failed
+  // or the workload may be over.
+  bool has_ended = true;
+  bool outlasts_workload = false;  // It has ended only because the workload has.
+};
+
+// A copy of the run that goes on past the end of the duration, without checks. The run must stand
+// still while the copy exists.
+class Continuation final : public Observer {
+ public:
+  explicit Continuation(const RunView& run);
+
+  // Steps until the requests have ended that were open. Call this once, before any other step.
+  Aftermath finish_open_requests();
+  // Returns false if nothing is left to happen, or the events are used up.
+  bool step();
+  bool is_out_of_events() const { return events_left_ == 0; }
+
+  Time now() const { return world_.now(); }
+  FinalOutage final_outage(OutageOf which) const;
+  const LeaderTimeline& leaders() const { return injector_.roles().leaders(); }
+  // These leave out the waits that begin after the end of the duration.
+  const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
+
+ private:
+  // Follows the outage that is under way, and ignores later ones.
+  class FollowedOutage {
+   public:
+    FollowedOutage(const ClientMetrics& clients, OutageOf which, Time now);
+
+    // `began` is the start of the request that the event belongs to.
+    void record(RequestEvent event, Time began, Time at);
+    Outage as_of(Time now) const { return ended_outage_ ? *ended_outage_ : *tracker_.ongoing(now); }
+    const LatestRequest& latest_request() const { return latest_request_; }
+
+   private:
+    OutageTracker tracker_;
+    LatestRequest latest_request_;
+    std::optional<Outage> ended_outage_;
+  };
+  struct OpenRequest {
+    Operation operation;
+    Time began;
+  };
+
+  OccurrenceMask wants() const override;
+  void see(const Occurrence& seen, const World& world) override;
+  void follow_catch_ups(const Occurrence& seen);
+  void on_fact(const Occurrence& seen);
+  void record(const OpenRequest& request, RequestEvent event);
+  void end_request(RequestId request, RequestEvent how);
+  void give_up_on_requests();
+
+  const RunView run_;
+  World world_;
+  FaultInjector injector_;
+  LeaderFeed leader_feed_;
+  FollowedOutage outage_;
+  FollowedOutage write_outage_;
+  std::vector<CatchUpTracker> catch_ups_;  // This is empty unless there are bounds.
+  std::uint64_t events_left_;
+  std::map<RequestId, OpenRequest> open_requests_;
+  // Maps each unfinished request that began within the duration to the time at which it began.
+  std::map<RequestId, Time> awaited_requests_;
+  Aftermath aftermath_;
+};
 
 }  // namespace ballast

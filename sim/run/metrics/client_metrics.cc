@@ -34,10 +34,7 @@ void ClientMetrics::record(const HistoryLine& line) {
     return occupancy_.enter(op.invoked);
   }
   tally.ok += op.succeeded();
-  if (!op.succeeded()) {
-    failing_clients_.insert(op.client);
-    last_failure_ = op.returned;
-  }
+  if (!op.succeeded()) failing_clients_.insert(op.client);
   last_return_ = op.returned;
   latest_request_.add(op.invoked, op.succeeded());
   if (is_write(op.operation)) latest_write_.add(op.invoked, op.succeeded());

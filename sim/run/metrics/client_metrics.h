@@ -16,6 +16,8 @@
 
 namespace ballast {
 
+enum class OutageOf : std::uint8_t { all_requests, writes };
+
 class ClientMetrics {
  public:
   // `takes_samples` says whether a Sampler reads the latencies of each interval.
@@ -32,22 +34,22 @@ class ClientMetrics {
 
   // Counts only the requests that have ended; aftermath.h judges the open ones.
   const AvailabilityTally& availability() const { return availability_; }
-  const OutageTracker& outages() const { return outages_; }
-  const OutageTracker& write_outages() const { return write_outages_; }
-  const LatestRequest& latest_request() const { return latest_request_; }
-  const LatestRequest& latest_write() const { return latest_write_; }
+  const OutageTracker& outages(OutageOf which = OutageOf::all_requests) const {
+    return which == OutageOf::writes ? write_outages_ : outages_;
+  }
+  const LatestRequest& latest_request(OutageOf which) const {
+    return which == OutageOf::writes ? latest_write_ : latest_request_;
+  }
   // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
   // REQUIRES that the constructor got `takes_samples`.
-  std::optional<OutageReport> worst_partial_outage(Time now) {
+  std::optional<OutageReport> worst_partial_outage(Time now) const {
     SIM_ASSERT(partial_outages_.has_value(), "only a sampled run tracks partial outages");
-    return partial_outages_->worst(now, outages_.ongoing(now));
+    return PartialOutages(*partial_outages_).worst(now, outages_.ongoing(now));
   }
   // Whether no request was open at any time of the period. REQUIRES that a fault began it.
   bool was_idle(Period period) const;
   // Returns the clients that have had at least one unsuccessful request.
   const std::set<NodeId>& failing_clients() const { return failing_clients_; }
-  // Returns when the latest unsuccessful request ended, or the time 0.
-  Time last_failure() const { return last_failure_; }
   // Null unless the scenario asks for statistics.
   SteadyState* steady_state() { return steady_state_ ? &*steady_state_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
@@ -72,10 +74,9 @@ class ClientMetrics {
   // are kept, so that the list does not grow with the requests.
   std::vector<Period> idle_periods_;
   std::set<NodeId> failing_clients_;
-  decltype(RunOutcome::operations) operations_{};
+  decltype(OperationCounts::by_kind) operations_{};
   Time first_invocation_ = Time::max();
   Time last_return_;
-  Time last_failure_;
   Occupancy occupancy_;
   std::optional<SteadyState> steady_state_;
   Histogram interval_latencies_;

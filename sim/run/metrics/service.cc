@@ -7,7 +7,7 @@
 
 namespace ballast {
 
-Service::Service(const RunContext& run)
+Service::Service(const RunView& run)
     : observer_(run.observer),
       is_in_service_(run.scenario.groups.size() + 1, !run.scenario.workload),
       failovers_(run.observer.leaders().failovers(run.world.now())) {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "sim/run/run_check.h"
+#include "sim/run/run_view.h"
 
 namespace ballast {
 
@@ -11,7 +11,7 @@ namespace ballast {
 // message with the clients or with another group of the service. Without a workload, all groups do.
 class Service {
  public:
-  explicit Service(const RunContext& run);
+  explicit Service(const RunView& run);
 
   bool has_group(std::size_t group) const { return is_in_service_[group]; }
   bool has_node(NodeId node) const { return is_in_service_[observer_.group_of(node)]; }

@@ -188,7 +188,10 @@ GridTable grid_of(const SweepResult& result) {
   const SweepPlan& plan = result.plan();
   const Requests& requests = result.sum().metrics.requests;
   std::vector<std::string> names = plan.asked_metrics;
-  if (names.empty() && requests.count() > 0) names = {"throughput", "p50", "p99"};
+  if (names.empty() && requests.count() > 0) {
+    for (const RequestMetric& each : {throughput_metric, p50_metric, p99_metric})
+      names.emplace_back(each.info.name);
+  }
   GridTable grid{plan.axis_names, {}};
   for (const std::string& name : names) {
     if (const std::size_t index = index_of(plan.metrics, name); index < plan.metrics.size())
@@ -196,7 +199,7 @@ GridTable grid_of(const SweepResult& result) {
   }
   // Failed requests distort a latency, so they must stand beside it.
   if (requests.failed.count() > 0 && std::ranges::any_of(grid.metrics, &Metric::is_latency))
-    add_metrics(grid.metrics, {&plan.metrics[index_of(plan.metrics, "failed")], 1});
+    add_metrics(grid.metrics, {&plan.metrics[index_of(plan.metrics, failed_metric.info.name)], 1});
   if (plan.labels_name_files()) grid.axes.insert(grid.axes.begin(), "file");
   for (std::size_t i = 0; i < plan.cells.size(); ++i) {
     const CellTotals& totals = result.totals().cells[i];
@@ -229,12 +232,9 @@ bool is_worth_showing(const SweepResult& result, std::size_t index) {
   const SweepPlan& plan = result.plan();
   const Metric& metric = plan.metrics[index];
   if (std::ranges::count(plan.asked_metrics, metric.name) > 0) return true;
-  if (metric.is_pooled || is_shown_on_request(metric.name)) return false;
-  // A full availability tells the reader nothing, and neither does a zero of any other metric.
-  const WideSigned uneventful_value =
-      metric.name == "availability" ? scale_of(metric.unit) << fine_bits : 0;
+  if (metric.is_pooled() || metric.shown == MetricShown::on_request) return false;
   const MetricEstimate overall = result.sum().metrics.estimate(plan.metrics, index);
-  return overall.runs != 0 && overall.value != uneventful_value;
+  return overall.runs != 0 && overall.value != WideSigned{metric.calm_value} << fine_bits;
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ std::uint64_t try_edits(Search& search, std::uint64_t first_edit_seed, Duration 
                         Duration max_duration) {
   Scenario base = search.scenario();
   base.end_at(search.outcome().violations.front().at - Time{} + time_step);
-  if (!search.outcome().stall) base.duration += time_step * steps_after_violation;
+  if (!search.outcome().evidence.stall) base.duration += time_step * steps_after_violation;
   const std::optional<std::size_t> found = search.try_each(edits_per_batch, [&](std::size_t i) {
     std::optional<Scenario> candidate =
         randomly_edited(base, search.original().unvaried_scenario, time_step, first_edit_seed + i);

@@ -13,7 +13,7 @@ namespace {
 // scripted, so that the size can be compared with that of the shrunk schedule.
 ScheduleSize size_before_shrinking(const Scenario& failing, const RunOutcome& outcome) {
   ScheduleSize size = shrinking::size_of(failing);
-  size.operations = outcome.invoked;
+  size.operations = outcome.operations.invoked;
   size.has_random_workload = false;
   size.messages += outcome.counters.dropped[static_cast<std::size_t>(DropReason::lost)] +
                    outcome.counters.duplicated;

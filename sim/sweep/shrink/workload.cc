@@ -62,7 +62,7 @@ void script_operations(Search& search) {
   std::vector<ScriptedOperation> operations = record_operations(search.scenario());
   const Time end = Time{} + search.scenario().duration;
   // A liveness check continues the run beyond its duration. Only a stall needs those operations.
-  if (!search.outcome().stall)
+  if (!search.outcome().evidence.stall)
     std::erase_if(operations, [&](const auto& each) { return each.at > end; });
   search.try_change(
       [&](Scenario& candidate) { use_script(*candidate.workload, std::move(operations)); });
@@ -70,19 +70,20 @@ void script_operations(Search& search) {
 
 void script_healing(Search& search) {
   const RunOutcome& outcome = search.outcome();
-  if (outcome.stall || !outcome.healed_at || outcome.violations.front().at < *outcome.healed_at)
+  if (outcome.evidence.stall || !outcome.healing.at ||
+      outcome.violations.front().at < *outcome.healing.at)
     return;
   Scenario candidate = search.scenario();
   use_script(*candidate.workload, record_operations(search.scenario()));
   // end_faults() ends the faults with the duration, so the run must end at the healing for now.
-  candidate.duration = *outcome.healed_at - Time{};
+  candidate.duration = *outcome.healing.at - Time{};
   end_faults(candidate, /*first=*/0);
   candidate.duration = outcome.ended - Time{};
   candidate.check.liveness.reset();
   candidate.budget.duration_events.reset();
-  for (const NodeId node : outcome.unhealed_servers) {
+  for (const NodeId node : outcome.healing.unhealed_servers) {
     candidate.faults.emplace_back().action = Isolate{Selector::of({node})};
-    candidate.faults.back().at = *outcome.healed_at;
+    candidate.faults.back().at = *outcome.healing.at;
     candidate.faults.back().optional = true;
   }
   search.try_scenario(std::move(candidate));

@@ -105,7 +105,7 @@ TEST_CASE("impossible service times are errors, and huge ones never finish") {
   check_refused({R"("policy": "random")", R"("speed": 0)"}, ErrorCode::invalid_config,
                 {"endpoint.config", "speed", "0"});
   const RunOutcome never = balanced_run(service(R"({"exponential": "2562047h"})"));
-  CHECK(never.ok == 0);
+  CHECK(never.operations.ok == 0);
   CHECK(never.verdict == Verdict::inconclusive);
 }
 
@@ -148,13 +148,13 @@ TEST_CASE("with all endpoints ejected, requests are rejected unless panic mode r
   const RunOutcome nobody = balanced_run({.balancer = eject, .faults = ill});
   CHECK(nobody.violations.empty());
   // Each of the three is ejected after five failures.
-  CHECK(nobody.routed == nobody.ok + 15);
-  CHECK(nobody.fail > 300);
+  CHECK(nobody.activity.routed == nobody.operations.ok + 15);
+  CHECK(nobody.operations.fail > 300);
   const RunOutcome panic =
       balanced_run({.balancer = eject + R"(, "panic_threshold": "50%")", .faults = ill});
-  CHECK(panic.routed == panic.ok + panic.fail);
+  CHECK(panic.activity.routed == panic.operations.ok + panic.operations.fail);
   // Envoy's default limit lets only the first endpoint be ejected.
   const RunOutcome usual =
       balanced_run({.balancer = R"("policy": "random", "outlier": {})", .faults = ill});
-  CHECK(usual.routed > usual.ok + 100);
+  CHECK(usual.activity.routed > usual.operations.ok + 100);
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/run.h"
 #include "tests/support/shipped.h"
 
 namespace ballast::detection {
@@ -24,9 +25,9 @@ inline Scenario cluster(const std::string& algorithm, int count, const std::stri
 
 // Durations are in seconds.
 inline double metric(const RunOutcome& outcome, const std::string& name) {
-  const MetricValue* found = outcome.metrics.find(name);
-  REQUIRE_MESSAGE(found != nullptr, name);
-  return static_cast<double>(found->value) / (found->info.unit == MetricUnit::duration ? 1e9 : 1e6);
+  const MetricValue found = outcome.metrics.others.of(name);
+  REQUIRE_MESSAGE(found.is_observed(), name);
+  return static_cast<double>(found.value) / (unit_of(name) == MetricUnit::duration ? 1e9 : 1e6);
 }
 
 inline double seconds(Duration span) { return static_cast<double>(span.ns) / 1e9; }

@@ -58,7 +58,8 @@ TEST_CASE("detection: a balancer loses requests for as long as its failure_detec
     const RunOutcome outcome = run(load_file(balanced, {method.empty() ? "seed=1" : heartbeat}));
     CHECK(outcome.verdict == Verdict::held);
     CHECK(metric(outcome, "undetected") == 0);
-    const double seconds_lost = static_cast<double>(outcome.fail + outcome.info) / 40;
+    const double seconds_lost =
+        static_cast<double>(outcome.operations.fail + outcome.operations.info) / 40;
     CHECK(seconds_lost > metric(outcome, "detection_time") * 0.8);
     CHECK(seconds_lost < metric(outcome, "detection_time") * 1.2 + 0.15);
   }

@@ -50,8 +50,8 @@ std::string broken(const RunOutcome& outcome) {
 
 std::int64_t metric(const RunOutcome& outcome, std::string_view name) {
   REQUIRE(broken(outcome) == "");
-  REQUIRE(outcome.metrics.find(name) != nullptr);
-  return static_cast<std::int64_t>(outcome.metrics.find(name)->value);
+  REQUIRE(outcome.metrics.others.of(name).is_observed());
+  return static_cast<std::int64_t>(outcome.metrics.others.of(name).value);
 }
 
 // Runs a scenario, and keeps the answers and the number of KeepAlives after the first 20 s.
@@ -153,7 +153,7 @@ TEST_CASE("readers work side by side, and do not starve a writer") {
   CHECK(metric(with("0"), "shared_holders") == 0);
   CHECK(metric(with("0.8"), "shared_holders") > 10);
   CHECK(metric(with("0.8"), "double_holders") == 0);
-  CHECK(with("1").ok > with("0").ok * 3 / 2);
+  CHECK(with("1").operations.ok > with("0").operations.ok * 3 / 2);
   // A job takes 1.5 s. The last reader waits for the first reader and for the writer.
   const std::string script = R"({"at": "10s", "client": 1, "work": {"key": 0}},
     {"at": "10100ms", "client": 2, "work": {"key": 0}},
@@ -267,7 +267,7 @@ TEST_CASE("every replicated log can carry the cell through a failover") {
     CHECK(metric(outcome, "masters") == 2);
     CHECK(metric(outcome, "jeopardies") == 3);
     CHECK(metric(outcome, "expired_sessions") == 0);
-    CHECK(outcome.ok > 25);
+    CHECK(outcome.operations.ok > 25);
   }
 }
 

@@ -27,9 +27,9 @@ RunOutcome held(const std::string& name, const std::vector<std::string>& setting
 }
 
 double metric(const RunOutcome& outcome, std::string_view name) {
-  const MetricValue* found = outcome.metrics.find(name);
-  REQUIRE(found != nullptr);
-  return static_cast<double>(found->value) / static_cast<double>(scale_of(found->info.unit));
+  const MetricValue found = outcome.metrics.others.of(name);
+  REQUIRE(found.is_observed());
+  return static_cast<double>(found.value) / static_cast<double>(scale_of(unit_of(name)));
 }
 
 }  // namespace
@@ -91,7 +91,7 @@ TEST_CASE("whichever node of the directory is lost, the others repair the shards
              {"workload.stop=5s", "workload.timeout=1m", option + "shards=12",
               R"(faults=[{"at": "2500ms", "crash": 5}, {"at": "2s", "isolate": )" + node + "}]"});
     CHECK(metric(outcome, "moved_replicas") > 0);
-    CHECK(outcome.ok == outcome.invoked);
+    CHECK(outcome.operations.ok == outcome.operations.invoked);
   }
 }
 
@@ -108,7 +108,7 @@ TEST_CASE("a directory with standbys violates no check under random faults") {
 TEST_CASE("requests that meet a stale map are refused, retried and answered") {
   const RunOutcome outcome = held("stale_directory", {"workload.stop=2500ms", "duration=2900ms"});
   CHECK(metric(outcome, "refused_routes") > 0);
-  CHECK(outcome.ok == outcome.invoked);
+  CHECK(outcome.operations.ok == outcome.operations.invoked);
   const RunOutcome unfenced =
       run(shipped("stale_directory", {"nodes.server.config.bug=local_reads"}));
   REQUIRE_FALSE(unfenced.violations.empty());
@@ -140,7 +140,7 @@ TEST_CASE("after crashes and loss, every scheme answers every request and ends i
       CAPTURE(scenario.seed);
       const RunOutcome outcome = run(scenario);
       CHECK(outcome.verdict == Verdict::held);
-      CHECK(outcome.ok == outcome.invoked);
+      CHECK(outcome.operations.ok == outcome.operations.invoked);
       CHECK(metric(outcome, "rebalance_time") < 4e9);
     }
   }

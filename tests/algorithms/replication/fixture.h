@@ -26,9 +26,9 @@ inline RunOutcome held(const std::string& name, const std::vector<std::string>& 
 
 // Durations are in milliseconds.
 inline double metric(const RunOutcome& outcome, std::string_view name) {
-  const MetricValue* found = outcome.metrics.find(name);
-  REQUIRE(found != nullptr);
-  return static_cast<double>(found->value) / (found->info.unit == MetricUnit::count ? 1 : 1e6);
+  const MetricValue found = outcome.metrics.others.of(name);
+  REQUIRE(found.is_observed());
+  return static_cast<double>(found.value) / (unit_of(name) == MetricUnit::count ? 1 : 1e6);
 }
 
 }  // namespace ballast::replication

@@ -79,7 +79,7 @@ TEST_CASE("a chain routes around any one broken link, and then stays as it is") 
         held("chain_broken_link",
              {"nodes.replica.count=4", R"(faults=[{"at": "1s", "partition": )" + link + "}]"});
     CHECK(metric(outcome, "write_outage") < 900);
-    CHECK(outcome.elections <= 3);
+    CHECK(outcome.activity.elections() <= 3);
   }
 }
 
@@ -92,7 +92,7 @@ TEST_CASE("retries add no entries, neither in a new epoch nor after the commit")
        R"(faults=[{"at": "1002500us", "crash": 1},
            {"at": "1s", "loss": {"rate": "100%", "to": "client"}, "for": "2s"}])"});
   CHECK(metric(outcome, "write_latency") > 1900);
-  CHECK(outcome.decisions == 3);  // each of the two epochs opens with an entry
+  CHECK(outcome.activity.decisions == 3);  // each of the two epochs opens with an entry
 }
 
 TEST_CASE("the monitors' detectors are measured") {
@@ -106,7 +106,7 @@ TEST_CASE("a failover needs a majority of the monitors to suspect the primary") 
   const auto elections = [](const std::string& monitors) {
     return held("primary_backup",
                 {R"(faults=[{"at": "1s", "partition": [[1], )" + monitors + "]}]"})
-        .elections;
+        .activity.elections();
   };
   CHECK(elections("[4]") == 1);
   CHECK(elections("[4, 5]") > 1);
@@ -132,7 +132,7 @@ TEST_CASE("a backup that gets the lock yields to one with a more recent log") {
       {"at": "2s", "partition": [[3], [12]], "for": "1900ms"}, {"at": "3s", "crash": 1}])"});
   CHECK(metric(outcome, "lost_writes") == 0);
   CHECK(metric(outcome, "write_outage") < 1300);  // the lock lapses twice
-  CHECK(outcome.elections == 3);  // n1, n3, and the leader of the lock service's Raft
+  CHECK(outcome.activity.elections() == 3);  // n1, n3, and the leader of the lock service's Raft
 }
 
 TEST_CASE("a primary that cannot renew its lock stops taking writes") {
@@ -184,11 +184,12 @@ TEST_CASE("an operator moves the primary within the in-sync set, and loses nothi
       R"({"at": "2s", "administer": {"nodes": 1, "command": "transfer_leadership", "node": 3}})";
   const RunOutcome moved =
       held("in_sync_replicas", {"faults=[" + move + R"(, {"at": "3s", "crash": 1}])"});
-  CHECK(moved.elections == 2);  // n1 and n3; the later view without n1 only renews the term.
+  CHECK(moved.activity.elections() ==
+        2);  // n1 and n3; the later view without n1 only renews the term.
   CHECK(metric(moved, "lost_writes") == 0);
   CHECK(metric(held("in_sync_replicas", {"faults=[" + move + "]"}), "write_outage") < 150);
   const std::string n3_is_out = R"(faults=[{"at": "1s", "crash": 3}, )" + move + "]";
-  CHECK(held("in_sync_replicas", {n3_is_out}).elections == 1);
+  CHECK(held("in_sync_replicas", {n3_is_out}).activity.elections() == 1);
 }
 
 namespace {

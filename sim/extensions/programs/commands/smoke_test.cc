@@ -111,8 +111,8 @@ std::optional<SmokeTest> talk(const external::Launch& launch, std::uint64_t node
   } else {
     result.sentence =
         formatted("The program kept to the protocol in {} answers, and served {} of {} requests",
-                  with_commas(transcript.last().number), with_commas(outcome.ok),
-                  with_commas(outcome.invoked));
+                  with_commas(transcript.last().number), with_commas(outcome.operations.ok),
+                  with_commas(outcome.operations.invoked));
     for (const Note& reason : outcome.reasons) result.sentence += "; " + reason.message;
   }
   return result;

@@ -99,11 +99,12 @@ TEST_CASE("adaptive throttling: endpoints receive k times their capacity at any 
     q.config = R"(, "throttle": {"k": ")" + std::string(row.k) + R"("})";
     const RunOutcome outcome = run(scenario_of(q, R"({ "max_requests": 800000 })"));
     CHECK(outcome.violations.empty());
-    const auto accepted = static_cast<double>(outcome.ok);
-    CHECK(accepted > 0.99 * static_cast<double>(outcome.ok + outcome.fail) / 4);
+    const auto accepted = static_cast<double>(outcome.operations.ok);
+    CHECK(accepted >
+          0.99 * static_cast<double>(outcome.operations.ok + outcome.operations.fail) / 4);
     // Four standard deviations, plus the requests that pass before the throttle has a history.
     const double slack = 4 * std::sqrt(row.times * accepted) + 200;
-    CHECK(std::abs(static_cast<double>(outcome.routed) - row.times * accepted) < slack);
+    CHECK(std::abs(static_cast<double>(outcome.activity.routed) - row.times * accepted) < slack);
   }
 }
 
@@ -124,10 +125,10 @@ TEST_CASE("retries of independent failures: success 1 - p^(N+1), load success / 
   q.config = R"(, "retries": 3, "independent_attempts": true)";
   const RunOutcome outcome = run(scenario_of(q, R"({ "max_requests": 60000 })"));
   CHECK(outcome.violations.empty());
-  const auto ended = static_cast<double>(outcome.ok + outcome.fail);
+  const auto ended = static_cast<double>(outcome.operations.ok + outcome.operations.fail);
   const double p = 0.2;
   const double success = 1 - std::pow(p, 4);
   // Four standard deviations of 60,000 draws.
-  CHECK(std::abs(static_cast<double>(outcome.ok) / ended - success) < 4 * 0.0400 / 245);
-  CHECK(std::abs(static_cast<double>(outcome.routed) / ended - success / (1 - p)) < 0.01);
+  CHECK(std::abs(static_cast<double>(outcome.operations.ok) / ended - success) < 4 * 0.0400 / 245);
+  CHECK(std::abs(static_cast<double>(outcome.activity.routed) / ended - success / (1 - p)) < 0.01);
 }

@@ -1,0 +1,45 @@
+// The metric last_failure says when trouble ended in which some requests still succeeded.
+#include "sim/base/text.h"
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+namespace {
+
+class LastFailure final : public RunMetric, public OperationListener {
+ public:
+  void on_operation(const HistoryLine& line) override {
+    if (!line.invocation && !line.operation->succeeded()) last_failure_ = line.operation->returned;
+  }
+
+  MetricValue value(const MeasuredRun& run) const override {
+    if (run.observer.history().invoked_count() == 0) return {};
+    const bool fails_later = run.aftermath.open_requests.failures > 0;
+    const Duration last = (fails_later ? run.world.now() : last_failure_) - Time{};
+    if (!fails_later && !run.aftermath.ends_in_outage) return MetricValue::exact(last);
+    return MetricValue::at_least(last).because(
+        "failures_outlast_run", "the run ends while requests fail", "let it run for longer");
+  }
+
+  // If the run ends while requests fail, the next request is going to fail too.
+  MetricValue follow(const MeasuredRun& run, Continuation&, const Requirement&) const override {
+    MetricValue last = value(run);
+    if (last.kind == MetricValue::Kind::at_least)
+      last.value = static_cast<std::uint64_t>(run.world.now().ns);
+    return last;
+  }
+
+ private:
+  Time last_failure_;
+};
+
+const RegisterMetric<LastFailure> last_failure_metric(
+    {.info = {.name = "last_failure",
+              .unit = MetricUnit::duration,
+              .summary = "The simulated time at which the last request failed, or 0 if none did. "
+                         "It is the end of the run if a request that is open then fails later.",
+              .is_heavy_tailed = true,
+              .shown = MetricShown::on_request},
+     .rank = 30});
+
+}  // namespace
+}  // namespace ballast

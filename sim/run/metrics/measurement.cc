@@ -1,0 +1,138 @@
+#include "sim/run/metrics/measurement.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/base/text.h"
+
+namespace ballast {
+namespace {
+
+// Returns the size of a group whose leader the faults have missed by chance, while they hit other
+// members. Returns 0 if there is none, if there was a failover, or if a fault aims by leadership.
+std::uint32_t spared_leader_group_size(const RunView& run, const Service& service) {
+  if (!service.failovers().empty() || run.injector.asks_for_leader()) return 0;
+  for (const NodeId leader : run.observer.leaders().in_office()) {
+    if (!service.has_node(leader)) continue;
+    const NodeSet members = run.observer.voters()[run.observer.group_of(leader)].members();
+    const auto hits_only_followers = [&](const FaultPeriod& fault) {
+      if (fault.node) return fault.node != leader && members.contains(fault.node);
+      return fault.name == "cut" && fault.links.intersects({members, members});
+    };
+    const std::span<const FaultPeriod> faults = run.observer.checks().faults().periods();
+    if (std::ranges::any_of(faults, hits_only_followers) &&
+        std::ranges::count(faults, leader, &FaultPeriod::node) == 0)
+      return members.size();
+  }
+  return 0;
+}
+
+ServiceReport service_report_of(const MeasuredRun& run) {
+  ServiceReport report;
+  report.measured_until = run.world.now();
+  report.open_requests = run.aftermath.open_requests;
+  report.longest_outage = run.observer.metrics().outages().longest(run.world.now());
+  report.ends_in_outage = run.aftermath.ends_in_outage;
+  for (const Failover& each : run.service.failovers()) {
+    if (each.is_complete) report.failovers.record(each.length());
+    report.ends_in_failover |= !each.is_complete;
+  }
+  return report;
+}
+
+}  // namespace
+
+Measurement::Measurement(const RunView& run) : run_(run) {
+  for (const ServiceMetric& each : service_metrics()) {
+    Metric metric = metric_from(each.info);
+    std::unique_ptr<RunMetric> instance = each.make(run, metric);
+    metrics_.push_back({std::move(metric), each.covers_later_phases, std::move(instance)});
+  }
+}
+
+std::vector<OperationListener*> Measurement::listeners() const {
+  std::vector<OperationListener*> all;
+  for (const Active& each : metrics_) {
+    if (auto* listener = dynamic_cast<OperationListener*>(each.instance.get()))
+      all.push_back(listener);
+  }
+  return all;
+}
+
+std::span<const Requirement> Measurement::bounds() const {
+  if (!run_.demands.judges_objectives || !run_.scenario.expect) return {};
+  return run_.scenario.expect->bounds;
+}
+
+Report Measurement::end_duration(std::vector<TierReport> tiers) {
+  service_.emplace(run_);
+  values_ = {};
+  followed_.assign(bounds().size(), std::nullopt);
+  std::optional<Continuation> copy;
+  if (is_copy_worthwhile(run_)) copy.emplace(run_);
+  aftermath_ = copy ? copy->finish_open_requests() : estimate_aftermath(run_);
+  service_report_ = service_report_of(measured_run());
+  service_report_.tiers = std::move(tiers);
+  spared_leader_group_size_ = spared_leader_group_size(run_, *service_);
+  throughput_ = run_.observer.metrics().throughput(run_.world.now());
+  Report report = copy ? follow_bounds(*copy) : Report{};
+  report.add(measure(/*later_phases=*/false));
+  return report;
+}
+
+Report Measurement::follow_bounds(Continuation& copy) {
+  for (std::size_t i = 0; i < bounds().size(); ++i) {
+    const Requirement& bound = bounds()[i];
+    for (const Active& each : metrics_) {
+      if (each.metric.name == bound.metric.name && !each.covers_later_phases)
+        followed_[i] = each.instance->follow(measured_run(), copy, bound);
+    }
+  }
+  Report report;
+  if (!copy.is_out_of_events()) return report;
+  report.notes.push_back(
+      {"unfinished_at_end",
+       formatted("what was under way at the end of the run still was at {}, and {}",
+                 to_brief_text(copy.now()),
+                 bounds().empty() ? "the true latencies may be higher than those shown"
+                                  : "counts as never ending")});
+  return report;
+}
+
+Report Measurement::measure(bool later_phases) {
+  Report report;
+  const MeasuredRun run = measured_run();
+  for (const Active& each : metrics_) {
+    if (each.covers_later_phases != later_phases) continue;
+    values_.set(each.metric.name, each.instance->value(run));
+    report.add(each.instance->report(run));
+  }
+  return report;
+}
+
+Report Measurement::end_run(MetricValues of_meters) {
+  Report report = measure(/*later_phases=*/true);
+  for (std::size_t i = 0; i < bounds().size(); ++i) {
+    if (of_meters.has(bounds()[i].metric.name)) followed_[i].reset();
+  }
+  report.metrics = std::move(of_meters);
+  for (const auto& [name, value] : values_.all()) {
+    if (!report.metrics.has(name)) report.metrics.set(name, value);
+  }
+  return report;
+}
+
+RunMetrics Measurement::run_metrics(MetricValues values) const {
+  return {{aftermath_.latencies, aftermath_.failure_latencies, throughput_},
+          std::move(values),
+          spared_leader_group_size_};
+}
+
+std::vector<MetricValue> Measurement::values_of_bounds(const RunMetrics& metrics) const {
+  std::vector<MetricValue> values;
+  for (std::size_t i = 0; i < bounds().size(); ++i)
+    values.push_back(followed_[i] ? *followed_[i] : metrics.value(bounds()[i].metric));
+  return values;
+}
+
+}  // namespace ballast

@@ -1,0 +1,59 @@
+// Measures all metrics of one run.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+
+// Call the functions in the order in which they are declared.
+class Measurement {
+ public:
+  explicit Measurement(const RunView& run);
+
+  // Returns the metrics that need each line of the history.
+  std::vector<OperationListener*> listeners() const;
+
+  // Measures the duration, which has just ended. That may take long, and throw Cancelled. A second
+  // call then begins anew, and is quick if the run has been stopped.
+  Report end_duration(std::vector<TierReport> tiers);
+  MeasuredRun measured_run() const { return {run_, service_.value(), aftermath_}; }
+  const MetricValues& values_of_duration() const { return values_; }
+  const ServiceReport& service_report() const { return service_report_; }
+
+  // Measures the metrics that cover the later phases too, and reports all values. A value of the
+  // algorithms' meters replaces that of a metric with the same name.
+  Report end_run(MetricValues of_meters);
+
+  // `values` are those of all reports together.
+  RunMetrics run_metrics(MetricValues values) const;
+  // Returns the value on which each bound of `expect` is judged, or nothing if none is judged.
+  std::vector<MetricValue> values_of_bounds(const RunMetrics& metrics) const;
+
+ private:
+  struct Active {
+    Metric metric;
+    bool covers_later_phases = false;
+    std::unique_ptr<RunMetric> instance;
+  };
+
+  std::span<const Requirement> bounds() const;
+  Report measure(bool later_phases);
+  Report follow_bounds(Continuation& copy);
+
+  const RunView run_;
+  std::vector<Active> metrics_;
+  std::optional<Service> service_;
+  Aftermath aftermath_;
+  ServiceReport service_report_;
+  std::uint32_t spared_leader_group_size_ = 0;
+  Throughput throughput_;
+  MetricValues values_;
+  // Has an element for each bound, which is set if the metric has followed a copy of the run.
+  std::vector<std::optional<MetricValue>> followed_;
+};
+
+}  // namespace ballast

@@ -1,0 +1,29 @@
+// The metric messages_per_operation.
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+namespace {
+
+class MessagesPerOperation final : public RunMetric {
+ public:
+  MetricValue value(const MeasuredRun& run) const override {
+    std::uint64_t messages = 0;
+    for (NodeId node{1}; node.value <= run.world.node_count(); node = node.next()) {
+      if (run.service.has_node(node)) messages += run.world.machine(node).messages_sent;
+    }
+    return MetricValue::quotient(MetricUnit::number, messages,
+                                 run.observer.metrics().throughput(run.world.now()).ok);
+  }
+};
+
+const RegisterMetric<MessagesPerOperation> messages_per_operation_metric(
+    {.info = {.name = "messages_per_operation",
+              .unit = MetricUnit::number,
+              .summary = "All messages of the service, heartbeats included, per successful "
+                         "operation.",
+              // The cost in messages means something only beside that of another run.
+              .shown = MetricShown::over_runs},
+     .rank = 90});
+
+}  // namespace
+}  // namespace ballast
