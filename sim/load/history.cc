@@ -114,6 +114,20 @@ Wide HistoryRecorder::total_open_time(Time now) const {
   return sum;
 }
 
+HistoryRecorder HistoryRecorder::without_kept_operations() const {
+  HistoryRecorder copy(/*keep=*/false, client_timeout_);
+  copy.next_jepsen_process_ = next_jepsen_process_;
+  copy.sessions_by_client_ = sessions_by_client_;
+  copy.session_count_ = session_count_;
+  copy.latencies_ = latencies_;
+  copy.failure_latencies_ = failure_latencies_;
+  copy.last_success_at_ = last_success_at_;
+  copy.invoked_count_ = invoked_count_;
+  copy.open_count_ = open_count_;
+  copy.ended_by_outcome_ = ended_by_outcome_;
+  return copy;
+}
+
 std::deque<ClientOperation> HistoryRecorder::take() {
   keeps_operations_ = false;
   return std::exchange(kept_operations_, {});

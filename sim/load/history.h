@@ -46,6 +46,9 @@ class HistoryRecorder {
   // Ends the open operations of a crashed client as unknown, and returns them.
   std::vector<ClientOperation> crashed(NodeId client, Time at);
 
+  // Returns a copy that has the open operations and the counts, and stores no operations.
+  HistoryRecorder without_kept_operations() const;
+
   bool keeps_operations() const { return keeps_operations_; }
   std::uint64_t invoked_count() const { return invoked_count_; }
   std::uint64_t ended_count(Completion outcome) const {

@@ -19,11 +19,6 @@ class LeaderFeed {
   LeaderFeed(const Scenario& scenario, const std::vector<std::size_t>& group_of,
              const std::vector<Voters>& voters, LeaderTimeline& timeline);
 
-  // Returns a new feed for the same run that writes to another timeline.
-  LeaderFeed with_timeline(LeaderTimeline& other) const {
-    return {scenario_, group_of_, voters_, other};
-  }
-
   // Call this when the node has reported its election, after the timeline has recorded that.
   void elected(NodeId node, const World& world);
   void booted(NodeId node);

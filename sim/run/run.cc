@@ -17,6 +17,7 @@
 #include "sim/run/run_check.h"
 #include "sim/run/safety/request_deduplicator.h"
 #include "sim/run/sampler.h"
+#include "sim/run/simulation.h"
 #include "sim/run/usage.h"
 #include "sim/run/verdict.h"
 
@@ -48,9 +49,7 @@ class Runner final : public RunExtension {
       : scenario_(scenario),
         demands_(demands),
         options_(options),
-        world_(build_world(scenario)),
-        injector_(scenario.faults, scenario.named_groups(), scenario.seed),
-        observer_(scenario, demands, options, injector_),
+        simulation_(scenario, demands, options),
         sampler_(view(), observer_),
         cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
@@ -68,11 +67,10 @@ class Runner final : public RunExtension {
       const auto [request, first_event] = *options_.request_to_deduplicate;
       world_.intercept_requests(std::make_unique<RequestDeduplicator>(request, first_event));
     }
-    world_.observe(&observer_);
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
-    world_.boot();
+    simulation_.boot();
     reseed_if_due();
-    status_.is_stopped = observer_.has_violation(world_);
+    status_.is_stopped = !observer_.violations().empty();
     run_phase([&] { run_duration(); });
     end_duration();
     run_later_phases();
@@ -85,9 +83,9 @@ class Runner final : public RunExtension {
       stop_at_cutoff();
       return Result::stopped;
     }
-    status_.is_stopped = observer_.has_violation(world_);
-    if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
-    notify_event_checks();
+    observer_.after_step(world_);
+    status_.is_stopped = !observer_.violations().empty();
+    after_event();
     return status_.is_stopped ? Result::stopped : Result::executed;
   }
 
@@ -144,47 +142,30 @@ class Runner final : public RunExtension {
         Note("interrupted", "interrupted at " + to_text(world_.now())).with("at", world_.now()));
   }
 
-  // Executes the events of the scenario's duration, pausing for each fault and each sample.
+  // Executes the scenario's duration. A sample comes before the faults and events of its instant.
   void run_duration() {
     const Time end = Time{} + scenario_.length();
-    while (!status_.is_stopped && !status_.duration_ended_at) {
-      const Time next_pause = std::min({injector_.next_at(), sampler_.next_at(), end});
-      if (!execute_until(next_pause - 1_ns)) continue;
-      world_.advance(next_pause);
-      if (next_pause == sampler_.next_at()) sampler_.take();
-      // Faults act before the events of the same instant. A pause for a sample must not let waiting
-      // faults act, or recording would change the run.
-      if (next_pause == injector_.next_at()) {
-        inject_faults();
-        reseed_if_due();
-      }
-      status_.is_stopped = observer_.has_violation(world_);
-      if (next_pause == end && !status_.is_stopped && execute_until(end)) return;
+    while (sampler_.next_at() <= end) {
+      if (!execute_until(sampler_.next_at() - 1_ns)) return;
+      world_.advance(sampler_.next_at());
+      sampler_.take();
     }
+    if (execute_until(end)) world_.advance(end);
   }
 
-  // Executes every event up to `last`. Returns false early if the run stops, if its duration
-  // ends early, or if a triggered fault schedules an action before then.
+  // Executes every fault and event up to `last`. Returns false if the duration ends before that.
   bool execute_until(Time last) {
-    while (world_.step(last)) {
-      if (injector_.is_waiting()) inject_faults();
-      status_.is_stopped = observer_.has_violation(world_);
-      if (observer_.has_subscription_changed()) world_.observe(&observer_);
-      if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
-      notify_event_checks();
-      if (status_.is_stopped || status_.duration_ended_at || injector_.next_at() <= last)
-        return false;
+    while (!status_.is_stopped && !status_.duration_ended_at) {
+      const Simulation::Step done = simulation_.step(last);
+      if (done == Simulation::Step::idle) return true;
+      status_.is_stopped = !observer_.violations().empty();
+      done == Simulation::Step::event ? after_event() : reseed_if_due();
     }
-    return true;
+    return false;
   }
 
-  void inject_faults() {
-    injector_.act(world_);
-    if (!injector_.rollouts().empty())
-      injector_.continue_rollouts(world_, planned_restarts_.nodes_behind());
-  }
-
-  void notify_event_checks() {
+  [[gnu::always_inline]] void after_event() {
+    if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
     for (RunCheck* check : per_event_checks_) {
       check->after_event();
       take_news_of(*check);
@@ -426,9 +407,10 @@ class Runner final : public RunExtension {
   const RunDemands& demands_;
   const RunOptions& options_;
   RunStatus status_;
-  World world_;
-  FaultInjector injector_;
-  RunObserver observer_;
+  Simulation simulation_;
+  World& world_ = simulation_.world;
+  FaultInjector& injector_ = simulation_.injector;
+  RunObserver& observer_ = simulation_.observer;
   Report report_;  // This is the sum of what all parts have reported so far.
   Measurement measurement_{view()};
   OutageFindings outages_;

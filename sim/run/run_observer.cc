@@ -66,7 +66,8 @@ std::span<const MeterInfo> wanted_meters(const RunOptions& options) {
 
 RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
                          const RunOptions& options, FaultInjector& injector)
-    : recorder_(options.recorder),
+    : scenario_(scenario),
+      recorder_(options.recorder),
       judges_objectives_(demands.judges_objectives),
       injector_(injector),
       checks_(scenario.node_groups(), scenario.groups.size(), wanted_checks(scenario, demands),
@@ -91,6 +92,35 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
   group_of_.insert(group_of_.end(), scenario.client_count(), client_group_);
   executed_by_node_.resize(group_of_.size());
   for (const Voters& each : voters_) catch_ups_.emplace_back(each.members());
+}
+
+RunObserver::RunObserver(const RunObserver& original, FaultInjector& injector)
+    : scenario_(original.scenario_),
+      injector_(injector),
+      checks_(scenario_.node_groups(), scenario_.groups.size(), /*wanted=*/{}),
+      history_(original.history_.without_kept_operations()),
+      metrics_(original.metrics_, history_, injector),
+      group_of_(original.group_of_),
+      client_group_(original.client_group_),
+      voters_(original.voters_),
+      leader_feed_(scenario_, group_of_, voters_, injector.leaders()),
+      catch_ups_(original.catch_ups_),
+      settled_by_group_(original.settled_by_group_),
+      highest_slot_by_group_(original.highest_slot_by_group_),
+      executed_by_node_(original.executed_by_node_) {
+  checks_.follow_faults();
+  checks_.faults() = original.checks_.faults();
+}
+
+void RunObserver::ignore_catch_ups_after(Time end) {
+  for (CatchUpTracker& each : catch_ups_) each.ignore_after(end);
+}
+
+// No node lacks anything of an empty log. But a program that shows no entry may only be silent.
+bool RunObserver::has_caught_up(NodeId node) const {
+  const std::size_t group = group_of(node);
+  if (!catch_ups_[group].is_empty()) return catch_ups_[group].has_recovered(node);
+  return group < scenario_.groups.size() && scenario_.groups[group].traits().replicates_log;
 }
 
 OccurrenceMask RunObserver::wants() const {

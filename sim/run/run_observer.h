@@ -41,6 +41,8 @@ class RunObserver final : public Observer {
  public:
   RunObserver(const Scenario& scenario, const RunDemands& demands, const RunOptions& options,
               FaultInjector& injector);
+  // Makes the observer of a copy of the run; see Simulation.
+  RunObserver(const RunObserver& original, FaultInjector& injector);
   RunObserver(const RunObserver&) = delete;
 
   OccurrenceMask wants() const override;
@@ -60,13 +62,11 @@ class RunObserver final : public Observer {
 
   void listen(OperationListener& listener) { listeners_.push_back(&listener); }
 
-  // Returns whether a property is violated. It first updates who leads, and verifies that the
-  // nodes' state matches what they have reported. Call this after each event and after faults have
-  // acted.
-  bool has_violation(const World& world) {
+  // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
+  // this after each event and after faults have acted.
+  void after_step(const World& world) {
     leader_feed_.update(world);
     if (last_changed_node_) verify_changed_nodes(world);
-    return !checks_.violations().empty();
   }
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
@@ -100,16 +100,16 @@ class RunObserver final : public Observer {
   const RequestDeliveries& deliveries() const { return deliveries_; }
   const DecidedLog& decided_log() const { return decided_log_; }
   const LeaderTimeline& leaders() const { return injector_.leaders(); }
-  // Returns an object that keeps a copy of leaders() up to date. It must not outlive this observer.
-  LeaderFeed leader_feed_for(LeaderTimeline& copy) const {
-    return leader_feed_.with_timeline(copy);
-  }
   // Returns an index into Scenario::groups, or the number of those groups for a client.
   std::size_t group_of(NodeId node) const { return group_of_[node.value]; }
   // Returns the voters of each group, indexed as by group_of().
   const std::vector<Voters>& voters() const { return voters_; }
   // Returns a tracker for each group, indexed likewise.
   const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
+  // Leaves the waits for entries that begin after this time out of catch_ups().
+  void ignore_catch_ups_after(Time end);
+  // Whether a node that has been started again has what it missed of its group's log.
+  bool has_caught_up(NodeId node) const;
   std::uint64_t elections() const { return leaders().elections(); }
   // These count the decided slots or executed commands, of all groups or of one.
   std::uint64_t decisions() const;
@@ -133,9 +133,10 @@ class RunObserver final : public Observer {
   void crashed(const Occurrence& seen);
   void record_log_line(const Occurrence& line);
 
-  Recorder* recorder_;
+  const Scenario& scenario_;
+  Recorder* recorder_ = nullptr;
   std::optional<TierMeter> tier_meter_;
-  bool judges_objectives_;
+  bool judges_objectives_ = false;
   FaultInjector& injector_;
   Checks checks_;
   // These nodes have booted or reported something since their state was last compared with their
@@ -164,7 +165,7 @@ class RunObserver final : public Observer {
 
   std::vector<Voters> voters_;
   FactSet membership_facts_ = Voters::interests();
-  bool watches_links_;
+  bool watches_links_ = false;
   std::uint64_t connectivity_changes_ = 0;
 
   LeaderFeed leader_feed_;

@@ -11,27 +11,10 @@
 
 namespace ballast {
 
-std::vector<NodeId> PlannedRestarts::nodes_behind() const {
-  std::vector<NodeId> behind = run_.injector.nodes_to_catch_up();
-  std::erase_if(behind, [this](NodeId node) { return has_caught_up(node); });
-  return behind;
-}
-
 Report PlannedRestarts::end_duration() {
   for (const Rollout& each : run_.injector.rollouts())
     awaited_by_rollouts_.push_back(awaited_by(each));
   return run_.observer.violations().empty() ? report_unfinished_stop() : Report{};
-}
-
-const CatchUpTracker& PlannedRestarts::log_of(NodeId node) const {
-  return run_.observer.catch_ups()[run_.observer.group_of(node)];
-}
-
-// No node lacks anything of an empty log. But a program that shows no entry may only be silent.
-bool PlannedRestarts::has_caught_up(NodeId node) const {
-  if (!log_of(node).is_empty()) return log_of(node).has_recovered(node);
-  const std::size_t group = run_.observer.group_of(node);
-  return group < run_.scenario.groups.size() && run_.scenario.groups[group].traits().replicates_log;
 }
 
 // Most of the cost of a stop comes when the process ends, so no bound can be judged before that.
@@ -64,8 +47,10 @@ PlannedRestarts::Awaited PlannedRestarts::awaited_by(const Rollout& rollout) con
     if (!run_.world.is_up(node)) return {"start", "it was down"};
     if (run_.world.is_paused(node)) return {"ready", "it was frozen"};
     if (!run_.world.process(node).is_ready()) return {"ready", "it had not become ready again"};
-    if (rollout.options().wait_until == RestartGate::caught_up && !has_caught_up(node)) {
-      if (!log_of(node).is_empty()) return {"caught_up", "it had not caught up"};
+    if (rollout.options().wait_until == RestartGate::caught_up &&
+        !run_.observer.has_caught_up(node)) {
+      if (!run_.observer.catch_ups()[run_.observer.group_of(node)].is_empty())
+        return {"caught_up", "it had not caught up"};
       return {"log", "its group had stated no committed entry; use wait_until ready"};
     }
   }

@@ -1,5 +1,4 @@
-// Tells the rolling restarts of a run which nodes have caught up, and reports the stops and the
-// restarts that the end of the run has cut off.
+// Reports the stops and the rolling restarts that the end of the run has cut off.
 #pragma once
 
 #include <cstddef>
@@ -14,8 +13,6 @@ class PlannedRestarts {
  public:
   explicit PlannedRestarts(const RunView& run) : run_(run) {}
 
-  // Returns the nodes that have been started again, and for which a rolling restart still waits.
-  std::vector<NodeId> nodes_behind() const;
   // Notes what is still under way. Call this once, before the liveness check heals any node.
   Report end_duration();
   // REQUIRES end_duration().
@@ -28,8 +25,6 @@ class PlannedRestarts {
     std::string_view clause;
   };
 
-  const CatchUpTracker& log_of(NodeId node) const;
-  bool has_caught_up(NodeId node) const;
   Awaited awaited_by(const Rollout& rollout) const;
   std::size_t entry_of(const Rollout& rollout) const;
   Report report_unfinished_stop() const;

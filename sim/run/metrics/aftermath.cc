@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "sim/measure/latency.h"
-#include "sim/run/faults.h"
 
 namespace ballast {
 namespace {
@@ -119,49 +118,45 @@ void Continuation::FollowedOutage::record(RequestEvent event, Time began, Time a
 
 Continuation::Continuation(const RunView& run)
     : run_(run),
-      world_(run.world),
-      injector_(run.injector),
-      leader_feed_(run.observer.leader_feed_for(injector_.leaders())),
+      copy_(run.world, run.injector, run.observer),
       outage_(run.observer.metrics(), OutageOf::all_requests, now()),
       write_outage_(run.observer.metrics(), OutageOf::writes, now()),
-      events_left_(world_.counters().events + extra_event_budget(run.scenario)),
+      events_left_(run.world.counters().events + extra_event_budget(run.scenario)),
+      awaited_requests_(run.observer.history().open_count()),
       aftermath_(without_open_requests(run)) {
-  const HistoryRecorder& history = run.observer.history();
-  history.for_each_open([&](const ClientOperation& op) {
-    awaited_requests_[op.request] = op.invoked;
-    open_requests_[op.request] = {op.operation, op.invoked};
-  });
-  if (has_metric_bounds(run.scenario)) catch_ups_ = run.observer.catch_ups();
-  for (CatchUpTracker& each : catch_ups_) each.ignore_after(now());
-  world_.observe(this);
-  history.for_each_open([&](const ClientOperation& op) {
-    while (world_.is_paused(op.client)) world_.resume(op.client);
+  copy_.observer.listen(*this);
+  copy_.observer.ignore_catch_ups_after(now());
+  run.observer.history().for_each_open([&](const ClientOperation& op) {
+    while (copy_.world.is_paused(op.client)) copy_.world.resume(op.client);
   });
 }
 
 Aftermath Continuation::finish_open_requests() {
-  while (!awaited_requests_.empty() && step()) continue;
-  if (!awaited_requests_.empty()) give_up_on_requests();
+  while (awaited_requests_ > 0 && step()) continue;
+  if (awaited_requests_ > 0) give_up_on_requests();
   aftermath_.ends_in_outage = outage_.as_of(now()).failures > 0 && is_down_at_end(run_);
   return std::move(aftermath_);
 }
 
+// Returns false if nothing is left to happen, or the events are used up.
 bool Continuation::step() {
   if (events_left_ == 0) return false;
   --events_left_;
-  if (!world_.step(injector_.next_at())) {
-    if (injector_.next_at() == Time::max()) return false;
-    world_.advance(injector_.next_at());
-    injector_.act(world_);
-  }
-  leader_feed_.update(world_);
+  return copy_.step(Time::max()) != Simulation::Step::idle;
+}
+
+bool Continuation::step_towards(Duration bound) {
+  if (step()) return true;
+  const Time past_bound = saturating_add(saturating_add(run_.world.now(), bound), 1_ns);
+  if (is_out_of_events() || now() >= past_bound) return false;
+  copy_.world.advance(past_bound);
   return true;
 }
 
 FinalOutage Continuation::final_outage(OutageOf which) const {
   const FollowedOutage& last = which == OutageOf::writes ? write_outage_ : outage_;
   const Outage outage = last.as_of(now());
-  const bool is_ongoing_but_idle = outage.is_final && open_requests_.empty();
+  const bool is_ongoing_but_idle = outage.is_final && copy_.observer.history().open_count() == 0;
   const bool ends_with_workload =
       is_ongoing_but_idle && outage.failures > 0 && run_.scenario.workload->may_be_over(now());
   const bool has_ended =
@@ -171,62 +166,26 @@ FinalOutage Continuation::final_outage(OutageOf which) const {
   return {outage.downtime(), has_ended, ends_with_workload && last.latest_request().has_failed()};
 }
 
-OccurrenceMask Continuation::wants() const {
-  return mask_of(OccurrenceKind::stated) | fault_occurrences;
+bool Continuation::was_open(const ClientOperation& op) const {
+  return op.number < run_.observer.history().invoked_count();
 }
 
-void Continuation::see(const Occurrence& seen, const World&) {
-  if (!catch_ups_.empty()) follow_catch_ups(seen);
-  if (seen.what == OccurrenceKind::stated) return on_fact(seen);
-  leader_feed_.invalidate_reachability();
-  if (seen.what != OccurrenceKind::crashed) return;
-  injector_.crashed(seen.node, seen.at);
-  for (auto each = open_requests_.begin(); each != open_requests_.end();) {
-    const RequestId request = (each++)->first;
-    if (request.client == seen.node) end_request(request, RequestEvent::abandoned);
-  }
-}
+void Continuation::on_operation(const HistoryLine& line) { record(*line.operation, line.what()); }
 
-void Continuation::follow_catch_ups(const Occurrence& seen) {
-  CatchUpTracker& tracker = catch_ups_[run_.observer.group_of(seen.node)];
-  if (seen.what == OccurrenceKind::stated) tracker.hear(seen.node, *seen.fact, seen.at);
-  if (seen.what == OccurrenceKind::crashed) tracker.set_running(seen.node, false, seen.at);
-}
-
-void Continuation::on_fact(const Occurrence& seen) {
-  if (run_.observer.group_of(seen.node) < run_.scenario.groups.size()) {
-    injector_.leaders().hear(
-        {seen.fact, seen.event, seen.cause, seen.at, seen.node, seen.incarnation});
-    if (seen.fact->is<Elected>()) leader_feed_.elected(seen.node, world_);
-  } else if (const auto* invoked = seen.fact->get_if<Invoked>()) {
-    const OpenRequest request{invoked->operation, world_.now()};
-    open_requests_[invoked->request] = request;
-    record(request, RequestEvent::began);
-  } else if (const auto* returned = seen.fact->get_if<Returned>()) {
-    end_request(returned->request, returned->outcome == Completion::ok ? RequestEvent::succeeded
-                                                                       : RequestEvent::failed);
-  }
-}
-
-void Continuation::record(const OpenRequest& request, RequestEvent event) {
-  outage_.record(event, request.began, world_.now());
-  if (is_write(request.operation)) write_outage_.record(event, request.began, world_.now());
-}
-
-void Continuation::end_request(RequestId request, RequestEvent how) {
-  if (const auto open = open_requests_.extract(request)) record(open.mapped(), how);
-  const auto awaited = awaited_requests_.extract(request);
-  if (!awaited) return;
-  const Time invoked = awaited.mapped();
-  const Duration waited = now() - invoked;
-  if (how == RequestEvent::succeeded) {
+void Continuation::record(const ClientOperation& op, RequestEvent event) {
+  outage_.record(event, op.invoked, now());
+  if (is_write(op.operation)) write_outage_.record(event, op.invoked, now());
+  if (!was_open(op)) return;
+  --awaited_requests_;
+  const Duration waited = now() - op.invoked;
+  if (event == RequestEvent::succeeded) {
     aftermath_.latencies.record(waited);
   } else {
-    add_open_failure(run_, request.client, waited, aftermath_);
+    add_open_failure(run_, op.client, waited, aftermath_);
   }
-  if (how != RequestEvent::abandoned)
-    aftermath_.open_requests.availability.add(how == RequestEvent::succeeded, waited,
-                                              run_.world.now() - invoked);
+  if (event != RequestEvent::abandoned)
+    aftermath_.open_requests.availability.add(event == RequestEvent::succeeded, waited,
+                                              run_.world.now() - op.invoked);
 }
 
 // Accounts for the requests that are still open when the simulation can go no further. If the
@@ -235,17 +194,15 @@ void Continuation::end_request(RequestId request, RequestEvent how) {
 void Continuation::give_up_on_requests() {
   aftermath_.open_requests.are_estimated = true;
   AvailabilityTally& availability = aftermath_.open_requests.availability;
-  while (!awaited_requests_.empty()) {
-    const auto [request, invoked] = *awaited_requests_.begin();
-    const Duration waited = now() - invoked;
+  copy_.observer.history().for_each_open([&](const ClientOperation& op) {
+    if (!was_open(op)) return;
+    const Duration waited = now() - op.invoked;
     if (has_metric_bounds(run_.scenario) || waited > aftermath_.latencies.max()) {
-      end_request(request, RequestEvent::failed);
-      continue;
+      record(op, RequestEvent::failed);
+    } else if (waited > availability.latency_limit) {
+      availability.add(false, waited, run_.world.now() - op.invoked);
     }
-    if (waited > availability.latency_limit)
-      availability.add(false, waited, run_.world.now() - invoked);
-    awaited_requests_.erase(request);
-  }
+  });
 }
 
 }  // namespace ballast

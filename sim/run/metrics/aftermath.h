@@ -6,12 +6,11 @@
 // faults.
 #pragma once
 
-#include <map>
 #include <optional>
-#include <vector>
 
 #include "sim/run/metrics/service_report.h"
 #include "sim/run/run_view.h"
+#include "sim/run/simulation.h"
 
 namespace ballast {
 
@@ -46,21 +45,22 @@ struct FinalOutage {
 
 // A copy of the run that goes on past the end of the duration, without checks. The run must stand
 // still while the copy exists.
-class Continuation final : public Observer {
+class Continuation final : private OperationListener {
  public:
   explicit Continuation(const RunView& run);
 
   // Steps until the requests have ended that were open. Call this once, before any other step.
   Aftermath finish_open_requests();
-  // Returns false if nothing is left to happen, or the events are used up.
-  bool step();
+  // Takes one step to decide a bound on the length of something that is under way. If nothing is
+  // left to happen, that goes on for ever, and so the clock moves past the bound. Returns false if
+  // the copy can go no further.
+  bool step_towards(Duration bound);
   bool is_out_of_events() const { return events_left_ == 0; }
 
-  Time now() const { return world_.now(); }
+  Time now() const { return copy_.world.now(); }
   FinalOutage final_outage(OutageOf which) const;
-  const LeaderTimeline& leaders() const { return injector_.roles().leaders(); }
-  // These leave out the waits that begin after the end of the duration.
-  const std::vector<CatchUpTracker>& catch_ups() const { return catch_ups_; }
+  // Its catch_ups() leave out the waits that begin after the end of the duration.
+  const RunObserver& observer() const { return copy_.observer; }
 
  private:
   // Follows the outage that is under way, and ignores later ones.
@@ -78,30 +78,19 @@ class Continuation final : public Observer {
     LatestRequest latest_request_;
     std::optional<Outage> ended_outage_;
   };
-  struct OpenRequest {
-    Operation operation;
-    Time began;
-  };
 
-  OccurrenceMask wants() const override;
-  void see(const Occurrence& seen, const World& world) override;
-  void follow_catch_ups(const Occurrence& seen);
-  void on_fact(const Occurrence& seen);
-  void record(const OpenRequest& request, RequestEvent event);
-  void end_request(RequestId request, RequestEvent how);
+  bool step();
+  void on_operation(const HistoryLine& line) override;
+  void record(const ClientOperation& op, RequestEvent event);
+  bool was_open(const ClientOperation& op) const;
   void give_up_on_requests();
 
   const RunView run_;
-  World world_;
-  FaultInjector injector_;
-  LeaderFeed leader_feed_;
+  Simulation copy_;
   FollowedOutage outage_;
   FollowedOutage write_outage_;
-  std::vector<CatchUpTracker> catch_ups_;  // This is empty unless there are bounds.
   std::uint64_t events_left_;
-  std::map<RequestId, OpenRequest> open_requests_;
-  // Maps each unfinished request that began within the duration to the time at which it began.
-  std::map<RequestId, Time> awaited_requests_;
+  std::uint64_t awaited_requests_;  // So many of those that were open have not ended yet.
   Aftermath aftermath_;
 };
 

@@ -87,13 +87,15 @@ class CatchUpTime final : public RunMetric {
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
                      const Requirement& bound) const override {
+    const Trackers& trackers = copy.observer().catch_ups();
     const auto exceeds_bound = [&](const CatchUpTracker::Lag& each) {
       return copy.now() - each.since > bound.as_duration();
     };
-    std::vector<CatchUpTracker::Lag> lags = lags_of_service(run, copy.catch_ups());
-    while (!lags.empty() && std::ranges::none_of(lags, exceeds_bound) && copy.step())
-      lags = lags_of_service(run, copy.catch_ups());
-    return longest_catch_up(run, copy.catch_ups(), copy.now(), /*has_ended=*/lags.empty());
+    std::vector<CatchUpTracker::Lag> lags = lags_of_service(run, trackers);
+    while (!lags.empty() && std::ranges::none_of(lags, exceeds_bound) &&
+           copy.step_towards(bound.as_duration()))
+      lags = lags_of_service(run, trackers);
+    return longest_catch_up(run, trackers, copy.now(), /*has_ended=*/lags.empty());
   }
 
   Report report(const MeasuredRun& run) const override {

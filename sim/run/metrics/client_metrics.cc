@@ -20,6 +20,18 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
   if (closed != nullptr && !workload_->script) availability_.think_time = mean_of(closed->think);
 }
 
+ClientMetrics::ClientMetrics(const ClientMetrics& original, const HistoryRecorder& history,
+                             const FaultInjector& injector)
+    : history_(history),
+      injector_(injector),
+      workload_(original.workload_),
+      outages_(original.outages_),
+      write_outages_(original.write_outages_),
+      latest_request_(original.latest_request_),
+      latest_write_(original.latest_write_),
+      occupancy_(original.occupancy_),
+      takes_samples_(false) {}
+
 void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_state_ && collects_statistics_) update_steady_state(line);

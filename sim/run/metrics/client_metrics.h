@@ -23,6 +23,9 @@ class ClientMetrics {
   // `takes_samples` says whether a Sampler reads the latencies of each interval.
   ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
                 const FaultInjector& injector, bool takes_samples);
+  // Makes the metrics of a copy of the run, which takes neither samples nor statistics.
+  ClientMetrics(const ClientMetrics& original, const HistoryRecorder& history,
+                const FaultInjector& injector);
 
   void record(const HistoryLine& line);
   // Excludes later operations from the statistics, because a check is about to change the load.

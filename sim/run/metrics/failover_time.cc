@@ -48,8 +48,10 @@ class FailoverTime final : public RunMetric {
       return is_met ? MetricValue::exact(0) : MetricValue{};
     }
     for (;;) {
-      MetricValue longest = longest_failover(run, copy.leaders().failovers(copy.now()));
-      if (longest.is_exact() || longest.value > bound.bound || !copy.step()) return longest;
+      MetricValue longest = longest_failover(run, copy.observer().leaders().failovers(copy.now()));
+      if (longest.is_exact() || longest.value > bound.bound ||
+          !copy.step_towards(bound.as_duration()))
+        return longest;
     }
   }
 };

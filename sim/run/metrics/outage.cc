@@ -54,7 +54,9 @@ class LongestOutage final : public RunMetric {
     const std::optional<Outage> outage = longest(run);
     if (!outage) return value(run);
     const auto last = [&] { return copy.final_outage(Which); };
-    while (!last().has_ended && last().downtime <= bound.as_duration() && copy.step()) continue;
+    while (!last().has_ended && last().downtime <= bound.as_duration() &&
+           copy.step_towards(bound.as_duration()))
+      continue;
     const Duration length = std::max(outage->downtime(), last().downtime);
     if (!last().has_ended) return unfinished_outage(length);
     const bool may_decide = length <= bound.as_duration() && bound.is_limit();

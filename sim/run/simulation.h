@@ -1,0 +1,51 @@
+// Joins a world with its faults and its observer. A copy is another future of the same run.
+#pragma once
+
+#include <algorithm>
+
+#include "sim/run/run_observer.h"
+
+namespace ballast {
+
+// The scenario must outlive a simulation and its copies.
+class Simulation {
+ public:
+  // Builds the world, which the caller then boots.
+  Simulation(const Scenario& scenario, const RunDemands& demands, const RunOptions& options);
+  // Copies a simulation between two of its steps. The copy has no checks, no recorder and no
+  // listeners, and keeps no history. It follows faults, leaders and outages as the original does.
+  Simulation(const World& its_world, const FaultInjector& its_injector,
+             const RunObserver& its_observer);
+  Simulation(const Simulation& other) : Simulation(other.world, other.injector, other.observer) {}
+
+  void boot();
+
+  enum class Step : std::uint8_t { event, faults, idle };
+  // Executes the next event, or lets the faults act that are due next. Faults come before the
+  // events of the same instant. Returns `idle` if neither is due by the limit.
+  [[gnu::always_inline]] Step step(Time limit) {
+    const Time faults_at = injector.next_at();
+    Step done = Step::event;
+    if (world.step(std::min(limit, faults_at - 1_ns))) {
+      if (injector.is_waiting()) inject_faults();
+    } else if (faults_at <= limit && faults_at != Time::max()) {
+      world.advance(faults_at);
+      inject_faults();
+      done = Step::faults;
+    } else {
+      return Step::idle;
+    }
+    observer.after_step(world);
+    if (observer.has_subscription_changed()) world.observe(&observer);
+    return done;
+  }
+
+  World world;
+  FaultInjector injector;
+  RunObserver observer;
+
+ private:
+  void inject_faults();
+};
+
+}  // namespace ballast
