@@ -269,6 +269,13 @@ bool FaultInjector::may_have_target(const WaitingFiring& waiting, const World& w
   return false;
 }
 
+void FaultInjector::cancel(std::size_t schedule_index) {
+  cancelled_.push_back(schedule_index);
+  std::erase_if(waiting_firings_, [&](const WaitingFiring& each) {
+    return each.firing.schedule_index == schedule_index;
+  });
+}
+
 void FaultInjector::freeze() {
   for (const WaitingFiring& waiting : waiting_firings_) record_unfired(waiting);
   waiting_firings_.clear();
@@ -341,6 +348,7 @@ void FaultInjector::schedule_repetition(const Firing& firing, Time from) {
 }
 
 void FaultInjector::begin(const Firing& firing, World& world) {
+  if (std::ranges::count(cancelled_, firing.schedule_index) > 0) return;
   const Fault& fault = schedule_[firing.schedule_index];
   if (fault.every) schedule_repetition(firing, world.now());
   WaitingFiring waiting{firing, world.now()};

@@ -88,6 +88,9 @@ class FaultInjector {
   void continue_rollouts(World& world, const std::vector<NodeId>& behind);
   const std::vector<Rollout>& rollouts() const { return rollouts_; }
 
+  // Keeps an entry of the schedule from firing from now on. The other entries draw as they would
+  // have, and those that follow this one never fire.
+  void cancel(std::size_t schedule_index);
   // Stops the schedule: no fault begins, ends or changes any more. Active faults stay until the
   // caller heals them.
   void freeze();
@@ -209,6 +212,7 @@ class FaultInjector {
   // These two have one element for each entry of schedule_.
   std::vector<TargetNeeds> target_needs_;
   std::vector<std::uint64_t> fire_count_;
+  std::vector<std::size_t> cancelled_;  // These are indexes into schedule_.
   OccurrenceMask watched_occurrences_ = 0;
   FactSet watched_facts_ = LeaderTimeline::interests();
   std::vector<AppliedFault> applied_;

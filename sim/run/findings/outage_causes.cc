@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include "sim/base/text.h"
-#include "sim/run/fault_experiment.h"
 #include "sim/run/faults.h"
 #include "sim/run/findings/partial_outages.h"
+#include "sim/run/simulation.h"
 
 namespace ballast {
 namespace {
@@ -19,153 +20,197 @@ constexpr std::size_t max_tested_faults = 12;
 constexpr std::uint64_t max_rerun_events = 4 * max_repeated_events;
 
 // A fault is tested by comparing this many pairs of runs, with it and without it. One pair has the
-// original seed. The others have new seeds, so that luck is not taken for an effect.
+// original seed, and each other a new one.
 constexpr std::uint64_t pairs_of_reruns = 3;
 
-// Measures the longest outage that a rerun has within the period of a reported one.
-class OutageProbe final : public Recorder {
+// A rerun that measures its longest outage within the period of a reported one. A copy goes on from
+// where the original stands.
+class Rerun final : private OperationListener {
  public:
-  OutageProbe(const Scenario& scenario, const OutageReport& report)
-      : request_classes_(scenario), report_(report) {}
-
-  OccurrenceMask wants() const override { return 0; }
-  bool wants_states() const override { return false; }
-  void see(const Occurrence&, const World&) override {}
-  void line(const HistoryLine& line) override {
-    if (!belongs_to(*line.operation, report_.requests, request_classes_)) return;
-    if (const Outage* ended = outages_.record(line.what(), line.at())) measure(*ended);
+  Rerun(const RunView& run, const OutageReport& report)
+      : simulation_(run.scenario, run.demands.for_measuring(), {}),
+        max_events_(std::min(run.scenario.budget.events, max_rerun_events)),
+        request_classes_(run.scenario),
+        report_(report) {
+    simulation_.observer.listen(*this);
+    simulation_.boot();
+  }
+  Rerun(const Rerun& other)
+      : OperationListener(),
+        simulation_(other.simulation_),
+        max_events_(other.max_events_),
+        request_classes_(other.request_classes_),
+        report_(other.report_),
+        outages_(other.outages_),
+        longest_downtime_(other.longest_downtime_) {
+    simulation_.observer.listen(*this);
   }
 
-  Duration finish() {
+  void cancel(std::size_t fault) { simulation_.injector.cancel(fault); }
+  void reseed(std::uint64_t seed) {
+    simulation_.world.reseed(seed);
+    simulation_.injector.reseed(seed);
+  }
+
+  // Returns false if a failed assertion or the budget has ended the rerun earlier.
+  bool run_until(Time last) {
+    const Counters& counters = simulation_.world.counters();
+    while (simulation_.observer.violations().empty() &&
+           std::max(counters.events, counters.sent) < max_events_) {
+      if (simulation_.step(last) == Simulation::Step::idle) return true;
+    }
+    return false;
+  }
+
+  // Returns nothing if the rerun ends too early to tell.
+  std::optional<Duration> finish() {
+    if (!run_until(report_.outage.to)) return std::nullopt;
     if (const std::optional<Outage> ongoing = outages_.ongoing(report_.outage.to))
       measure(*ongoing);
     return longest_downtime_;
   }
 
  private:
+  void on_operation(const HistoryLine& line) override {
+    if (!belongs_to(*line.operation, report_.requests, request_classes_)) return;
+    if (const Outage* ended = outages_.record(line.what(), line.at())) measure(*ended);
+  }
+
   void measure(const Outage& outage) {
     longest_downtime_ =
         std::max(longest_downtime_, std::min(outage.downtime(), outage.overlap(report_.outage)));
   }
 
+  Simulation simulation_;
+  std::uint64_t max_events_;
   RequestClasses request_classes_;
   const OutageReport& report_;
   OutageTracker outages_;
   Duration longest_downtime_;
 };
 
-// Keeps the fault from firing, by making it wait for a fault that does not exist. Removing it from
-// the schedule would change the random choices of other faults with the same time.
-void disarm(Fault& fault) {
-  fault.when.reset();
-  fault.every.reset();
-  fault.per_node = false;
-  fault.after = After{};
+// An entry of the schedule that had fired by the end of an outage.
+struct SuspectFault {
+  std::size_t index = 0;
+  const Fault* first_firing = nullptr;
+  std::uint64_t firings = 0;
+  Time ended;  // This is Time::max() if some firing has no known end.
+};
+
+// The suspects are in the order of their first firings.
+std::vector<SuspectFault> suspects_of(const Outage& outage, const RunView& run) {
+  std::vector<SuspectFault> suspects;
+  for (const FaultRecord& each : run.injector.history()) {
+    const Fault& fault = each.fault;
+    if (!each.fired || fault.at >= outage.to) continue;
+    auto suspect = std::ranges::find(suspects, each.schedule_index, &SuspectFault::index);
+    if (suspect == suspects.end())
+      suspect = suspects.insert(suspect, {each.schedule_index, &fault, 0, {}});
+    ++suspect->firings;
+    suspect->ended =
+        std::max(suspect->ended, saturating_add(fault.at, fault.lasts.value_or(Duration::max())));
+  }
+  return suspects;
 }
 
-// Tests the faults that had fired by the end of one outage.
+// Tests which faults have caused one outage.
 class CauseSearch {
  public:
-  CauseSearch(const Scenario& scenario, const std::vector<FaultRecord>& faults,
-              OutageReport& report)
-      : scenario_(scenario), report_(report) {
-    scenario_.until = report.outage.to - Time{};
-    scenario_.expect.reset();
-    scenario_.statistics.reset();
-    scenario_.budget.events = std::min(scenario.budget.events, max_rerun_events);
-    for (const FaultRecord& each : faults) {
-      if (each.fired && each.fault.at < report.outage.to)
-        firings_[each.schedule_index].push_back(&each);
-    }
+  CauseSearch(const RunView& run, OutageReport& report) : run_(run), report_(report) {
+    checkpoints_.try_emplace(Time{}, run, report);
   }
 
-  std::size_t suspect_fault_count() const { return firings_.size(); }
-
-  void run() {
-    for (const auto& [index, firings] : firings_) test_fault(index, firings);
+  void test(const std::vector<SuspectFault>& suspects) {
+    std::vector<SuspectFault> earlier, concurrent;
+    for (const SuspectFault& each : suspects)
+      (each.ended < report_.outage.from ? earlier : concurrent).push_back(each);
+    test_in_halves(earlier);
+    for (const SuspectFault& each : concurrent) test_fault(each);
+    std::ranges::stable_sort(report_.causes, {}, &OutageCause::fault);
     report_.is_worth_reporting |= !report_.causes.empty();
     // If either of two faults suffices, removing one changes nothing, and neither counts as a
     // cause. The outage is still reported if it goes away when all faults are removed.
-    if (!report_.is_worth_reporting && suspect_fault_count() > 1)
-      report_.is_worth_reporting = goes_away_without_faults();
+    if (!report_.is_worth_reporting && suspects.size() > 1)
+      report_.is_worth_reporting = downtime_without(suspects, pairs_of_reruns).has_value();
   }
 
  private:
-  void test_fault(std::size_t index, const std::vector<const FaultRecord*>& firings) {
-    const Fault &scheduled = scenario_.faults[index], &first = firings.front()->fault;
-    FaultExperiment experiment{scenario_, scenario_, *first.after_event};
-    // With another seed, a fault on a random node must hit the same one.
-    const bool is_rollout = scheduled.action.is<RollingRestart>();
-    if (firings.size() == 1 && !is_rollout)
-      experiment.with_fault.faults[index].action = first.action;
-    disarm(experiment.without_fault.faults[index]);
-    const std::optional<Duration> remaining_downtime = downtime_without_fault(experiment);
-    if (!remaining_downtime) return;
+  using Suspects = std::span<const SuspectFault>;
+
+  void test_in_halves(Suspects suspects) {
+    if (suspects.size() == 1) return test_fault(suspects.front());
+    if (suspects.empty() || !downtime_without(suspects, /*pairs=*/1)) return;
+    test_in_halves(suspects.first(suspects.size() / 2));
+    test_in_halves(suspects.subspan(suspects.size() / 2));
+  }
+
+  void test_fault(const SuspectFault& suspect) {
+    const std::optional<Duration> remaining = downtime_without({&suspect, 1}, pairs_of_reruns);
+    if (!remaining) return;
+    const Fault &scheduled = run_.scenario.faults[suspect.index], &first = *suspect.first_firing;
     const std::string description =
-        is_rollout ? formatted("{} from {} on", RollingRestart::name, to_brief_text(first.at))
-        : firings.size() == 1 ? describe_fault(first, scenario_.node_names())
-                              : formatted("{} that recurs from {} on", name_of(scheduled.action),
-                                          to_brief_text(first.at));
+        scheduled.action.is<RollingRestart>()
+            ? formatted("{} from {} on", RollingRestart::name, to_brief_text(first.at))
+        : suspect.firings == 1 ? describe_fault(first, run_.scenario.node_names())
+                               : formatted("{} that recurs from {} on", name_of(scheduled.action),
+                                           to_brief_text(first.at));
     report_.causes.push_back(
-        {index,
+        {suspect.index,
          joined({"the", description, scheduled.id.empty() ? "" : formatted("({})", scheduled.id)},
                 " "),
-         *remaining_downtime});
+         *remaining});
   }
 
-  bool goes_away_without_faults() const {
-    FaultExperiment experiment{scenario_, scenario_, max_repeated_events};
-    for (const auto& [index, firings] : firings_)
-      experiment.fork_event = std::min(experiment.fork_event, *firings.front()->fault.after_event);
-    experiment.without_fault.faults.clear();
-    return downtime_without_fault(experiment).has_value();
-  }
-
-  // Returns how long the outage lasts without the fault, under the original seed. Returns nothing
-  // unless removing the fault more than halves the outage under every seed that is tried.
-  std::optional<Duration> downtime_without_fault(const FaultExperiment& experiment) const {
-    std::optional<Duration> remaining_downtime;
-    for (std::uint64_t pair = 0; pair < pairs_of_reruns; ++pair) {
-      const auto downtime_with =
-          pair == 0 ? report_.outage.downtime() : measure(experiment, pair, /*has_fault=*/true);
-      const auto downtime_without = measure(experiment, pair, /*has_fault=*/false);
-      // The outage has gone away if less than half of it is left.
-      if (!downtime_with || !downtime_without || *downtime_without >= *downtime_with / 2)
-        return std::nullopt;
-      if (pair == 0) remaining_downtime = downtime_without;
+  // Returns how long the outage lasts without the faults, under the original seed. Returns nothing
+  // unless removing them more than halves the outage in each pair of reruns.
+  std::optional<Duration> downtime_without(Suspects faults, std::uint64_t pairs) {
+    std::optional<Duration> remaining;
+    for (std::uint64_t pair = 0; pair < pairs; ++pair) {
+      const auto with = pair == 0 ? report_.outage.downtime() : rerun(faults, pair, true);
+      const auto without = with ? rerun(faults, pair, false) : std::nullopt;
+      if (!without || *without >= *with / 2) return std::nullopt;
+      if (pair == 0) remaining = without;
     }
-    return remaining_downtime;
+    return remaining;
   }
 
-  // Reruns the scenario with or without the fault, and returns its longest downtime within the
-  // period of the original outage. Returns nothing if the rerun ends too early to tell.
-  std::optional<Duration> measure(const FaultExperiment& experiment, std::uint64_t pair,
-                                  bool has_fault) const {
-    OutageProbe probe(scenario_, report_);
-    if (experiment.rerun(pair, has_fault, probe).ended < report_.outage.to) return std::nullopt;
-    return probe.finish();
+  // A new seed takes over only when the first fault has fired, so that it hits the same nodes.
+  std::optional<Duration> rerun(Suspects faults, std::uint64_t pair, bool has_faults) {
+    const Time first_at = faults.front().first_firing->at;
+    Rerun copy(checkpoint_before(first_at));
+    for (const SuspectFault& each : has_faults ? Suspects{} : faults) copy.cancel(each.index);
+    if (!copy.run_until(first_at)) return std::nullopt;
+    if (pair > 0) copy.reseed(mix(run_.scenario.seed) + pair);
+    return copy.finish();
   }
 
-  Scenario scenario_;
+  const Rerun& checkpoint_before(Time at) {
+    const Rerun& latest = std::prev(checkpoints_.upper_bound(at))->second;
+    const auto [checkpoint, is_new] = checkpoints_.try_emplace(at, latest);
+    if (is_new) checkpoint->second.run_until(at - 1_ns);
+    return checkpoint->second;
+  }
+
+  const RunView& run_;
   OutageReport& report_;
-  // Maps the index of a fault in the schedule to its firings.
-  std::map<std::size_t, std::vector<const FaultRecord*>> firings_;
+  // Each has repeated all that the original run did before its time.
+  std::map<Time, Rerun> checkpoints_;
 };
 
 }  // namespace
 
 void find_outage_causes(const RunView& run, std::vector<OutageReport>& reports) {
+  SIM_ASSERT(!run.options.reseed, "the reruns repeat the run with the scenario's seed");
   if (!run.observer.violations().empty()) return;
-  const Scenario& scenario = run.scenario;
   const bool is_cheap = run.world.counters().events <= max_repeated_events &&
-                        scenario.all_have(Ability::cheap_experiments);
+                        run.scenario.all_have(Ability::cheap_experiments);
   for (OutageReport& report : reports) {
-    CauseSearch search(scenario, run.injector.history(), report);
-    if (is_cheap && search.suspect_fault_count() <= max_tested_faults) {
-      search.run();
-    } else {
+    const std::vector<SuspectFault> suspects = suspects_of(report.outage, run);
+    if (!is_cheap || suspects.size() > max_tested_faults) {
       report.is_worth_reporting |=
           !report.observations.empty() && report.requests.kind == RequestSet::Kind::all;
+    } else if (!suspects.empty()) {
+      CauseSearch(run, report).test(suspects);
     }
   }
 }

@@ -1,9 +1,12 @@
 // Finds the causes of outages by rerunning the scenario without each of its faults.
 //
 // A fault of the scenario is a cause if the outage goes away without it: in the same period, less
-// than half as much of an outage is left. That must hold for the run's own seed and for two others;
-// see fault_experiment.h. The other faults stay as the user wrote them, so one that selects the
-// leader still hits the leader.
+// than half as much of an outage is left. That must hold for the run's own seed, and for two others
+// from the fault on, so that luck is not taken for an effect. The other faults stay as the user
+// wrote them, so one that selects the leader still hits the leader.
+//
+// Each rerun starts from a copy of the run just before the fault. The faults that had ended before
+// the outage are first left out together, and tested in halves only if that makes it go away.
 #pragma once
 
 #include "sim/run/run_view.h"

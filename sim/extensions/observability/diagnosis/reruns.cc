@@ -7,7 +7,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/extensions/observability/diagnosis/collector.h"
-#include "sim/run/fault_experiment.h"
+#include "sim/extensions/observability/diagnosis/fault_experiment.h"
 #include "sim/trials/interval.h"
 
 namespace ballast::diagnosis {
