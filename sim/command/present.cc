@@ -130,8 +130,9 @@ bool is_eventful(const Metric& metric, const MetricValue& value, const RunOutcom
 }
 
 std::string value_line(const Metric& metric, const MetricValue& value) {
-  if (!value.is_observed()) return metric.name + " has no value in this run";
-  return joined({metric.name, value.code.text() == "failover_unfinished" ? "at least" : "",
+  if (!value.is_observed())
+    return formatted("{} was not observed: {}", metric.name, why_inexact(value));
+  return joined({metric.name, value.is_exact() ? "" : "at least",
                  metric_words(metric.unit, value.value), metric.per},
                 " ");
 }

@@ -32,8 +32,7 @@ ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& re
   for (std::size_t i = 0; i < required.size(); ++i) {
     const Requirement& each = required[i];
     const MetricValue& value = outcome.expectation.values[i];
-    if (!probed.metrics.others.has(each.metric.name) &&
-        outcome.metrics.value(each.metric).is_observed())
+    if (!probed.metrics.others.has(each.metric.name))
       probed.metrics.others.set(each.metric.name, value);
     const bool met = !probed.inconclusive && each.status_for(value) == BoundStatus::met;
     if (!met && probed.broken.empty()) probed.broken = each.metric.name;

@@ -15,6 +15,11 @@ void keep_least(std::optional<std::uint32_t>& least, std::optional<std::uint32_t
   if (other && (!least || *other < *least)) least = other;
 }
 
+void add_at(std::vector<std::uint64_t>& counts, std::size_t index, std::uint64_t more) {
+  counts.resize(std::max(counts.size(), index + 1));
+  counts[index] += more;
+}
+
 // Whether luck can explain that faults spared the leader in so many runs, if each node is as likely
 // to lead. The chance must exceed what an interval leaves out on one side.
 bool may_spare_leader_by_luck(std::uint32_t nodes, std::uint64_t runs, Ratio confidence) {
@@ -62,7 +67,7 @@ void Requests::add(const Requests& other) {
 }
 
 MetricValue Requests::value(const Metric& metric) const {
-  if (count() == 0) return {};
+  if (count() == 0) return no_requests();
   switch (metric.statistic) {
     case RequestStatistic::failed:
       // The share rounds up, so that one failure among millions still breaks "failed<=0".
@@ -116,12 +121,16 @@ void MetricTotals::add(std::span<const Metric> metrics, const RunMetrics& run,
   runs.add_latencies(place, run.requests.failed);
   for (std::size_t i = 0; i < metrics.size(); ++i) {
     if (const std::optional<Quotient> part = run.part(metrics[i])) runs.add_value(place, i, *part);
+    if (!metrics[i].is_pooled() && run.value(metrics[i]).kind == MetricValue::Kind::at_least)
+      add_at(limited_runs, i, 1);
   }
 }
 
 void MetricTotals::add(const MetricTotals& other) {
   requests.add(other.requests);
   runs.add(other.runs);
+  for (std::size_t i = 0; i < other.limited_runs.size(); ++i)
+    add_at(limited_runs, i, other.limited_runs[i]);
   keep_least(spared_leader_group_size, other.spared_leader_group_size);
 }
 
@@ -143,9 +152,14 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   if (e.runs == 0) return e;
   const Metric& metric = metrics[index];
   if (metric.is_pooled()) e.value = WideSigned{requests.value(metric).value} << fine_bits;
-  if (metric.is_heavy_tailed) return {.runs = e.runs, .value = e.value};
-  if (may_spare_leader_by_luck(spared_leader_group_size.value_or(0), e.runs, confidence))
-    return {.runs = e.runs, .value = e.value, .lacks_lost_leader = true};
+  e.limited_runs = index < limited_runs.size() ? limited_runs[index] : 0;
+  e.lacks_lost_leader =
+      !metric.is_heavy_tailed &&
+      may_spare_leader_by_luck(spared_leader_group_size.value_or(0), e.runs, confidence);
+  if (metric.is_heavy_tailed || e.lacks_lost_leader) {
+    e.low = e.high = std::nullopt;
+    return e;
+  }
   if (const std::optional<Ratio> share = percentile_of(metric.name); share && metric.is_pooled())
     runs.bound_percentile(all_requests(requests.answered, requests.failed), *share, confidence, e);
   // A few shares can exceed 100 %, such as that of the replicas that moved.
@@ -158,6 +172,17 @@ MetricEstimate MetricTotals::estimate(std::span<const Metric> metrics, std::size
   if (e.low) e.low = std::min(*e.low, e.value);
   if (e.high) e.high = std::max(*e.high, e.value);
   return e;
+}
+
+MetricValue no_requests() {
+  return MetricValue{}.because("no_requests", "no request has ended",
+                               "add a workload, or let it run for longer");
+}
+
+std::string why_inexact(const MetricValue& value) {
+  return joined({value.why.empty() ? "nothing that it measures happened in the run" : value.why,
+                 value.advice},
+                "; ");
 }
 
 std::size_t index_of(std::span<const Metric> metrics, std::string_view name) {

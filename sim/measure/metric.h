@@ -97,6 +97,8 @@ struct RunMetrics {
 struct MetricTotals {
   Requests requests;
   OverRuns runs;
+  // Counts for each metric the runs that gave only a lower limit. Zeros at its end may be missing.
+  std::vector<std::uint64_t> limited_runs;
   std::optional<std::uint32_t> spared_leader_group_size;  // The least of all runs; see RunMetrics.
 
   // `place` is that of the run's seed in the list of seeds.
@@ -111,8 +113,14 @@ struct MetricTotals {
   static constexpr auto fields =
       Fields{field("requests", &MetricTotals::requests).needed(),
              field("runs", &MetricTotals::runs).needed(),
+             field("limited_runs", &MetricTotals::limited_runs),
              field("spared_leader_among", &MetricTotals::spared_leader_group_size)};
 };
+
+// Returns the value of a metric that needs requests, in a run without any.
+MetricValue no_requests();
+// Says why a value is not exact, and what to add to the scenario.
+std::string why_inexact(const MetricValue& value);
 
 // The index of the metric with this name, or the size of the list.
 std::size_t index_of(std::span<const Metric> metrics, std::string_view name);

@@ -31,6 +31,7 @@ struct MetricEstimate {
   std::optional<WideSigned> low = {};
   std::optional<WideSigned> high = {};
   bool lacks_lost_leader = false;  // There is no interval, because all runs may have been lucky.
+  std::uint64_t limited_runs = 0;  // These runs gave only a lower limit, and so does the estimate.
 };
 
 // A part of a weighted mean, such as the latencies of a run and the number of its requests. `total`

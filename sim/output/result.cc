@@ -75,13 +75,11 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
   std::optional<WideSigned> half_width;
   if (estimate.low && estimate.high)
     half_width = std::max(estimate.value - *estimate.low, *estimate.high - estimate.value);
-  cell.json = object_cell({{"unit", name_of(unit)},
-                           {"runs", estimate.runs},
-                           {"value", cell},
-                           {"low", low},
-                           {"high", high},
-                           {"half_width", part(half_width)}})
-                  .json;
+  ResultRow members{{"unit", name_of(unit)}, {"runs", estimate.runs},
+                    {"value", cell},         {"low", low},
+                    {"high", high},          {"half_width", part(half_width)}};
+  if (estimate.limited_runs > 0) members.push_back({"limited_runs", estimate.limited_runs});
+  cell.json = object_cell(members).json;
   cell.interval = low.csv + "," + high.csv;
   if (estimate.runs > 1 && estimate.runs < min_runs_for_interval)
     cell.caveat = formatted("an interval needs {} runs that have a value; give more --seeds",
@@ -90,12 +88,17 @@ ResultCell estimate_cell(MetricUnit unit, const MetricEstimate& estimate) {
     cell.caveat =
         "no interval: the faults spared the leader in all runs, which may be luck; give more "
         "--seeds";
+  const std::string number = cell.text;
+  if (estimate.limited_runs > 0) {
+    cell.text = ">=" + number;
+    cell.caveat = ">=: some runs gave only a lower limit, as when they ended during an outage";
+  }
   if (!estimate.low || low.text == high.text) return cell;
   if (!estimate.high)
     cell.caveat =
         "?: too few runs had such slow requests to give an upper end; give more --seeds, or a "
         "longer duration";
-  cell.text += " " + interval_text(cell.text, low.text, estimate.high ? high.text : "?");
+  cell.text += " " + interval_text(number, low.text, estimate.high ? high.text : "?");
   return cell;
 }
 

@@ -91,8 +91,12 @@ std::vector<Note> apply_bounds(const RunView& run, const RunOutcome& outcome, Re
                             "expect"});
     return {};
   }
-  BoundsVerdict bounds = judge_bounds(expect->bounds, outcome.expectation.values, outcome.metrics);
-  report.reasons.insert(report.reasons.begin(), bounds.undecided.begin(), bounds.undecided.end());
+  // A violated run cannot also be inconclusive, and must not pass with an undecided bound.
+  BoundsVerdict bounds = judge_bounds(expect->bounds, outcome.expectation.values, outcome.metrics,
+                                      /*must_decide=*/verdict == Verdict::violated);
+  // An unfired fault or a missing leader explains more than the metric that it leaves unobserved.
+  report.reasons.insert(report.has_firm_reason() ? report.reasons.end() : report.reasons.begin(),
+                        bounds.undecided.begin(), bounds.undecided.end());
   return std::move(bounds.missed);
 }
 

@@ -153,15 +153,6 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
                   with_commas(frontier.fresh_seeds.size()), frontier.fresh_seeds.text()));
   }
   table.add_caveats_of_cells();
-  const auto is_required = [&](const char* name) {
-    return index_of(metrics, name) < metrics.size();
-  };
-  if (is_required("longest_outage") || is_required("write_outage") || is_required("failover_time"))
-    table.footnotes.emplace_back(
-        "an outage or a failover that outlasts its run is measured only until it misses the bound");
-  if (is_required("catch_up_time"))
-    table.footnotes.emplace_back(
-        "a catch-up that outlasts its run is measured only until it misses the bound");
   return table;
 }
 

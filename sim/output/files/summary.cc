@@ -87,12 +87,15 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
 }
 
 void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
+  std::vector<std::string> limits;
   w.key("metrics").begin_object();
   for (const Metric& metric : metrics_for(scenario)) {
-    if (const auto value = outcome.metrics.value(metric).number())
-      w.key(metric.key()).raw(metric_decimal(metric.unit, *value));
+    const MetricValue value = outcome.metrics.value(metric);
+    if (value.is_observed()) w.key(metric.key()).raw(metric_decimal(metric.unit, value.value));
+    if (value.kind == MetricValue::Kind::at_least) limits.push_back(metric.key());
   }
   w.end_object();
+  if (!limits.empty()) write_json(w.key("lower_limits"), limits);
 }
 
 std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {

@@ -12,7 +12,7 @@ class Availability final : public RunMetric {
     tally.good += run.aftermath.open_requests.availability.good;
     tally.all += run.aftermath.open_requests.availability.all;
     const std::optional<std::uint64_t> share = tally.value();
-    return share ? MetricValue::exact(*share) : MetricValue{};
+    return share ? MetricValue::exact(*share) : no_requests();
   }
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 // Returns a text such as "is at least 2.1 s, as the run ends without a leader".
 std::string value_text(MetricUnit unit, const MetricValue& value, const MetricValue& within_run) {
-  if (!value.is_observed()) return "has no value in this run";
+  if (!value.is_observed()) return formatted("was not observed ({})", why_inexact(value));
   const std::string number = metric_words(unit, value.value);
   if (!value.is_exact()) return formatted("is at least {}, as {}", number, value.why);
   const bool has_grown = within_run.is_observed() && value.value != within_run.value;
@@ -34,25 +34,20 @@ Note missed_bound(const Requirement& bound, const MetricValue& value,
 }
 
 Note undecided_bound(const Metric& metric, const MetricValue& value) {
-  const std::string text = formatted("{} cannot be judged: {}", metric.name, value.why);
-  return Note(value.code, joined({text, value.advice}, "; ")).with("metric", metric.name);
-}
-
-// A metric without a value misses its bound, and so does a period that has not ended.
-bool counts_as_missed(const MetricValue& value) {
-  return value.why.empty() || value.code.text().ends_with("_unfinished");
+  return Note(value.code, formatted("{} cannot be judged: {}", metric.name, why_inexact(value)))
+      .with("metric", metric.name);
 }
 
 }  // namespace
 
 BoundsVerdict judge_bounds(std::span<const Requirement> bounds, std::span<const MetricValue> values,
-                           const RunMetrics& within_run) {
+                           const RunMetrics& within_run, bool must_decide) {
   SIM_ASSERT(bounds.size() == values.size(), "each bound has its value");
   BoundsVerdict verdict;
   for (std::size_t i = 0; i < bounds.size(); ++i) {
     const BoundStatus status = bounds[i].status_for(values[i]);
     if (status == BoundStatus::met) continue;
-    if (status == BoundStatus::missed || counts_as_missed(values[i])) {
+    if (status == BoundStatus::missed || must_decide) {
       verdict.missed.push_back(missed_bound(bounds[i], values[i], within_run));
     } else if (Note why = undecided_bound(bounds[i].metric, values[i]);
                std::ranges::count(verdict.undecided, why) == 0) {

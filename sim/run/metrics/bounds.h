@@ -15,9 +15,9 @@ struct BoundsVerdict {
 };
 
 // `values` has the value on which each bound is judged. `within_run` has the values without what a
-// copy of the run has seen after its end.
+// copy of the run has seen after its end. With `must_decide`, an undecided bound counts as missed.
 BoundsVerdict judge_bounds(std::span<const Requirement> bounds, std::span<const MetricValue> values,
-                           const RunMetrics& within_run);
+                           const RunMetrics& within_run, bool must_decide);
 
 // A run gets this note in place of a judgement if it is not to judge objectives.
 Note bounds_need_own_faults();

@@ -12,7 +12,7 @@ class LastFailure final : public RunMetric, public OperationListener {
   }
 
   MetricValue value(const MeasuredRun& run) const override {
-    if (run.observer.history().invoked_count() == 0) return {};
+    if (run.observer.history().invoked_count() == 0) return no_requests();
     const bool fails_later = run.aftermath.open_requests.failures > 0;
     const Duration last = (fails_later ? run.world.now() : last_failure_) - Time{};
     if (!fails_later && !run.aftermath.ends_in_outage) return MetricValue::exact(last);

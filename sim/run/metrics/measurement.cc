@@ -95,7 +95,7 @@ Report Measurement::follow_bounds(Continuation& copy) {
        formatted("what was under way at the end of the run still was at {}, and {}",
                  to_brief_text(copy.now()),
                  bounds().empty() ? "the true latencies may be higher than those shown"
-                                  : "counts as never ending")});
+                                  : "a request that was still open counts as failed")});
   return report;
 }
 

@@ -44,7 +44,10 @@ class LongestOutage final : public RunMetric {
  public:
   MetricValue value(const MeasuredRun& run) const override {
     const std::optional<Outage> outage = longest(run);
-    if (!outage) return {};
+    if (!outage && Which == OutageOf::all_requests) return no_requests();
+    if (!outage)
+      return MetricValue{}.because("no_writes", "no operation changed data",
+                                   "add writes to workload.operations");
     return run.aftermath.ends_in_outage ? unfinished_outage(outage->downtime())
                                         : finished(*outage, outage->downtime());
   }
