@@ -19,7 +19,7 @@ constexpr MetricInfo detection_time{
     "The mean time from a crash until an observer declares the member failed for good."};
 constexpr MetricInfo undetected{"undetected", MetricUnit::share,
                                 "The observers that had not detected a crash when the member "
-                                "restarted or the run ended. The mean times leave them out."};
+                                "restarted or the run ended. The mean times leave out the former."};
 constexpr MetricInfo false_suspicions{
     "false_suspicions", MetricUnit::number,
     "How often a node stops believing that a running member is alive, per node and hour.",
@@ -122,12 +122,25 @@ class Quality final : public Meter {
   }
 
   void report(MetricValues& out, Time ended) override {
+    // An observer that has not noticed a crash by the end might never do so.
+    Total pending;
     for (NodeId id{1}; is_measured(id); ++id.value) {
+      const std::uint64_t undetected_before = undetected_;
       nodes_[id.value].up ? end_incarnation(id, ended) : end_outage(id);
+      for (std::uint64_t i = undetected_before; i < undetected_; ++i)
+        pending.add(ended - nodes_[id.value].since);
     }
     constexpr Wide second = 1'000'000'000;
     out.set(first_suspicion, first_suspicions_.ns, first_suspicions_.count);
-    out.set(detection_time, detections_.ns, detections_.count);
+    const MetricValue mean = MetricValue::quotient(detection_time.unit, detections_.ns + pending.ns,
+                                                   detections_.count + pending.count);
+    out.set(detection_time.name,
+            pending.count == 0
+                ? mean
+                : MetricValue::at_least(mean.value)
+                      .because("period_unfinished",
+                               "the run ends before an observer has detected a crash",
+                               "let it run for longer"));
     out.set(undetected, undetected_, undetected_ + detections_.count);
     out.set(false_suspicions, second * 3600 * mistakes_.count, uptime_.ns);
     out.set(false_failures, second * 3600 * false_failures_, uptime_.ns);

@@ -57,11 +57,18 @@ class HolderMeter final : public Meter {
   }
 
   void report(MetricValues& out, Time ended) override {
-    for (auto& [key, lock] : locks_) lock.account(ended);
+    Duration total = recovery_time_;
+    std::uint64_t unrecovered = 0;
+    for (auto& [key, lock] : locks_) {
+      lock.account(ended);
+      total += ended - lock.holder_crashed.value_or(ended);
+      unrecovered += lock.holder_crashed.has_value();
+    }
     out.set(double_holders, doubles_);
     out.set(shared_holders, sharers_);
     out.set(fenced_writes, refused_);
-    out.set(lock_recovery, recovery_time_, recoveries_);
+    out.set(lock_recovery, total, recoveries_ + unrecovered,
+            unrecovered > 0 ? "the run ends before a lock has a new holder" : "");
   }
 
   void tell(Findings& findings, Time) const override {

@@ -95,6 +95,7 @@ class PlacementMeter final : public Meter {
   }
 
   void report(MetricValues& out, Time ended) override {
+    const bool is_rebalancing = rebalancing_since_.has_value();
     end_rebalancing(ended);
     for (const Shard& shard : layout_->shards()) {
       replicas_ += shard.replicas.size();
@@ -106,7 +107,8 @@ class PlacementMeter final : public Meter {
     out.set(metric::copysets, first_sets_.size());
     out.set(metric::moved_replicas, copies_, replicas_);
     out.set(metric::moved_bytes, bytes_);
-    out.set(metric::rebalance_time, longest_);
+    out.set(metric::rebalance_time, longest_, 1,
+            is_rebalancing ? "the run ends while replicas move" : "");
     out.set(metric::refused_routes, refused_);
     out.set(metric::busiest_primary, answers_of_busiest_, answers_);
     out.set(metric::hot_keys, hot_keys_.size());

@@ -86,21 +86,28 @@ class RecoveryMeter final : public Meter {
   }
 
   void report(MetricValues& out, Time ended) override {
+    const bool is_copying = copying_.began[0].has_value();
     copying_.end(0, ended);
     for (const Task& task : ledger_->cluster.tasks) {
-      missing_ += task.wanted.identity != 0 && !task.complete && !ledger_->is_running(task);
+      const bool is_missing =
+          task.wanted.identity != 0 && !task.complete && !ledger_->is_running(task);
+      missing_ += is_missing;
+      if (!is_missing) outage_.began[task.id.value].reset();
     }
     out.set(metric::time_to_unknown, detection_.total, detection_.count);
-    out.set(metric::task_outage, outage_.total, outage_.count);
-    if (copying_.count > 0) out.set(metric::rereplication_time, copying_.total);
+    outage_.report(metric::task_outage, ended, "the run ends before a task runs again", out);
+    if (copying_.count > 0)
+      out.set(metric::rereplication_time, copying_.total, 1,
+              is_copying ? "the run ends while a task copies" : "");
     out.set(metric::evictions, evictions_);
     out.set(metric::reassignments, reassignments_);
     out.set(metric::task_crashes, crashes_);
     out.set(metric::fenced_effects, fenced_);
     out.set(metric::cluster_writes, ledger_->cluster.revision);
     out.set(metric::missing_tasks, missing_);
-    out.set(metric::replacement_time, replacements_.total, replacements_.count);
-    out.set(metric::rolling_restart_time, rollouts_.total, rollouts_.count);
+    replacements_.report(metric::replacement_time, ended, "the run ends before a spare is in use",
+                         out);
+    rollouts_.report(metric::rolling_restart_time, ended, "the run ends in a rolling restart", out);
   }
 
   void tell(Findings& findings, Time) const override {
@@ -162,6 +169,13 @@ class RecoveryMeter final : public Meter {
       total += at - *since;
       ++count;
       since.reset();
+    }
+    // An open interval counts with its part so far, and makes the mean a lower limit.
+    void report(const MetricInfo& metric, Time ended, std::string_view why_open,
+                MetricValues& out) const {
+      Intervals all = *this;
+      for (const auto& [key, since] : began) all.end(key, ended);
+      out.set(metric, all.total, all.count, all.count > count ? why_open : "");
     }
     std::string mean() const {
       return rounded(total / static_cast<std::int64_t>(count)) + (count > 1 ? " on average" : "");

@@ -33,6 +33,15 @@ void MetricValues::set(const MetricInfo& metric, Duration total, Wide divisor) {
   set(metric, MetricValue::exact(total).value, divisor);
 }
 
+void MetricValues::set(const MetricInfo& metric, Duration total, Wide divisor,
+                       std::string_view why_unfinished) {
+  set(metric, total, divisor);
+  MetricValue& value = all_.back().value;
+  if (why_unfinished.empty() || !value.is_observed()) return;
+  value = MetricValue::at_least(value.value)
+              .because("period_unfinished", std::string(why_unfinished), "let it run for longer");
+}
+
 void MetricValues::set(std::string_view name, MetricValue value) {
   SIM_ASSERT(!has(name), "a metric is set once in a run");
   all_.push_back({std::string(name), std::move(value)});

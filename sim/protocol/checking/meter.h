@@ -109,6 +109,9 @@ class MetricValues {
   // Sets the metric to `total / divisor`. If the divisor is 0, the metric is not observed.
   void set(const MetricInfo& metric, Wide total, Wide divisor = 1);
   void set(const MetricInfo& metric, Duration total, Wide divisor = 1);
+  // The same for periods of which some may be under way at the end of the run. `total` includes
+  // their part so far. `why_unfinished` is a clause about them, and is empty if all have ended.
+  void set(const MetricInfo& metric, Duration total, Wide divisor, std::string_view why_unfinished);
   // A metric is set at most once.
   void set(std::string_view name, MetricValue value);
 
