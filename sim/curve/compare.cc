@@ -19,7 +19,6 @@ struct ComparedRun {
   std::uint64_t abandoned = 0;
   bool has_failover = false;
   bool has_idle_faults = false;
-  std::optional<Note> incomplete_final_reads;
   std::vector<std::uint64_t> jobs;
 };
 
@@ -54,11 +53,6 @@ bool same_jobs(const std::vector<std::uint64_t>& a, const std::vector<std::uint6
   return both == 0 || a[both - 1] == b[both - 1];
 }
 
-std::optional<Note> note_on_final_reads(const RunOutcome& outcome) {
-  const auto note = std::ranges::find(outcome.notes, "final_reads_incomplete", &Note::code);
-  return note == outcome.notes.end() ? std::nullopt : std::optional(*note);
-}
-
 ComparedRun compared_run(const Scenario& scenario) {
   JobDigests jobs;
   const RunOutcome outcome = run(scenario, demands_of(scenario), {.recorder = &jobs});
@@ -79,7 +73,6 @@ ComparedRun compared_run(const Scenario& scenario) {
           outcome.operations.abandoned,
           outcome.service.failovers.count() > 0 || outcome.service.ends_in_failover,
           outcome.outages.idle_faults > 0,
-          note_on_final_reads(outcome),
           jobs.digests()};
 }
 
@@ -266,7 +259,9 @@ PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
     totals.abandoned += each.abandoned;
     totals.with_failover += each.has_failover;
     totals.with_idle_faults += each.has_idle_faults;
-    if (each.incomplete_final_reads) totals.incomplete_final_reads = each.incomplete_final_reads;
+    for (const auto& [name, value] : each.metrics.others.all()) {
+      if (!value.is_exact() && !value.why.empty()) totals.inexact.try_emplace(name, value);
+    }
     totals.verdicts.push_back(each.end);
     if (each.metrics.requests.failed.count() > 0) result.test_confidence = for_all(confidence, 2);
     if (!same_jobs(each.jobs, runs[i - i % count]->jobs)) result.same_jobs = false;

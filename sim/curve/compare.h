@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,12 +29,13 @@ struct RunVerdict {
 
 struct VariantTotals : MetricTotals {
   std::uint64_t invoked = 0;
-  std::uint64_t open = 0;                      // These requests were open when their runs ended.
-  std::uint64_t abandoned = 0;                 // This is the sum of OperationCounts::abandoned.
-  std::uint64_t with_failover = 0;             // This many runs had a failover.
-  std::uint64_t with_idle_faults = 0;          // This many runs had OutageFindings::idle_faults.
-  std::optional<Note> incomplete_final_reads;  // This is set if any run has such a note.
-  std::vector<RunVerdict> verdicts;            // There is one for each seed.
+  std::uint64_t open = 0;              // These requests were open when their runs ended.
+  std::uint64_t abandoned = 0;         // This is the sum of OperationCounts::abandoned.
+  std::uint64_t with_failover = 0;     // This many runs had a failover.
+  std::uint64_t with_idle_faults = 0;  // This many runs had OutageFindings::idle_faults.
+  std::vector<RunVerdict> verdicts;    // There is one for each seed.
+  // Holds the first value of each metric that is not exact and says why.
+  std::map<std::string, MetricValue> inexact;
 
   std::uint64_t count(Verdict verdict) const;
   bool is_violated() const { return count(Verdict::violated) > 0; }

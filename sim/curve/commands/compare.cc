@@ -39,6 +39,14 @@ bool ends_in_warmup(const Scenario& scenario) {
          scenario.length() - scenario.workload->start <= scenario.workload->jobs->warmup_time();
 }
 
+Note note_on(const Metric& metric, const MetricValue& inexact) {
+  return Note(inexact.code,
+              formatted("in some runs, {} {}: {}", metric.name,
+                        inexact.is_observed() ? "is only a lower limit" : "was not observed",
+                        why_inexact(inexact)))
+      .with("metric", metric.name);
+}
+
 // Warns of what casts doubt on the figures. `totals` has an element for each scenario.
 void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantTotals*>& totals,
                        Result& result) {
@@ -50,7 +58,10 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
     if (totals[v]->with_idle_faults > 0)
       own.push_back(
           {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
-    if (totals[v]->incomplete_final_reads) own.push_back(*totals[v]->incomplete_final_reads);
+    for (const Metric& metric : variants[v].asked_metrics) {
+      const auto inexact = totals[v]->inexact.find(metric.name);
+      if (inexact != totals[v]->inexact.end()) own.push_back(note_on(metric, inexact->second));
+    }
     if (ends_in_warmup(variants[v])) {
       const ChosenJobModel& jobs = variants[v].workload->jobs;
       own.push_back(
@@ -197,7 +208,10 @@ ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup)
     if (!scenario.expect) scenario.expect = ExpectSpec{};
     std::vector<Requirement>& bounds = scenario.expect->bounds;
     bounds.insert(bounds.end(), required.begin(), required.end());
-    for (const Requirement& each : bounds) add_metrics(question.metrics, {&each.metric, 1});
+    for (const Requirement& each : bounds) {
+      add_metrics(question.metrics, {&each.metric, 1});
+      add_metrics(scenario.asked_metrics, {&each.metric, 1});
+    }
   }
   question.named_count = question.metrics.size();
   add_metrics(question.metrics, std::array{failed_metric.metric()});
@@ -264,6 +278,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   setup.known = metrics_for_all(variants);
   setup.asked = parse_metrics(arguments.text("--metrics"), setup.known);
   add_metrics(setup.known, setup.asked);
+  for (Scenario& each : setup.grid.scenarios) add_metrics(each.asked_metrics, setup.asked);
   if (variants.front().statistics) setup.confidence = variants.front().statistics->confidence;
   const bool is_grid = setup.grid.axes.size() > 1;
   std::optional<ChoiceQuestion> question;

@@ -10,13 +10,6 @@ namespace {
 
 using Trackers = std::vector<CatchUpTracker>;
 
-// Whether the group may have replicas although it has shown no log. Only its facts can tell whether
-// a program replicates one.
-bool may_hide_log(const NodeGroup& group) {
-  return group.count > 1 && !group.abilities.has(Ability::declared_types) && !group.forwards() &&
-         !group.traits().independent_nodes;
-}
-
 MetricValue unknown_catch_up(std::string why) {
   return MetricValue{}.because("catch_up_unknown", std::move(why));
 }
@@ -46,7 +39,7 @@ MetricValue longest_catch_up(const MeasuredRun& run, const Trackers& trackers, T
   for (std::size_t group = 0; group < run.scenario.groups.size(); ++group) {
     if (!run.service.has_group(group)) continue;
     const std::optional<Duration> of_group = trackers[group].longest(now);
-    if (const NodeGroup& nodes = run.scenario.groups[group]; !of_group && may_hide_log(nodes))
+    if (const NodeGroup& nodes = run.scenario.groups[group]; !of_group && may_hide_protocol(nodes))
       return unknown_catch_up(
           formatted("the group {} has stated no facts of a log, such as decided", nodes.name));
     if (trackers[group].is_in_doubt(now))

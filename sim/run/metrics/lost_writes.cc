@@ -9,67 +9,76 @@
 namespace ballast {
 namespace {
 
-// Where reads may be stale, a history cannot tell whether an overwritten value was lost.
+// A history cannot tell whether a value was lost before it was overwritten. The checks of a
+// built-in linearizable store see its insides, and would report that loss as a violation.
 std::optional<Note> caveat_on_lost_writes(const Scenario& scenario) {
-  if (!scenario.workload || is_held_to_linearizability(scenario)) return {};
+  if (!scenario.workload) return {};
   const Workload& workload = *scenario.workload;
-  const auto may_follow_reads = [&](const Fault& fault) {
-    return fault.every || fault.at >= workload.final_reads->at;
-  };
-  if (workload.write_once && workload.final_reads &&
-      std::ranges::none_of(scenario.faults, may_follow_reads))
-    return {};
+  const bool sees_overwritten_losses =
+      workload.write_once ||
+      (is_held_to_linearizability(scenario) && scenario.all_have(Ability::own_checks));
+  if (workload.final_reads && sees_overwritten_losses) return {};
   return Note("lost_writes_inexact",
               "lost_writes misses a write that nobody reads in time, and may count a stale read; "
               "it is exact with workload.write_once, and workload.final_reads after the faults");
 }
 
-bool final_reads_missed_keys(const RunView& run) {
-  const Scenario& scenario = run.scenario;
-  return scenario.workload && scenario.workload->final_reads && run.demands.judges_objectives &&
-         run.observer.violations().empty() &&
-         has_unread_write(run.observer.history().kept_operations(),
-                          scenario.workload->final_reads->at);
+// Whether a fault has begun or ended since that time. Either can lose a write.
+bool has_fault_changed_since(Time since, const RunView& run) {
+  return std::ranges::any_of(run.injector.history(), [&](const FaultRecord& each) {
+    const Time end = saturating_add(each.fault.at, each.fault.lasts.value_or(Duration::max()));
+    return each.fired && (each.fault.at >= since || (since < end && end <= run.world.now()));
+  });
+}
+
+// A count is exact only if every written key was read after the last fault.
+MetricValue with_evidence(std::uint64_t lost, const RunView& run) {
+  const MetricValue limit = MetricValue::at_least(lost);
+  const std::optional<FinalReads>& reads = run.scenario.workload->final_reads;
+  if (!reads)
+    return limit.because("no_final_reads", "the written keys were not read at the end",
+                         "add workload.final_reads after the faults, and workload.write_once");
+  if (!run.observer.violations().empty())
+    return limit.because("final_reads_incomplete", "a violation stopped the run");
+  if (has_fault_changed_since(reads->at, run))
+    return limit.because("final_reads_too_early",
+                         "a fault began or ended after the final reads had begun",
+                         "move workload.final_reads.at after the faults");
+  if (run.world.now() <= reads->at ||
+      has_unread_write(run.observer.history().kept_operations(), reads->at))
+    return limit.because(
+        "final_reads_incomplete", "some written keys were not read after workload.final_reads.at",
+        "the clients and the store must be up for these reads, and their interval long enough");
+  return MetricValue::exact(lost);
 }
 
 class LostWrites final : public RunMetric {
  public:
   MetricValue value(const MeasuredRun& run) const override {
     const HistoryRecorder& history = run.observer.history();
-    if (!history.keeps_operations()) return {};
+    if (!history.keeps_operations())
+      return MetricValue{}.because("no_history", "the run has no workload or no checks");
     const auto has_succeeded = [&](Operation operation) {
       return run.observer.metrics().operations()[static_cast<std::size_t>(operation)].ok > 0;
     };
-    // Only reads, or the checks of a replicated log, can tell that no write is lost. A violation
-    // stops the run before they do.
-    const bool would_notice_loss =
-        (run.observer.decisions() > 0 && is_held_to_linearizability(run.scenario)) ||
-        (has_succeeded(Operation::read) && !has_succeeded(Operation::add));
-    const std::uint64_t lost =
-        has_succeeded(Operation::read) ? count_lost_writes(history.kept_operations()) : 0;
-    if (lost == 0 && (!would_notice_loss || !run.observer.violations().empty())) return {};
-    if (!final_reads_missed_keys(run)) return MetricValue::exact(lost);
-    return MetricValue::at_least(lost).because("final_reads_incomplete",
-                                               "the final reads are incomplete");
-  }
-
-  Report report(const MeasuredRun& run) const override {
-    Report report;
-    if (!final_reads_missed_keys(run)) return report;
-    report.notes.push_back({"final_reads_incomplete",
-                            "some written keys were not read after workload.final_reads.at, so "
-                            "lost_writes may be too low; the clients and the store must be up for "
-                            "these reads, and their interval long enough",
-                            "workload.final_reads"});
-    return report;
+    if (!has_succeeded(Operation::read))
+      return MetricValue{}.because(
+          "no_final_reads", "no read succeeded",
+          "add workload.final_reads after the faults, and workload.write_once");
+    const std::uint64_t lost = count_lost_writes(history.kept_operations());
+    if (has_succeeded(Operation::add))
+      return MetricValue::at_least(lost).because(
+          "counter_names_no_write", "a read of a counter does not show which add it misses");
+    return with_evidence(lost, run);
   }
 };
 
 const RegisterMetric<LostWrites> lost_writes_metric(
     {.info = {.name = "lost_writes",
               .unit = MetricUnit::count,
-              .summary = "Acknowledged writes that a later read missed, and that no read returned "
-                         "after that."},
+              .summary =
+                  "Acknowledged writes that a later read missed, and that no read returned after "
+                  "that. It is only a lower limit without workload.final_reads after the faults."},
      .rank = 80,
      .needs = MetricNeeds::history,
      .covers_later_phases = true,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/base/text.h"
 #include "sim/scenario/tiers.h"
 
 namespace ballast {
@@ -37,6 +38,38 @@ void Service::add_communicating_groups(const World& world) {
         has_grown = is_in_service_[a] = is_in_service_[b] = true;
     }
   }
+}
+
+bool Service::has_had_leader() const {
+  return std::ranges::any_of(observer_.leaders().tenures(),
+                             [&](const Tenure& each) { return has_node(each.node); });
+}
+
+bool may_hide_protocol(const NodeGroup& group) {
+  return group.count > 1 && !group.abilities.has(Ability::declared_types) && !group.forwards() &&
+         !group.traits().independent_nodes;
+}
+
+MetricValue no_leader_observed() {
+  return MetricValue{}.because("no_leader_observed", "no node of the service was seen to lead",
+                               "a node shows that by the fact elected or by its role, and a server "
+                               "by a pattern in \"roles\" or \"facts\"");
+}
+
+Report report_hidden_leaders(const RunView& run, const Service& service, const MetricInfo& metric) {
+  Report report;
+  if (!has_bound_on(metric, run.scenario) || !service.has_had_leader()) return report;
+  for (std::size_t g = 0; g < run.scenario.groups.size(); ++g) {
+    const NodeGroup& group = run.scenario.groups[g];
+    if (!service.has_group(g) || !may_hide_protocol(group) ||
+        std::ranges::count(run.observer.leaders().tenures(), g, &Tenure::group) > 0)
+      continue;
+    report.notes.push_back({"group_shows_no_leader",
+                            formatted("{} leaves out {}, of which no node was seen to lead",
+                                      metric.name, in_quotes(group.name)),
+                            "nodes." + group.name});
+  }
+  return report;
 }
 
 }  // namespace ballast

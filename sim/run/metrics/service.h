@@ -16,6 +16,8 @@ class Service {
   bool has_group(std::size_t group) const { return is_in_service_[group]; }
   bool has_node(NodeId node) const { return is_in_service_[observer_.group_of(node)]; }
   bool gets_requests(NodeId node) const { return gets_requests_[observer_.group_of(node)]; }
+  // Whether a node of the service has been seen to lead.
+  bool has_had_leader() const;
   // Returns the failovers that the service's groups have had so far.
   const std::vector<Failover>& failovers() const { return failovers_; }
 
@@ -28,5 +30,14 @@ class Service {
   std::vector<bool> gets_requests_;
   std::vector<Failover> failovers_;
 };
+
+// Whether the group may replicate data or elect leaders without showing it. Only the facts, roles
+// or log of a program tell whether it does.
+bool may_hide_protocol(const NodeGroup& group);
+
+// Returns the value of a metric of leaders in a run that has shown none.
+MetricValue no_leader_observed();
+// Returns a note if a metric of leaders has a bound, and may leave out some group of the service.
+Report report_hidden_leaders(const RunView& run, const Service& service, const MetricInfo& metric);
 
 }  // namespace ballast
