@@ -205,6 +205,10 @@ struct Workload {
   bool has_fresh_keys() const { return write_once || operations.append > 0; }
   // Returns whether the requests would end even if the run went on forever.
   bool is_finite() const { return may_be_over(Time::max()); }
+  // Whether each session waits for its answer before it sends the next request.
+  bool is_closed_loop() const {
+    return std::holds_alternative<Closed>(arrivals) && !script && jobs.recorded_count() == 0;
+  }
   // Returns whether the last request may have been sent by this time. For a script or a recording,
   // the answer is always yes.
   bool may_be_over(Time at) const {

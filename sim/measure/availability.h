@@ -2,8 +2,8 @@
 // within the latency limit if there is one.
 //
 // A closed-loop session that hangs sends no further requests, so counting would hide its downtime.
-// There each request weighs as much as the time for which it occupies its session: its own duration
-// and the mean think time. That is the user-uptime of Hauer et al., "Meaningful Availability", NSDI
+// There each request weighs as much as its part of the session's timeline: from its start to that
+// of the next request. That is the user-uptime of Hauer et al., "Meaningful Availability", NSDI
 // 2020.
 #pragma once
 
@@ -17,16 +17,18 @@ namespace ballast {
 
 struct AvailabilityTally {
   Duration latency_limit = Duration::max();
-  std::optional<Duration> think_time = {};  // This is set for a closed loop.
+  bool weighs_by_time = false;  // This is set for a closed loop.
   Wide good = 0;
   Wide all = 0;
 
-  // `measured` is the part of the duration that lies before the end of the run.
-  void add(bool succeeded, Duration duration, Duration measured) {
-    const Wide weight =
-        think_time ? static_cast<Wide>(WideSigned{measured.ns} + think_time->ns) : 1;
+  bool is_good(bool succeeded, Duration latency) const {
+    return succeeded && latency <= latency_limit;
+  }
+  // `covered` is the part of the measured time for which the request stands.
+  void add(bool is_good_request, Duration covered) {
+    const Wide weight = weighs_by_time ? static_cast<Wide>(covered.ns) : 1;
     all += weight;
-    if (succeeded && duration <= latency_limit) good += weight;
+    if (is_good_request) good += weight;
   }
 
   // The share on the scale of MetricValue::value; nothing without any request. It rounds down, so

@@ -313,14 +313,6 @@ Report report_outages(const Scenario& scenario, Time measured_until, OutageFindi
   Report report;
   for (const OutageReport& each : outages.reports)
     report.findings.push_back(finding_on(scenario, each, measured_until));
-  if (!std::ranges::all_of(outages.reports, &OutageReport::has_failures) &&
-      has_bound_on(availability_metric, scenario) && !scenario.workload->latency_limit) {
-    report.notes.push_back(
-        {"waiting_counts_as_available",
-         "requests that waited through an outage count as good in the availability; set "
-         "workload.latency_limit to count them as bad",
-         "workload.latency_limit"});
-  }
   return report;
 }
 

@@ -42,8 +42,7 @@ std::string to_text(const RequestSet& set, const Scenario& scenario) {
 
 PartialOutages::PartialOutages(const Scenario& scenario) : request_classes_(scenario) {
   const std::optional<Workload>& workload = scenario.workload;
-  if (workload && !workload->script && std::holds_alternative<Closed>(workload->arrivals))
-    closed_loop_clients_ = workload->clients;
+  if (workload && workload->is_closed_loop()) closed_loop_clients_ = workload->clients;
 }
 
 void PartialOutages::record(const HistoryLine& line, const Outage* service_outage) {

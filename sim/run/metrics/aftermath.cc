@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/measure/latency.h"
+#include "sim/run/metrics/availability.h"
 
 namespace ballast {
 namespace {
@@ -23,11 +24,10 @@ std::uint64_t extra_event_budget(const Scenario& scenario) {
 
 // Returns the latencies of the requests that have ended. The caller adds the open requests.
 Aftermath without_open_requests(const RunView& run) {
-  const AvailabilityTally& tally = run.observer.metrics().availability();
   Aftermath aftermath;
   aftermath.latencies = run.observer.history().latencies();
   aftermath.failure_latencies = run.observer.history().failure_latencies();
-  aftermath.open_requests.availability = {tally.latency_limit, tally.think_time};
+  aftermath.open_requests.availability = empty_availability(run.scenario);
   return aftermath;
 }
 
@@ -56,21 +56,19 @@ bool is_down_at_end(const RunView& run) {
 }
 
 // Whether the requests that are still open can be ignored. They must make up at most 1 % of all
-// requests, by number and by weight in the availability, and none may have waited longer than the
-// slowest success.
+// requests, and none may have waited longer than the slowest success. In a closed loop, that must
+// also be at most 1 % of the run, because the availability weighs them by time.
 bool are_open_requests_negligible(const RunView& run) {
   const HistoryRecorder& history = run.observer.history();
-  const AvailabilityTally& ended = run.observer.metrics().availability();
-  AvailabilityTally open{ended.latency_limit, ended.think_time};
+  const Workload& workload = *run.scenario.workload;
   Duration longest_wait;
   history.for_each_open([&](const ClientOperation& op) {
-    const Duration waited = run.world.now() - op.invoked;
-    open.add(false, waited, waited);
-    longest_wait = std::max(longest_wait, waited);
+    longest_wait = std::max(longest_wait, run.world.now() - op.invoked);
   });
+  const Duration measured = run.world.now() - Time{} - workload.start;
   return longest_wait <= history.latencies().max() &&
          !is_backlog(history.open_count(), history.invoked_count()) &&
-         !is_backlog(open.all, open.all + ended.all);
+         !(workload.is_closed_loop() && longest_wait > measured / 100);
 }
 
 }  // namespace
@@ -94,7 +92,7 @@ Aftermath estimate_aftermath(const RunView& run) {
   history.for_each_open([&](const ClientOperation& op) {
     const Duration waited = now - op.invoked;
     if (waited > std::min(availability.latency_limit, slowest_success))
-      availability.add(false, waited, waited);
+      availability.add(false, waited);
     // A request that a violation or a budget cut short does not count as failed.
     if (waited > slowest_success && !run.status.is_stopped)
       add_open_failure(run, op.client, waited, estimate);
@@ -183,9 +181,10 @@ void Continuation::record(const ClientOperation& op, RequestEvent event) {
   } else {
     add_open_failure(run_, op.client, waited, aftermath_);
   }
-  if (event != RequestEvent::abandoned)
-    aftermath_.open_requests.availability.add(event == RequestEvent::succeeded, waited,
-                                              run_.world.now() - op.invoked);
+  if (event == RequestEvent::abandoned) return;
+  AvailabilityTally& availability = aftermath_.open_requests.availability;
+  availability.add(availability.is_good(event == RequestEvent::succeeded, waited),
+                   run_.world.now() - op.invoked);
 }
 
 // Accounts for the requests that are still open when the simulation can go no further. If the
@@ -200,7 +199,7 @@ void Continuation::give_up_on_requests() {
     if (has_metric_bounds(run_.scenario) || waited > aftermath_.latencies.max()) {
       record(op, RequestEvent::failed);
     } else if (waited > availability.latency_limit) {
-      availability.add(false, waited, run_.world.now() - op.invoked);
+      availability.add(false, run_.world.now() - op.invoked);
     }
   });
 }

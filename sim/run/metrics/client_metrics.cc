@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "sim/base/mean.h"
-
 namespace ballast {
 
 ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& history,
@@ -14,10 +12,6 @@ ClientMetrics::ClientMetrics(const Scenario& scenario, const HistoryRecorder& hi
       takes_samples_(takes_samples) {
   if (scenario.statistics) steady_state_.emplace(*scenario.statistics);
   if (takes_samples) partial_outages_.emplace(scenario);
-  if (!workload_) return;
-  availability_.latency_limit = workload_->latency_limit.value_or(Duration::max());
-  const auto* closed = std::get_if<Closed>(&workload_->arrivals);
-  if (closed != nullptr && !workload_->script) availability_.think_time = mean_of(closed->think);
 }
 
 ClientMetrics::ClientMetrics(const ClientMetrics& original, const HistoryRecorder& history,
@@ -36,9 +30,10 @@ void ClientMetrics::record(const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   if (steady_state_ && collects_statistics_) update_steady_state(line);
   if (injector_.history().size() != faults_seen_) note_idle_period(line);
-  const Outage* ended = outages_.record(line.what(), line.at());
-  if (is_write(op.operation)) write_outages_.record(line.what(), line.at());
-  if (partial_outages_) partial_outages_->record(line, ended);
+  ended_outage_ = outages_.record(line.what(), line.at());
+  ended_write_outage_ =
+      is_write(op.operation) ? write_outages_.record(line.what(), line.at()) : nullptr;
+  if (partial_outages_) partial_outages_->record(line, ended_outage_);
   OperationTally& tally = operations_[static_cast<std::size_t>(op.operation)];
   if (line.invocation) {
     ++tally.invoked;
@@ -51,7 +46,6 @@ void ClientMetrics::record(const HistoryLine& line) {
   latest_request_.add(op.invoked, op.succeeded());
   if (is_write(op.operation)) latest_write_.add(op.invoked, op.succeeded());
   const Duration waited = op.returned - op.invoked;
-  if (!line.is_abandoned) availability_.add(op.succeeded(), waited, waited);
   occupancy_.leave(op.returned, waited);
   if (takes_samples_) interval_latencies_.record(history_.charged_latency(op.outcome, waited));
 }

@@ -1,4 +1,4 @@
-// Measures the client operations of a run: occupancy, availability, outages, steady-state
+// Measures the client operations of a run: occupancy, outages, steady-state
 // statistics, and the latencies of the current sample.
 #pragma once
 
@@ -7,7 +7,6 @@
 
 #include "sim/base/assert.h"
 #include "sim/load/history.h"
-#include "sim/measure/availability.h"
 #include "sim/measure/occupancy.h"
 #include "sim/measure/steady_state.h"
 #include "sim/run/findings/partial_outages.h"
@@ -35,13 +34,15 @@ class ClientMetrics {
   // The throughput from the start of the workload to `now`, or to the end of a finite workload.
   Throughput throughput(Time now) const;
 
-  // Counts only the requests that have ended; aftermath.h judges the open ones.
-  const AvailabilityTally& availability() const { return availability_; }
   const OutageTracker& outages(OutageOf which = OutageOf::all_requests) const {
     return which == OutageOf::writes ? write_outages_ : outages_;
   }
   const LatestRequest& latest_request(OutageOf which) const {
     return which == OutageOf::writes ? latest_write_ : latest_request_;
+  }
+  // Returns the outage that the latest line has ended, or null.
+  const Outage* just_ended(OutageOf which) const {
+    return which == OutageOf::writes ? ended_write_outage_ : ended_outage_;
   }
   // Returns the worst outage that hit only some requests, such as the writes or those to one shard.
   // REQUIRES that the constructor got `takes_samples`.
@@ -66,9 +67,10 @@ class ClientMetrics {
   const HistoryRecorder& history_;
   const FaultInjector& injector_;
   const std::optional<Workload>& workload_;
-  AvailabilityTally availability_;
   OutageTracker outages_;
   OutageTracker write_outages_;
+  const Outage* ended_outage_ = nullptr;
+  const Outage* ended_write_outage_ = nullptr;
   LatestRequest latest_request_;
   LatestRequest latest_write_;
   std::optional<PartialOutages> partial_outages_;
