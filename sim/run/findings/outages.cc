@@ -136,7 +136,7 @@ bool has_failures(const OutageReport& report, const MeasuredRun& run) {
   if (report.outage.failures > 0) return true;
   if (!report.outage.is_final) return false;
   const AvailabilityTally& open = run.aftermath.open_requests.availability;
-  return report.requests.kind == RequestSet::Kind::all ? run.aftermath.ends_in_outage
+  return report.requests.kind == RequestSet::Kind::all ? run.aftermath.all_requests.is_down
                                                        : open.good < open.all;
 }
 
@@ -211,7 +211,7 @@ Note lack_of_leader(const MeasuredRun& run) {
 
 std::optional<Note> impact_of(const MeasuredRun& run, const std::vector<OutageReport>& reports,
                               const MetricValues& metrics) {
-  if (run.aftermath.ends_in_outage) {
+  if (run.aftermath.all_requests.is_down) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
     Note impact("unavailable", formatted("unavailable from {} on", rounded(from - Time{})));
     if (const std::optional<Note> obstacle = why_unavailable_at(run, run.world.now())) {
@@ -301,7 +301,7 @@ OutageFindings observe_outages(const MeasuredRun& run, const MetricValues& metri
   add(clients.outages().longest(now));
   // The wait for a service to boot must not hide what happened later.
   add(clients.outages().longest_after_first_success(now));
-  if (run.aftermath.ends_in_outage) add(clients.outages().ongoing(now));
+  if (run.aftermath.all_requests.is_down) add(clients.outages().ongoing(now));
   if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
   for (OutageReport& each : reports) add_observations(run, each);
   found.impact = impact_of(run, reports, metrics);

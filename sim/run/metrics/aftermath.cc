@@ -41,9 +41,9 @@ void add_open_failure(const RunView& run, NodeId client, Duration waited, Afterm
 // Whether the service counts as down at the end. The last request of a lossy service may have
 // failed by chance. So the ongoing outage must be the longest one, or too long a streak for bad
 // luck. REQUIRES an ongoing outage.
-bool is_down_at_end(const RunView& run) {
+bool is_down_at_end(const RunView& run, OutageOf which) {
   const HistoryRecorder& history = run.observer.history();
-  const OutageTracker& outages = run.observer.metrics().outages();
+  const OutageTracker& outages = run.observer.metrics().outages(which);
   const Time now = run.world.now();
   SIM_ASSERT(outages.ongoing(now).has_value(), "an outage is under way at the end");
   const Outage last = *outages.ongoing(now);
@@ -97,9 +97,14 @@ Aftermath estimate_aftermath(const RunView& run) {
     if (waited > slowest_success && !run.status.is_stopped)
       add_open_failure(run, op.client, waited, estimate);
   });
-  if (const std::optional<Outage> last = run.observer.metrics().outages().ongoing(now))
-    estimate.ends_in_outage =
-        (last->failures > 0 || last->downtime() > slowest_success) && is_down_at_end(run);
+  const auto at_end = [&](OutageOf which) {
+    const ClientMetrics& clients = run.observer.metrics();
+    const std::optional<Outage> last = clients.outages(which).ongoing(now);
+    const bool has_failures = last && (last->failures > 0 || last->downtime() > slowest_success);
+    return ServiceAtEnd{has_failures && is_down_at_end(run, which), clients.latest_request(which)};
+  };
+  estimate.all_requests = at_end(OutageOf::all_requests);
+  estimate.writes = at_end(OutageOf::writes);
   return estimate;
 }
 
@@ -132,7 +137,13 @@ Continuation::Continuation(const RunView& run)
 Aftermath Continuation::finish_open_requests() {
   while (awaited_requests_ > 0 && step()) continue;
   if (awaited_requests_ > 0) give_up_on_requests();
-  aftermath_.ends_in_outage = outage_.as_of(now()).failures > 0 && is_down_at_end(run_);
+  const auto at_end = [&](OutageOf which) {
+    const FinalOutage last = final_outage(which);
+    return ServiceAtEnd{last.outage.failures > 0 && is_down_at_end(run_, which),
+                        last.latest_request};
+  };
+  aftermath_.all_requests = at_end(OutageOf::all_requests);
+  aftermath_.writes = at_end(OutageOf::writes);
   return std::move(aftermath_);
 }
 
@@ -161,7 +172,8 @@ FinalOutage Continuation::final_outage(OutageOf which) const {
       !outage.is_final || ends_with_workload || (is_ongoing_but_idle && outage.failures == 0);
   // If the request that began last has succeeded, the service was alive after all the failed ones
   // were sent. An answer that merely arrived last may have been in flight when the service died.
-  return {outage.downtime(), has_ended, ends_with_workload && last.latest_request().has_failed()};
+  return {outage, has_ended, ends_with_workload && last.latest_request().has_failed(),
+          last.latest_request()};
 }
 
 bool Continuation::was_open(const ClientOperation& op) const {

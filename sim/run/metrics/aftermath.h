@@ -14,6 +14,12 @@
 
 namespace ballast {
 
+// Says how some requests fare at the end of the duration.
+struct ServiceAtEnd {
+  bool is_down = false;  // A request that merely waits is not enough.
+  LatestRequest latest_request;
+};
+
 // Holds the requests of a run, completed with what became of those that were still open at the end
 // of the scenario's duration.
 struct Aftermath {
@@ -22,7 +28,12 @@ struct Aftermath {
   Histogram latencies;
   Histogram failure_latencies;
   OpenRequests open_requests;
-  bool ends_in_outage = false;  // See ServiceReport.
+  ServiceAtEnd all_requests;
+  ServiceAtEnd writes;
+
+  const ServiceAtEnd& of(OutageOf which) const {
+    return which == OutageOf::writes ? writes : all_requests;
+  }
 };
 
 // Whether to simulate a copy of the run past its end. Copying doubles the memory of the simulation,
@@ -36,11 +47,12 @@ Aftermath estimate_aftermath(const RunView& run);
 
 // Describes the outage that was under way at the end of the duration, as far as a copy has come.
 struct FinalOutage {
-  Duration downtime;
+  Outage outage;
   // A success ends the outage. It also ends when no request is open, provided that none has failed
   // or the workload may be over.
   bool has_ended = true;
   bool outlasts_workload = false;  // It has ended only because the workload has.
+  LatestRequest latest_request;
 };
 
 // A copy of the run that goes on past the end of the duration, without checks. The run must stand

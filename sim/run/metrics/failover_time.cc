@@ -1,69 +1,232 @@
-// The metric failover_time; see sim/fault/leader_timeline.h for when a group has a working leader.
+// The metric failover_time: the longest time without a working leader.
+//
+// The timeline of leaders (sim/fault/leader_timeline.h) knows of a leader that crashes, freezes, is
+// cut off or is replaced. But a leader may also stay in office and serve nobody, which only the
+// outages of the clients show. Such an outage under one leader
+//
+//   - is a failover that has not ended, if the service is still down at the end of the run;
+//   - is a failover for as long as the disk of the leader hangs, or the disks of half of its group;
+//   - makes the value a lower limit if requests failed in it for an unknown reason. The leader may
+//     have been at fault, or a client that kept asking a dead follower.
+//
+// The last two need an outage that is longer than the group takes to notice a silent leader.
 #include <algorithm>
+#include <vector>
 
+#include "sim/base/rounded.h"
+#include "sim/base/text.h"
 #include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
 
-// Returns the longest of the service's failovers that began within the run.
-MetricValue longest_failover(const MeasuredRun& run, const std::vector<Failover>& failovers) {
-  std::optional<Duration> longest;
-  bool has_ended = true;
-  for (const Failover& each : failovers) {
-    if (each.from > run.world.now() || !run.service.has_node(each.old_leader)) continue;
-    longest = std::max(longest.value_or(Duration{}), each.length());
-    has_ended &= each.is_complete;
-  }
-  if (!longest) return {};
-  return has_ended ? MetricValue::exact(*longest)
-                   : MetricValue::at_least(*longest).because("failover_unfinished",
-                                                             "the run ends without a leader");
-}
+constexpr MetricInfo failover_time_metric{
+    .name = "failover_time",
+    .unit = MetricUnit::duration,
+    .summary =
+        "The longest time for which a group had no working leader, after it had had one; 0 "
+        "if it kept its leader. A leader is lost when it crashes, freezes or cannot reach a "
+        "quorum, and while clients wait for its hanging disk. One that steps down, is "
+        "replaced or serves nobody until the end was lost when the clients' outage began, or "
+        "at the latest when its successor stood."};
 
-// Whether a run without a failover meets a limit on failover_time. A leader that hangs and is never
-// replaced has no failover either. So the limit is missed if requests failed until the end, or for
-// longer than the limit after the first success.
-bool has_kept_working_leader(const MeasuredRun& run, const Requirement& limit) {
-  const auto serves = [&](const Tenure& each) { return run.service.gets_requests(each.node); };
-  if (std::ranges::none_of(run.observer.leaders().tenures(), serves) ||
-      run.aftermath.ends_in_outage)
-    return false;
-  const std::optional<Outage> outage = run.observer.metrics().outages().longest(run.world.now());
-  if (!outage || outage->failures == 0) return true;
-  return !outage->is_final &&
-         (outage->is_first || limit.is_met_by(static_cast<std::uint64_t>(outage->downtime().ns)));
-}
-
-class FailoverTime final : public RunMetric {
+// Collects what a run, or its copy, shows of the times without a working leader.
+class FailoverEvidence {
  public:
+  FailoverEvidence(const MeasuredRun& run, const RunObserver& observer, Time now)
+      : run_(run), observer_(observer), failovers_(observer.leaders().failovers(now)) {
+    std::erase_if(failovers_,
+                  [&](const Failover& each) { return !run.service.has_node(each.old_leader); });
+    for (const Failover& each : failovers_) {
+      if (each.from > run.world.now()) continue;
+      longest_ = std::max(longest_, each.length());
+      is_leaderless_ |= !each.is_complete;
+    }
+  }
+
+  void add_ended(const Outage& outage) {
+    const std::optional<UnderLeader> part = part_under_leader(outage);
+    if (!part || outage.downtime() <= inactivity_timeout(*part->leader)) return;
+    const Duration hung = time_with_hanging_disks(*part);
+    longest_ = std::max(longest_, hung);
+    if (hung == Duration{} && !part->follows_failover && outage.failures > 0 && !outage.is_first)
+      unexplained_ = std::max(unexplained_, outage.downtime());
+  }
+
+  // After a failover, clients may need their whole timeout to find the new leader. So that leader
+  // is to blame only once a request has failed that began in its time.
+  void add_unfinished(const Outage& outage, bool is_down, const LatestRequest& latest) {
+    const std::optional<UnderLeader> part = part_under_leader(outage);
+    if (!part) return;
+    is_service_down_ = true;
+    const bool has_failed_under_leader = latest.has_failed() && latest.began() >= part->from;
+    if (is_down && (!part->follows_failover || has_failed_under_leader))
+      longest_ = std::max(longest_, part->length());
+    else
+      add_ended(outage);
+  }
+
+  void add_outlasting_workload(const Outage& outage) {
+    add_ended(outage);
+    const std::optional<UnderLeader> part = part_under_leader(outage);
+    outlasts_workload_ |= part && !part->follows_failover;
+  }
+
+  bool is_under_way() const { return is_leaderless_ || is_service_down_; }
+  Duration longest() const { return longest_; }
+
+  // An unexplained outage does not matter if it is no longer than `harmless`.
+  MetricValue value(Duration harmless) const {
+    const MetricValue limit = MetricValue::at_least(longest_);
+    if (is_leaderless_)
+      return limit.because("failover_unfinished", "the run ends without a leader");
+    if (is_service_down_)
+      return limit.because("failover_unfinished", "the run ends with a leader that serves nobody");
+    if (outlasts_workload_)
+      return limit.because(
+          "outage_outlasts_workload",
+          "the last requests failed, and no later one shows whether the leader works",
+          "let the workload go on for longer");
+    if (unexplained_ > std::max(longest_, harmless))
+      return limit.because("outage_under_leader",
+                           formatted("requests failed for {} while the leader stayed in office",
+                                     rounded(unexplained_)),
+                           "bound longest_outage or write_outage, which need no leader");
+    return MetricValue::exact(longest_);
+  }
+
+ private:
+  // The end of an outage, from when its last leader was in office.
+  struct UnderLeader : Period {
+    const Tenure* leader = nullptr;
+    bool follows_failover = false;
+  };
+
+  std::optional<UnderLeader> part_under_leader(const Outage& outage) const {
+    UnderLeader part{outage};
+    for (const Tenure& each : observer_.leaders().tenures()) {
+      if (each.from < outage.to && each.to > outage.from && run_.service.gets_requests(each.node))
+        part.leader = &each;
+    }
+    if (part.leader == nullptr) return std::nullopt;
+    if (!part.leader->is_renewal) part.from = std::max(part.from, part.leader->from);
+    for (const Failover& each : failovers_) {
+      if (each.overlap(outage) < Duration{}) continue;
+      part.from = std::max(part.from, each.to);
+      part.follows_failover = true;
+    }
+    return part.length() > Duration{} ? std::optional(part) : std::nullopt;
+  }
+
+  Duration inactivity_timeout(const Tenure& leader) const {
+    return run_.scenario.groups[leader.group].traits().inactivity_timeout;
+  }
+
+  Duration time_with_hanging_disks(const UnderLeader& part) const {
+    Duration of_leader;
+    std::vector<Duration> of_members(run_.scenario.groups[part.leader->group].count);
+    const NodeId first = observer_.voters()[part.leader->group].members().front();
+    for (const FaultPeriod& fault : observer_.checks().faults().periods()) {
+      if (fault.name != condition::Stall::name ||
+          observer_.group_of(fault.node) != part.leader->group)
+        continue;
+      const Duration overlap = part.overlap({fault.from, fault.until});
+      Duration& of_member = of_members[fault.node.value - first.value];
+      of_member = std::max(of_member, overlap);
+      if (fault.node == part.leader->node) of_leader = of_member;
+    }
+    std::ranges::stable_sort(of_members);
+    return std::max(of_leader, of_members[of_members.size() / 2]);
+  }
+
+  const MeasuredRun& run_;
+  const RunObserver& observer_;
+  std::vector<Failover> failovers_;
+  Duration longest_;
+  Duration unexplained_;
+  bool is_leaderless_ = false;
+  bool is_service_down_ = false;
+  bool outlasts_workload_ = false;
+};
+
+class FailoverTime final : public RunMetric, public OperationListener {
+ public:
+  FailoverTime(const RunView& run, const Metric&) : observer_(run.observer) {
+    for (const NodeGroup& group : run.scenario.groups)
+      shortest_timeout_ = std::min(shortest_timeout_, group.traits().inactivity_timeout);
+  }
+
+  void on_operation(const HistoryLine&) override {
+    for (const OutageOf which : outage_kinds) {
+      const Outage* ended = observer_.metrics().just_ended(which);
+      if (ended != nullptr && ended->downtime() > shortest_timeout_ && observer_.elections() > 0)
+        long_outages_.push_back(*ended);
+    }
+  }
+
   MetricValue value(const MeasuredRun& run) const override {
-    return longest_failover(run, run.service.failovers());
+    if (!run.service.has_had_leader()) return no_leader_observed();
+    FailoverEvidence evidence = with_ended_outages(run, run.observer, run.world.now());
+    for (const OutageOf which : outage_kinds) {
+      const std::optional<Outage> last =
+          run.observer.metrics().outages(which).ongoing(run.world.now());
+      const ServiceAtEnd& end = run.aftermath.of(which);
+      if (last)
+        end.is_down ? evidence.add_unfinished(*last, true, end.latest_request)
+                    : evidence.add_ended(*last);
+    }
+    return evidence.value(/*harmless=*/{});
   }
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
                      const Requirement& bound) const override {
-    if (!value(run).is_observed()) {
-      const bool is_met = bound.sign().starts_with('<') && has_kept_working_leader(run, bound);
-      return is_met ? MetricValue::exact(0) : MetricValue{};
-    }
-    for (;;) {
-      MetricValue longest = longest_failover(run, copy.observer().leaders().failovers(copy.now()));
-      if (longest.is_exact() || longest.value > bound.bound ||
-          !copy.step_towards(bound.as_duration()))
-        return longest;
+    if (!run.service.has_had_leader()) return no_leader_observed();
+    const auto is_decided = [&] {
+      FailoverEvidence evidence(run, copy.observer(), copy.now());
+      add_final_outages(run, copy, evidence);
+      return !evidence.is_under_way() || evidence.longest() > bound.as_duration();
+    };
+    while (!is_decided() && copy.step_towards(bound.as_duration())) continue;
+    FailoverEvidence evidence = with_ended_outages(run, copy.observer(), copy.now());
+    add_final_outages(run, copy, evidence);
+    return evidence.value(/*harmless=*/bound.as_duration() - 1_ns);
+  }
+
+  Report report(const MeasuredRun& run) const override {
+    return report_hidden_leaders(run, run.service, failover_time_metric);
+  }
+
+ private:
+  static constexpr OutageOf outage_kinds[] = {OutageOf::all_requests, OutageOf::writes};
+
+  FailoverEvidence with_ended_outages(const MeasuredRun& run, const RunObserver& observer,
+                                      Time now) const {
+    FailoverEvidence evidence(run, observer, now);
+    for (const Outage& each : long_outages_) evidence.add_ended(each);
+    return evidence;
+  }
+
+  static void add_final_outages(const MeasuredRun& run, const Continuation& copy,
+                                FailoverEvidence& evidence) {
+    for (const OutageOf which : outage_kinds) {
+      const FinalOutage last = copy.final_outage(which);
+      if (!last.has_ended) {
+        evidence.add_unfinished(last.outage, run.aftermath.of(which).is_down, last.latest_request);
+      } else if (last.outlasts_workload) {
+        evidence.add_outlasting_workload(last.outage);
+      } else {
+        evidence.add_ended(last.outage);
+      }
     }
   }
+
+  const RunObserver& observer_;
+  Duration shortest_timeout_ = Duration::max();
+  std::vector<Outage> long_outages_;
 };
 
-const RegisterMetric<FailoverTime> failover_time_metric(
-    {.info = {.name = "failover_time",
-              .unit = MetricUnit::duration,
-              .summary = "The longest time for which a group had no working leader, after it had "
-                         "had one. A leader is lost when it crashes, freezes or cannot reach a "
-                         "quorum. One that steps down or is replaced was lost when the clients' "
-                         "ongoing outage began, or at the latest when its successor stood."},
-     .rank = 50});
+const RegisterMetric<FailoverTime> registered_failover_time({.info = failover_time_metric,
+                                                             .rank = 50});
 
 }  // namespace
 }  // namespace ballast

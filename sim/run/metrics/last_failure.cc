@@ -15,7 +15,7 @@ class LastFailure final : public RunMetric, public OperationListener {
     if (run.observer.history().invoked_count() == 0) return no_requests();
     const bool fails_later = run.aftermath.open_requests.failures > 0;
     const Duration last = (fails_later ? run.world.now() : last_failure_) - Time{};
-    if (!fails_later && !run.aftermath.ends_in_outage) return MetricValue::exact(last);
+    if (!fails_later && !run.aftermath.all_requests.is_down) return MetricValue::exact(last);
     return MetricValue::at_least(last).because(
         "failures_outlast_run", "the run ends while requests fail", "let it run for longer");
   }

@@ -32,7 +32,7 @@ ServiceReport service_report_of(const MeasuredRun& run) {
   report.measured_until = run.world.now();
   report.open_requests = run.aftermath.open_requests;
   report.longest_outage = run.observer.metrics().outages().longest(run.world.now());
-  report.ends_in_outage = run.aftermath.ends_in_outage;
+  report.ends_in_outage = run.aftermath.all_requests.is_down;
   for (const Failover& each : run.service.failovers()) {
     if (each.is_complete) report.failovers.record(each.length());
     report.ends_in_failover |= !each.is_complete;

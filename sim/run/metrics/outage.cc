@@ -48,8 +48,8 @@ class LongestOutage final : public RunMetric {
     if (!outage)
       return MetricValue{}.because("no_writes", "no operation changed data",
                                    "add writes to workload.operations");
-    return run.aftermath.ends_in_outage ? unfinished_outage(outage->downtime())
-                                        : finished(*outage, outage->downtime());
+    return run.aftermath.of(Which).is_down ? unfinished_outage(outage->downtime())
+                                           : finished(*outage, outage->downtime());
   }
 
   MetricValue follow(const MeasuredRun& run, Continuation& copy,
@@ -57,10 +57,10 @@ class LongestOutage final : public RunMetric {
     const std::optional<Outage> outage = longest(run);
     if (!outage) return value(run);
     const auto last = [&] { return copy.final_outage(Which); };
-    while (!last().has_ended && last().downtime <= bound.as_duration() &&
+    while (!last().has_ended && last().outage.downtime() <= bound.as_duration() &&
            copy.step_towards(bound.as_duration()))
       continue;
-    const Duration length = std::max(outage->downtime(), last().downtime);
+    const Duration length = std::max(outage->downtime(), last().outage.downtime());
     if (!last().has_ended) return unfinished_outage(length);
     const bool may_decide = length <= bound.as_duration() && bound.is_limit();
     if (last().outlasts_workload && may_decide && !is_met_under_endless_load(run, bound))
