@@ -20,6 +20,7 @@ struct ComparedRun {
   bool has_failover = false;
   bool has_idle_faults = false;
   std::vector<std::uint64_t> jobs;
+  bool is_closed_loop = false;
 };
 
 namespace {
@@ -73,7 +74,8 @@ ComparedRun compared_run(const Scenario& scenario) {
           outcome.operations.abandoned,
           outcome.service.failovers.count() > 0 || outcome.service.ends_in_failover,
           outcome.outages.idle_faults > 0,
-          jobs.digests()};
+          jobs.digests(),
+          scenario.workload && scenario.workload->is_closed_loop()};
 }
 
 // Returns a percentile or the maximum in 1024ths. It interpolates, because a difference is often
@@ -264,7 +266,9 @@ PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
     }
     totals.verdicts.push_back(each.end);
     if (each.metrics.requests.failed.count() > 0) result.test_confidence = for_all(confidence, 2);
-    if (!same_jobs(each.jobs, runs[i - i % count]->jobs)) result.same_jobs = false;
+    // The clients of a closed loop react to answers, even if the digests end before they do.
+    if (each.is_closed_loop || !same_jobs(each.jobs, runs[i - i % count]->jobs))
+      result.same_jobs = false;
   }
   for (std::size_t k = 0; k < metrics.size(); ++k)
     result.metrics.push_back(compare_metric(metrics, k, runs, result));

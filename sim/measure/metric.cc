@@ -43,7 +43,8 @@ std::string quotient_text(WideSigned total, WideSigned divisor, WideSigned enoug
 
 Metric metric_from(const MetricInfo& info, RequestStatistic statistic) {
   return {std::string(info.name), info.unit,  info.higher_is_better, statistic,
-          info.is_heavy_tailed,   info.shown, info.calm_value,       std::string(info.per)};
+          info.is_heavy_tailed,   info.shown, info.calm_value,       std::string(info.per),
+          info.is_guardrail};
 }
 
 std::optional<Ratio> percentile_of(std::string_view name) {

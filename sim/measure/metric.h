@@ -26,6 +26,7 @@ struct Metric {
   MetricShown shown = MetricShown::if_eventful;
   std::uint64_t calm_value = 0;
   std::string per = {};
+  bool is_guardrail = false;
 
   // Names a column or a JSON key: "p99_ns", "lost_writes".
   std::string key() const { return unit == MetricUnit::duration ? name + "_ns" : name; }
@@ -43,7 +44,8 @@ struct Metric {
              field("is_heavy_tailed", &Metric::is_heavy_tailed),
              field("shown", &Metric::shown),
              field("calm_value", &Metric::calm_value),
-             field("per", &Metric::per)};
+             field("per", &Metric::per),
+             field("is_guardrail", &Metric::is_guardrail)};
 };
 
 Metric metric_from(const MetricInfo& info, RequestStatistic statistic = RequestStatistic::none);

@@ -73,7 +73,7 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
     }
     notes.push_back({labels[v], own});
   }
-  result.warnings = distinct_notes(notes);
+  std::ranges::move(distinct_notes(notes), std::back_inserter(result.warnings));
   std::vector<std::string> paths;
   for (const GridAxis& axis : grid.axes) paths.push_back(axis.path);
   if (const auto mixed = transport_warning(variants, labels, joined(paths)))
@@ -184,7 +184,10 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
   const PairedComparison compared =
       compare_variants(variants, setup.known, seeds, setup.confidence, pool);
   result = comparison_result(axis, compared, setup.asked);
-  if (has_real) result.headline = agreement(axis, compared);
+  if (has_real) {
+    result.headline = agreement(axis, compared);
+    result.warnings.clear();  // They are about a winner.
+  }
   describe_method(setup, seeds, compared.without_warmup, result);
   note_reordering(variants, axis, setup.known, pool, result);
   std::vector<const VariantTotals*> totals;
@@ -215,6 +218,9 @@ ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup)
   }
   question.named_count = question.metrics.size();
   add_metrics(question.metrics, std::array{failed_metric.metric()});
+  for (const Metric& each : setup.known) {
+    if (each.is_guardrail) add_metrics(question.metrics, {&each, 1});
+  }
   if (!arguments.has("--may-miss")) return question;
   const std::optional<Ratio> share = parse_ratio(arguments.text("--may-miss")).value;
   if (!share || share->numerator >= share->denominator)

@@ -80,8 +80,9 @@ class ChoiceReport {
   // Failed requests need no column unless the user has named them, or they distort a latency.
   std::vector<Metric> shown_metrics() const {
     std::vector<Metric> metrics = question_.metrics;
-    if (!has_failures() || std::ranges::none_of(metrics, &Metric::is_latency))
-      metrics.resize(question_.named_count);
+    metrics.resize(question_.named_count);
+    if (has_failures() && std::ranges::any_of(metrics, &Metric::is_latency))
+      add_metrics(metrics, std::array{failed_metric.metric()});
     return metrics;
   }
 

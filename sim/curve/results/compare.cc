@@ -31,6 +31,7 @@ class ComparisonReport {
   struct Answer {
     std::string sentence;
     std::optional<std::string> winner = {};
+    std::vector<Note> warnings = {};
   };
 
   Answer answer() const {
@@ -180,22 +181,48 @@ class ComparisonReport {
     return share_text(requests.failed.count(), requests.count());
   }
 
+  // Returns a text such as "p99 (20 ms, against 5 ms under random)" if some value without a
+  // violation is significantly better in this metric than the variant.
+  std::string drawback_of(std::size_t variant, const MetricComparison& compared) const {
+    std::optional<std::size_t> better;
+    for (std::size_t v = 0; v < names_.size(); ++v) {
+      const bool is_better = !all_.variants[v].is_violated() && compared.is_better(v, variant);
+      if (is_better && (!better || v == compared.best)) better = v;
+    }
+    if (!better) return {};
+    const auto value = [&](std::size_t v) {
+      return metric_words(compared.metric.unit, compared.values[v].value, 1 << fine_bits);
+    };
+    return formatted("{} ({}, against {} under {})", compared.metric.name, value(variant),
+                     value(*better), names_[*better]);
+  }
+
   // Says in which other metrics that the user has named the best value is significantly worse.
   // Failed requests have a sentence of their own.
   std::string trade_offs(const MetricComparison& deciding) const {
     std::vector<std::string> parts;
     for (const Metric& metric : asked_) {
       if (metric.name == deciding.metric.name || metric.is_share_of_failures()) continue;
-      const MetricComparison& other = all_.of(metric.name);
-      if (!other.is_better(other.best, deciding.best)) continue;
-      const auto value = [&](std::size_t v) {
-        return metric_words(metric.unit, other.values[v].value, 1 << fine_bits);
-      };
-      parts.push_back(formatted("{} ({}, against {} under {})", metric.name, value(deciding.best),
-                                value(other.best), names_[other.best]));
+      if (std::string part = drawback_of(deciding.best, all_.of(metric.name)); !part.empty())
+        parts.push_back(std::move(part));
     }
     return parts.empty() ? ""
                          : formatted("But it is significantly worse in {}.", enumerated(parts));
+  }
+
+  // A closed loop sends few requests into an outage, so a setting that freezes all its clients can
+  // have the best percentile.
+  std::vector<Note> guardrail_warnings(std::size_t winner) const {
+    std::vector<Note> warnings;
+    for (const MetricComparison& each : all_.metrics) {
+      const std::string drawback = each.metric.is_guardrail ? drawback_of(winner, each) : "";
+      if (drawback.empty()) continue;
+      warnings.push_back(
+          Note("winner_has_drawback", formatted("{} is significantly worse in {}",
+                                                value_in_sentence(axis_, winner), drawback))
+              .with("metric", each.metric.name));
+    }
+    return warnings;
   }
 
   Answer answer_by(const MetricComparison& compared) const {
@@ -227,7 +254,13 @@ class ComparisonReport {
                  ? ""
                  : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));
     };
-    const bool wins = level.empty() && safer.empty() && unknown.empty();
+    // A lower limit can show that a value is the highest, but not that it is the lowest.
+    const auto is_limit = [&](std::size_t v) {
+      return compared.values[v].limited_runs > 0 && (v == best) != metric.higher_is_better;
+    };
+    bool rests_on_limit = false;
+    for (std::size_t v = 0; v < names_.size(); ++v) rests_on_limit |= is_limit(v);
+    const bool wins = level.empty() && safer.empty() && unknown.empty() && !rests_on_limit;
     const bool is_failures = metric.is_share_of_failures();
     const std::string lead =
         formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
@@ -236,14 +269,17 @@ class ComparisonReport {
                   is_failures || all_.variants[best].requests.failed.count() == 0
                       ? ""
                       : formatted(", and {} failed", failed_text(best)));
-    return {joined({lead, about("That beats {}.", beaten),
+    return {joined({lead,
+                    rests_on_limit ? "But the comparison rests on a lower limit."
+                                   : about("That beats {}.", beaten),
                     about("Its lead over {} is not significant.", level),
                     level.empty() ? "" : lack_of_seeds(compared),
                     about("But it fails significantly more than {}.", safer), trade_offs(compared),
                     about("A violation rules out {}.", violated),
                     about("The runs of {} have no such value.", unknown)},
                    " "),
-            wins ? std::optional(names_[best]) : std::nullopt};
+            wins ? std::optional(names_[best]) : std::nullopt,
+            wins ? guardrail_warnings(best) : std::vector<Note>{}};
   }
 
   const GridAxis& axis_;
@@ -280,7 +316,7 @@ ResultRow variant_columns(const PairedComparison& compared, std::size_t variant)
 Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
                          std::span<const Metric> asked) {
   const ComparisonReport report(axis, compared, asked);
-  const auto [headline, winner] = report.answer();
+  const auto [headline, winner, warnings] = report.answer();
   std::vector<std::string> shown;
   for (const MetricComparison& each : compared.metrics) {
     if (report.shows(each) && !each.metric.is_share_of_failures())
@@ -288,6 +324,7 @@ Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
   }
   return {.tables = {report.values(), report.pairs(), report.for_people()},
           .headline = headline + report.caveat(),
+          .warnings = warnings,
           .data = {{"winner", winner},
                    {"path", axis.path},
                    {"confidence", json_cell(to_json(compared.confidence))},

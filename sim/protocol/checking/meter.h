@@ -63,6 +63,8 @@ struct MetricInfo {
   bool is_heavy_tailed = false;
   MetricShown shown = MetricShown::if_eventful;
   std::uint64_t calm_value = 0;  // The metric has this value in a run in which nothing goes wrong.
+  // A guardrail is a metric in which the winner of a comparison must not be worse in silence.
+  bool is_guardrail = false;
 };
 
 // What a run has observed of a metric: its exact value, a limit that the value reaches at least, or

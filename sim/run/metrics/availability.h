@@ -15,7 +15,8 @@ inline constexpr MetricInfo availability_metric{
         "its session. Requests that end because their own client crashed do not count, and open "
         "ones count as they would end.",
     .higher_is_better = true,
-    .calm_value = scale_of(MetricUnit::share)};
+    .calm_value = scale_of(MetricUnit::share),
+    .is_guardrail = true};
 
 // Returns a tally without requests that follows the rules of this scenario.
 AvailabilityTally empty_availability(const Scenario& scenario);

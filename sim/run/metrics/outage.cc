@@ -87,7 +87,8 @@ const RegisterMetric<LongestOutage<OutageOf::all_requests>> longest_outage_metri
               .summary = "The longest downtime: a period in which requests waited or failed, and "
                          "none succeeded. A pause of all clients after its last failure, or after "
                          "the crash of a client, does not count.",
-              .shown = MetricShown::after_trouble},
+              .shown = MetricShown::after_trouble,
+              .is_guardrail = true},
      .rank = 10});
 
 const RegisterMetric<LongestOutage<OutageOf::writes>> write_outage_metric(
