@@ -324,7 +324,7 @@ class Runner final : public RunExtension {
     if (auto meter = std::exchange(observer_.tier_meter(), {})) tiers = meter->finish(world_);
     const auto measure = [&] { report_.add(measurement_.end_duration(tiers)); };
     if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
-    outages_ = observe_outages(measurement_.measured_run(), measurement_.values_of_duration());
+    outages_ = observe_outages(measurement_.measured_run());
     report_.add(report_idle_faults(view()));
     if (!status_.is_stopped && !status_.duration_ended_at &&
         scenario_.length() < scenario_.duration)
@@ -371,7 +371,9 @@ class Runner final : public RunExtension {
       report_.notes.push_back(
           {"causes_untested", "the reruns that look for the causes of outages were interrupted"});
     }
-    Report told = report_outages(scenario_, measurement_.service_report().measured_until, outages_);
+    Report told =
+        report_outages(measurement_.measured_run(), measurement_.service_report().measured_until,
+                       measurement_.values(), outages_);
     std::swap(told.findings, report_.findings);
     report_.add(std::move(told));
   }

@@ -33,6 +33,9 @@ struct OutageReport {
   // and the other shards, clients or kinds of operations that had an outage at the same time.
   std::uint64_t other_successes = 0;
   std::uint64_t other_affected_sets = 0;
+  // The outage has hit this share of the workload, in millionths. As in the availability, that is a
+  // share of the requests in an open loop, and of the clients' time in a closed one.
+  std::uint64_t harm = 0;
   // Whether a request failed in the outage, or is still waiting for longer than any success took.
   bool has_failures = false;
   // Whether the outage is reported to the user, since even a normal wait for an answer counts as

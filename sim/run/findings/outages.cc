@@ -209,8 +209,8 @@ Note lack_of_leader(const MeasuredRun& run) {
   return note.with("from", from);
 }
 
-std::optional<Note> impact_of(const MeasuredRun& run, const std::vector<OutageReport>& reports,
-                              const MetricValues& metrics) {
+// A service that is down at the end may stay so for ever, which outweighs any other harm.
+std::optional<Note> lasting_impact(const MeasuredRun& run) {
   if (run.aftermath.all_requests.is_down) {
     const Time from = run.observer.metrics().outages().ongoing(run.world.now())->from;
     Note impact("unavailable", formatted("unavailable from {} on", rounded(from - Time{})));
@@ -224,14 +224,80 @@ std::optional<Note> impact_of(const MeasuredRun& run, const std::vector<OutageRe
   if (!run.scenario.workload &&
       !std::ranges::all_of(run.service.failovers(), &Failover::is_complete))
     return lack_of_leader(run);
-  for (const OutageReport& each : reports) {
-    if (each.requests.kind != RequestSet::Kind::all && each.has_failures)
-      return Note("partial_outage", outage_text(run.scenario, each) + other_requests_text(each));
+  return {};
+}
+
+// See OutageReport::harm.
+std::uint64_t harm_of(const OutageReport& report, const MeasuredRun& run) {
+  const Workload& workload = *run.scenario.workload;
+  const RequestSet::Kind kind = report.requests.kind;
+  Wide part = report.outage.requests, whole = run.observer.history().invoked_count();
+  if (workload.is_closed_loop() &&
+      (kind == RequestSet::Kind::all || kind == RequestSet::Kind::client)) {
+    part = static_cast<Wide>(report.outage.downtime().ns);
+    whole = Wide{run.observer.metrics().throughput(run.world.now()).ns} *
+            (kind == RequestSet::Kind::client ? workload.clients : 1);
   }
-  const MetricValue share = metrics.of(availability_metric.name);
-  if (!share.is_observed() || share.value == scale_of(MetricUnit::share)) return {};
-  return Note("reduced_availability",
-              "availability is " + metric_words(MetricUnit::share, share.value));
+  return MetricValue::quotient(MetricUnit::share, part, whole).value;
+}
+
+// Returns the worst outage, or else the availability if the bad requests outweigh that outage.
+//
+// An outage of some requests leads if it explains at least half of the bad ones, because it says
+// more. Any other outage leads if most of its requests are not among the bad ones, as they waited
+// and then succeeded. The wait for the service to boot is no harm.
+std::optional<Note> largest_harm(const MeasuredRun& run, const std::vector<OutageReport>& reports,
+                                 const MetricValue& availability) {
+  const std::uint64_t bad =
+      availability.is_observed() ? availability_metric.calm_value - availability.value : 0;
+  const std::string reduced =
+      bad == 0 ? "" : "availability is " + metric_words(MetricUnit::share, availability.value);
+  const auto has_partial_failures = [](const OutageReport& each) {
+    return each.requests.kind != RequestSet::Kind::all && each.has_failures;
+  };
+  const auto harm = [&](const OutageReport& each) {
+    const bool has_most_failures =
+        2 * each.outage.failures >= run.aftermath.failure_latencies.count();
+    return has_partial_failures(each) && has_most_failures ? std::max(each.harm, bad) : each.harm;
+  };
+  const OutageReport* worst = nullptr;
+  for (const OutageReport& each : reports) {
+    const bool is_boot = each.outage.is_first && !each.has_failures && each.causes.empty();
+    if (!is_boot && (worst == nullptr || harm(each) > harm(*worst))) worst = &each;
+  }
+  if (worst != nullptr &&
+      (has_partial_failures(*worst) ? 2 * harm(*worst) >= bad : harm(*worst) >= 2 * bad)) {
+    const std::string text = outage_text(run.scenario, *worst) + other_requests_text(*worst);
+    return worst->requests.kind == RequestSet::Kind::all
+               ? Note("outage", joined({text, reduced}, "; "))
+               : Note("partial_outage", text);
+  }
+  return bad == 0 ? std::nullopt : std::optional(Note("reduced_availability", reduced));
+}
+
+// Says that a bound on the count or a percentile of requests cannot show an outage of a closed
+// loop.
+std::optional<Note> note_on_omitted_requests(const Scenario& scenario,
+                                             const std::vector<OutageReport>& reports) {
+  const auto hits_all = [](const OutageReport& each) {
+    return each.requests.kind == RequestSet::Kind::all && !each.outage.is_first;
+  };
+  if (!scenario.expect || std::ranges::none_of(reports, hits_all) ||
+      !scenario.workload->is_closed_loop())
+    return {};
+  const std::vector<Requirement>& bounds = scenario.expect->bounds;
+  const auto counts_requests = [](const Requirement& each) {
+    return each.metric.is_share_of_failures() ||
+           each.metric.statistic == RequestStatistic::percentile;
+  };
+  const auto sees_outages = [](const Requirement& each) { return each.metric.is_guardrail; };
+  const auto bound = std::ranges::find_if(bounds, counts_requests);
+  if (bound == bounds.end() || std::ranges::any_of(bounds, sees_outages)) return {};
+  return Note("coordinated_omission",
+              formatted("a closed loop sends few requests into an outage, so {} hardly shows it; "
+                        "bound availability or longest_outage too",
+                        bound->metric.name),
+              "expect." + bound->metric.name);
 }
 
 Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_of_run) {
@@ -287,7 +353,7 @@ std::vector<std::string> idle_faults_of(const RunView& run) {
 
 }  // namespace
 
-OutageFindings observe_outages(const MeasuredRun& run, const MetricValues& metrics) {
+OutageFindings observe_outages(const MeasuredRun& run) {
   OutageFindings found;
   found.idle_faults = idle_faults_of(run).size();
   if (!run.is_recorded()) return found;
@@ -303,16 +369,24 @@ OutageFindings observe_outages(const MeasuredRun& run, const MetricValues& metri
   add(clients.outages().longest_after_first_success(now));
   if (run.aftermath.all_requests.is_down) add(clients.outages().ongoing(now));
   if (const auto partial = clients.worst_partial_outage(now)) reports.push_back(*partial);
-  for (OutageReport& each : reports) add_observations(run, each);
-  found.impact = impact_of(run, reports, metrics);
+  for (OutageReport& each : reports) {
+    each.harm = harm_of(each, run);
+    add_observations(run, each);
+  }
+  found.impact = lasting_impact(run);
   return found;
 }
 
-Report report_outages(const Scenario& scenario, Time measured_until, OutageFindings& outages) {
+Report report_outages(const MeasuredRun& run, Time measured_until, const MetricValues& metrics,
+                      OutageFindings& outages) {
   std::erase_if(outages.reports, [](const OutageReport& each) { return !each.is_worth_reporting; });
   Report report;
   for (const OutageReport& each : outages.reports)
-    report.findings.push_back(finding_on(scenario, each, measured_until));
+    report.findings.push_back(finding_on(run.scenario, each, measured_until));
+  if (run.is_recorded() && !outages.impact)
+    outages.impact = largest_harm(run, outages.reports, metrics.of(availability_metric.name));
+  if (const std::optional<Note> note = note_on_omitted_requests(run.scenario, outages.reports))
+    report.notes.push_back(*note);
   return report;
 }
 

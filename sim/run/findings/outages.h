@@ -6,11 +6,12 @@
 namespace ballast {
 
 // Finds the outages that may be worth reporting: the longest, the longest after the first success,
-// the final, and the worst that hit only some requests. Call this at the end of the duration, and
-// pass the values of its metrics.
-OutageFindings observe_outages(const MeasuredRun& run, const MetricValues& metrics);
-// Drops the outages that are not worth reporting, and returns a finding on each of the others.
-Report report_outages(const Scenario& scenario, Time measured_until, OutageFindings& outages);
+// the final, and the worst that hit only some requests. Call this at the end of the duration.
+OutageFindings observe_outages(const MeasuredRun& run);
+// Drops the outages that are not worth reporting, and returns a finding on each of the others. Sets
+// the impact to the largest harm. `metrics` are the values at the end of the duration.
+Report report_outages(const MeasuredRun& run, Time measured_until, const MetricValues& metrics,
+                      OutageFindings& outages);
 
 // Returns a note on the faults that met no request, if any. Call this at the end of the duration.
 Report report_idle_faults(const RunView& run);

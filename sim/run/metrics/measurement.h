@@ -21,7 +21,7 @@ class Measurement {
   // call then begins anew, and is quick if the run has been stopped.
   Report end_duration(std::vector<TierReport> tiers);
   MeasuredRun measured_run() const { return {run_, service_.value(), aftermath_}; }
-  const MetricValues& values_of_duration() const { return values_; }
+  const MetricValues& values() const { return values_; }
   const ServiceReport& service_report() const { return service_report_; }
 
   // Measures the metrics that cover the later phases too, and reports all values. A value of the
