@@ -82,6 +82,12 @@ std::vector<Requirement> parse_requirements(std::string_view option,
   return required;
 }
 
+std::vector<Metric> nameable_metrics_of_all(std::span<const Scenario> scenarios) {
+  std::vector<Metric> all;
+  for (const Scenario& each : scenarios) add_metrics(all, nameable_metrics(each));
+  return all;
+}
+
 std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios) {
   std::vector<Metric> all;
   for (const Scenario& each : scenarios) add_metrics(all, metrics_for(each));

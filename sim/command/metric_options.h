@@ -24,5 +24,7 @@ std::vector<Requirement> parse_requirements(std::string_view option,
 
 // The metrics that any of the scenarios has.
 std::vector<Metric> metrics_for_all(std::span<const Scenario> scenarios);
+// The same with those that are measured on demand.
+std::vector<Metric> nameable_metrics_of_all(std::span<const Scenario> scenarios);
 
 }  // namespace ballast

@@ -1,7 +1,5 @@
 #include "sim/output/tiers.h"
 
-#include <algorithm>
-
 namespace ballast {
 namespace {
 
@@ -12,12 +10,7 @@ ResultCell quotient_cell(Wide dividend, std::uint64_t divisor) {
 }
 
 ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
-  TierInterval whole;
-  for (const TierInterval& each : tier.intervals) {
-    whole.attempts += each.attempts;
-    whole.good += each.good;
-    whole.max_queued = std::max(whole.max_queued, each.max_queued);
-  }
+  const TierInterval whole = tier.whole();
   const auto per_second = [&](std::uint64_t count) {
     return quotient_cell(Wide{count} * static_cast<Wide>((1_s).ns), period_ns);
   };

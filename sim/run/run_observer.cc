@@ -81,7 +81,9 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       settled_by_group_(voters_.size()),
       highest_slot_by_group_(voters_.size()) {
   checks_.follow_faults();
-  if (recorder_ != nullptr && recorder_->wants_tiers() && scenario.workload && has_tiers(scenario))
+  const bool records_tiers =
+      recorder_ != nullptr && recorder_->wants_tiers() && has_tiers(scenario);
+  if (scenario.workload && (records_tiers || needs_for_metrics(scenario, MetricNeeds::tiers)))
     tier_meter_.emplace(scenario);
   group_of_.push_back(0);  // Nodes are numbered from 1.
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
@@ -132,8 +134,8 @@ OccurrenceMask RunObserver::wants() const {
       mask_of(OccurrenceKind::logged) | occurrences_wanted_by(checks_) | injector_occurrences_ |
       (watches_links_ ? connectivity_occurrences : 0) |
       (wants_messages_ ? mask_of(OccurrenceKind::received) : 0);
-  return recorder_ == nullptr ? own
-                              : own | recorder_->wants() | (tier_meter_ ? TierMeter::wants : 0);
+  return own | (recorder_ != nullptr ? recorder_->wants() : 0) |
+         (tier_meter_ ? TierMeter::wants : 0);
 }
 
 // Queues the node, so that its state is compared with its reports after this event. Consecutive
@@ -200,10 +202,9 @@ OccurrenceMask RunObserver::wants() const {
 }
 
 void RunObserver::see(const Occurrence& seen, const World& world) {
-  if (recorder_ != nullptr) {
-    if ((recorder_->wants() & mask_of(seen.what)) != 0) recorder_->see(seen, world);
-    if (tier_meter_) tier_meter_->see(seen, world);
-  }
+  if (recorder_ != nullptr && (recorder_->wants() & mask_of(seen.what)) != 0)
+    recorder_->see(seen, world);
+  if (tier_meter_) tier_meter_->see(seen, world);
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
   } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&

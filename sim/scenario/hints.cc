@@ -382,8 +382,9 @@ std::string meaning_of_metric(std::string_view name) {
 
 std::string meanings_of_service_metrics() {
   std::vector<std::string> lines;
-  for (const MetricInfo& each : service_metric_infos())
-    lines.push_back(meaning_of_metric(each.name));
+  for (const ServiceMetric& each : service_metrics()) {
+    if (!each.is_on_demand) lines.push_back(meaning_of_metric(each.info.name));
+  }
   return joined(lines, "\n");
 }
 

@@ -8,6 +8,7 @@
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
 #include "sim/scenario/scenario.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -18,6 +19,17 @@ constexpr std::array<std::string_view, 5> signs{"<=", ">=", "<", ">", "="};  // 
 std::vector<ServiceMetric>& all_service_metrics() {
   static std::vector<ServiceMetric> all;
   return all;
+}
+
+std::vector<Metric> instances_of(const ServiceMetric& metric, const Scenario& scenario) {
+  const std::string_view name = metric.info.name;
+  if (!name.starts_with(any_tier_prefix)) return {metric_from(metric.info)};
+  std::vector<Metric> of_tiers;
+  if (!has_tiers(scenario)) return of_tiers;
+  for (const NodeGroup& group : scenario.groups)
+    of_tiers.emplace_back(metric_from(metric.info)).name =
+        formatted("{}.{}", group.name, name.substr(any_tier_prefix.size()));
+  return of_tiers;
 }
 
 }  // namespace
@@ -42,9 +54,19 @@ std::vector<MetricInfo> service_metric_infos() {
   return all;
 }
 
+std::vector<Metric> asked_instances_of(const ServiceMetric& metric, const Scenario& scenario) {
+  std::vector<Metric> asked;
+  if (scenario.asked_metrics.empty()) return asked;
+  for (const Metric& each : instances_of(metric, scenario)) {
+    if (index_of(scenario.asked_metrics, each.name) < scenario.asked_metrics.size())
+      asked.push_back(each);
+  }
+  return asked;
+}
+
 bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs) {
   return std::ranges::any_of(service_metrics(), [&](const ServiceMetric& each) {
-    return each.needs == needs && has_bound_on(each.info, scenario);
+    return each.needs == needs && !asked_instances_of(each, scenario).empty();
   });
 }
 
@@ -65,10 +87,19 @@ std::vector<Metric> metrics_for(const Scenario& scenario) {
       all[place] = metric_from(info);
     }
   };
-  add(service_metric_infos());
+  for (const ServiceMetric& each : service_metrics()) {
+    if (!each.is_on_demand) all.push_back(metric_from(each.info));
+  }
   add(meter_metrics(scenario.node_groups()));
   if (const ClientDialect* dialect = scenario.dialect()) add(dialect->metrics());
   add_metrics(all, scenario.asked_metrics);
+  return all;
+}
+
+std::vector<Metric> nameable_metrics(const Scenario& scenario) {
+  std::vector<Metric> all = metrics_for(scenario);
+  for (const ServiceMetric& each : service_metrics())
+    add_metrics(all, instances_of(each, scenario));
   return all;
 }
 

@@ -55,13 +55,18 @@ inline constexpr RequestMetric request_metrics[] = {
     throughput_metric};
 
 // Says what a run must keep for a metric, although that takes memory for each request.
-enum class MetricNeeds : std::uint8_t { nothing, history };
+enum class MetricNeeds : std::uint8_t { nothing, history, tiers };
+
+// A metric whose name begins like this stands for one of each tier, such as "db.p99".
+inline constexpr std::string_view any_tier_prefix = "TIER.";
 
 // Describes a metric that every algorithm has.
 struct ServiceMetric {
   MetricInfo info;
   int rank = 1000;  // Lists and files have the metrics in the order of their ranks, then by name.
   MetricNeeds needs = MetricNeeds::nothing;
+  // Whether it is measured only if it is among Scenario::asked_metrics.
+  bool is_on_demand = false;
   // Whether the metric also covers what checks do after the duration, such as their requests.
   bool covers_later_phases = false;
   // This function may be null. It says how the scenario's settings can make the value mislead.
@@ -75,13 +80,18 @@ void register_service_metric(const ServiceMetric& metric);
 std::vector<MetricInfo> request_metric_infos();
 std::vector<MetricInfo> service_metric_infos();
 
-// Whether `expect` has a bound on a metric with these needs.
+// Returns those of Scenario::asked_metrics for which the description stands.
+std::vector<Metric> asked_instances_of(const ServiceMetric& metric, const Scenario& scenario);
+// Whether the scenario asks for a metric with these needs.
 bool needs_for_metrics(const Scenario& scenario, MetricNeeds needs);
 // Returns the note of ServiceMetric::caveat, if there is one.
 std::optional<Note> caveat_on(const Metric& metric, const Scenario& scenario);
 
-// A meter that uses the name of a metric above replaces that metric.
+// Returns the metrics that each run of the scenario measures. A meter that uses the name of a
+// metric above replaces that metric.
 std::vector<Metric> metrics_for(const Scenario& scenario);
+// Returns those, and the metrics that are measured on demand.
+std::vector<Metric> nameable_metrics(const Scenario& scenario);
 // Appends those of `more` whose names are new.
 void add_metrics(std::vector<Metric>& metrics, std::span<const Metric> more);
 // Looks among the known metrics, and then among the percentiles.

@@ -307,7 +307,7 @@ bool read_expect(const Value& v, bool nodes_known, Scenario& s, Reader& r) {
   object.may_have("property", expect.property);
   if (expect.property) expect.property = present_property_name(*expect.property);
   if (expect.property && !is_property(v, *expect.property, r)) object.fail();
-  std::vector<Metric> metrics = nodes_known ? metrics_for(s) : metrics_for(Scenario{});
+  std::vector<Metric> metrics = nodes_known ? nameable_metrics(s) : nameable_metrics(Scenario{});
   for (const Value& member : v.children) {
     if (const auto metric = find_metric(member.key, metrics)) add_metrics(metrics, {&*metric, 1});
   }

@@ -204,8 +204,8 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
 ChoiceQuestion read_question(const Arguments& arguments, ComparisonSetup& setup) {
   ChoiceQuestion question{.metrics = setup.asked, .confidence = setup.confidence};
   if (question.metrics.empty()) question.metrics = {p99_metric.metric()};
-  const std::vector<Requirement> required =
-      parse_requirements("--require", arguments.all("--require"), setup.known);
+  const std::vector<Requirement> required = parse_requirements(
+      "--require", arguments.all("--require"), nameable_metrics_of_all(setup.grid.scenarios));
   for (Scenario& scenario : setup.grid.scenarios) {
     if (!scenario.expect && required.empty()) continue;
     if (!scenario.expect) scenario.expect = ExpectSpec{};
@@ -282,7 +282,7 @@ ExitCode execute_compare(const Arguments& arguments) {
   ComparisonSetup setup{load_variants(arguments), {}, {}, {95, 100}};
   const std::vector<Scenario>& variants = setup.grid.scenarios;
   setup.known = metrics_for_all(variants);
-  setup.asked = parse_metrics(arguments.text("--metrics"), setup.known);
+  setup.asked = parse_metrics(arguments.text("--metrics"), nameable_metrics_of_all(variants));
   add_metrics(setup.known, setup.asked);
   for (Scenario& each : setup.grid.scenarios) add_metrics(each.asked_metrics, setup.asked);
   if (variants.front().statistics) setup.confidence = variants.front().statistics->confidence;

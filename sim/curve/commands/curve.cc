@@ -221,11 +221,12 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
 void choose_metrics(const Arguments& arguments, Curves& curves) {
   CurveOptions& plan = curves.options;
   plan.metrics = metrics_for_all(curves.variants);
+  const std::vector<Metric> nameable = nameable_metrics_of_all(curves.variants);
   const std::string usual = arguments.has("--objective") ? "p50" : "p50,p99";
   curves.shown =
-      parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual, plan.metrics);
+      parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual, nameable);
   for (const Requirement& each :
-       parse_requirements("--objective", arguments.all("--objective"), plan.metrics)) {
+       parse_requirements("--objective", arguments.all("--objective"), nameable)) {
     plan.objective = each;
     add_metrics(curves.shown, {&each.metric, 1});
   }
@@ -233,6 +234,7 @@ void choose_metrics(const Arguments& arguments, Curves& curves) {
                            [](const Scenario& each) { return each.faults.empty(); }))
     add_metrics(curves.shown, std::array{failed_metric.metric()});
   add_metrics(plan.metrics, curves.shown);
+  for (Scenario& each : curves.variants) add_metrics(each.asked_metrics, curves.shown);
 }
 
 ExitCode execute_curve(const Arguments& arguments) {

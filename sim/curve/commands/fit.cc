@@ -248,6 +248,10 @@ class Fit {
         ScenarioOptions changed = with_values(sets[set]);
         changed.varied = point.settings;
         tasks.push_back({set, &point, load(changed).scenario});
+        for (const Measurement& each : point.measurements) {
+          if (std::optional<Scenario>& scenario = tasks.back().scenario)
+            add_metrics(scenario->asked_metrics, {&each.metric, 1});
+        }
       }
     }
     const std::size_t seeds = seeds_.size();

@@ -210,7 +210,7 @@ ExitCode execute_frontier(const Arguments& arguments) {
     throw unsuitable_scenario(why_load_is_fixed(highest));
   const VariedFile axis(options, *range);
   const std::vector<Requirement> required =
-      parse_requirements("--require", arguments.all("--require"), metrics_for(highest));
+      parse_requirements("--require", arguments.all("--require"), nameable_metrics(highest));
   catch_interrupts();
   WorkerPool pool(jobs_or_default(jobs_of(arguments), {&highest, 1}));
   const Frontier frontier = find_frontier(axis, range->low, range->high, required, seeds, pool);

@@ -15,7 +15,7 @@ class MeasurementReader {
  public:
   MeasurementReader(const ScenarioOptions& options, const CsvRow& header, Problems& problems)
       : options_(options),
-        metrics_(metrics_for(require_scenario(options))),
+        metrics_(nameable_metrics(require_scenario(options))),
         header_(header),
         problems_(problems) {}
 

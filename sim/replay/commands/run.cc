@@ -120,7 +120,7 @@ ExitCode execute_run(const Arguments& arguments) {
   Scenario& scenario = *loaded.scenario;
   if (seed) scenario.seed = *seed;
   add_metrics(scenario.asked_metrics,
-              parse_metrics(arguments.text("--metrics"), metrics_for(scenario)));
+              parse_metrics(arguments.text("--metrics"), nameable_metrics(scenario)));
 
   const std::string again = own_command("run") + shell_quoted(options.file) + " --seed " +
                             std::to_string(scenario.seed) + scenario_arguments(options);

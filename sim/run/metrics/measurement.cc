@@ -44,9 +44,15 @@ ServiceReport service_report_of(const MeasuredRun& run) {
 
 Measurement::Measurement(const RunView& run) : run_(run) {
   for (const ServiceMetric& each : service_metrics()) {
-    Metric metric = metric_from(each.info);
-    std::unique_ptr<RunMetric> instance = each.make(run, metric);
-    metrics_.push_back({std::move(metric), each.covers_later_phases, std::move(instance)});
+    const auto add = [&](Metric metric) {
+      std::unique_ptr<RunMetric> instance = each.make(run, metric);
+      metrics_.push_back({std::move(metric), each.covers_later_phases, std::move(instance)});
+    };
+    if (each.is_on_demand) {
+      std::ranges::for_each(asked_instances_of(each, run.scenario), add);
+    } else {
+      add(metric_from(each.info));
+    }
   }
 }
 

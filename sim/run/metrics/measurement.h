@@ -20,7 +20,9 @@ class Measurement {
   // Measures the duration, which has just ended. That may take long, and throw Cancelled. A second
   // call then begins anew, and is quick if the run has been stopped.
   Report end_duration(std::vector<TierReport> tiers);
-  MeasuredRun measured_run() const { return {run_, service_.value(), aftermath_}; }
+  MeasuredRun measured_run() const {
+    return {run_, service_.value(), aftermath_, service_report_.tiers};
+  }
   const MetricValues& values() const { return values_; }
   const ServiceReport& service_report() const { return service_report_; }
 

@@ -27,6 +27,7 @@ namespace ballast {
 struct MeasuredRun : RunView {
   const Service& service;
   const Aftermath& aftermath;
+  const std::vector<TierReport>& tiers;  // See MetricNeeds::tiers.
 };
 
 // A run has one object of each metric. The constructor takes nothing, or `(const RunView&, const

@@ -29,7 +29,7 @@ struct ServiceReport {
   bool ends_in_outage = false;
   Histogram failovers;  // Holds the lengths of the completed failovers; see leader_timeline.h.
   bool ends_in_failover = false;
-  // This is empty unless some group calls another, and the recorder wants it.
+  // This is empty unless a metric needs it, or some group calls another and the recorder wants it.
   std::vector<TierReport> tiers;
 };
 

@@ -52,7 +52,11 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   read_queue(std::exchange(last_active_node_, seen.node), world);
   if (seen.what == OccurrenceKind::fired) return;
   if (seen.what == OccurrenceKind::crashed) {
-    std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
+    std::erase_if(unanswered_, [&](const auto& each) {
+      if (each.second.node == seen.node)
+        tier_of(seen.node)->lost_arrivals.push_back(each.second.at);
+      return each.second.node == seen.node;
+    });
     return;
   }
   Tier* own = tier_of(seen.node);
@@ -132,8 +136,11 @@ void TierMeter::end_interval(const World& world) {
 
 std::vector<TierReport> TierMeter::finish(const World& world) {
   if (world.now() > tiers_.front().present.from) end_interval(world);
+  for (const auto& [request, arrival] : unanswered_)
+    tier_of(arrival.node)->lost_arrivals.push_back(arrival.at);
   std::vector<TierReport> reports;
   for (Tier& tier : tiers_) {
+    for (const Time at : tier.lost_arrivals) tier.report.unanswered.record(world.now() - at);
     tier.report.requests = tier.seen_requests.size();
     reports.push_back(std::move(tier.report));
   }

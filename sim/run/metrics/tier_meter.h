@@ -41,6 +41,7 @@ class TierMeter {
     TierInterval present;
     // Says for each request that has arrived whether it has counted as good.
     HashMap<RequestId, bool> seen_requests;
+    std::vector<Time> lost_arrivals;  // These attempts were unanswered at a crash, or at the end.
   };
   struct Arrival {
     NodeId node;

@@ -1,6 +1,7 @@
 // What one tier of a service has done during the duration of a run; see tier_meter.h.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -25,7 +26,20 @@ struct TierReport {
   std::uint64_t requests = 0;  // The attempts had this many different request ids.
   // Holds the time from the arrival of each attempt to its answer, whether useful or not.
   Histogram latencies;
+  // Holds how long ago each attempt arrived that had no answer at the end.
+  Histogram unanswered;
   std::vector<TierInterval> intervals;  // They cover the duration without gaps.
+
+  // Sums up the intervals.
+  TierInterval whole() const {
+    TierInterval sum;
+    for (const TierInterval& each : intervals) {
+      sum.attempts += each.attempts;
+      sum.good += each.good;
+      sum.max_queued = std::max(sum.max_queued, each.max_queued);
+    }
+    return sum;
+  }
 };
 
 }  // namespace ballast

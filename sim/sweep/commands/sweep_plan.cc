@@ -35,7 +35,9 @@ class Planner {
     plan.fail_fast = command_.fail_fast;
     plan.until_covered = command_.until_covered;
     plan.expect_violation = command_.expect_violation;
-    for (const Metric& each : parse_metrics(command_.metrics, plan.metrics)) {
+    for (const Metric& each :
+         parse_metrics(command_.metrics, nameable_metrics_of_all(loaded_.scenarios))) {
+      for (Scenario& scenario : loaded_.scenarios) add_metrics(scenario.asked_metrics, {&each, 1});
       add_metrics(plan.metrics, {&each, 1});
       plan.asked_metrics.push_back(each.name);
     }

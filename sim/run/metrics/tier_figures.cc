@@ -1,0 +1,113 @@
+// Makes a metric of each figure in the table of tiers, such as db.p99; see tier_meter.h.
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+namespace {
+
+using TierFigure = MetricValue (*)(const TierReport& tier, const MeasuredRun& run);
+
+MetricValue per_second(std::uint64_t count, const MeasuredRun& run) {
+  return MetricValue::quotient(MetricUnit::number, Wide{count} * static_cast<Wide>((1_s).ns),
+                               run.observer.metrics().throughput(run.world.now()).ns);
+}
+
+MetricValue gives_no_answers(const TierReport& tier) {
+  return MetricValue{}.because("tier_gives_no_answers",
+                               formatted("{} has answered nothing", in_quotes(tier.group)));
+}
+
+// A tier that hangs answers nothing slowly. So the percentile of its answers is only a limit if
+// enough attempts have waited for longer than that.
+MetricValue tier_latency(const TierReport& tier, Ratio share) {
+  if (tier.latencies.count() == 0) return gives_no_answers(tier);
+  const Duration of_answers = tier.latencies.quantile(share);
+  Histogram all = tier.latencies;
+  all.add(tier.unanswered);
+  const std::uint64_t overdue = tier.unanswered.count() - tier.unanswered.count_up_to(of_answers);
+  if (overdue <= all.count() - share.of(all.count())) return MetricValue::exact(of_answers);
+  return MetricValue::at_least(all.quantile(share))
+      .because("attempts_unanswered", formatted("{} has left {} unanswered", in_quotes(tier.group),
+                                                counted(overdue, "attempt")));
+}
+
+MetricValue requests_of(const TierReport& tier, const MeasuredRun&) {
+  return MetricValue::exact(tier.requests);
+}
+MetricValue attempts_of(const TierReport& tier, const MeasuredRun&) {
+  return MetricValue::exact(tier.whole().attempts);
+}
+MetricValue offered_load_of(const TierReport& tier, const MeasuredRun& run) {
+  return per_second(tier.whole().attempts, run);
+}
+MetricValue goodput_of(const TierReport& tier, const MeasuredRun& run) {
+  return tier.answers ? per_second(tier.whole().good, run) : gives_no_answers(tier);
+}
+MetricValue amplification_of(const TierReport& tier, const MeasuredRun&) {
+  return MetricValue::quotient(MetricUnit::number, tier.whole().attempts, tier.requests);
+}
+MetricValue max_queue_of(const TierReport& tier, const MeasuredRun&) {
+  return MetricValue::exact(tier.whole().max_queued);
+}
+MetricValue p50_of(const TierReport& tier, const MeasuredRun&) {
+  return tier_latency(tier, {1, 2});
+}
+MetricValue p99_of(const TierReport& tier, const MeasuredRun&) {
+  return tier_latency(tier, {99, 100});
+}
+
+template <TierFigure Figure>
+class OfTier final : public RunMetric {
+ public:
+  OfTier(const RunView&, const Metric& metric)
+      : group_(metric.name.substr(0, metric.name.rfind('.'))) {}
+
+  MetricValue value(const MeasuredRun& run) const override {
+    const auto tier = std::ranges::find(run.tiers, group_, &TierReport::group);
+    if (tier != run.tiers.end()) return Figure(*tier, run);
+    return MetricValue{}.because(
+        "no_such_tier", formatted("no request of the workload leads to {}", in_quotes(group_)));
+  }
+
+ private:
+  std::string group_;
+};
+
+template <TierFigure Figure>
+struct RegisterTierFigure : RegisterMetric<OfTier<Figure>> {
+  explicit RegisterTierFigure(const MetricInfo& info)
+      : RegisterMetric<OfTier<Figure>>(
+            {.info = info, .rank = 200, .needs = MetricNeeds::tiers, .is_on_demand = true}) {}
+};
+
+const RegisterTierFigure<requests_of> tier_requests(
+    {"TIER.requests", MetricUnit::count,
+     "The different requests that reached a tier. TIER is the name of a group, in a service whose "
+     "groups call each other."});
+const RegisterTierFigure<attempts_of> tier_attempts(
+    {"TIER.attempts", MetricUnit::count,
+     "The attempts that reached a tier, retries and hedges included."});
+const RegisterTierFigure<offered_load_of> tier_offered_load(
+    {"TIER.offered_load", MetricUnit::number, "The attempts per second that reached a tier.",
+     "per second"});
+const RegisterTierFigure<goodput_of> tier_goodput(
+    {"TIER.goodput", MetricUnit::number,
+     "The successes per second of a tier that reached a caller which still waited for them.",
+     "per second", /*higher_is_better=*/true});
+const RegisterTierFigure<amplification_of> tier_amplification(
+    {"TIER.amplification", MetricUnit::number,
+     "The attempts that reached a tier, for each different request."});
+const RegisterTierFigure<max_queue_of> tier_max_queue(
+    {"TIER.max_queue", MetricUnit::count,
+     "The most requests that waited at the nodes of a tier at one time."});
+const RegisterTierFigure<p50_of> tier_p50(
+    {"TIER.p50", MetricUnit::duration,
+     "The median time from the arrival of an attempt at a tier to its answer."});
+const RegisterTierFigure<p99_of> tier_p99(
+    {"TIER.p99", MetricUnit::duration,
+     "The 99th percentile of the time from the arrival of an attempt at a tier to its answer."});
+
+}  // namespace
+}  // namespace ballast
