@@ -1,0 +1,30 @@
+// The metric amplification says how much load retries and hedges add, without naming a tier.
+
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+namespace {
+
+class Amplification final : public RunMetric {
+ public:
+  MetricValue value(const MeasuredRun& run) const override {
+    MetricValue highest = no_requests();
+    for (const TierReport& tier : run.tiers) {
+      const MetricValue own =
+          MetricValue::quotient(MetricUnit::number, tier.whole().attempts, tier.requests);
+      if (own.value > highest.value) highest = own;
+    }
+    return highest;
+  }
+};
+
+const RegisterMetric<Amplification> amplification_metric(
+    {.info = {"amplification", MetricUnit::number,
+              "The attempts for each different request, at the tier or behind the balancer where "
+              "that is highest."},
+     .rank = 100,
+     .needs = MetricNeeds::tiers,
+     .is_on_demand = true});
+
+}  // namespace
+}  // namespace ballast
