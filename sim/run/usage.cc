@@ -62,13 +62,19 @@ UsageMark mark_usage(const Scenario& scenario, const World& world) {
   return mark;
 }
 
-std::string overloaded_resource(const Scenario& scenario, const World& world,
-                                const UsageMark& since) {
+std::array<BusiestNode, resource_count> busiest_since(const UsageMark& since,
+                                                      const Scenario& scenario,
+                                                      const World& world) {
   if (world.now() <= since.at) return {};
   std::vector<Usage> usage = since.usage;
   usage.resize(scenario.server_count());
   for (std::uint32_t i = 0; i < usage.size(); ++i) usage[i].add(world.machine({i + 1}).usage);
-  const auto busiest = busiest_of(scenario, usage, world.now() - since.at);
+  return busiest_of(scenario, usage, world.now() - since.at);
+}
+
+std::string overloaded_resource(const Scenario& scenario, const World& world,
+                                const UsageMark& since) {
+  const auto busiest = busiest_since(since, scenario, world);
   const auto bottleneck = std::ranges::max_element(busiest, {}, &BusiestNode::share);
   if (bottleneck->share < overloaded_share) return {};
   return Sentence("{} is overloaded ({}{})", bottleneck->node,

@@ -35,6 +35,9 @@ struct UsageMark {
   std::vector<Usage> usage = {};
 };
 UsageMark mark_usage(const Scenario& scenario, const World& world);
+// Returns busiest_of() the window from the mark until now. All are unset if that is empty.
+std::array<BusiestNode, resource_count> busiest_since(const UsageMark& since,
+                                                      const Scenario& scenario, const World& world);
 
 // Names a resource that has been busy for nine tenths of the time since the mark, as in "n4 is
 // overloaded (cpu, mostly receiving Prepare)". Empty if there is none.
