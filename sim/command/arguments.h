@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "sim/base/time.h"
-#include "sim/command/exit_code.h"
+#include "sim/run/exit_code.h"
 
 namespace ballast {
 

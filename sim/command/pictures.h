@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "sim/command/exit_code.h"
 #include "sim/output/result.h"
+#include "sim/run/exit_code.h"
 
 namespace ballast {
 

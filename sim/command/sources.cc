@@ -73,7 +73,8 @@ PageRun page_run_of(const NamedRun& given, const std::string& path, EventId even
   const bool violated =
       run(given.scenario, demands_of(given.scenario)).verdict == Verdict::violated;
   const std::optional<Story> story = violated ? story_of(given.scenario) : std::nullopt;
-  PageRun page = page_run_around(given.scenario, story ? &*story : nullptr, event);
+  PageRun page =
+      page_run_around(given.scenario, demands_of(given.scenario), story ? &*story : nullptr, event);
   page.path = path;
   page.beside = false;
   page.replayable = given.repro.has_value();

@@ -5,10 +5,10 @@
 #include <string>
 
 #include "sim/command/arguments.h"
-#include "sim/command/exit_code.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/results.h"
 #include "sim/output/page/page.h"
+#include "sim/run/exit_code.h"
 
 namespace ballast {
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/errors.h"
 #include "sim/base/note.h"
 #include "sim/fault/injector.h"
 #include "sim/kernel/world.h"
@@ -112,8 +113,11 @@ struct ProgramRemarks {
   std::vector<std::string> files;
 };
 
-// Compares a run with its scenario's `expect`.
+// Compares a run with what is expected of it.
 struct Expectation {
+  // This is the one answer to whether the run passes. The headline, the page and the summary all
+  // derive from it.
+  ExitCode exit_code = ExitCode::inconclusive;
   bool as_expected = true;   // The verdict is the expected one, or the scenario expects none.
   std::vector<Note> missed;  // This has a note for each bound that the run has missed.
   // Holds the value on which each bound is judged, unless the run is not to judge objectives. An

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/run/exit_code.h"
 #include "sim/run/findings/program_notes.h"
 #include "sim/run/liveness/liveness.h"
 #include "sim/run/metrics/bounds.h"
@@ -100,6 +101,15 @@ std::vector<Note> apply_bounds(const RunView& run, const RunOutcome& outcome, Re
   return std::move(bounds.missed);
 }
 
+ExitCode exit_code_of(const RunView& run, const RunOutcome& outcome) {
+  const Expectation& expectation = outcome.expectation;
+  if (!run.demands.expects_violation)
+    return worse(exit_code(run.scenario.expect, outcome.verdict, expectation.as_expected),
+                 expectation.missed.empty() ? ExitCode::held : ExitCode::too_slow);
+  if (outcome.verdict == Verdict::violated) return ExitCode::held;
+  return outcome.verdict == Verdict::held ? ExitCode::violated : ExitCode::inconclusive;
+}
+
 // Violations are part of the fingerprint; the choice of checks is not.
 std::uint64_t fingerprint_of(const World& world, const std::vector<Violation>& violations) {
   Fingerprint whole;
@@ -137,6 +147,7 @@ RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
   outcome.verdict = verdict_of(outcome.violations, report);
   outcome.is_starved = outcome.verdict == Verdict::inconclusive && !report.has_firm_reason();
   expectation.as_expected = is_expected(run.scenario, outcome.verdict, outcome.violations);
+  expectation.exit_code = exit_code_of(run, outcome);
   if (!(run.scenario.expect && expectation.as_expected) &&
       std::ranges::count(outcome.violations, Liveness::name, &Violation::property) > 0)
     report.notes.push_back(weaker_liveness_note());

@@ -21,6 +21,8 @@ struct RunDemands {
   // Whether this one run must show all the work: each fault fires and meets requests, and each
   // named check decides something. Otherwise the run is one of many that can make up for it.
   bool stands_alone = true;
+  // Whether the run must have some violation, whatever `expect` says.
+  bool expects_violation = false;
   // Whether the run ends once its nodes seem to answer each other forever.
   bool stops_message_storms = false;
 

@@ -21,8 +21,9 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
 
 Verdict SweepResult::verdict() const {
   Verdict verdict = Verdict::held;
-  if (inconclusive_example() || sum_.conclusive_runs() == 0 || has_too_few_runs() ||
-      misses_required_goals()) {
+  const auto has_no_run = [](const CellTotals& cell) { return cell.runs() == 0; };
+  if (inconclusive_example() || std::ranges::any_of(totals().cells, has_no_run) ||
+      sum_.conclusive_runs() == 0 || has_too_few_runs() || misses_required_goals()) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {
@@ -58,7 +59,7 @@ SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
     if (expected == Verdict::violated) expected_violations += cell.as_expected;
     has_inconclusive_cell = has_inconclusive_cell || cell.inconclusive_example();
     is_unexpectedly_inconclusive =
-        is_unexpectedly_inconclusive ||
+        is_unexpectedly_inconclusive || cell.runs() == 0 ||
         (cell.inconclusive_example() && expected != Verdict::inconclusive);
     expects_violation = expects_violation || expected == Verdict::violated;
   }
@@ -72,8 +73,7 @@ SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
   // A bug need not show with every seed, so one expected violation is enough for the whole file.
   if (expected_violations > 0) return FileVerdict::as_expected;
   if (expects_violation && file_totals.held > 0) return FileVerdict::held_unexpectedly;
-  return file_totals.runs() == 0 || is_unexpectedly_inconclusive ? FileVerdict::inconclusive
-                                                                 : FileVerdict::as_expected;
+  return is_unexpectedly_inconclusive ? FileVerdict::inconclusive : FileVerdict::as_expected;
 }
 
 bool SweepResult::as_expected() const {

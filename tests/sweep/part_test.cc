@@ -4,6 +4,7 @@
 
 #include "sim/run/cause.h"
 #include "sim/sweep/commands/sweep_output.h"
+#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/files.h"
 
 using namespace ballast;

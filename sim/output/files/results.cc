@@ -480,6 +480,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   std::optional<StoryBuilder> teller;
   RunDemands demands = demands_of(scenario);
   demands.checks = options.check;
+  demands.expects_violation = options.expects_violation;
   const auto record = [&](const Scenario& which, Recording& into, bool tells) {
     const bool is_first_run = &into == &recording;
     std::optional<RecorderPair> both;
@@ -502,6 +503,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
       result.diverged =
           record(scenario, repeat, lacks_story).fingerprint != result.outcome.fingerprint;
   });
+  if (result.diverged) result.outcome.expectation.exit_code = ExitCode::diverged;
   const Recording& last = exceeds_cap && is_recorded_fully ? repeat : recording;
   const TraceSink& kept = last.trace();
   if (with_history) {
@@ -531,8 +533,9 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   const bool too_early =
       exceeds_cap && story != nullptr &&
       story->at - last.packed().last_window_start() < result.outcome.ended - story->at;
-  if (!too_early ||
-      !try_reruns(options, [&] { result.page = page_run_around(scenario, story, {}, wanted); }))
+  if (!too_early || result.diverged || !try_reruns(options, [&] {
+        result.page = page_run_around(scenario, demands, story, {}, wanted);
+      }))
     result.page = page_run(scenario, result.outcome, story, last);
   directory.write(prefix + "report.html", run_page({&result.page}, invocation()));
   return result;

@@ -88,6 +88,7 @@ void point_at(const std::string& name, const std::string& target);
 struct RecordOptions {
   RecordingOptions recording;
   bool check = true;
+  bool expects_violation = false;
   // Whether to write what is known if the work is cancelled: the run so far, and perhaps no story.
   // Otherwise record_run() throws Cancelled.
   bool keeps_partial_result = false;

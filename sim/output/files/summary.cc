@@ -99,11 +99,17 @@ void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
 }
 
 std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {
+  const ExitCode code = outcome.expectation.exit_code;
+  if (code == ExitCode::diverged) return ", NOT DETERMINISTIC";
+  if (code == ExitCode::held)
+    return scenario.expect || outcome.verdict != Verdict::held ? ", as expected" : "";
+  if (outcome.verdict == Verdict::held && code == ExitCode::violated)
+    return ", NOT AS EXPECTED: --expect asks for a violation";
   if (!scenario.expect) return {};
-  if (outcome.expectation.as_expected && outcome.expectation.missed.empty()) return ", as expected";
-  if (outcome.expectation.as_expected)
-    return formatted(", NOT AS EXPECTED: {} missed",
-                     counted(outcome.expectation.missed.size(), "bound"));
+  if (outcome.expectation.as_expected) {
+    const std::size_t missed = outcome.expectation.missed.size();
+    return missed == 0 ? "" : formatted(", NOT AS EXPECTED: {} missed", counted(missed, "bound"));
+  }
   const std::optional<std::string>& property = scenario.expect->property;
   return formatted(", NOT AS EXPECTED: the scenario expects it to be {}{}",
                    scenario.expect->verdict,
@@ -221,6 +227,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.begin_object().member("format", 3).member("tool", tool_version());
   w.member("scenario", std::string_view(scenario.name)).member("seed", scenario.seed);
   w.member("verdict", name_of(outcome.verdict));
+  w.member("exit_code", static_cast<std::uint64_t>(outcome.expectation.exit_code));
   w.member("headline", run_headline(scenario, outcome));
   if (outcome.outages.impact) write_json(w.key("impact"), outcome.outages.impact);
   if (outcome.service.ends_in_outage) write_json(w.key("final_outage"), outcome.outages.impact);

@@ -36,9 +36,15 @@ export function bar(share, classes = "", full = 90) {
 export const verdictWord = ({ verdict, missed }) =>
   (missed && verdict !== "violated" ? "missed" : verdict);
 
+// The badge is green only if the command has passed, and says so where its word would mislead.
 export function badge(summary) {
   const word = verdictWord(summary);
-  return element(`span.badge.${word}`, word.toUpperCase());
+  const passes = summary.exit_code === 0;
+  const standing = summary.exit_code === 4 ? ", not deterministic"
+    : summary.complete === false ? ", incomplete"
+      : passes === (word === "held") ? "" : passes ? ", as expected" : ", not as expected";
+  const colour = word === "held" && !passes ? "inconclusive" : word;
+  return element(`span.badge.${colour}`, word.toUpperCase() + standing);
 }
 
 // A sandboxed frame has no clipboard, so the button also selects the text.

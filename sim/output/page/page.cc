@@ -114,12 +114,11 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   return page;
 }
 
-PageRun page_run_around(const Scenario& scenario, const Story* story, EventId event,
-                        RecordingOptions options) {
+PageRun page_run_around(const Scenario& scenario, const RunDemands& demands, const Story* story,
+                        EventId event, RecordingOptions options) {
   RecordCounter counter(options.trace, event, story != nullptr ? story->at : Time::max());
   Recording first({.trace = options.trace, .trace_cap = options.trace_cap, .page = false});
   RecorderPair both(first, counter);
-  const RunDemands demands = demands_of(scenario);
   run(scenario, demands, {.recorder = &both, .progress = options.progress});
   if (first.trace().left_out() > 0) {
     const TraceSurvey& survey = first.trace().survey();

@@ -31,8 +31,8 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
 
 // Repeats a run, and keeps the records around an event. Without one, it keeps those around the
 // faults and the end of the story.
-PageRun page_run_around(const Scenario& scenario, const Story* story, EventId event = {},
-                        RecordingOptions options = {});
+PageRun page_run_around(const Scenario& scenario, const RunDemands& demands, const Story* story,
+                        EventId event = {}, RecordingOptions options = {});
 
 // The page of one run, or of a failure and its shrunk form. With `divergence`, one diagram shows
 // both runs, which diverge at that event. `program` starts the commands to copy.

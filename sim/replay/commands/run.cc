@@ -60,18 +60,6 @@ class RunProgressLine final : public RunProgress {
   Time end_;
 };
 
-ExitCode verdict_code(bool expect_violation, const Scenario& scenario,
-                      const RecordedRun& recorded) {
-  if (recorded.diverged) return ExitCode::diverged;
-  const Verdict verdict = recorded.outcome.verdict;
-  if (expect_violation) {
-    if (verdict == Verdict::violated) return ExitCode::held;
-    return verdict == Verdict::held ? ExitCode::violated : ExitCode::inconclusive;
-  }
-  return worse(exit_code(scenario.expect, verdict, recorded.outcome.expectation.as_expected),
-               recorded.outcome.expectation.missed.empty() ? ExitCode::held : ExitCode::too_slow);
-}
-
 Result run_result(const Arguments& arguments, const Scenario& scenario, const RecordedRun& recorded,
                   const std::string& results) {
   const Story* story = recorded.story ? &*recorded.story : nullptr;
@@ -105,8 +93,8 @@ ExitCode execute_run(const Arguments& arguments) {
   options.profile = arguments.text("--profile");
   RecordOptions recording{.recording = {trace_of(arguments), trace_cap_of(arguments)},
                           .check = !arguments.has("--no-check"),
+                          .expects_violation = expects_violation(arguments),
                           .keeps_partial_result = true};
-  const bool expect_violation = expects_violation(arguments);
   const std::string out = arguments.text("--out");
   const std::optional<std::uint64_t> seed = parse_seed(arguments.text("--seed"));
   if (arguments.has("--seed") && !seed) {
@@ -156,7 +144,7 @@ ExitCode execute_run(const Arguments& arguments) {
     complain(programs().why_not_deterministic(scenario));
   }
   if (is_interrupted()) return ExitCode::interrupted;
-  return verdict_code(expect_violation, scenario, recorded);
+  return recorded.outcome.expectation.exit_code;
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
 #include "sim/sweep/commands/github.h"
+#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/files.h"
 #include "sim/sweep/results/phrases.h"
 
@@ -89,18 +90,14 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
 }
 
 std::string sweep_headline(const SweepResult& result) {
-  const CellTotals& sum = result.sum();
-  return joined(
-      {formatted("{}  {}", verdict_word(result), headline_claim(result)),
-       sum.violated > 0 && result.as_expected() ? "as expected" : "",
-       result.part().ended == SweepEnd::interrupted ? "INCOMPLETE: it was interrupted" : "",
-       sum.runs_missing_bound > 0 && result.verdict() == Verdict::violated ? "NOT AS EXPECTED" : "",
-       result.has_too_few_runs()
-           ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
-           : "",
-       result.misses_required_goals()
-           ? counted(result.missed_goal_count(), "coverage goal") + " never reached"
-           : ""});
+  return joined({formatted("{}  {}", verdict_word(result), headline_claim(result)),
+                 standing_of(result),
+                 result.has_too_few_runs()
+                     ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
+                     : "",
+                 result.misses_required_goals()
+                     ? counted(result.missed_goal_count(), "coverage goal") + " never reached"
+                     : ""});
 }
 
 std::vector<ResultLine> failure_lines(const SweepResult& result, const std::string& result_path,
@@ -189,38 +186,6 @@ Result sweep_result(const SweepResult& sweep, const std::string& result_path, bo
 }
 
 }  // namespace
-
-ExitCode exit_code(const SweepResult& result) {
-  if (result.part().ended == SweepEnd::interrupted) return ExitCode::interrupted;
-  ExitCode code = result.part().totals.diverged > 0 ? ExitCode::diverged : ExitCode::held;
-  if (result.has_too_few_runs() || result.sum().runs() == 0 || result.misses_required_goals())
-    code = worse(code, ExitCode::inconclusive);
-  for (const CorpusCase& each : result.part().corpus) {
-    if (is_passing(each.result)) continue;
-    const bool is_regression = each.result == CorpusResult::regression;
-    code = worse(code, is_regression ? ExitCode::violated : ExitCode::inconclusive);
-  }
-  for (const SweepResult::File& file : result.files()) {
-    switch (file.verdict) {
-      case SweepResult::FileVerdict::as_expected:
-        break;
-      case SweepResult::FileVerdict::violated:
-        code = worse(code, ExitCode::violated);
-        break;
-      case SweepResult::FileVerdict::missed_bound:
-        code = worse(code, ExitCode::too_slow);
-        break;
-      case SweepResult::FileVerdict::held_unexpectedly:
-        code = worse(code,
-                     result.plan().expect_violation ? ExitCode::violated : ExitCode::inconclusive);
-        break;
-      case SweepResult::FileVerdict::inconclusive:
-        code = worse(code, ExitCode::inconclusive);
-        break;
-    }
-  }
-  return code;
-}
 
 std::string shard_summary_text(const SweepPart& part, const std::string& result_path) {
   const std::string early_stop = early_stop_text(part);

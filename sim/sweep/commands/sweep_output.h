@@ -3,15 +3,11 @@
 
 #include <string>
 
-#include "sim/command/exit_code.h"
 #include "sim/command/options.h"
+#include "sim/run/exit_code.h"
 #include "sim/sweep/result.h"
 
 namespace ballast {
-
-// Returns the worst code among the files, the corpus and the checks of the sweep itself. Unlike
-// SweepResult::verdict(), it counts an expected violation as a success.
-ExitCode exit_code(const SweepResult& result);
 
 // Prints the result as text or JSON, with annotations in GitHub Actions. Returns the exit code.
 ExitCode show_sweep(const SweepResult& result, const std::string& path, Format format, bool quiet,

@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/output/page/page.h"
 #include "sim/output/record/series.h"
+#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/phrases.h"
 #include "sim/trials/interval.h"
 
@@ -108,6 +109,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"complete", result.part().ended != SweepEnd::interrupted},
                    {"ended", name_of(result.part().ended)},
                    {"verdict", name_of(result.verdict())},
+                   {"exit_code", static_cast<std::uint64_t>(exit_code(result))},
                    {"expect_violation", plan.expect_violation},
                    {"claim", headline_claim(result)},
                    {"runs", sum.runs()},
@@ -144,8 +146,8 @@ std::string sweep_json(const SweepResult& result) {
 std::string grid_csv(const SweepResult& result) { return table_csv(cell_data(result)); }
 
 std::string sweep_md(const SweepResult& result) {
-  std::string text =
-      formatted("## {}: {}\n\n", verdict_word(result), markdown(headline_claim(result)));
+  std::string text = formatted("## {}: {}\n\n", verdict_word(result),
+                               markdown(joined({headline_claim(result), standing_of(result)})));
   text += formatted("Faults: {}.\n\n", markdown(faults_text(result)));
   const std::string early_stop = early_stop_text(result.part());
   if (!early_stop.empty()) text += formatted("Runs completed: {}.\n\n", early_stop);

@@ -142,7 +142,7 @@ ShrunkFiles shrunk_files(const ShrinkResult& shrunk, const std::string& path_ste
   if (story) files.in_short = in_short(*story);
   const Story* story_or_null = story ? &*story : nullptr;
   files.page = recording.trace().left_out() > 0
-                   ? page_run_around(shrunk.scenario, story_or_null)
+                   ? page_run_around(shrunk.scenario, demands_of(shrunk.scenario), story_or_null)
                    : page_run(shrunk.scenario, outcome, story_or_null, recording);
   files.page.path = path_stem.substr(path_stem.rfind('/') + 1) + ".repro.json";
   return files;

@@ -10,7 +10,8 @@
 
 namespace ballast {
 
-// Combines two codes by priority: 70 > 4 > 1 > 3 > 2 > 0. Any other code ends the command at once.
+// Combines two codes by priority: 70 > 4 > 1 > 3 > 2 > 0. Any other code ends the command at once,
+// and so comes before all of them.
 constexpr ExitCode worse(ExitCode a, ExitCode b) {
   constexpr std::array ranking{ExitCode::held,     ExitCode::inconclusive,
                                ExitCode::too_slow, ExitCode::violated,
