@@ -1,0 +1,197 @@
+"""A bound passes only on evidence, and a comparison hides no harm."""
+import json
+
+import pytest
+
+import simulator
+from notes import require_note, require_reason
+
+RAFT = {"duration": "10s", "disk": {"flush": "1ms"},
+        "nodes": {"db": {"count": 3, "algorithm": "raft", "config": {"heartbeats": "independent"}}},
+        "workload": {"start": "1s", "keys": 3, "arrivals": {"poisson": "20/s"}}}
+WEB = {"duration": "20s", "nodes": {"web": {"algorithm": "endpoint", "config": {"service": "10ms"}}},
+       "workload": {"arrivals": {"closed": {"sessions": 1}}, "timeout": "60s"}}
+TIERS = {"duration": "5s", "workload": {"arrivals": {"poisson": "50/s"}}, "nodes": {
+    "api": {"algorithm": "endpoint", "config": {
+        "service": "1ms", "async": True,
+        "calls": [{"to": "db", "per_try_timeout": "20ms", "retries": 2}]}},
+    "db": {"algorithm": "endpoint",
+           "config": {"concurrency": 100, "service": {"exponential": "30ms"}}}}}
+
+
+def with_workload(scenario, **more):
+    return scenario | {"workload": scenario["workload"] | more}
+
+
+class Case(simulator.Case):
+    def metric(self, key):
+        return self.summary()["metrics"].get(key)
+
+    def compare(self, scenario, options, code=0):
+        (self.folder / "s.json").write_text(json.dumps(scenario))
+        return self.command_json(f"compare s.json {options}", code)
+
+
+@pytest.mark.needs("balancing")
+class Availability(Case):
+    KILL = [{"at": "5s", "crash": {"nodes": 1, "refuse": True}, "for": "10s"}]
+
+    def test_a_closed_loop_is_down_in_its_pauses_after_a_refusal(self):
+        self.play(WEB, 3, faults=self.KILL, expect={"availability": ">=90%"})
+        self.assertAlmostEqual(self.metric("availability"), 0.5, delta=0.01)
+
+    def test_the_time_after_the_workload_and_that_of_a_dead_client_do_not_count(self):
+        self.play(with_workload(WEB, stop="10s"), 0, faults=self.KILL)
+        self.assertAlmostEqual(self.metric("availability"), 0.5, delta=0.01)
+        self.play(WEB, 0, faults=[*self.KILL, {"at": "10s", "crash": "c1", "for": "5s"}])
+        self.assertAlmostEqual(self.metric("availability"), 10 / 15, delta=0.01)
+
+    def test_waiting_through_a_freeze_decides_no_bound(self):
+        frozen = WEB | {"faults": [{"at": "5s", "pause": 1, "for": "10s"}]}
+        self.play(frozen, 2, expect={"availability": ">=90%"})
+        require_reason(self.summary(), "waiting_counts_as_available", metric="availability")
+        self.play(frozen, 0, expect={"availability": ">=40%"})
+        self.play(with_workload(frozen, latency_limit="1s"), 3, expect={"availability": ">=90%"})
+        self.play(with_workload(frozen, latency_limit="20s"), 0, expect={"availability": ">=90%"})
+
+    def test_the_usual_wait_for_an_answer_is_no_stall(self):
+        self.play(WEB, 0, faults=[{"at": "5s", "latency": {"add": "1ms"}}],
+                  expect={"availability": "100%"})
+
+    def test_a_percentile_of_a_closed_loop_does_not_hide_an_outage_in_silence(self):
+        self.play(WEB, 0, faults=[{"at": "5s", "pause": 1, "for": "10s"}], expect={"p99": "<50ms"})
+        require_note(self.summary(), "coordinated_omission", setting="expect.p99")
+
+
+@pytest.mark.needs("raft")
+class Leaders(Case):
+    LIMIT = {"failover_time": "<1s"}
+    QUICK = {"at": "2s", "crash": "leader", "for": "1s"}
+
+    def test_a_run_that_keeps_its_leader_has_a_failover_time_of_zero(self):
+        self.play(RAFT, 0, expect={"failover_time": "0s"},
+                  faults=[{"at": "2s", "crash": "follower"}])
+        self.assertEqual(self.metric("failover_time_ns"), 0)
+
+    def test_a_quick_failover_hides_no_leader_that_hangs_for_good(self):
+        for at in "5s", "9900ms":
+            self.play(RAFT, 3, expect=self.LIMIT,
+                      faults=[self.QUICK, {"at": at, "disk_stall": "leader"}])
+            self.assertTrue(self.summary()["missed"][0]["values"]["unfinished"])
+
+    def test_a_leader_is_lost_while_clients_wait_for_its_disk(self):
+        self.play(with_workload(RAFT, timeout="60s"), 3, expect=self.LIMIT,
+                  faults=[{"at": "3s", "disk_stall": "leader", "for": "4s"}])
+        self.assertAlmostEqual(self.metric("failover_time_ns"), 4e9, delta=0.5e9)
+
+    def test_failures_under_a_leader_convict_nobody_and_pass_no_bound(self):
+        cut = with_workload(RAFT, timeout="500ms") | {
+            "faults": [{"at": "3s", "isolate": "c1", "for": "3s"}]}
+        self.play(cut, 2, expect=self.LIMIT)
+        require_reason(self.summary(), "outage_under_leader")
+        self.play(cut, 0, expect={"failover_time": "<5s"})
+
+    def test_a_client_that_is_slow_to_find_the_new_leader_lengthens_no_failover(self):
+        slow = with_workload(RAFT, arrivals={"closed": {}}, retry_after=None, timeout="3s",
+                             stop=None)
+        self.play(slow, 0, expect=self.LIMIT, faults=[{"at": "2s", "crash": "leader", "for": "1s"}])
+        self.assertGreater(self.metric("longest_outage_ns"), 2e9)
+
+    def test_a_world_in_which_nothing_happens_any_more_misses_any_limit(self):
+        self.play({"duration": "2s", "nodes": RAFT["nodes"], "expect": {"failover_time": "<1h"},
+                   "faults": [{"at": "1s", "crash": "all"}]}, 3)
+
+    @pytest.mark.needs("epaxos")
+    def test_a_service_that_shows_no_leader_meets_no_bound_on_leaders(self):
+        for bound in self.LIMIT, {"elections": "<=1"}:
+            self.play(RAFT, 2, nodes={"db": {"count": 3, "algorithm": "epaxos"}}, expect=bound)
+            require_reason(self.summary(), "no_leader_observed", metric=next(iter(bound)))
+
+    def test_the_setting_that_needs_no_failover_wins(self):
+        scenario = RAFT | {"duration": "9s", "nodes": {"db": {"count": 3, "algorithm": "raft"}},
+                           "faults": [{"at": "4s", "isolate": "follower", "for": "3s"}]}
+        answer = self.compare(scenario, "--vary pre_vote=false,true --metrics failover_time")
+        self.assertEqual(answer["winner"], "true")
+
+
+@pytest.mark.needs("raft")
+class LostWrites(Case):
+    def test_only_final_reads_after_the_faults_show_that_no_write_is_lost(self):
+        crashed = RAFT | {"faults": [{"at": "2s", "crash": "all", "for": "1s"}],
+                          "expect": {"lost_writes": 0}}
+        self.play(crashed, 2)
+        require_reason(self.summary(), "no_final_reads")
+        self.assertIn("lost_writes", self.summary()["lower_limits"])
+        for at, reason in ("1500ms", "final_reads_too_early"), ("2500ms", "final_reads_too_early"):
+            self.play(with_workload(crashed, final_reads={"at": at}), 2)
+            require_reason(self.summary(), reason)
+        self.play(with_workload(crashed, final_reads={"at": "6s"}), 0)
+        self.assertNotIn("lower_limits", self.summary())
+
+    def test_a_sweep_is_inconclusive_and_marks_the_limit(self):
+        self.sweep(RAFT, 3, 2, options="--profile none", expect={"lost_writes": 0})
+        self.assertEqual(self.summary()["cells"][0]["metrics"]["lost_writes"]["limited_runs"], 3)
+
+
+@pytest.mark.needs("balancing")
+class Harm(Case):
+    BALANCED = {"duration": "30s", "faults": [{"at": "10s", "pause": "n2", "for": "15s"}],
+                "workload": {"arrivals": {"closed": {"sessions": 4, "think": "20ms"}},
+                             "timeout": "60s"},
+                "nodes": {"lb": {"algorithm": "balancer", "members": ["web"], "config": {
+                    "policy": "round_robin", "retries": 1, "retry_to": "untried", "timeout": "60s",
+                    "probe_interval": "0s"}},
+                    "web": {"count": 4, "algorithm": "endpoint",
+                            "config": {"service": "10ms", "concurrency": 8}}}}
+
+    def test_a_setting_that_freezes_all_clients_wins_only_with_a_warning(self):
+        answer = self.compare(self.BALANCED, "--vary per_try_timeout=200ms,0s")
+        self.assertEqual(answer["winner"], "0s")
+        self.assertIn({"metric": "longest_outage"}, [each["values"] for each in answer["warnings"]])
+        self.assertFalse(answer["same_jobs"])
+
+    def test_a_choice_names_that_harm_too(self):
+        answer = self.compare(self.BALANCED, "--vary per_try_timeout=200ms,0s --require 'p50<1s' "
+                                             "--seeds 1..10")
+        self.assertIn("longest_outage", [each["metric"] for each in answer["trade_offs"]])
+
+    def test_the_headline_leads_with_the_larger_harm(self):
+        many = with_workload(WEB, clients=10, arrivals={"poisson": "50/s"}, timeout="5s")
+        for frozen, cut, code in ("4s", "1s", "outage"), ("100ms", "12s", "partial_outage"):
+            self.play(many, 0, faults=[{"at": "1s", "pause": 1, "for": frozen},
+                                       {"at": "7s", "isolate": "c1", "for": cut}])
+            self.assertEqual(self.summary()["impact"]["code"], code)
+
+
+@pytest.mark.needs("balancing")
+class FiguresOfTables(Case):
+    COLUMNS = {"requests": "requests", "attempts": "attempts", "offered_load": "offered_load",
+               "goodput": "goodput", "amplification": "retry_amplification",
+               "max_queue": "max_queue", "p50_ns": "p50_ns", "p99_ns": "p99_ns"}
+
+    def test_each_figure_of_the_table_of_tiers_is_a_metric(self):
+        names = ",".join(f"db.{key.removesuffix('_ns')}" for key in self.COLUMNS)
+        self.play(TIERS, 0, options=f"--metrics amplification,{names}")
+        row = self.summary()["tiers"][1]
+        self.assertEqual(set(row), {"tier", *self.COLUMNS.values()})
+        for key, column in self.COLUMNS.items():
+            self.assertAlmostEqual(self.metric(f"db.{key}"), row[column], delta=2e-6)
+        self.assertEqual(self.metric("amplification"), self.metric("db.amplification"))
+
+    def test_every_command_measures_them_on_demand(self):
+        self.sweep(TIERS, 2, 3, options="--profile none", expect={"db.amplification": "<1.2"})
+        self.sweep(TIERS, 2, 0, options="--profile none --metrics db.p99")
+        self.assertEqual(self.summary()["cells"][0]["metrics"]["db.p99_ns"]["runs"], 2)
+        answer = self.compare(TIERS, "--vary per_try_timeout=20ms,500ms --metrics amplification")
+        self.assertEqual(answer["winner"], "500ms")
+
+    def test_a_tier_that_hangs_meets_no_limit_on_its_latency(self):
+        self.play(TIERS, 0, expect={"db.p99": "<1s"})
+        self.play(TIERS, 3, expect={"db.p99": "<1s"},
+                  faults=[{"at": "2s", "slow_node": {"nodes": "db", "factor": 1000}}])
+
+    def test_the_utilisation_is_the_offered_work(self):
+        steady = with_workload(WEB, start="5s", arrivals={"periodic": "30/s"})
+        self.play(steady, 0, options="--metrics workers_utilisation")
+        self.assertAlmostEqual(self.metric("workers_utilisation"), 0.3, delta=0.005)
+        self.play(steady, 2, expect={"disk_utilisation": "<50%"})
