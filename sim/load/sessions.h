@@ -145,6 +145,7 @@ class SessionTable {
   // REQUIRES an index from acquire().
   void release(std::uint32_t index) { free_indices_.push_back(index); }
 
+  // The metric availability relies on this numbering to tell the reserved sessions from others.
   void reset_after_crash() {
     first_session_number_ += static_cast<std::uint32_t>(sessions_.size());
     sessions_.assign(reserved_count_, {});
