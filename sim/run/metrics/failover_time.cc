@@ -6,10 +6,12 @@
 //
 //   - is a failover that has not ended, if the service is still down at the end of the run;
 //   - is a failover for as long as the disk of the leader hangs, or the disks of half of its group;
-//   - makes the value a lower limit if requests failed in it for an unknown reason. The leader may
-//     have been at fault, or a client that kept asking a dead follower.
+//   - makes the value a lower limit otherwise, if requests failed in it or the leader's node had
+//     some other fault. The leader may be to blame, or a client that kept asking a dead follower.
 //
-// The last two need an outage that is longer than the group takes to notice a silent leader.
+// The last two need an outage that is longer than the group takes to notice a silent leader. Disks
+// that hang for so long make the value a lower limit too if no outage could have shown their
+// effect: no request was under way, or the service has other leaders that go on serving.
 #include <algorithm>
 #include <vector>
 
@@ -49,8 +51,30 @@ class FailoverEvidence {
     if (!part || outage.downtime() <= inactivity_timeout(*part->leader)) return;
     const Duration hung = time_with_hanging_disks(*part);
     longest_ = std::max(longest_, hung);
-    if (hung == Duration{} && !part->follows_failover && outage.failures > 0 && !outage.is_first)
-      unexplained_ = std::max(unexplained_, outage.downtime());
+    const bool is_suspicious = outage.failures > 0 || has_fault_at_leader(*part);
+    if (is_suspicious && !part->follows_failover && !outage.is_first)
+      unexplained_ = std::max(unexplained_, outage.downtime() - hung);
+  }
+
+  void add_untested_stalls() {
+    const std::vector<Tenure>& tenures = run_.observer.leaders().tenures();
+    const auto is_in_service = [&](const Tenure& each) { return run_.service.has_node(each.node); };
+    for (const FaultPeriod& fault : run_.observer.checks().faults().periods()) {
+      if (fault.name != condition::Stall::name) continue;
+      const Period stall{fault.from, std::min(fault.until, run_.world.now())};
+      const std::size_t group = observer_.group_of(fault.node);
+      const Tenure* leader = nullptr;
+      bool has_other_leaders = false;
+      for (const Tenure& each : tenures) {
+        has_other_leaders |= is_in_service(each) && each.group != group;
+        if (is_in_service(each) && each.group == group && each.from < stall.to) leader = &each;
+      }
+      if (leader == nullptr || !(has_other_leaders || run_.observer.metrics().was_idle(stall)))
+        continue;
+      const Duration hung = time_with_hanging_disks(
+          {{std::max(stall.from, leader->from), std::min(stall.to, leader->to)}, leader});
+      if (hung > inactivity_timeout(*leader)) untested_ = std::max(untested_, hung);
+    }
   }
 
   // After a failover, clients may need their whole timeout to find the new leader. So that leader
@@ -87,11 +111,18 @@ class FailoverEvidence {
           "outage_outlasts_workload",
           "the last requests failed, and no later one shows whether the leader works",
           "let the workload go on for longer");
+    if (untested_ > std::max(longest_, harmless))
+      return limit.because("leader_untested",
+                           formatted("disks hung for {} under a leader, and no outage of all "
+                                     "clients could show whether it worked",
+                                     rounded(untested_)),
+                           "send requests to that group alone");
     if (unexplained_ > std::max(longest_, harmless))
-      return limit.because("outage_under_leader",
-                           formatted("requests failed for {} while the leader stayed in office",
-                                     rounded(unexplained_)),
-                           "bound longest_outage or write_outage, which need no leader");
+      return limit.because(
+          "outage_under_leader",
+          formatted("requests or writes were not served for {} while the leader stayed in office",
+                    rounded(unexplained_)),
+          "bound longest_outage or write_outage, which need no leader");
     return MetricValue::exact(longest_);
   }
 
@@ -122,6 +153,12 @@ class FailoverEvidence {
     return run_.scenario.groups[leader.group].traits().inactivity_timeout;
   }
 
+  bool has_fault_at_leader(const UnderLeader& part) const {
+    return std::ranges::any_of(observer_.checks().faults().periods(), [&](const FaultPeriod& each) {
+      return each.node == part.leader->node && part.overlap({each.from, each.until}) > Duration{};
+    });
+  }
+
   Duration time_with_hanging_disks(const UnderLeader& part) const {
     Duration of_leader;
     std::vector<Duration> of_members(run_.scenario.groups[part.leader->group].count);
@@ -144,6 +181,7 @@ class FailoverEvidence {
   std::vector<Failover> failovers_;
   Duration longest_;
   Duration unexplained_;
+  Duration untested_;
   bool is_leaderless_ = false;
   bool is_service_down_ = false;
   bool outlasts_workload_ = false;
@@ -203,6 +241,7 @@ class FailoverTime final : public RunMetric, public OperationListener {
                                       Time now) const {
     FailoverEvidence evidence(run, observer, now);
     for (const Outage& each : long_outages_) evidence.add_ended(each);
+    evidence.add_untested_stalls();
     return evidence;
   }
 
