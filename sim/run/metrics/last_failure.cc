@@ -15,20 +15,25 @@ class LastFailure final : public RunMetric, public OperationListener {
     if (run.observer.history().invoked_count() == 0) return no_requests();
     const bool fails_later = run.aftermath.open_requests.failures > 0;
     const Duration last = (fails_later ? run.world.now() : last_failure_) - Time{};
-    if (!fails_later && !run.aftermath.all_requests.is_down) return MetricValue::exact(last);
-    return MetricValue::at_least(last).because(
-        "failures_outlast_run", "the run ends while requests fail", "let it run for longer");
+    if (!fails_at_end(run) && !run.aftermath.all_requests.latest_request.has_failed())
+      return MetricValue::exact(last);
+    return MetricValue::at_least(last).because("failures_outlast_run",
+                                               "the run ends while requests fail",
+                                               "let the workload go on for longer");
   }
 
-  // If the run ends while requests fail, the next request is going to fail too.
+  // The last request may have failed by chance. But if the service is down, the next one fails too.
   MetricValue follow(const MeasuredRun& run, Continuation&, const Requirement&) const override {
     MetricValue last = value(run);
-    if (last.kind == MetricValue::Kind::at_least)
-      last.value = static_cast<std::uint64_t>(run.world.now().ns);
+    if (fails_at_end(run)) last.value = static_cast<std::uint64_t>(run.world.now().ns);
     return last;
   }
 
  private:
+  static bool fails_at_end(const MeasuredRun& run) {
+    return run.aftermath.open_requests.failures > 0 || run.aftermath.all_requests.is_down;
+  }
+
   Time last_failure_;
 };
 

@@ -11,13 +11,14 @@ namespace {
 
 // A history cannot tell whether a value was lost before it was overwritten. The checks of a
 // built-in linearizable store see its insides, and would report that loss as a violation.
+bool sees_overwritten_losses(const Scenario& scenario) {
+  return scenario.workload->write_once ||
+         (is_held_to_linearizability(scenario) && scenario.all_have(Ability::own_checks));
+}
+
 std::optional<Note> caveat_on_lost_writes(const Scenario& scenario) {
-  if (!scenario.workload) return {};
-  const Workload& workload = *scenario.workload;
-  const bool sees_overwritten_losses =
-      workload.write_once ||
-      (is_held_to_linearizability(scenario) && scenario.all_have(Ability::own_checks));
-  if (workload.final_reads && sees_overwritten_losses) return {};
+  if (!scenario.workload || (scenario.workload->final_reads && sees_overwritten_losses(scenario)))
+    return {};
   return Note("lost_writes_inexact",
               "lost_writes misses a write that nobody reads in time, and may count a stale read; "
               "it is exact with workload.write_once, and workload.final_reads after the faults");
@@ -27,7 +28,7 @@ std::optional<Note> caveat_on_lost_writes(const Scenario& scenario) {
 bool has_fault_changed_since(Time since, const RunView& run) {
   return std::ranges::any_of(run.injector.history(), [&](const FaultRecord& each) {
     const Time end = saturating_add(each.fault.at, each.fault.lasts.value_or(Duration::max()));
-    return each.fired && (each.fault.at >= since || (since < end && end <= run.world.now()));
+    return each.fired && (each.fault.at >= since || (since < end && end < run.world.now()));
   });
 }
 
@@ -49,6 +50,9 @@ MetricValue with_evidence(std::uint64_t lost, const RunView& run) {
     return limit.because(
         "final_reads_incomplete", "some written keys were not read after workload.final_reads.at",
         "the clients and the store must be up for these reads, and their interval long enough");
+  if (!sees_overwritten_losses(run.scenario))
+    return limit.because("writes_overwritten", "a write may have been lost and then overwritten",
+                         "set workload.write_once");
   return MetricValue::exact(lost);
 }
 
@@ -76,9 +80,9 @@ class LostWrites final : public RunMetric {
 const RegisterMetric<LostWrites> lost_writes_metric(
     {.info = {.name = "lost_writes",
               .unit = MetricUnit::count,
-              .summary =
-                  "Acknowledged writes that a later read missed, and that no read returned after "
-                  "that. It is only a lower limit without workload.final_reads after the faults."},
+              .summary = "Acknowledged writes that a later read missed, and that no read returned "
+                         "after that. It is only a lower limit without workload.write_once, and "
+                         "workload.final_reads after the faults."},
      .rank = 80,
      .needs = MetricNeeds::history,
      .covers_later_phases = true,
