@@ -122,25 +122,20 @@ class Quality final : public Meter {
   }
 
   void report(MetricValues& out, Time ended) override {
-    // An observer that has not noticed a crash by the end might never do so.
-    Total pending;
+    // A crash that has not been noticed by the end might never be.
+    Total unsuspected, undeclared;
     for (NodeId id{1}; is_measured(id); ++id.value) {
-      const std::uint64_t undetected_before = undetected_;
+      const std::uint64_t undetected_before = undetected_,
+                          suspected_before = first_suspicions_.count;
       nodes_[id.value].up ? end_incarnation(id, ended) : end_outage(id);
-      for (std::uint64_t i = undetected_before; i < undetected_; ++i)
-        pending.add(ended - nodes_[id.value].since);
+      const Duration down = ended - nodes_[id.value].since;
+      for (std::uint64_t i = undetected_before; i < undetected_; ++i) undeclared.add(down);
+      if (undetected_ > undetected_before && first_suspicions_.count == suspected_before)
+        unsuspected.add(down);
     }
     constexpr Wide second = 1'000'000'000;
-    out.set(first_suspicion, first_suspicions_.ns, first_suspicions_.count);
-    const MetricValue mean = MetricValue::quotient(detection_time.unit, detections_.ns + pending.ns,
-                                                   detections_.count + pending.count);
-    out.set(detection_time.name,
-            pending.count == 0
-                ? mean
-                : MetricValue::at_least(mean.value)
-                      .because("period_unfinished",
-                               "the run ends before an observer has detected a crash",
-                               "let it run for longer"));
+    out.set(first_suspicion.name, mean_with_pending(first_suspicions_, unsuspected));
+    out.set(detection_time.name, mean_with_pending(detections_, undeclared));
     out.set(undetected, undetected_, undetected_ + detections_.count);
     out.set(false_suspicions, second * 3600 * mistakes_.count, uptime_.ns);
     out.set(false_failures, second * 3600 * false_failures_, uptime_.ns);
@@ -204,6 +199,15 @@ class Quality final : public Meter {
     }
     Duration mean() const { return {static_cast<std::int64_t>(ns / count)}; }
   };
+
+  static MetricValue mean_with_pending(const Total& ended, const Total& pending) {
+    const MetricValue mean = MetricValue::quotient(MetricUnit::duration, ended.ns + pending.ns,
+                                                   ended.count + pending.count);
+    if (pending.count == 0) return mean;
+    return MetricValue::at_least(mean.value)
+        .because("period_unfinished", "the run ends before a crash is noticed",
+                 "let it run for longer");
+  }
 
   bool is_measured(NodeId id) const { return id.value < nodes_.size(); }
   Node& as_observer(NodeId id) {

@@ -57,17 +57,16 @@ class HolderMeter final : public Meter {
   }
 
   void report(MetricValues& out, Time ended) override {
-    Duration total = recovery_time_;
+    // Nobody may have asked for such a lock again, so its time without a holder is not added.
     std::uint64_t unrecovered = 0;
     for (auto& [key, lock] : locks_) {
       lock.account(ended);
-      total += ended - lock.holder_crashed.value_or(ended);
       unrecovered += lock.holder_crashed.has_value();
     }
     out.set(double_holders, doubles_);
     out.set(shared_holders, sharers_);
     out.set(fenced_writes, refused_);
-    out.set(lock_recovery, total, recoveries_ + unrecovered,
+    out.set(lock_recovery, recovery_time_, recoveries_ + unrecovered,
             unrecovered > 0 ? "the run ends before a lock has a new holder" : "");
   }
 

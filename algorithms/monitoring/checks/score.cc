@@ -133,8 +133,8 @@ class AlertMeter final : public Meter {
     truth_ = to.tracker<GroundTruth>();
     told_ = to.tracker<Announcements>();
   }
-  void report(MetricValues& out, Time) override {
-    report_crashes(out);
+  void report(MetricValues& out, Time ended) override {
+    report_crashes(out, ended);
     std::uint64_t unfounded = 0, indirect = 0, duplicates = 0;
     for (const Announcements::Entry& told : told_->all) {
       bool any = false, own = false;
@@ -212,21 +212,26 @@ class AlertMeter final : public Meter {
     return class_of(fault) && fault.from <= told.at && told.at - aftermath <= fault.until;
   }
 
-  void report_crashes(MetricValues& out) const {
+  // A node that is still down at the end may yet be paged, or never.
+  void report_crashes(MetricValues& out, Time ended) const {
     Duration total;
-    std::uint64_t crashes = 0, alerted = 0;
+    std::uint64_t crashes = 0, alerted = 0, pending = 0;
     for (const FaultPeriod& fault : truth_->faults()) {
       if (fault.target != FaultTarget::crash) continue;
       ++crashes;
-      for (const Announcements::Entry& told : told_->all) {
-        if (!follows(told, fault) || told.at >= fault.recurred || !told.concerns(fault.node))
-          continue;
-        total += told.at - fault.from;
+      const auto page = std::ranges::find_if(told_->all, [&](const Announcements::Entry& told) {
+        return follows(told, fault) && told.at < fault.recurred && told.concerns(fault.node);
+      });
+      if (page != told_->all.end()) {
+        total += page->at - fault.from;
         ++alerted;
-        break;
+      } else if (fault.is_open()) {
+        total += ended - fault.from;
+        ++pending;
       }
     }
-    out.set(time_to_alert, total, alerted);
+    out.set(time_to_alert, total, alerted + pending,
+            pending > 0 ? "the run ends before a crash is paged" : "");
     out.set(unalerted_crashes, crashes - alerted);
   }
 

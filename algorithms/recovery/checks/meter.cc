@@ -94,7 +94,14 @@ class RecoveryMeter final : public Meter {
       missing_ += is_missing;
       if (!is_missing) outage_.began[task.id.value].reset();
     }
-    out.set(metric::time_to_unknown, detection_.total, detection_.count);
+    // The controller has nothing to notice about other nodes, or a machine that is unknown already.
+    const std::vector<Machine>& machines = ledger_->cluster.machines;
+    for (auto& [node, since] : detection_.began) {
+      const auto machine = std::ranges::find(machines, NodeId{node}, &Machine::node);
+      if (machine == machines.end() || machine->unknown_since != 0) since.reset();
+    }
+    detection_.report(metric::time_to_unknown, ended, "the run ends before a crash is noticed",
+                      out);
     outage_.report(metric::task_outage, ended, "the run ends before a task runs again", out);
     if (copying_.count > 0)
       out.set(metric::rereplication_time, copying_.total, 1,
