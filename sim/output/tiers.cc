@@ -22,7 +22,8 @@ ResultRow tier_row(const TierReport& tier, std::uint64_t period_ns) {
           {"attempts", whole.attempts},
           {"offered_load", "offered/s", per_second(whole.attempts)},
           {"goodput", "goodput/s", tier.answers ? per_second(whole.good) : ResultCell()},
-          {"retry_amplification", "amplification", quotient_cell(whole.attempts, tier.requests)},
+          {"retry_amplification", "amplification",
+           metric_cell(MetricUnit::number, tier.amplification().number())},
           {"max_queue", "max queue", whole.max_queued},
           {"p50_ns", "p50", latency({1, 2})},
           {"p99_ns", "p99", latency({99, 100})}};

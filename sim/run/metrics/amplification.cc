@@ -10,8 +10,7 @@ class Amplification final : public RunMetric {
   MetricValue value(const MeasuredRun& run) const override {
     MetricValue highest = no_requests();
     for (const TierReport& tier : run.tiers) {
-      const MetricValue own =
-          MetricValue::quotient(MetricUnit::number, tier.whole().attempts, tier.requests);
+      const MetricValue own = tier.amplification();
       if (own.value > highest.value) highest = own;
     }
     return highest;

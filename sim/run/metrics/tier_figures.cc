@@ -20,13 +20,14 @@ MetricValue gives_no_answers(const TierReport& tier) {
 }
 
 // A tier that hangs answers nothing slowly. So the percentile of its answers is only a limit if
-// enough attempts have waited for longer than that.
+// enough attempts have waited for longer than that, or were lost.
 MetricValue tier_latency(const TierReport& tier, Ratio share) {
   if (tier.latencies.count() == 0) return gives_no_answers(tier);
   const Duration of_answers = tier.latencies.quantile(share);
   Histogram all = tier.latencies;
   all.add(tier.unanswered);
-  const std::uint64_t overdue = tier.unanswered.count() - tier.unanswered.count_up_to(of_answers);
+  const std::uint64_t overdue =
+      tier.lost_attempts + tier.unanswered.count() - tier.unanswered.count_up_to(of_answers);
   if (overdue <= all.count() - share.of(all.count())) return MetricValue::exact(of_answers);
   return MetricValue::at_least(all.quantile(share))
       .because("attempts_unanswered", formatted("{} has left {} unanswered", in_quotes(tier.group),
@@ -46,7 +47,7 @@ MetricValue goodput_of(const TierReport& tier, const MeasuredRun& run) {
   return tier.answers ? per_second(tier.whole().good, run) : gives_no_answers(tier);
 }
 MetricValue amplification_of(const TierReport& tier, const MeasuredRun&) {
-  return MetricValue::quotient(MetricUnit::number, tier.whole().attempts, tier.requests);
+  return tier.amplification();
 }
 MetricValue max_queue_of(const TierReport& tier, const MeasuredRun&) {
   return MetricValue::exact(tier.whole().max_queued);

@@ -52,17 +52,15 @@ void TierMeter::see(const Occurrence& seen, const World& world) {
   read_queue(std::exchange(last_active_node_, seen.node), world);
   if (seen.what == OccurrenceKind::fired) return;
   if (seen.what == OccurrenceKind::crashed) {
-    std::erase_if(unanswered_, [&](const auto& each) {
-      if (each.second.node == seen.node)
-        tier_of(seen.node)->lost_arrivals.push_back(each.second.at);
-      return each.second.node == seen.node;
-    });
+    const auto lost =
+        std::erase_if(unanswered_, [&](const auto& each) { return each.second.node == seen.node; });
+    if (lost > 0) tier_of(seen.node)->report.lost_attempts += lost;
     return;
   }
   Tier* own = tier_of(seen.node);
   Tier* other = tier_of(seen.peer);
   if (own == other) return;
-  if (other != nullptr) track_transit(seen);
+  if (other != nullptr || seen.what == OccurrenceKind::dropped) track_transit(seen);
   if (seen.what == OccurrenceKind::held_up || seen.what == OccurrenceKind::dropped) return;
   const bool is_received = seen.what == OccurrenceKind::received;
   if (seen.payload.type == Pools::answer_type) {
@@ -87,14 +85,18 @@ void TierMeter::read_queue(NodeId node, const World& world) {
 
 void TierMeter::track_transit(const Occurrence& seen) {
   if (seen.what == OccurrenceKind::sent && seen.payload.type == Pools::request_type) {
-    const Delivery& delivery = *seen.delivery;
-    if (delivery.arrivals > 0)
-      due_times_[seen.message] = std::ranges::min(std::span(delivery.at).first(delivery.arrivals));
-  } else if (seen.what == OccurrenceKind::held_up && due_times_.contains(seen.message)) {
-    due_times_[seen.message] = seen.at;
-  } else if (seen.what == OccurrenceKind::dropped) {
-    due_times_.erase(seen.message);
+    const std::span arrivals = std::span(seen.delivery->at).first(seen.delivery->arrivals);
+    in_transit_[seen.message] = {seen.peer, seen.at,
+                                 arrivals.empty() ? Time::max() : std::ranges::min(arrivals)};
+    return;
   }
+  const auto transit = in_transit_.find(seen.message);
+  if (transit == in_transit_.end()) return;
+  if (seen.what == OccurrenceKind::held_up) transit->second.due = seen.at;
+  if (seen.what != OccurrenceKind::dropped) return;
+  // Every tier loses its share of messages at random, which says nothing about its latency.
+  tier_of(transit->second.to)->report.lost_attempts += seen.reason != DropReason::lost;
+  in_transit_.erase(transit);
 }
 
 void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const World& world) {
@@ -102,11 +104,11 @@ void TierMeter::see_request_received(Tier& tier, const Occurrence& seen, const W
   const Request& request = requests[seen.payload.slot];
   ++tier.present.attempts;
   if (tier.seen_requests.find(request.id) == nullptr) tier.seen_requests[request.id] = false;
-  const auto due = due_times_.extract(seen.message);
+  const auto transit = in_transit_.extract(seen.message);
   if (!tier.report.answers) return;
   unanswered_.emplace(std::pair(tier.nodes.front(), request.id),
                       Arrival{seen.node, requests.path(seen.payload.slot),
-                              due ? std::min(due.mapped(), seen.at) : seen.at});
+                              transit ? std::min(transit.mapped().due, seen.at) : seen.at});
 }
 
 // An answer belongs to the attempt at its node with its ticket. A store may answer from another
@@ -137,10 +139,11 @@ void TierMeter::end_interval(const World& world) {
 std::vector<TierReport> TierMeter::finish(const World& world) {
   if (world.now() > tiers_.front().present.from) end_interval(world);
   for (const auto& [request, arrival] : unanswered_)
-    tier_of(arrival.node)->lost_arrivals.push_back(arrival.at);
+    tier_of(arrival.node)->report.unanswered.record(world.now() - arrival.at);
+  for (const auto& [message, transit] : in_transit_)
+    tier_of(transit.to)->report.unanswered.record(world.now() - transit.sent);
   std::vector<TierReport> reports;
   for (Tier& tier : tiers_) {
-    for (const Time at : tier.lost_arrivals) tier.report.unanswered.record(world.now() - at);
     tier.report.requests = tier.seen_requests.size();
     reports.push_back(std::move(tier.report));
   }

@@ -41,12 +41,18 @@ class TierMeter {
     TierInterval present;
     // Says for each request that has arrived whether it has counted as good.
     HashMap<RequestId, bool> seen_requests;
-    std::vector<Time> lost_arrivals;  // These attempts were unanswered at a crash, or at the end.
   };
   struct Arrival {
     NodeId node;
     ReturnPath path;
     Time at;
+  };
+  struct Transit {
+    NodeId to;
+    Time sent;
+    // The request reaches its machine then. A busy or frozen node receives it only later, and that
+    // wait is part of its latency.
+    Time due;
   };
 
   Tier* tier_of(NodeId node);
@@ -59,9 +65,7 @@ class TierMeter {
   HashMap<NodeId, std::size_t> tier_indices_;
   HashMap<NodeId, std::uint64_t> queue_lengths_;  // TierInterval::queued is their sum for a tier.
   NodeId last_active_node_;
-  // Says when each request reaches its machine, by the number of its message. A busy or frozen node
-  // receives it only later, and that wait is part of its latency.
-  std::map<std::uint64_t, Time> due_times_;
+  std::map<std::uint64_t, Transit> in_transit_;  // The key is the number of a request's message.
   // Holds the attempts without an answer, by the tier's first node and the request, oldest first.
   std::multimap<std::pair<NodeId, RequestId>, Arrival> unanswered_;
 };

@@ -8,6 +8,7 @@
 
 #include "sim/base/time.h"
 #include "sim/measure/histogram.h"
+#include "sim/protocol/checking/meter.h"
 
 namespace ballast {
 
@@ -26,10 +27,16 @@ struct TierReport {
   std::uint64_t requests = 0;  // The attempts had this many different request ids.
   // Holds the time from the arrival of each attempt to its answer, whether useful or not.
   Histogram latencies;
-  // Holds how long ago each attempt arrived that had no answer at the end.
+  // Holds how long each attempt had waited that had no answer at the end, even if it had not
+  // reached the tier's process yet. Other attempts were lost to a crash or a cut link.
   Histogram unanswered;
+  std::uint64_t lost_attempts = 0;
   std::vector<TierInterval> intervals;  // They cover the duration without gaps.
 
+  // Returns the attempts for each different request.
+  MetricValue amplification() const {
+    return MetricValue::quotient(MetricUnit::number, whole().attempts, requests);
+  }
   // Sums up the intervals.
   TierInterval whole() const {
     TierInterval sum;
