@@ -414,7 +414,7 @@ class Runner final : public RunExtension {
   FaultInjector& injector_ = simulation_.injector;
   RunObserver& observer_ = simulation_.observer;
   Report report_;  // This is the sum of what all parts have reported so far.
-  Measurement measurement_{view()};
+  Measurement measurement_{view(), report_.healing};
   OutageFindings outages_;
   Sampler sampler_;
   PrefixHasher prefix_hasher_;

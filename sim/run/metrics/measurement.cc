@@ -42,7 +42,8 @@ ServiceReport service_report_of(const MeasuredRun& run) {
 
 }  // namespace
 
-Measurement::Measurement(const RunView& run) : run_(run) {
+Measurement::Measurement(const RunView& run, const HealingReport& healing)
+    : run_(run), healing_(healing) {
   for (const ServiceMetric& each : service_metrics()) {
     const auto add = [&](Metric metric) {
       std::unique_ptr<RunMetric> instance = each.make(run, metric);

@@ -12,7 +12,7 @@ namespace ballast {
 // Call the functions in the order in which they are declared.
 class Measurement {
  public:
-  explicit Measurement(const RunView& run);
+  Measurement(const RunView& run, const HealingReport& healing);
 
   // Returns the metrics that need each line of the history.
   std::vector<OperationListener*> listeners() const;
@@ -21,7 +21,7 @@ class Measurement {
   // call then begins anew, and is quick if the run has been stopped.
   Report end_duration(std::vector<TierReport> tiers);
   MeasuredRun measured_run() const {
-    return {run_, service_.value(), aftermath_, service_report_.tiers};
+    return {run_, service_.value(), aftermath_, healing_, service_report_.tiers};
   }
   const MetricValues& values() const { return values_; }
   const ServiceReport& service_report() const { return service_report_; }
@@ -47,6 +47,7 @@ class Measurement {
   Report follow_bounds(Continuation& copy);
 
   const RunView run_;
+  const HealingReport& healing_;
   std::vector<Active> metrics_;
   std::optional<Service> service_;
   Aftermath aftermath_;

@@ -27,6 +27,7 @@ namespace ballast {
 struct MeasuredRun : RunView {
   const Service& service;
   const Aftermath& aftermath;
+  const HealingReport& healing;          // Only the later phases fill it in.
   const std::vector<TierReport>& tiers;  // See MetricNeeds::tiers.
 };
 

@@ -11,22 +11,32 @@ class Utilisation final : public RunMetric, public OperationListener {
  public:
   Utilisation(const RunView& run, const Metric&) : run_(run) {}
 
-  // The idle time before the first request would make each server look less busy.
+  // The idle time before the first request, and after the last one of a finite workload, would
+  // make each server look less busy.
   void on_operation(const HistoryLine&) override {
     if (since_.usage.empty()) since_ = mark_usage(run_.scenario, run_.world);
+    if (is_workload_idle()) until_last_request_ = busiest_until_now();
   }
 
-  MetricValue value(const MeasuredRun& run) const override {
+  MetricValue value(const MeasuredRun&) const override {
     const BusiestNode busiest =
-        busiest_since(since_, run.scenario, run.world)[static_cast<std::size_t>(Which)];
+        until_last_request_ && is_workload_idle() ? *until_last_request_ : busiest_until_now();
     if (busiest.node) return MetricValue::exact(busiest.share);
     return MetricValue{}.because("resource_unused", formatted("no server has used its {}", Which),
                                  "give that a cost, for example with \"hardware\"");
   }
 
  private:
+  bool is_workload_idle() const {
+    return run_.scenario.workload->is_finite() && run_.observer.history().open_count() == 0;
+  }
+  BusiestNode busiest_until_now() const {
+    return busiest_since(since_, run_.scenario, run_.world)[static_cast<std::size_t>(Which)];
+  }
+
   const RunView run_;
   UsageMark since_;
+  std::optional<BusiestNode> until_last_request_;
 };
 
 ServiceMetric utilisation_metric(std::string_view name, std::string_view summary) {
@@ -35,14 +45,17 @@ ServiceMetric utilisation_metric(std::string_view name, std::string_view summary
 
 const RegisterMetric<Utilisation<Resource::cpu>> cpu_utilisation(utilisation_metric(
     "cpu_utilisation",
-    "The share of the time since the first request for which the busiest server's CPU was busy."));
-const RegisterMetric<Utilisation<Resource::nic>> nic_utilisation(
-    utilisation_metric("nic_utilisation", "The same as cpu_utilisation, for the NIC."));
-const RegisterMetric<Utilisation<Resource::disk>> disk_utilisation(
-    utilisation_metric("disk_utilisation", "The same as cpu_utilisation, for the disk."));
-const RegisterMetric<Utilisation<Resource::workers>> workers_utilisation(utilisation_metric(
-    "workers_utilisation",
-    "The same as cpu_utilisation, for the workers of a server that declares its capacity."));
+    "The share of the workload's time for which the busiest server's CPU was busy."));
+const RegisterMetric<Utilisation<Resource::nic>> nic_utilisation(utilisation_metric(
+    "nic_utilisation",
+    "The share of the workload's time for which the busiest server's NIC was busy."));
+const RegisterMetric<Utilisation<Resource::disk>> disk_utilisation(utilisation_metric(
+    "disk_utilisation",
+    "The share of the workload's time for which the busiest server's disk was busy."));
+const RegisterMetric<Utilisation<Resource::workers>> workers_utilisation(
+    utilisation_metric("workers_utilisation",
+                       "The share of the workload's time for which the busiest server's workers "
+                       "were busy, if it declares their capacity."));
 
 }  // namespace
 }  // namespace ballast

@@ -1,0 +1,28 @@
+// The metric recovery_time, which the check `liveness` makes possible.
+#include "sim/run/metrics/run_metric.h"
+
+namespace ballast {
+namespace {
+
+class RecoveryTime final : public RunMetric {
+ public:
+  MetricValue value(const MeasuredRun& run) const override {
+    const HealingReport& healing = run.healing;
+    if (healing.recovery_time) return MetricValue::exact(*healing.recovery_time);
+    return healing.at ? MetricValue{}.because("no_answer_after_healing",
+                                              "the run ends before it has recovered")
+                      : MetricValue{}.because("nothing_healed", "no check has healed a quorum",
+                                              R"(add "liveness" to "check")");
+  }
+};
+
+const RegisterMetric<RecoveryTime> recovery_time_metric(
+    {.info =
+         {"recovery_time", MetricUnit::duration,
+          "The time from when the check liveness healed a quorum until a new request succeeded."},
+     .rank = 120,
+     .is_on_demand = true,
+     .covers_later_phases = true});
+
+}  // namespace
+}  // namespace ballast
