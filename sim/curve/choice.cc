@@ -10,12 +10,16 @@ bool is_acceptable(const VariantTotals& runs, Ratio may_miss) {
                                     Wide{runs.verdicts.size()} * may_miss.numerator;
 }
 
-// A lower key is better. A metric without a value ranks last.
-std::vector<std::pair<bool, WideSigned>> ranking_key(const PairedComparison& setting) {
-  std::vector<std::pair<bool, WideSigned>> key;
+// A lower key is better. A metric without a value ranks last, and before it comes one whose lower
+// limit leaves open how bad it is.
+std::vector<std::pair<int, WideSigned>> ranking_key(const PairedComparison& setting) {
+  std::vector<std::pair<int, WideSigned>> key;
   for (const MetricComparison& each : setting.metrics) {
     const MetricEstimate& estimate = each.values[0];
-    key.emplace_back(estimate.runs == 0,
+    const bool may_be_worse = estimate.limited_runs > 0 && !each.metric.higher_is_better;
+    key.emplace_back(estimate.runs == 0 ? 2
+                     : may_be_worse     ? 1
+                                        : 0,
                      each.metric.higher_is_better ? -estimate.value : estimate.value);
   }
   return key;

@@ -167,6 +167,9 @@ MetricComparison compare_metric(std::span<const Metric> metrics, std::size_t ind
     pair.a = valued[pair.a];
     pair.b = valued[pair.b];
     if (is_pooled_order) use_pooled_difference(fine[pair.a] - fine[pair.b], pair);
+    // A lower limit cannot show that its variant has the lower value.
+    const std::size_t lower = pair.estimate.value < 0 ? pair.a : pair.b;
+    pair.is_significant &= result.values[lower].limited_runs == 0;
   }
   return result;
 }

@@ -266,7 +266,7 @@ class CurveMeasurer {
   // the maximum, a rare percentile or a metric that does not vary, each of them must.
   bool clearly_meets_objective(const CurvePoint& point) const {
     const Requirement& objective = *options_.objective;
-    if (point.is_overloaded || point.is_unfinished) return false;
+    if (point.is_overloaded || point.unfinished) return false;
     const MetricEstimate estimate =
         point.totals.estimate(options_.metrics, index_of(options_.metrics, objective.metric.name));
     if (!estimate.low || !estimate.high) return !point.has_run_beyond_objective;
@@ -328,7 +328,7 @@ class CurveMeasurer {
     if (const std::optional<Requirement>& objective = options_.objective) {
       const MetricValue value = run.metrics.value(objective->metric);
       const bool is_met = objective->status_for(value) == BoundStatus::met;
-      point.is_unfinished |= value.kind == MetricValue::Kind::at_least && !is_met;
+      if (value.kind == MetricValue::Kind::at_least && !is_met) point.unfinished = value;
       point.has_run_beyond_objective |= !is_met;
     }
     point.totals.add(options_.metrics, run.metrics, place);
@@ -483,8 +483,8 @@ const CurvePoint* CurveLine::within(const CurveOptions& options) const {
   const CurvePoint* last = nullptr;
   for (const CurvePoint& point : points) {
     const auto value = point.value(options.metrics, options.objective->metric.name);
-    const bool is_met = value && !point.is_overloaded && !point.is_unfinished &&
-                        options.objective->is_met_by(*value);
+    const bool is_met =
+        value && !point.is_overloaded && !point.unfinished && options.objective->is_met_by(*value);
     if (!is_met && last != nullptr) break;
     if (is_met) last = &point;
   }

@@ -25,8 +25,9 @@ struct CurvePoint : RequestCounts {
 
   // Such a point has a goodput, but no steady latency.
   bool is_overloaded = false;
-  // A run has ended during the outage or the failover that the objective bounds.
-  bool is_unfinished = false;
+  // This is set if some run has only a lower limit that does not meet the objective, as when it
+  // has ended during the outage that the objective bounds.
+  std::optional<MetricValue> unfinished;
   // Some run misses the objective by its own value, or has none.
   bool has_run_beyond_objective = false;
 

@@ -19,6 +19,7 @@ struct ProbedRun {
   RunMetrics metrics;
   std::uint64_t invoked = 0;
   std::uint64_t open = 0;
+  std::optional<Note> why_inconclusive = {};
 };
 
 ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& required) {
@@ -28,6 +29,7 @@ ProbedRun probe_run(const Scenario& scenario, const std::vector<Requirement>& re
   ProbedRun probed{outcome.violations.empty() ? "" : outcome.violations.front().property,
                    outcome.verdict == Verdict::inconclusive, outcome.metrics,
                    outcome.operations.invoked, outcome.operations.open};
+  if (probed.inconclusive) probed.why_inconclusive = outcome.reasons.front();
   probed.metrics.others = {};
   for (std::size_t i = 0; i < required.size(); ++i) {
     const Requirement& each = required[i];
@@ -56,7 +58,8 @@ FrontierProbe probe_seeds(const Scenario& base, const std::vector<Requirement>& 
     probe.metrics.add(required_metrics(required), each.metrics, i);
     probe.invoked += each.invoked;
     probe.open += each.open;
-    if (each.inconclusive) ++probe.inconclusive;
+    if (each.inconclusive && probe.inconclusive++ == 0)
+      probe.why_inconclusive = each.why_inconclusive;
     if (!each.inconclusive || !each.broken.empty()) ++probe.runs;
     if (each.broken.empty()) continue;
     if (probe.violated++ == 0) probe.first_seed = seeds[i];

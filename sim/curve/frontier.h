@@ -31,7 +31,8 @@ class FrontierAxis {
 struct FrontierProbe {
   std::uint64_t runs = 0;  // held or violated
   std::uint64_t inconclusive = 0;
-  std::uint64_t violated = 0;  // runs that broke a property or missed a requirement
+  std::optional<Note> why_inconclusive;  // This is the reason of the first such run.
+  std::uint64_t violated = 0;            // runs that broke a property or missed a requirement
   std::map<std::string, std::uint64_t> properties;  // a requirement has the name of its metric
   MetricTotals metrics;                             // those of the requirements
   std::uint64_t invoked = 0;

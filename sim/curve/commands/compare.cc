@@ -58,9 +58,13 @@ void warn_of_scenarios(const VariantGrid& grid, const std::vector<const VariantT
     if (totals[v]->with_idle_faults > 0)
       own.push_back(
           {"idle_faults", "a fault met no request, and so tested nothing that clients see"});
-    for (const Metric& metric : variants[v].asked_metrics) {
+    for (const Metric& metric : metrics_for(variants[v])) {
       const auto inexact = totals[v]->inexact.find(metric.name);
-      if (inexact != totals[v]->inexact.end()) own.push_back(note_on(metric, inexact->second));
+      if (inexact == totals[v]->inexact.end()) continue;
+      const std::vector<Metric>& asked = variants[v].asked_metrics;
+      if (index_of(asked, metric.name) < asked.size() ||
+          (metric.is_guardrail && inexact->second.is_observed()))
+        own.push_back(note_on(metric, inexact->second));
     }
     if (ends_in_warmup(variants[v])) {
       const ChosenJobModel& jobs = variants[v].workload->jobs;
@@ -186,7 +190,8 @@ ExitCode compare_values(const ComparisonSetup& setup, const SeedList& seeds, boo
   result = comparison_result(axis, compared, setup.asked);
   if (has_real) {
     result.headline = agreement(axis, compared);
-    result.warnings.clear();  // They are about a winner.
+    std::erase_if(result.warnings,
+                  [](const Note& each) { return each.code == "winner_has_drawback"; });
   }
   describe_method(setup, seeds, compared.without_warmup, result);
   note_reordering(variants, axis, setup.known, pool, result);

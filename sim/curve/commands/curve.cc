@@ -193,6 +193,12 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
                      curves.labels[i], counted(first->invoked, "request"), to_text(first->load)),
            "duration"});
     }
+    if (const CurvePoint* first = line.lightest(); first && first->unfinished) {
+      result.warnings.push_back({first->unfinished->code,
+                                 formatted("{} is only a lower limit for {} at {}: {}",
+                                           curves.options.objective->metric.name, curves.labels[i],
+                                           to_text(first->load), why_inexact(*first->unfinished))});
+    }
     if (!line.trouble) continue;
     const auto& [load, seed, sentence, violated, ended] = *line.trouble;
     std::string text =

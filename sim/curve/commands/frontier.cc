@@ -140,7 +140,7 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     for (std::size_t k = 0; k < metrics.size(); ++k) {
       const MetricEstimate measured = each.metrics.estimate(metrics, k);
       row.push_back({metrics[k].key(), metrics[k].name, estimate_cell(metrics[k].unit, measured)});
-      if (measured.runs == 0)
+      if (measured.runs == 0 && each.inconclusive == 0)
         table.footnotes = {"a metric has no value in any run; check the duration and the warmup"};
     }
     row.push_back({"", "what broke", joined(broken)});
@@ -158,6 +158,11 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
 
 Result frontier_result(const Frontier& frontier, const Range& range, const ScenarioOptions& base) {
   Result result{.data = {{"path", range.path}}};
+  for (const auto& [value, probe] : frontier.probes) {
+    if (probe.why_inconclusive && result.warnings.empty())
+      result.warnings.push_back(
+          probe.why_inconclusive->labelled("inconclusive at " + range.text(value)));
+  }
   if (!frontier.bracket) {
     result.headline =
         frontier.probes.at(range.low).violated > 0

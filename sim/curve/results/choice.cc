@@ -156,7 +156,10 @@ class ChoiceReport {
     const auto acceptable = static_cast<std::size_t>(
         std::ranges::count_if(choice_.settings, &Choice::Setting::is_acceptable));
     const MetricEstimate& fresh = choice_.settings[*choice_.chosen].fresh->metrics[0].values[0];
-    const std::string value = estimate_cell(objective.unit, {fresh.runs, fresh.value}).text;
+    const std::string value = estimate_cell(objective.unit, {.runs = fresh.runs,
+                                                             .value = fresh.value,
+                                                             .limited_runs = fresh.limited_runs})
+                                  .text;
     const std::string name =
         objective.is_share_of_failures() ? "share of failed requests" : objective.name;
     const std::string subject = in_words(*choice_.chosen);

@@ -235,7 +235,8 @@ class ComparisonReport {
     if (compared.is_tie())
       return {formatted("No value wins: {} is the same under all of them.", metric.name)};
     const auto value = [&](std::size_t v) {
-      return metric_words(metric.unit, compared.values[v].value, 1 << fine_bits);
+      return (compared.values[v].limited_runs > 0 ? "at least " : "") +
+             metric_words(metric.unit, compared.values[v].value, 1 << fine_bits);
     };
     std::vector<std::string> beaten, level, safer, violated, unknown;
     for (std::size_t v = 0; v < names_.size(); ++v) {
@@ -254,13 +255,7 @@ class ComparisonReport {
                  ? ""
                  : formatted(pattern, some.size() > 4 ? first_few(some, 3) : enumerated(some));
     };
-    // A lower limit can show that a value is the highest, but not that it is the lowest.
-    const auto is_limit = [&](std::size_t v) {
-      return compared.values[v].limited_runs > 0 && (v == best) != metric.higher_is_better;
-    };
-    bool rests_on_limit = false;
-    for (std::size_t v = 0; v < names_.size(); ++v) rests_on_limit |= is_limit(v);
-    const bool wins = level.empty() && safer.empty() && unknown.empty() && !rests_on_limit;
+    const bool wins = level.empty() && safer.empty() && unknown.empty();
     const bool is_failures = metric.is_share_of_failures();
     const std::string lead =
         formatted("{} {} the {} {}, {}{}.", value_in_sentence(axis_, best),
@@ -269,9 +264,7 @@ class ComparisonReport {
                   is_failures || all_.variants[best].requests.failed.count() == 0
                       ? ""
                       : formatted(", and {} failed", failed_text(best)));
-    return {joined({lead,
-                    rests_on_limit ? "But the comparison rests on a lower limit."
-                                   : about("That beats {}.", beaten),
+    return {joined({lead, about("That beats {}.", beaten),
                     about("Its lead over {} is not significant.", level),
                     level.empty() ? "" : lack_of_seeds(compared),
                     about("But it fails significantly more than {}.", safer), trade_offs(compared),
