@@ -1,7 +1,7 @@
 #include "sim/run/findings/outage_causes.h"
 
 #include <algorithm>
-#include <map>
+#include <optional>
 #include <span>
 
 #include "sim/base/text.h"
@@ -94,7 +94,6 @@ struct SuspectFault {
   std::size_t index = 0;
   const Fault* first_firing = nullptr;
   std::uint64_t firings = 0;
-  Time ended;  // This is Time::max() if some firing has no known end.
 };
 
 // The suspects are in the order of their first firings.
@@ -105,10 +104,8 @@ std::vector<SuspectFault> suspects_of(const Outage& outage, const RunView& run) 
     if (!each.fired || fault.at >= outage.to) continue;
     auto suspect = std::ranges::find(suspects, each.schedule_index, &SuspectFault::index);
     if (suspect == suspects.end())
-      suspect = suspects.insert(suspect, {each.schedule_index, &fault, 0, {}});
+      suspect = suspects.insert(suspect, {each.schedule_index, &fault});
     ++suspect->firings;
-    suspect->ended =
-        std::max(suspect->ended, saturating_add(fault.at, fault.lasts.value_or(Duration::max())));
   }
   return suspects;
 }
@@ -116,16 +113,16 @@ std::vector<SuspectFault> suspects_of(const Outage& outage, const RunView& run) 
 // Tests which faults have caused one outage.
 class CauseSearch {
  public:
-  CauseSearch(const RunView& run, OutageReport& report) : run_(run), report_(report) {
-    checkpoints_.try_emplace(Time{}, run, report);
-  }
+  CauseSearch(const RunView& run, OutageReport& report) : run_(run), report_(report) {}
 
-  void test(const std::vector<SuspectFault>& suspects) {
-    std::vector<SuspectFault> earlier, concurrent;
-    for (const SuspectFault& each : suspects)
-      (each.ended < report_.outage.from ? earlier : concurrent).push_back(each);
-    test_in_halves(earlier);
-    for (const SuspectFault& each : concurrent) test_fault(each);
+  void test(std::span<const SuspectFault> suspects) {
+    const auto begun_before =
+        static_cast<std::size_t>(std::ranges::count_if(suspects, [&](const SuspectFault& each) {
+          return each.first_firing->at <= report_.outage.from;
+        }));
+    const std::size_t earlier = std::max<std::size_t>(begun_before, 1) - 1;
+    test_in_halves(suspects.first(earlier));
+    for (const SuspectFault& each : suspects.subspan(earlier)) test_fault(each);
     std::ranges::stable_sort(report_.causes, {}, &OutageCause::fault);
     report_.is_worth_reporting |= !report_.causes.empty();
     // If either of two faults suffices, removing one changes nothing, and neither counts as a
@@ -184,17 +181,18 @@ class CauseSearch {
     return copy.finish();
   }
 
+  // The faults are mostly tested in the order of time, so one checkpoint moves along with them.
   const Rerun& checkpoint_before(Time at) {
-    const Rerun& latest = std::prev(checkpoints_.upper_bound(at))->second;
-    const auto [checkpoint, is_new] = checkpoints_.try_emplace(at, latest);
-    if (is_new) checkpoint->second.run_until(at - 1_ns);
-    return checkpoint->second;
+    if (!checkpoint_ || at < checkpoint_at_) checkpoint_.emplace(run_, report_);
+    checkpoint_->run_until(at - 1_ns);
+    checkpoint_at_ = at;
+    return *checkpoint_;
   }
 
   const RunView& run_;
   OutageReport& report_;
-  // Each has repeated all that the original run did before its time.
-  std::map<Time, Rerun> checkpoints_;
+  std::optional<Rerun> checkpoint_;  // It has repeated all that the run did before checkpoint_at_.
+  Time checkpoint_at_;
 };
 
 }  // namespace
@@ -202,7 +200,10 @@ class CauseSearch {
 void find_outage_causes(const RunView& run, std::vector<OutageReport>& reports) {
   SIM_ASSERT(!run.options.reseed, "the reruns repeat the run with the scenario's seed");
   if (!run.observer.violations().empty()) return;
+  // The run itself, the checkpoint and one rerun exist at the same time.
+  const std::uint64_t bytes = 3 * (run.world.bytes_held() + run.world.bytes_of_nodes());
   const bool is_cheap = run.world.counters().events <= max_repeated_events &&
+                        bytes >> 20 < run.scenario.budget.megabytes &&
                         run.scenario.all_have(Ability::cheap_experiments);
   for (OutageReport& report : reports) {
     const std::vector<SuspectFault> suspects = suspects_of(report.outage, run);

@@ -5,8 +5,9 @@
 // from the fault on, so that luck is not taken for an effect. The other faults stay as the user
 // wrote them, so one that selects the leader still hits the leader.
 //
-// Each rerun starts from a copy of the run just before the fault. The faults that had ended before
-// the outage are first left out together, and tested in halves only if that makes it go away.
+// Each rerun starts from a copy of the run just before the fault. The last fault before the outage
+// and those within it are tested singly. All earlier ones are first left out together, and tested
+// in halves only if that makes it go away.
 #pragma once
 
 #include "sim/run/run_view.h"
@@ -14,9 +15,9 @@
 namespace ballast {
 
 // Sets the `causes` of each report, and marks those that faults have caused for the
-// report. Does nothing after a violation. A run with external programs, over a
-// million events or over a dozen faults is too expensive to repeat. An outage of the whole service
-// is then marked without a cause, if something like a lost quorum was observed during it.
+// report. Does nothing after a violation. A run with external programs, over a million events, over
+// a dozen faults or a third of its memory is too expensive to repeat. An outage of the whole
+// service is then marked without a cause, if something like a lost quorum was observed during it.
 void find_outage_causes(const RunView& run, std::vector<OutageReport>& reports);
 
 }  // namespace ballast
