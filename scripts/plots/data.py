@@ -217,7 +217,7 @@ def read_run(path):
         unfinished=summary["operations"]["open"] / max(1, summary["operations"]["invoked"]))
     series.add_metrics({
         key: {"value": value, "unit": "duration" if key.endswith("_ns") else
-              "share" if key in ("failed", "availability") else "number"}
+              "share" if key in summary.get("shares", []) else "number"}
         for key, value in summary.get("metrics", {}).items()})
     return Results(path, as_label(summary["scenario"]), f"seed {summary['seed']}", [series], [])
 

@@ -110,7 +110,7 @@ def outages(results):
     series = [s for s in results.series if s.of_runs("longest_outage_ns")]
     if not any(any(s.of_runs("longest_outage_ns")) for s in series):
         raise NoData("outages: takes a sweep with requests")
-    if not any(s.failed or any(s.of_runs("faults")) or s.of_runs("failover_time_ns")
+    if not any(s.failed or any(s.of_runs("faults")) or any(s.of_runs("failover_time_ns"))
                for s in series):
         raise NoData("outages: no run had a fault, a failed request or a failover")
     fig, axes = draw_steps("outages", results, series, lengths,

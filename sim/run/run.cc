@@ -132,7 +132,7 @@ class Runner final : public RunExtension {
     return true;
   } catch (const Cancelled&) {
     if (!options_.keeps_partial_result) throw;
-    if (!std::exchange(is_interrupted_, true)) note_interruption();
+    if (!std::exchange(status_.is_interrupted, true)) note_interruption();
     status_.is_stopped = status_.is_cut_short = true;
     return false;
   }
@@ -430,7 +430,6 @@ class Runner final : public RunExtension {
   // This many timers had fired when the current window of is_message_storm() began.
   std::uint64_t timers_fired_before_storm_window_ = 0;
   std::uint64_t reseed_event_;
-  bool is_interrupted_ = false;
 };
 
 }  // namespace

@@ -116,10 +116,11 @@ struct ProgramRemarks {
 // Compares a run with what is expected of it.
 struct Expectation {
   // This is the one answer to whether the run passes. The headline, the page and the summary all
-  // derive from it.
+  // derive from it. A caller that sees a second run differ replaces it by `diverged`.
   ExitCode exit_code = ExitCode::inconclusive;
-  bool as_expected = true;   // The verdict is the expected one, or the scenario expects none.
-  std::vector<Note> missed;  // This has a note for each bound that the run has missed.
+  std::optional<Verdict> verdict;  // The scenario or the caller expects this one.
+  bool as_expected = true;         // The run has that verdict, or none is expected.
+  std::vector<Note> missed;        // This has a note for each bound that the run has missed.
   // Holds the value on which each bound is judged, unless the run is not to judge objectives. An
   // outage that was under way at the end counts here with its part after the end.
   std::vector<MetricValue> values;
@@ -158,7 +159,7 @@ struct RunOutcome {
   // duration with its eventual result.
   RunMetrics metrics;
   ServiceReport service;
-  // This comes from findings/outages.h.
+  // The runner takes this through the steps in findings/outages.h and outage_causes.h.
   OutageFindings outages;
 
   // The runner collects these two itself. `statistics` is set if the scenario asks for them.

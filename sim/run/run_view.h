@@ -10,6 +10,7 @@ namespace ballast {
 struct RunStatus {
   bool is_stopped = false;    // A property is violated, or the run is cut short.
   bool is_cut_short = false;  // A budget, an interrupt or `until` has stopped the run.
+  bool is_interrupted = false;
   // The time at which precise statistics or budget.duration_events ended the scenario's duration.
   // That does not stop the run: the checks still get their later phases.
   std::optional<Time> duration_ended_at;

@@ -103,6 +103,7 @@ std::vector<Note> apply_bounds(const RunView& run, const RunOutcome& outcome, Re
 
 ExitCode exit_code_of(const RunView& run, const RunOutcome& outcome) {
   const Expectation& expectation = outcome.expectation;
+  if (run.status.is_interrupted) return ExitCode::interrupted;
   if (!run.demands.expects_violation)
     return worse(exit_code(run.scenario.expect, outcome.verdict, expectation.as_expected),
                  expectation.missed.empty() ? ExitCode::held : ExitCode::too_slow);
@@ -146,9 +147,15 @@ RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
   expectation.missed = apply_bounds(run, outcome, report);
   outcome.verdict = verdict_of(outcome.violations, report);
   outcome.is_starved = outcome.verdict == Verdict::inconclusive && !report.has_firm_reason();
-  expectation.as_expected = is_expected(run.scenario, outcome.verdict, outcome.violations);
+  if (run.demands.expects_violation) {
+    expectation.verdict = Verdict::violated;
+    expectation.as_expected = outcome.verdict == Verdict::violated;
+  } else if (run.scenario.expect) {
+    expectation.verdict = run.scenario.expect->verdict;
+    expectation.as_expected = is_expected(run.scenario, outcome.verdict, outcome.violations);
+  }
   expectation.exit_code = exit_code_of(run, outcome);
-  if (!(run.scenario.expect && expectation.as_expected) &&
+  if (!(expectation.verdict && expectation.as_expected) &&
       std::ranges::count(outcome.violations, Liveness::name, &Violation::property) > 0)
     report.notes.push_back(weaker_liveness_note());
   outcome.reasons = std::move(report.reasons);
@@ -157,49 +164,5 @@ RunOutcome with_verdict(const RunView& run, RunOutcome outcome, Report report,
   std::ranges::move(report.notes, std::back_inserter(outcome.notes));
   return outcome;
 }
-
-std::optional<Time> ServerActivity::leader_since() const {
-  const Time since = leaders.in_office_since();
-  return since < Time::max() ? std::optional(since) : std::nullopt;
-}
-
-Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
-  Scenario happened = scenario;
-  happened.faults.clear();
-  for (const FaultRecord& each : outcome.faults) {
-    if (each.fired) happened.faults.push_back(each.fault);
-  }
-  for (const FaultRecord& each : outcome.faults) {
-    // Keep an unfired fault only if it affects the verdict. Any other might fire in the replay.
-    if (!each.fired && !each.fault.optional && each.why_suppressed.empty()) {
-      happened.faults.push_back(each.fault);
-    }
-  }
-  // A rolling restart is recorded as its stops, so a fault that still waited for it has no trigger.
-  const auto is_orphan = [&](const Fault& fault) {
-    return fault.after && std::ranges::count(happened.faults, fault.after->fault, &Fault::id) == 0;
-  };
-  for (auto each = happened.faults.begin(); each != happened.faults.end();) {
-    if (!is_orphan(*each++)) continue;
-    happened.faults.erase(each - 1);
-    each = happened.faults.begin();
-  }
-  return happened;
-}
-
-Scenario without_event_numbers(Scenario scenario, Duration delay) {
-  for (Fault& fault : scenario.faults) {
-    if (fault.after_event && fault.at < Time{} + scenario.duration) fault.at += delay;
-    fault.after_event.reset();
-  }
-  return scenario;
-}
-
-RunOutcome::RunOutcome() = default;
-RunOutcome::RunOutcome(const RunOutcome&) = default;
-RunOutcome::RunOutcome(RunOutcome&&) noexcept = default;
-RunOutcome& RunOutcome::operator=(const RunOutcome& other) { return *this = RunOutcome(other); }
-RunOutcome& RunOutcome::operator=(RunOutcome&&) noexcept = default;
-RunOutcome::~RunOutcome() = default;
 
 }  // namespace ballast

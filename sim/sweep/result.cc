@@ -60,6 +60,7 @@ SweepResult::FileVerdict SweepResult::judge_file(std::string_view name) const {
     has_inconclusive_cell = has_inconclusive_cell || cell.inconclusive_example();
     is_unexpectedly_inconclusive =
         is_unexpectedly_inconclusive || cell.runs() == 0 ||
+        holds_unexpectedly(plan().cells[i], cell) ||
         (cell.inconclusive_example() && expected != Verdict::inconclusive);
     expects_violation = expects_violation || expected == Verdict::violated;
   }
@@ -91,6 +92,11 @@ std::size_t SweepResult::missed_goal_count() const {
   return static_cast<std::size_t>(
       std::count_if(goals.begin(), goals.end(),
                     [](const GoalTotal& goal) { return goal.demanded && goal.is_missed(); }));
+}
+
+bool holds_unexpectedly(const SweepCell& cell, const CellTotals& totals) {
+  return cell.expect == Verdict::inconclusive && cell.profile.empty() &&
+         totals.held == totals.runs();
 }
 
 bool is_passing(CorpusResult result) {

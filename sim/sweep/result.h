@@ -62,6 +62,10 @@ class SweepResult {
   std::vector<File> files_;
 };
 
+// Whether every run of a cell has held, although its scenario expects to be inconclusive. Random
+// faults may well remove the reason for that, so only the scenario's own faults count.
+bool holds_unexpectedly(const SweepCell& cell, const CellTotals& totals);
+
 // Whether a corpus entry leaves the verdict of the sweep as it is.
 bool is_passing(CorpusResult result);
 

@@ -87,33 +87,34 @@ void write_operations(JsonWriter& w, const RunOutcome& outcome) {
 }
 
 void write_metrics(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
-  std::vector<std::string> limits;
+  std::vector<std::string> limits, shares;
   w.key("metrics").begin_object();
   for (const Metric& metric : metrics_for(scenario)) {
     const MetricValue value = outcome.metrics.value(metric);
     if (value.is_observed()) w.key(metric.key()).raw(metric_decimal(metric.unit, value.value));
     if (value.kind == MetricValue::Kind::at_least) limits.push_back(metric.key());
+    if (value.is_observed() && metric.unit == MetricUnit::share) shares.push_back(metric.key());
   }
   w.end_object();
+  if (!shares.empty()) write_json(w.key("shares"), shares);
   if (!limits.empty()) write_json(w.key("lower_limits"), limits);
 }
 
+// Returns what the headline adds to its first word, so that it agrees with the exit code.
 std::string expectation(const Scenario& scenario, const RunOutcome& outcome) {
-  const ExitCode code = outcome.expectation.exit_code;
-  if (code == ExitCode::diverged) return ", NOT DETERMINISTIC";
-  if (code == ExitCode::held)
-    return scenario.expect || outcome.verdict != Verdict::held ? ", as expected" : "";
-  if (outcome.verdict == Verdict::held && code == ExitCode::violated)
-    return ", NOT AS EXPECTED: --expect asks for a violation";
-  if (!scenario.expect) return {};
-  if (outcome.expectation.as_expected) {
-    const std::size_t missed = outcome.expectation.missed.size();
-    return missed == 0 ? "" : formatted(", NOT AS EXPECTED: {} missed", counted(missed, "bound"));
+  const Expectation& expected = outcome.expectation;
+  if (expected.exit_code == ExitCode::diverged) return ", NOT DETERMINISTIC";
+  if (!expected.verdict || expected.exit_code == ExitCode::interrupted) return {};
+  if (expected.exit_code == ExitCode::too_slow && expected.as_expected)
+    return formatted(", NOT AS EXPECTED: {} missed", counted(expected.missed.size(), "bound"));
+  if (expected.as_expected) {
+    const bool skips_bounds =
+        scenario.expect && expected.values.size() < scenario.expect->bounds.size();
+    return skips_bounds ? ", as expected but with no bound judged" : ", as expected";
   }
-  const std::optional<std::string>& property = scenario.expect->property;
-  return formatted(", NOT AS EXPECTED: the scenario expects it to be {}{}",
-                   scenario.expect->verdict,
-                   property ? formatted(" ({})", visible(*property)) : "");
+  const bool has_property = scenario.expect && scenario.expect->property;
+  return formatted(", NOT AS EXPECTED: the scenario expects it to be {}{}", *expected.verdict,
+                   has_property ? formatted(" ({})", visible(*scenario.expect->property)) : "");
 }
 
 void write_leader_change(JsonWriter& w, const RunOutcome& outcome) {
@@ -160,7 +161,7 @@ void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
 }  // namespace
 
 bool leads_with_missed_bound(const RunOutcome& outcome) {
-  return !outcome.expectation.missed.empty() && outcome.violations.empty();
+  return outcome.expectation.exit_code == ExitCode::too_slow && outcome.violations.empty();
 }
 
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
@@ -232,8 +233,9 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   if (outcome.outages.impact) write_json(w.key("impact"), outcome.outages.impact);
   if (outcome.service.ends_in_outage) write_json(w.key("final_outage"), outcome.outages.impact);
   w.key("expected");
-  scenario.expect ? w.value(name_of(scenario.expect->verdict)) : w.null();
-  w.member("as_expected", outcome.expectation.as_expected && outcome.expectation.missed.empty());
+  outcome.expectation.verdict ? w.value(name_of(*outcome.expectation.verdict)) : w.null();
+  w.member("as_expected",
+           outcome.expectation.as_expected && outcome.expectation.exit_code != ExitCode::too_slow);
   if (!outcome.expectation.missed.empty()) write_json(w.key("missed"), outcome.expectation.missed);
   w.member("fingerprint", std::string_view(to_hex(outcome.fingerprint)));
   write_program_identity(w, scenario, outcome);

@@ -33,15 +33,15 @@ export function bar(share, classes = "", full = 90) {
 }
 
 // Takes the summary of a run or a sweep. Only a violation comes before a missed bound.
-export const verdictWord = ({ verdict, missed }) =>
-  (missed && verdict !== "violated" ? "missed" : verdict);
+export const verdictWord = ({ verdict, exit_code }) =>
+  (exit_code === 3 && verdict !== "violated" ? "missed" : verdict);
 
 // The badge is green only if the command has passed, and says so where its word would mislead.
 export function badge(summary) {
   const word = verdictWord(summary);
   const passes = summary.exit_code === 0;
   const standing = summary.exit_code === 4 ? ", not deterministic"
-    : summary.complete === false ? ", incomplete"
+    : summary.exit_code === 130 ? ", incomplete"
       : passes === (word === "held") ? "" : passes ? ", as expected" : ", not as expected";
   const colour = word === "held" && !passes ? "inconclusive" : word;
   return element(`span.badge.${colour}`, word.toUpperCase() + standing);

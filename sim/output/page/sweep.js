@@ -106,6 +106,9 @@ export function sweepPanel({ sweep, grid, recoveries }) {
   const cells = parseCsv(grid);
   const notes = [!sweep.complete && "The sweep is not complete.",
     sweep.runs < sweep.min_runs && `A verdict needs ${counted(sweep.min_runs, "run")}.`,
+    sweep.asked_metrics.some((name) => sweep.cells.some(({ metrics }) =>
+      (metrics[name] ?? metrics[`${name}_ns`])?.limited_runs > 0)) &&
+      "Some runs gave only a lower limit of a metric, so its values below may be too low.",
     sweep.diverged > 0 && `${counted(sweep.diverged, "run")} differed when repeated.`,
     ...sweep.reservations.map(({ message }) => `${message[0].toUpperCase()}${message.slice(1)}.`)];
   return [

@@ -3,7 +3,9 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "sim/base/text.h"
 #include "sim/command/terminal.h"
+#include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/phrases.h"
 
 namespace ballast {
@@ -23,22 +25,18 @@ std::string annotation(const std::string& file, const std::string& title,
 std::string github_annotations(const SweepResult& result) {
   std::string text;
   std::size_t annotation_count = 0;
-  for (const CorpusCase& each : result.part().corpus) {
-    if (is_passing(each.result) || annotation_count == max_annotations) continue;
-    text += annotation(each.file, "corpus", to_text(each));
-    ++annotation_count;
-  }
-  if (result.plan().expect_violation) return text;
-  for (std::size_t i = 0; i < result.plan().cells.size(); ++i) {
-    const SweepCell& cell = result.plan().cells[i];
-    const std::optional<ExampleRun>& missed = result.totals().cells[i].first_missed_bound;
-    if (!missed || annotation_count++ >= max_annotations) continue;
-    text +=
-        annotation(cell.file, "expect", missed->sentence + "\n" + run_command(cell, missed->seed));
+  for (const SweepCase& each : cases_of(result)) {
+    // The violations of new runs follow below, with an annotation for each kind.
+    if (each.code == ExitCode::held || each.has_new_violations ||
+        annotation_count++ >= max_annotations)
+      continue;
+    text += annotation(each.is_corpus_entry ? each.name : each.group,
+                       each.is_corpus_entry ? each.group : each.name,
+                       joined({each.message, each.details}, "\n"));
   }
   for (const FailureKind& kind : result.totals().kinds) {
     const SweepCell& cell = result.plan().cells[static_cast<std::size_t>(kind.cell)];
-    if (result.verdict_of(cell) == SweepResult::FileVerdict::as_expected) continue;
+    if (result.verdict_of(cell) != SweepResult::FileVerdict::violated) continue;
     if (annotation_count++ >= max_annotations) break;
     text += annotation(cell.file, kind.property + " after " + kind.fault_kinds,
                        kind.first.sentence + "\n" + failure_share_text(kind, result.sum()) + "\n" +

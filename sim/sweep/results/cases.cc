@@ -7,7 +7,7 @@ namespace ballast {
 namespace {
 
 std::string verdict_counts_text(const CellTotals& totals) {
-  return formatted("{} runs: {} held, {} violated, {} inconclusive", with_commas(totals.runs()),
+  return formatted("{}: {} held, {} violated, {} inconclusive", counted(totals.runs(), "run"),
                    with_commas(totals.held), with_commas(totals.violated),
                    with_commas(totals.inconclusive));
 }
@@ -42,8 +42,12 @@ SweepCase case_of_cell(const SweepResult& result, std::size_t index) {
   if (file == FileVerdict::held_unexpectedly)
     return with(plan.expect_violation ? ExitCode::violated : ExitCode::inconclusive,
                 verdict_counts_text(totals) + "; the scenario expects a violation", {});
-  if (totals.violated > (cell.expect == Verdict::violated ? totals.as_expected : 0))
-    return with(ExitCode::violated, verdict_counts_text(totals), totals.first_violated);
+  if (totals.violated > (cell.expect == Verdict::violated ? totals.as_expected : 0)) {
+    SweepCase violated =
+        with(ExitCode::violated, verdict_counts_text(totals), totals.first_violated);
+    violated.has_new_violations = true;
+    return violated;
+  }
   if (totals.first_missed_bound && !plan.expect_violation)
     return with(ExitCode::too_slow, counted(totals.runs_missing_bound, "run") + " missed a bound",
                 totals.first_missed_bound);
@@ -51,6 +55,9 @@ SweepCase case_of_cell(const SweepResult& result, std::size_t index) {
       (plan.expect_violation || cell.expect != Verdict::inconclusive))
     return with(ExitCode::inconclusive, verdict_counts_text(totals), totals.inconclusive_example());
   if (totals.runs() == 0) return with(ExitCode::inconclusive, "no run was made", {});
+  if (holds_unexpectedly(cell, totals))
+    return with(ExitCode::inconclusive,
+                verdict_counts_text(totals) + "; the scenario expects to be inconclusive", {});
   return with(ExitCode::held, "", {});
 }
 
@@ -75,7 +82,8 @@ void add_missed_demands(const SweepResult& result, std::vector<SweepCase>& cases
 
 std::vector<SweepCase> cases_of(const SweepResult& result) {
   std::vector<SweepCase> cases;
-  for (const CorpusCase& each : result.part().corpus) cases.push_back(case_of_corpus(each));
+  for (const CorpusCase& each : result.part().corpus)
+    cases.emplace_back(case_of_corpus(each)).is_corpus_entry = true;
   for (std::size_t i = 0; i < result.plan().cells.size(); ++i)
     cases.push_back(case_of_cell(result, i));
   add_missed_demands(result, cases);

@@ -18,6 +18,8 @@ struct SweepCase {
   std::string message = {};  // This says in one line why the case does not pass, or is skipped.
   std::string details = {};
   bool is_skipped = false;
+  bool is_corpus_entry = false;     // Its name is then its file; otherwise its group is.
+  bool has_new_violations = false;  // SweepTotals::kinds tells more about them.
 };
 
 std::vector<SweepCase> cases_of(const SweepResult& result);

@@ -12,6 +12,7 @@
 #include "sim/run/liveness/liveness.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/notes.h"
+#include "sim/sweep/results/cases.h"
 #include "sim/trials/interval.h"
 
 namespace ballast {
@@ -67,7 +68,7 @@ std::string count_with_example(std::uint64_t runs, const ExampleRun& first) {
 
 // Whether the headline reports a missed bound of `expect`. A violation takes priority over that.
 bool leads_with_missed_bound(const SweepResult& result) {
-  return result.sum().first_missed_bound && result.verdict() != Verdict::violated;
+  return exit_code(result) == ExitCode::too_slow && result.verdict() != Verdict::violated;
 }
 
 // A check that decided nothing in every run of a cell has not tested that cell. Each such check is

@@ -1,0 +1,52 @@
+// The parts of run.h that work on a finished outcome.
+#include <algorithm>
+
+#include "sim/run/run.h"
+
+namespace ballast {
+
+std::optional<Time> ServerActivity::leader_since() const {
+  const Time since = leaders.in_office_since();
+  return since < Time::max() ? std::optional(since) : std::nullopt;
+}
+
+Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
+  Scenario happened = scenario;
+  happened.faults.clear();
+  for (const FaultRecord& each : outcome.faults) {
+    if (each.fired) happened.faults.push_back(each.fault);
+  }
+  for (const FaultRecord& each : outcome.faults) {
+    // Keep an unfired fault only if it affects the verdict. Any other might fire in the replay.
+    if (!each.fired && !each.fault.optional && each.why_suppressed.empty()) {
+      happened.faults.push_back(each.fault);
+    }
+  }
+  // A rolling restart is recorded as its stops, so a fault that still waited for it has no trigger.
+  const auto is_orphan = [&](const Fault& fault) {
+    return fault.after && std::ranges::count(happened.faults, fault.after->fault, &Fault::id) == 0;
+  };
+  for (auto each = happened.faults.begin(); each != happened.faults.end();) {
+    if (!is_orphan(*each++)) continue;
+    happened.faults.erase(each - 1);
+    each = happened.faults.begin();
+  }
+  return happened;
+}
+
+Scenario without_event_numbers(Scenario scenario, Duration delay) {
+  for (Fault& fault : scenario.faults) {
+    if (fault.after_event && fault.at < Time{} + scenario.duration) fault.at += delay;
+    fault.after_event.reset();
+  }
+  return scenario;
+}
+
+RunOutcome::RunOutcome() = default;
+RunOutcome::RunOutcome(const RunOutcome&) = default;
+RunOutcome::RunOutcome(RunOutcome&&) noexcept = default;
+RunOutcome& RunOutcome::operator=(const RunOutcome& other) { return *this = RunOutcome(other); }
+RunOutcome& RunOutcome::operator=(RunOutcome&&) noexcept = default;
+RunOutcome::~RunOutcome() = default;
+
+}  // namespace ballast
