@@ -26,7 +26,7 @@ namespace {
 
 // Notes a fault whose `until` event never came. Otherwise a misspelt message or timer would
 // silently turn a short fault into a permanent one.
-Report report_unmet_end_trigger(const MeasuredRun& run) {
+Report report_unmet_end_trigger(const RunView& run) {
   Report report;
   for (const FaultRecord& each : run.injector.history()) {
     if (!each.awaits_until || each.fault.optional || run.status.is_stopped) continue;
@@ -38,10 +38,6 @@ Report report_unmet_end_trigger(const MeasuredRun& run) {
   }
   return report;
 }
-
-// Each of these reads the run when all its events and checks are over.
-constexpr Report (*final_reporters[])(const MeasuredRun&) = {
-    &report_failing_clients, &report_tcp_backoff, &report_unmet_end_trigger};
 
 class Runner final : public RunExtension {
  public:
@@ -291,15 +287,18 @@ class Runner final : public RunExtension {
     return true;
   }
 
-  void log_waiting_threads() {
+  Report log_waiting_threads() {
+    Report report;
     bool has_logged = false;
-    const std::uint32_t servers = scenario_.server_count();
-    for (NodeId node{1}; node.value <= servers; ++node.value) {
-      has_logged |= world_.process(node).log_waits(node);
-    }
+    const std::uint32_t servers = report_.evidence.stall ? scenario_.server_count() : 0;
+    run_phase([&] {
+      for (NodeId node{1}; node.value <= servers; ++node.value)
+        has_logged |= world_.process(node).log_waits(node);
+    });
     if (has_logged)
-      report_.notes.push_back(
+      report.notes.push_back(
           {"thread_waits_logged", "program.log ends with the places where the threads wait"});
+    return report;
   }
 
   // Replaces a violation of liveness by one of linearizability, if the history has one. Nodes whose
@@ -342,8 +341,7 @@ class Runner final : public RunExtension {
     }
   }
 
-  // The meters and the history must be read before this, because the checks free both.
-  void finish_checks() {
+  Report finish_checks() {
     if (demands_.checks && observer_.violations().empty()) {
       observer_.finish(world_.now(), world_.last_event(), status_.is_cut_short);
       for (const auto& check : checks_) {
@@ -359,50 +357,73 @@ class Runner final : public RunExtension {
     SIM_ASSERT(observer_.metrics().is_consistent(world_.now()),
                "time in the system is the sum of all sojourns");
     injector_.finish();
-    report_.add(observer_.report());
+    return observer_.report();
   }
 
-  // The findings on outages come first, because they concern the clients.
-  void explain_outages() {
+  Report measure_later_phases() {
+    return measurement_.end_run(observer_.measure(world_.now(), world_.last_event()));
+  }
+
+  Report tell_of_leaders() { return report_leaders_and_meters(view()); }
+
+  Report remark_on_programs() {
+    const ProgramRemarks remarks = program_remarks(view());
+    Report report;
+    report.notes = program_notes(remarks.warnings, remarks.unused);
+    return report;
+  }
+
+  Report sum_up_checks() {
+    Report report;
+    for (const auto& check : checks_) {
+      check->sum_up();
+      report.add(check->take_report());
+    }
+    return report;
+  }
+
+  Report tell_of_clients() { return report_failing_clients(measurement_.measured_run()); }
+  Report tell_of_tcp() { return report_tcp_backoff(view()); }
+  Report tell_of_faults() { return report_unmet_end_trigger(view()); }
+  Report tell_of_restarts() { return planned_restarts_.report(); }
+
+  Report explain_outages() {
+    Report report;
     try {
       if (options_.finds_outage_causes) find_outage_causes(view(), outages_.reports);
     } catch (const Cancelled&) {
       if (!options_.keeps_partial_result) throw;
-      report_.notes.push_back(
+      report.notes.push_back(
           {"causes_untested", "the reruns that look for the causes of outages were interrupted"});
     }
-    Report told =
-        report_outages(measurement_.measured_run(), measurement_.service_report().measured_until,
-                       measurement_.values(), outages_);
-    std::swap(told.findings, report_.findings);
-    report_.add(std::move(told));
+    report.add(report_outages(measurement_.measured_run(),
+                              measurement_.service_report().measured_until, measurement_.values(),
+                              outages_));
+    return report;
   }
 
   RunOutcome finish() {
     sampler_.finish();
-    report_.add(measurement_.end_run(observer_.measure(world_.now(), world_.last_event())));
-    report_.add(report_leaders_and_meters(view()));
-    finish_checks();
+    // The meters and the history are read first, because finish_checks() frees them.
+    for (const auto part :
+         {&Runner::measure_later_phases, &Runner::tell_of_leaders, &Runner::finish_checks,
+          &Runner::remark_on_programs, &Runner::sum_up_checks, &Runner::tell_of_clients,
+          &Runner::tell_of_tcp, &Runner::tell_of_faults, &Runner::tell_of_restarts,
+          &Runner::log_waiting_threads})
+      report_.add((this->*part)());
+    // The findings on outages come first, because they concern the clients.
+    Report all = explain_outages();
+    all.evidence = std::move(report_.evidence);
+    all.add(std::move(report_));
     RunOutcome outcome = counts_of(view());
-    std::ranges::move(program_notes(outcome.programs.warnings, outcome.programs.unused),
-                      std::back_inserter(report_.notes));
-    for (const auto& check : checks_) {
-      check->sum_up();
-      take_report_of(*check);
-    }
-    for (const auto reporter : final_reporters) report_.add(reporter(measurement_.measured_run()));
-    report_.add(planned_restarts_.report());
-    if (report_.evidence.stall) run_phase([&] { log_waiting_threads(); });
-    explain_outages();
-    outcome.metrics = measurement_.run_metrics(std::move(report_.metrics));
+    outcome.metrics = measurement_.run_metrics(std::move(all.metrics));
     outcome.service = measurement_.service_report();
     outcome.outages = std::move(outages_);
     outcome.prefixes = prefix_hasher_.take();
     if (SteadyState* statistics = observer_.metrics().steady_state())
       outcome.statistics = statistics->report();
     std::vector<MetricValue> values_of_bounds = measurement_.values_of_bounds(outcome.metrics);
-    return with_verdict(view(), std::move(outcome), std::move(report_),
-                        std::move(values_of_bounds));
+    return with_verdict(view(), std::move(outcome), std::move(all), std::move(values_of_bounds));
   }
 
   const Scenario& scenario_;

@@ -6,7 +6,7 @@ namespace ballast {
 
 struct Scenario;
 
-// By default, a run is a test of its own, and everything is demanded of it.
+// By default, a run is a test of its own, in which everything is judged.
 struct RunDemands {
   explicit RunDemands() = default;
 
@@ -18,8 +18,9 @@ struct RunDemands {
   // Whether a copy of the run goes on, to see how its open requests end. Judging a bound makes such
   // a copy in any case.
   bool follows_open_requests = true;
-  // Whether this one run must show all the work: each fault fires and meets requests, and each
-  // named check decides something. Otherwise the run is one of many that can make up for it.
+  // Whether this one run must show all the work: each fault fires and meets requests, each named
+  // check decides something, and `liveness` waits even for rare kinds of requests. Otherwise the
+  // run is one of many that can make up for it.
   bool stands_alone = true;
   // Whether the run must have some violation, whatever `expect` says.
   bool expects_violation = false;

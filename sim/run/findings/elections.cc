@@ -178,8 +178,7 @@ std::string votes_will_split(const Scenario& scenario) {
   Scenario trial = scenario;
   trial.end_at(timeouts->longest() * trial_election_timeouts);
   trial.statistics.reset();
-  return run(trial, demands_of(trial).for_measuring()).activity.elections() > 0 ? ""
-                                                                                : reason->message;
+  return run(trial, RunDemands().for_measuring()).activity.elections() > 0 ? "" : reason->message;
 }
 
 std::optional<Note> why_no_leader(const RunView& run) {

@@ -390,7 +390,7 @@ Report report_outages(const MeasuredRun& run, Time measured_until, const MetricV
   return report;
 }
 
-Report report_tcp_backoff(const MeasuredRun& run) {
+Report report_tcp_backoff(const RunView& run) {
   const auto& [path, length, until] = run.world.counters().longest_hold;
   // One or two losses in a row are normal. Three retransmissions take about 200 + 400 + 800 ms.
   constexpr Duration notable_backoff = 1400_ms;

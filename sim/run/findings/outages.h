@@ -19,6 +19,6 @@ Report report_idle_faults(const RunView& run);
 // a few clients.
 Report report_failing_clients(const MeasuredRun& run);
 // Returns a finding if TCP has held up a message for long, which can outlast the fault.
-Report report_tcp_backoff(const MeasuredRun& run);
+Report report_tcp_backoff(const RunView& run);
 
 }  // namespace ballast
