@@ -455,6 +455,17 @@ TEST_CASE("the recorded schedule reproduces the fingerprint") {
   CHECK(run({schedule.begin() + 1, schedule.end()}).first != first.first);
 }
 
+TEST_CASE("a cancelled fault never fires, and the others do") {
+  FaultFixture fixture({fault(1_s, Crash{only({n1})}), fault(2_s, Crash{only({n2})}),
+                        fault(3_s, Crash{only({n3})})});
+  fixture.run_until(1500_ms);
+  fixture.injector.cancel(1);
+  fixture.run_until(4_s);
+  CHECK(!fixture.world().is_up(n1));
+  CHECK(fixture.world().is_up(n2));
+  CHECK(!fixture.world().is_up(n3));
+}
+
 TEST_CASE("a copy of the injector is independent of the original") {
   FaultFixture fixture({fault(1_s, Crash{only({n1})}, 1_s), fault(3_s, Crash{only({n2})})});
   fixture.run_until(1500_ms);

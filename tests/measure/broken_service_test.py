@@ -88,7 +88,8 @@ def draw_workload(chance, service):
 
 
 def draw_harmless_incident(chance, service):
-    incidents = [None, {"pause": 1, "for": "30ms"}, {"latency": {"add": "1ms"}, "for": "500ms"}]
+    incidents = [None, {"pause": 1, "for": "30ms"}, {"latency": {"add": "1ms"}, "for": "500ms"},
+                 {"at": chance.choice(["1s", "3s"]), "crash": "c1", "for": "100ms"}]
     if service.elects and "algorithm" in service.group:
         incidents += [{"crash": "leader", "for": "500ms"}] * 3
     incident = chance.choice(incidents)

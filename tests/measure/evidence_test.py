@@ -1,5 +1,6 @@
 """A bound passes only on evidence, and a comparison hides no harm."""
 import json
+import pathlib
 
 import pytest
 
@@ -46,6 +47,26 @@ class Availability(Case):
         self.play(WEB, 0, faults=[*self.KILL, {"at": "10s", "crash": "c1", "for": "5s"}])
         self.assertAlmostEqual(self.metric("availability"), 10 / 15, delta=0.01)
 
+    def test_a_client_that_crashed_before_its_first_request_keeps_its_timeline(self):
+        late = with_workload(WEB, start="1s")
+        for count in 1, 2:
+            early = [{"at": f"{300 * i + 100}ms", "crash": "c1", "for": "100ms"}
+                     for i in range(count)]
+            self.play(late, 0, faults=early + self.KILL)
+            self.assertAlmostEqual(self.metric("availability"), 9 / 19, delta=0.01)
+
+    def test_a_frozen_client_observes_nothing(self):
+        self.play(WEB, 0, faults=[*self.KILL, {"at": "10s", "pause": "c1"}])
+        self.assertAlmostEqual(self.metric("availability"), 5 / 10, delta=0.01)
+
+    @pytest.mark.needs("raft")
+    def test_the_final_reads_are_no_part_of_a_timeline(self):
+        loop = with_workload(RAFT, timeout="200ms", arrivals={"closed": {"think": "10ms"}},
+                             final_reads={"at": "5s", "interval": "1s"})
+        self.play(loop, 0, faults=[{"at": "2s", "crash": "db", "for": "1s"}])
+        down = self.metric("longest_outage_ns") / 1e9
+        self.assertAlmostEqual(self.metric("availability"), 1 - down / 6, delta=0.04)
+
     def test_waiting_through_a_freeze_decides_no_bound(self):
         frozen = WEB | {"faults": [{"at": "5s", "pause": 1, "for": "10s"}]}
         self.play(frozen, 2, expect={"availability": ">=90%"})
@@ -55,8 +76,16 @@ class Availability(Case):
         self.play(with_workload(frozen, latency_limit="20s"), 0, expect={"availability": ">=90%"})
 
     def test_the_usual_wait_for_an_answer_is_no_stall(self):
-        self.play(WEB, 0, faults=[{"at": "5s", "latency": {"add": "1ms"}}],
-                  expect={"availability": "100%"})
+        for service, added in ("10ms", "100ms"), ("2s", "1ms"):
+            self.play(WEB, 0, faults=[{"at": "5s", "latency": {"add": added}}],
+                      nodes={"web": {"algorithm": "endpoint", "config": {"service": service}}},
+                      expect={"availability": "100%"})
+
+    def test_a_workload_that_stops_in_an_outage_shows_no_last_failure(self):
+        dead = with_workload(WEB, stop="9s", timeout="500ms") | {
+            "faults": [{"at": "5s", "crash": 1}], "expect": {"last_failure": "<10s"}}
+        self.play(dead, 2)
+        require_reason(self.summary(), "failures_outlast_run")
 
     def test_a_percentile_of_a_closed_loop_does_not_hide_an_outage_in_silence(self):
         self.play(WEB, 0, faults=[{"at": "5s", "pause": 1, "for": "10s"}], expect={"p99": "<50ms"})
@@ -91,6 +120,17 @@ class Leaders(Case):
         require_reason(self.summary(), "outage_under_leader")
         self.play(cut, 0, expect={"failover_time": "<5s"})
 
+    def test_a_leader_with_a_very_slow_disk_passes_no_bound(self):
+        self.play(with_workload(RAFT, timeout="60s", operations={"write": 1}), 2, expect=self.LIMIT,
+                  faults=[{"at": "3s", "slow_disk": {"nodes": "leader", "flush": "4s"},
+                           "for": "4s"}])
+        require_reason(self.summary(), "outage_under_leader")
+
+    def test_a_disk_that_hangs_after_the_workload_leaves_its_leader_untested(self):
+        self.play(with_workload(RAFT, stop="4s"), 2, expect=self.LIMIT,
+                  faults=[{"at": "5s", "disk_stall": "leader"}])
+        require_reason(self.summary(), "leader_untested")
+
     def test_a_client_that_is_slow_to_find_the_new_leader_lengthens_no_failover(self):
         slow = with_workload(RAFT, arrivals={"closed": {}}, retry_after=None, timeout="3s",
                              stop=None)
@@ -113,6 +153,11 @@ class Leaders(Case):
         answer = self.compare(scenario, "--vary pre_vote=false,true --metrics failover_time")
         self.assertEqual(answer["winner"], "true")
 
+    def test_a_failover_that_has_only_begun_beats_none_that_has_ended(self):
+        scenario = RAFT | {"faults": [{"at": "5s", "crash": "leader", "for": "1s"}]}
+        answer = self.compare(scenario, "--vary faults.0.at=5s,9950ms --metrics failover_time")
+        self.assertIsNone(answer.get("winner"))
+
 
 @pytest.mark.needs("raft")
 class LostWrites(Case):
@@ -128,9 +173,35 @@ class LostWrites(Case):
         self.play(with_workload(crashed, final_reads={"at": "6s"}), 0)
         self.assertNotIn("lower_limits", self.summary())
 
+    @pytest.mark.needs("replication")
+    def test_a_write_that_may_have_been_overwritten_proves_nothing(self):
+        store = with_workload(RAFT, final_reads={"at": "6s"}, operations={"write": 1}) | {
+            "nodes": {"db": {"count": 3, "algorithm": "quorum_store"}},
+            "expect": {"lost_writes": 0}}
+        self.play(store, 2)
+        require_reason(self.summary(), "writes_overwritten")
+        self.play(with_workload(store, write_once=True, keys=1000), 0)
+
     def test_a_sweep_is_inconclusive_and_marks_the_limit(self):
         self.sweep(RAFT, 3, 2, options="--profile none", expect={"lost_writes": 0})
         self.assertEqual(self.summary()["cells"][0]["metrics"]["lost_writes"]["limited_runs"], 3)
+
+
+@pytest.mark.needs("detection", "locks", "observability")
+@pytest.mark.parametrize("scenario, metric, end", [
+    ("detection/heartbeat", "first_suspicion", 40.5),
+    ("detection/heartbeat", "detection_time", 40.5),
+    ("recovery/node_crash", "time_to_unknown", 70),
+    ("recovery/node_crash", "task_outage", 200),
+    ("monitoring/crash", "time_to_alert", 60),
+    ("locks/holder_crash", "lock_recovery", 22)])
+def test_a_period_that_the_end_of_the_run_cuts_off_meets_no_limit(scenario, metric, end):
+    whole = simulator.shipped(scenario) | {"expect": {metric: "<1h"}}
+    cut = whole | {"duration": f"{end}s", "faults": [whole["faults"][0] | {"for": None}]}
+    for each, code in (whole, 0), (cut, 2):
+        pathlib.Path("s.json").write_text(json.dumps(each))
+        summary = json.loads(simulator.ballast("run", "s.json", "--json", code=code).stdout)
+    require_reason(summary, "period_unfinished", metric=metric)
 
 
 @pytest.mark.needs("balancing")
@@ -190,8 +261,26 @@ class FiguresOfTables(Case):
         self.play(TIERS, 3, expect={"db.p99": "<1s"},
                   faults=[{"at": "2s", "slow_node": {"nodes": "db", "factor": 1000}}])
 
+    def test_a_tier_that_no_attempt_reaches_meets_no_limit_on_its_latency(self):
+        for way, code in ("pause", 3), ("crash", 2), ("isolate", 2):
+            self.play(TIERS, code, expect={"db.p99": "<1s"}, faults=[{"at": "2s", way: "db"}])
+
+    def test_the_share_of_open_requests_shows_a_backlog(self):
+        self.play(with_workload(WEB, arrivals={"periodic": "200/s"}), 0,
+                  options="--metrics open_requests")
+        self.assertAlmostEqual(self.metric("open_requests"), 0.5, delta=0.01)
+
+    @pytest.mark.needs("raft")
+    def test_the_time_to_recover_is_known_only_after_healing(self):
+        dead = RAFT | {"faults": [{"at": "8s", "crash": "all"}], "expect": {"recovery_time": "<5s"}}
+        self.play(dead, 0, check=["liveness"])
+        self.assertGreater(self.metric("recovery_time_ns"), 0.1e9)
+        self.play(dead, 2, check=["agreement"])
+        require_reason(self.summary(), "nothing_healed")
+
     def test_the_utilisation_is_the_offered_work(self):
         steady = with_workload(WEB, start="5s", arrivals={"periodic": "30/s"})
-        self.play(steady, 0, options="--metrics workers_utilisation")
-        self.assertAlmostEqual(self.metric("workers_utilisation"), 0.3, delta=0.005)
+        for each in steady, with_workload(steady, stop="10s"):
+            self.play(each, 0, options="--metrics workers_utilisation")
+            self.assertAlmostEqual(self.metric("workers_utilisation"), 0.3, delta=0.005)
         self.play(steady, 2, expect={"disk_utilisation": "<50%"})

@@ -48,3 +48,7 @@ def test_a_sweep_has_one_verdict(scenario, expect, options):
     suites = xml.etree.ElementTree.parse("out/junit.xml").getroot()
     assert (suites.get("failures") != "0") == (code in (1, 3))
     assert (suites.get("failures") == suites.get("errors") == "0") == (code == 0)
+
+
+def test_a_sweep_that_holds_does_not_pass_for_an_inconclusive_one():
+    assert play("sweep", "holds", {"verdict": "inconclusive"}, "--seeds 1..2 --profile none") == 2
