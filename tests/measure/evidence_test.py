@@ -10,7 +10,8 @@ from notes import require_note, require_reason
 RAFT = {"duration": "10s", "disk": {"flush": "1ms"},
         "nodes": {"db": {"count": 3, "algorithm": "raft", "config": {"heartbeats": "independent"}}},
         "workload": {"start": "1s", "keys": 3, "arrivals": {"poisson": "20/s"}}}
-WEB = {"duration": "20s", "nodes": {"web": {"algorithm": "endpoint", "config": {"service": "10ms"}}},
+WEB = {"duration": "20s",
+       "nodes": {"web": {"algorithm": "endpoint", "config": {"service": "10ms"}}},
        "workload": {"arrivals": {"closed": {"sessions": 1}}, "timeout": "60s"}}
 TIERS = {"duration": "5s", "workload": {"arrivals": {"poisson": "50/s"}}, "nodes": {
     "api": {"algorithm": "endpoint", "config": {
@@ -272,9 +273,10 @@ class FiguresOfTables(Case):
 
     @pytest.mark.needs("raft")
     def test_the_time_to_recover_is_known_only_after_healing(self):
-        dead = RAFT | {"faults": [{"at": "8s", "crash": "all"}], "expect": {"recovery_time": "<5s"}}
+        dead = RAFT | {"faults": [{"at": "8s", "crash": "all"}],
+                       "expect": {"recovery_after_healing": "<5s"}}
         self.play(dead, 0, check=["liveness"])
-        self.assertGreater(self.metric("recovery_time_ns"), 0.1e9)
+        self.assertGreater(self.metric("recovery_after_healing_ns"), 0.1e9)
         self.play(dead, 2, check=["agreement"])
         require_reason(self.summary(), "nothing_healed")
 

@@ -1,10 +1,11 @@
-// The metric recovery_time, which the check `liveness` makes possible.
+// The metric recovery_after_healing, which the check `liveness` makes possible. It says nothing
+// about an outage within the duration; longest_outage and last_failure do.
 #include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
 namespace {
 
-class RecoveryTime final : public RunMetric {
+class RecoveryAfterHealing final : public RunMetric {
  public:
   MetricValue value(const MeasuredRun& run) const override {
     const HealingReport& healing = run.healing;
@@ -16,9 +17,9 @@ class RecoveryTime final : public RunMetric {
   }
 };
 
-const RegisterMetric<RecoveryTime> recovery_time_metric(
+const RegisterMetric<RecoveryAfterHealing> recovery_metric(
     {.info =
-         {"recovery_time", MetricUnit::duration,
+         {"recovery_after_healing", MetricUnit::duration,
           "The time from when the check liveness healed a quorum until a new request succeeded."},
      .rank = 120,
      .is_on_demand = true,
