@@ -28,7 +28,8 @@ while True:
             client.settimeout(0.1)
             os.write(file, client.recv(999)[:1])
             os.fsync(file)
-            client.sendall(b"HTTP/1.1 200 OK\\r\\nConnection: close\\r\\nContent-Length: 0\\r\\n\\r\\n")
+            client.sendall(b"HTTP/1.1 200 OK\\r\\nConnection: close\\r\\n"
+                           b"Content-Length: 0\\r\\n\\r\\n")
     except OSError:
         pass
 """

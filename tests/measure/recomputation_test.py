@@ -282,7 +282,8 @@ def times_with_hanging_disks(requests, trace, end, failovers, members):
 
 def failover_time(summary, failovers, outages, final_downtime, algorithm):
     """`outages` are those of times_with_hanging_disks()."""
-    config = json.loads(pathlib.Path("out/scenario.resolved.json").read_text())["nodes"]["db"]["config"]
+    resolved = json.loads(pathlib.Path("out/scenario.resolved.json").read_text())
+    config = resolved["nodes"]["db"]["config"]
     if algorithm == "replica":
         timeout = max(nanoseconds(config[key]) for key in ("max_lag", "lock_hold_limit"))
     else:

@@ -459,6 +459,20 @@ void write_violation(const Scenario& scenario, const RecordedRun& recorded,
   directory.write(prefix + "repro.json", repro_json(scenario, recorded.outcome));
 }
 
+RunDemands demands_for(const Scenario& scenario, const RecordOptions& options) {
+  RunDemands demands = demands_of(scenario);
+  demands.checks = options.check;
+  demands.expects_violation = options.expects_violation;
+  return demands;
+}
+
+void write_trace(const TraceSink& trace, const ResultDirectory& directory,
+                 const std::string& name) {
+  std::ofstream file = directory.open(name);
+  trace.write(file);
+  close_or_throw(file, directory.shown(name));
+}
+
 }  // namespace
 
 std::string program_log_in(const std::string& folder) {
@@ -478,9 +492,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   Scenario heard = scenario;
   const std::unique_ptr<ProgramLog> exchanges = programs().listen(heard);
   std::optional<StoryBuilder> teller;
-  RunDemands demands = demands_of(scenario);
-  demands.checks = options.check;
-  demands.expects_violation = options.expects_violation;
+  const RunDemands demands = demands_for(scenario, options);
   const auto record = [&](const Scenario& which, Recording& into, bool tells) {
     const bool is_first_run = &into == &recording;
     std::optional<RecorderPair> both;
@@ -508,9 +520,7 @@ RecordedRun record_run(const Scenario& scenario, const RecordOptions& options,
   const TraceSink& kept = last.trace();
   if (with_history) {
     close_or_throw(history, directory.shown(prefix + "history.jsonl"));
-    std::ofstream trace = directory.open(prefix + "trace.jsonl");
-    kept.write(trace);
-    close_or_throw(trace, directory.shown(prefix + "trace.jsonl"));
+    write_trace(kept, directory, prefix + "trace.jsonl");
   }
   if (const std::string log = exchanges->text(); !log.empty())
     directory.write(prefix + "program.log", log);

@@ -158,6 +158,22 @@ void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
   w.end_array();
 }
 
+void write_goals_and_checks(JsonWriter& w, const RunOutcome& outcome) {
+  w.key("coverage").begin_object();
+  for (const GoalTally& goal : outcome.goals) {
+    w.member(std::string(goal.algorithm) + "." + std::string(goal.goal), goal.count);
+  }
+  w.end_object();
+  w.key("checks").begin_object();
+  for (const CheckTally& tally : outcome.checks) w.member(tally.property, tally.decided);
+  w.end_object();
+  w.key("undecided").begin_object();
+  for (const CheckTally& tally : outcome.checks) {
+    if (tally.why_undecided) write_json(w.key(tally.property), *tally.why_undecided);
+  }
+  w.end_object();
+}
+
 }  // namespace
 
 bool leads_with_missed_bound(const RunOutcome& outcome) {
@@ -270,19 +286,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
       .end_object();
   write_outages(w, scenario, outcome);
   write_faults(w, outcome);
-  w.key("coverage").begin_object();
-  for (const GoalTally& goal : outcome.goals) {
-    w.member(std::string(goal.algorithm) + "." + std::string(goal.goal), goal.count);
-  }
-  w.end_object();
-  w.key("checks").begin_object();
-  for (const CheckTally& tally : outcome.checks) w.member(tally.property, tally.decided);
-  w.end_object();
-  w.key("undecided").begin_object();
-  for (const CheckTally& tally : outcome.checks) {
-    if (tally.why_undecided) write_json(w.key(tally.property), *tally.why_undecided);
-  }
-  w.end_object();
+  write_goals_and_checks(w, outcome);
   if (trace != nullptr) {
     w.key("trace").begin_object().member("level", name_of(trace->level()));
     w.member("records", trace->records() - trace->left_out());

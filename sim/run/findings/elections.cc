@@ -161,8 +161,8 @@ Report report_leaders_and_meters(const RunView& run) {
   std::ranges::move(run.observer.checks().findings(run.world.now(), names),
                     std::back_inserter(report.findings));
   // A split vote is told before the election that settles it.
-  std::ranges::stable_partition(report.findings,
-                                [](const Note& each) { return each.code == "split_vote"; });
+  std::stable_partition(report.findings.begin(), report.findings.end(),
+                        [](const Note& each) { return each.code == "split_vote"; });
   return report;
 }
 
