@@ -18,9 +18,10 @@ class Remarks(Case):
         require_finding(self.summary(), "requests_abandoned", count=2)
         shown = self.ballast("compare", "s.json", "--vary", "faults.0.crash=n1,c1,leader",
                              "--out", "out").stdout
-        rare, _, certain = self.summary()["values"]
-        self.assertIn(rare["failover_time_ns"]["runs"], range(1, 10))
-        self.assertEqual(certain["failover_time_ns"]["runs"], 10)
+        rare, never, certain = (each["failover_time_ns"] for each in self.summary()["values"])
+        self.assertEqual([each["runs"] for each in (rare, never, certain)], [10] * 3)
+        self.assertEqual(never["value"], 0)
+        self.assertTrue(0 < rare["value"] < certain["value"])
         # The rows of the table have columns, and the notes have codes. Figures depend on the seeds.
         lines = shown.partition("  note: ")[0].splitlines()
         remarks = " ".join(line.strip() for line in lines if "  " not in line.strip())

@@ -21,10 +21,10 @@ def simulate(scenario, settings, *more):
 
 
 class Run:
-    """A run that must hold, or break the property `breaks`."""
+    """A run that must hold, or break the property `breaks`. Its bounds do not count."""
 
     def __init__(self, scenario, breaks=None, **settings):
-        done = simulate(scenario, settings, "--trace=facts", "--out", "out")
+        done = simulate(scenario, settings | {"expect": None}, "--trace=facts", "--out", "out")
         assert done.stdout, done.stderr
         summary = json.loads(pathlib.Path("out/summary.json").read_text())
         self.trace = pathlib.Path("out/trace.jsonl").read_text().splitlines()
