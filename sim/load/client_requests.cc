@@ -123,6 +123,14 @@ bool Client::awaits_answer(const RequestId& request) const {
                                         request.sequence - session.sequence));
 }
 
+NodeId Client::only_server_of(const RequestId& request) const {
+  const std::uint32_t session_index = sessions_.index_of(request);
+  if (session_index >= sessions_.size()) return {};
+  const ClientSession& session = sessions_[session_index];
+  const bool will_retry = session.is_retriable && workload_.retry_after < workload_.timeout;
+  return will_retry ? NodeId{} : server_chooser_.destination(session.route);
+}
+
 bool Client::awaits_value(const RequestId& request) const {
   const std::uint32_t session_index = sessions_.index_of(request);
   if (session_index >= sessions_.size()) return false;

@@ -138,6 +138,16 @@ class Leaders(Case):
         self.play(slow, 0, expect=self.LIMIT, faults=[{"at": "2s", "crash": "leader", "for": "1s"}])
         self.assertGreater(self.metric("longest_outage_ns"), 2e9)
 
+    def test_a_client_that_waits_at_a_dead_follower_accuses_no_leader(self):
+        script = [{"at": f"{at}s", "write": at, "server": 1 if at in (3, 9) else 3}
+                  for at in range(3, 10)]
+        stuck = RAFT | {"nodes": {"db": {"count": 3, "algorithm": "raft"}}, "expect": self.LIMIT,
+                        "workload": {"script": script, "timeout": "2s", "retry_after": None},
+                        "faults": [{"at": "0s", "crash": "n3"}]}
+        self.play(stuck, 0)
+        self.assertGreaterEqual(self.metric("longest_outage_ns"), 5e9)
+        self.assertEqual(self.metric("failover_time_ns"), 0)
+
     def test_a_world_in_which_nothing_happens_any_more_misses_any_limit(self):
         self.play({"duration": "2s", "nodes": RAFT["nodes"], "expect": {"failover_time": "<1h"},
                    "faults": [{"at": "1s", "crash": "all"}]}, 3)

@@ -7,16 +7,20 @@
 //   - is a failover that has not ended, if the service is still down at the end of the run;
 //   - is a failover for as long as the disk of the leader hangs, or the disks of half of its group;
 //   - makes the value a lower limit otherwise, if requests failed in it or the leader's node had
-//     some other fault. The leader may be to blame, or a client that kept asking a dead follower.
+//     some other fault. The leader may be to blame, or a client that asks an isolated follower.
 //
 // The last two need an outage that is longer than the group takes to notice a silent leader. Disks
 // that hang for so long make the value a lower limit too if no outage could have shown their
 // effect: no request was under way, or the service has other leaders that go on serving.
+//
+// A client that does not retry may keep asking a dead follower for its whole timeout. The time in
+// which all new requests go there is a detour. It says nothing about the leader, and is left out.
 #include <algorithm>
 #include <vector>
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
+#include "sim/load/client.h"
 #include "sim/run/metrics/run_metric.h"
 
 namespace ballast {
@@ -32,11 +36,39 @@ constexpr MetricInfo failover_time_metric{
         "replaced or serves nobody until the end was lost when the clients' outage began, or "
         "at the latest when its successor stood."};
 
+// Finds the periods from a request that waits at a dead or frozen server to the next that does not.
+class Detours {
+ public:
+  // Periods up to `min_length` are forgotten.
+  void add_request(const ClientOperation& op, const World& world, Duration min_length) {
+    const auto* client = dynamic_cast<const Client*>(&world.process(op.client));
+    const NodeId server = client != nullptr ? client->only_server_of(op.request) : NodeId{};
+    if ((server && (!world.is_up(server) || world.is_paused(server))) == is_under_way()) return;
+    if (!is_under_way()) return periods_.push_back({op.invoked, Time::max()});
+    periods_.back().to = op.invoked;
+    if (periods_.back().length() <= min_length) periods_.pop_back();
+  }
+
+  bool is_under_way() const { return !periods_.empty() && periods_.back().to == Time::max(); }
+  Duration within(const Period& period) const {
+    Duration sum;
+    for (const Period& each : periods_) sum += std::max(each.overlap(period), Duration{});
+    return sum;
+  }
+
+ private:
+  std::vector<Period> periods_;
+};
+
 // Collects what a run, or its copy, shows of the times without a working leader.
 class FailoverEvidence {
  public:
-  FailoverEvidence(const MeasuredRun& run, const RunObserver& observer, Time now)
-      : run_(run), observer_(observer), failovers_(observer.leaders().failovers(now)) {
+  FailoverEvidence(const MeasuredRun& run, const RunObserver& observer, Time now,
+                   const Detours& detours)
+      : run_(run),
+        observer_(observer),
+        detours_(detours),
+        failovers_(observer.leaders().failovers(now)) {
     std::erase_if(failovers_,
                   [&](const Failover& each) { return !run.service.has_node(each.old_leader); });
     for (const Failover& each : failovers_) {
@@ -52,8 +84,10 @@ class FailoverEvidence {
     const Duration hung = time_with_hanging_disks(*part);
     longest_ = std::max(longest_, hung);
     const bool is_suspicious = outage.failures > 0 || has_fault_at_leader(*part);
-    if (is_suspicious && !part->follows_failover && !outage.is_first)
-      unexplained_ = std::max(unexplained_, outage.downtime() - hung);
+    const Duration asked = outage.downtime() - detours_.within(outage);
+    if (is_suspicious && !part->follows_failover && !outage.is_first &&
+        asked > inactivity_timeout(*part->leader))
+      unexplained_ = std::max(unexplained_, asked - hung);
   }
 
   void add_untested_stalls() {
@@ -82,10 +116,11 @@ class FailoverEvidence {
   void add_unfinished(const Outage& outage, bool is_down, const LatestRequest& latest) {
     const std::optional<UnderLeader> part = part_under_leader(outage);
     if (!part) return;
+    if (detours_.is_under_way() && !has_fault_at_leader(*part)) return add_ended(outage);
     is_service_down_ = true;
     const bool has_failed_under_leader = latest.has_failed() && latest.began() >= part->from;
     if (is_down && (!part->follows_failover || has_failed_under_leader))
-      longest_ = std::max(longest_, part->length());
+      longest_ = std::max(longest_, part->length() - detours_.within(*part));
     else
       add_ended(outage);
   }
@@ -178,6 +213,7 @@ class FailoverEvidence {
 
   const MeasuredRun& run_;
   const RunObserver& observer_;
+  const Detours& detours_;
   std::vector<Failover> failovers_;
   Duration longest_;
   Duration unexplained_;
@@ -189,15 +225,17 @@ class FailoverEvidence {
 
 class FailoverTime final : public RunMetric, public OperationListener {
  public:
-  FailoverTime(const RunView& run, const Metric&) : observer_(run.observer) {
+  FailoverTime(const RunView& run, const Metric&) : world_(run.world), observer_(run.observer) {
     for (const NodeGroup& group : run.scenario.groups)
       shortest_timeout_ = std::min(shortest_timeout_, group.traits().inactivity_timeout);
   }
 
-  void on_operation(const HistoryLine&) override {
+  void on_operation(const HistoryLine& line) override {
+    if (observer_.elections() == 0) return;
+    if (line.invocation) return detours_.add_request(*line.operation, world_, shortest_timeout_);
     for (const OutageOf which : outage_kinds) {
       const Outage* ended = observer_.metrics().just_ended(which);
-      if (ended != nullptr && ended->downtime() > shortest_timeout_ && observer_.elections() > 0)
+      if (ended != nullptr && ended->downtime() > shortest_timeout_)
         long_outages_.push_back(*ended);
     }
   }
@@ -220,7 +258,7 @@ class FailoverTime final : public RunMetric, public OperationListener {
                      const Requirement& bound) const override {
     if (!run.service.has_had_leader()) return no_leader_observed();
     const auto is_decided = [&] {
-      FailoverEvidence evidence(run, copy.observer(), copy.now());
+      FailoverEvidence evidence(run, copy.observer(), copy.now(), detours_);
       add_final_outages(run, copy, evidence);
       return !evidence.is_under_way() || evidence.longest() > bound.as_duration();
     };
@@ -239,7 +277,7 @@ class FailoverTime final : public RunMetric, public OperationListener {
 
   FailoverEvidence with_ended_outages(const MeasuredRun& run, const RunObserver& observer,
                                       Time now) const {
-    FailoverEvidence evidence(run, observer, now);
+    FailoverEvidence evidence(run, observer, now, detours_);
     for (const Outage& each : long_outages_) evidence.add_ended(each);
     evidence.add_untested_stalls();
     return evidence;
@@ -259,7 +297,9 @@ class FailoverTime final : public RunMetric, public OperationListener {
     }
   }
 
+  const World& world_;
   const RunObserver& observer_;
+  Detours detours_;
   Duration shortest_timeout_ = Duration::max();
   std::vector<Outage> long_outages_;
 };
