@@ -76,9 +76,13 @@ class FailoverEvidence {
       longest_ = std::max(longest_, each.length());
       is_leaderless_ |= !each.is_complete;
     }
+    leads_requests_ = std::ranges::any_of(observer.leaders().tenures(), [&](const Tenure& each) {
+      return run.service.gets_requests(each.node);
+    });
   }
 
   void add_ended(const Outage& outage) {
+    if (!leads_requests_) return add_outage_before_leaders(outage);
     const std::optional<UnderLeader> part = part_under_leader(outage);
     if (!part || outage.downtime() <= inactivity_timeout(*part->leader)) return;
     const Duration hung = time_with_hanging_disks(*part);
@@ -114,6 +118,7 @@ class FailoverEvidence {
   // After a failover, clients may need their whole timeout to find the new leader. So that leader
   // is to blame only once a request has failed that began in its time.
   void add_unfinished(const Outage& outage, bool is_down, const LatestRequest& latest) {
+    if (!leads_requests_) return add_outage_before_leaders(outage);
     const std::optional<UnderLeader> part = part_under_leader(outage);
     if (!part) return;
     if (detours_.is_under_way() && !has_fault_at_leader(*part)) return add_ended(outage);
@@ -168,6 +173,19 @@ class FailoverEvidence {
     bool follows_failover = false;
   };
 
+  // The only leaders that show are those of a back end, such as the store of a lock service. The
+  // nodes in front of it may have had a failover of their own.
+  void add_outage_before_leaders(const Outage& outage) {
+    if (outage.downtime() <= inactivity_timeout(observer_.leaders().tenures().front())) return;
+    const auto overlaps = [&](const Period& each) { return each.overlap(outage) > Duration{}; };
+    const auto hits_service = [&](const FaultPeriod& each) {
+      return each.node && run_.service.has_node(each.node) && overlaps({each.from, each.until});
+    };
+    if (!outage.is_first && std::ranges::none_of(failovers_, overlaps) &&
+        std::ranges::any_of(observer_.checks().faults().periods(), hits_service))
+      unexplained_ = std::max(unexplained_, outage.downtime());
+  }
+
   std::optional<UnderLeader> part_under_leader(const Outage& outage) const {
     UnderLeader part{outage};
     for (const Tenure& each : observer_.leaders().tenures()) {
@@ -218,6 +236,7 @@ class FailoverEvidence {
   Duration longest_;
   Duration unexplained_;
   Duration untested_;
+  bool leads_requests_ = false;  // Some leader is in a group that gets the clients' requests.
   bool is_leaderless_ = false;
   bool is_service_down_ = false;
   bool outlasts_workload_ = false;
