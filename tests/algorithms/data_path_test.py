@@ -247,9 +247,9 @@ class Controller(Case):
         self.assertEqual(self.records("cluster_changed", action="drain"), [])
 
     def test_a_group_without_a_quorum_is_not_said_to_be_repaired(self):
-        said = self.shipped("recovery/replace_replica", 0, faults=[{"at": "3s", "crash": [1, 2]}])
+        self.shipped("recovery/replace_replica", 0, faults=[{"at": "3s", "crash": [1, 2]}])
         require_finding(self.summary(), "spare_unconfirmed", spare="n4")
-        self.assertNotIn("replacement_time", said)
+        self.assertIn("replacement_time_ns", self.summary()["lower_limits"])
 
     def test_an_operator_drains_an_endpoint(self):
         self.shipped("recovery/replace_endpoint",

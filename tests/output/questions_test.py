@@ -8,7 +8,7 @@ import math
 import pytest
 
 import simulator
-from notes import codes_of, notes_in, observed_in, require_note, require_values
+from notes import codes_of, notes_in, observed_in, require_note, require_reason, require_values
 
 pytestmark = pytest.mark.area
 
@@ -87,7 +87,7 @@ class Outages(Case):
 
     def test_the_election_at_boot_is_neither_a_failover_nor_a_finding(self):
         told = self.ask(STORE, "--set workload.start=0s")
-        self.assertNotIn("failover_time_ns", told["metrics"])
+        self.assertEqual(told["metrics"]["failover_time_ns"], 0)
         self.assertEqual((told["outages"], told["metrics"]["availability"]), ([], 1))
 
     def test_a_slow_service_is_not_down(self):
@@ -118,7 +118,7 @@ class Outages(Case):
         expect = {"verdict": "held", "failover_time": "<1s"}
         self.ask(STORE, expect=expect)
         self.ask(STORE, expect=expect, faults=[{"at": "7950ms", "crash": "db"}], code=3)
-        self.ask(simulator.shipped("locks/master_failover"), expect=expect, code=3)
+        self.ask(simulator.shipped("locks/master_failover"), expect=expect, code=2)
         told = self.ask(STORE, "--seeds 11..13", "sweep",
                         faults=[{"at": "7950ms", "crash": "leader"}])
         self.assertRegex(told["outage"], r" 3 \D*failover_time")
@@ -204,7 +204,7 @@ class Outages(Case):
     def test_what_is_under_way_at_the_end_is_followed_until_it_ends(self):
         for metric in "failover_time", "longest_outage", "write_outage":
             for fault, bound, code in [("leader", "<2s", 0), ("leader", "<100ms", 3),
-                                       ("db", "<2s", 3), ("db", "<9h", 3)]:
+                                       ("db", "<2s", 3), ("db", "<9h", 2)]:
                 self.ask(STORE, code=code, faults=[{"at": "7950ms", "crash": fault}],
                          expect={metric: bound})
 
@@ -220,8 +220,8 @@ class Outages(Case):
             self.assertGreaterEqual(told["metrics"]["failover_time_ns"], 2000 * MS)
 
     def test_deletes_that_find_nothing_lose_no_writes(self):
-        self.ask(store("quorum_store", 3), "--seeds 1..10 --profile none", "sweep",
-                 expect={"lost_writes": 0})
+        told = self.ask(store("quorum_store", 3), "--seeds 1..10 --profile none", "sweep")
+        self.assertEqual(told["cells"][0]["metrics"]["lost_writes"]["value"], 0)
 
     def test_an_earlier_long_wait_does_not_hide_that_the_service_is_down(self):
         scenario = pool({"app": (1, "1ms")}, 100, probe_interval="0s", timeout="9s")
@@ -248,7 +248,7 @@ class Outages(Case):
 
     def test_a_bound_on_lost_writes_gets_a_note_unless_every_write_is_read(self):
         scenario = simulator.shipped("replication/failover") | {"expect": {"lost_writes": 0}}
-        told = self.ask(scenario, "--set workload.keys=1000000")
+        told = self.ask(scenario, "--set workload.keys=1000000", code=2)
         require_note(told, "lost_writes_inexact", "workload.final_reads")
         told = self.ask(scenario, "--set write_once=true --set workload.final_reads.at=4s",
                         code=3, duration="8s")
@@ -260,7 +260,7 @@ class Outages(Case):
         self.ask(scenario, duration="8s", faults=[])
         for victim in ("c1", "replica"):
             scenario |= {"duration": "8s", "faults": [{"at": "3s", "crash": victim}]}
-            require_note(self.ask(scenario, code=2), "final_reads_incomplete")
+            require_reason(self.ask(scenario, code=2), "final_reads_incomplete")
         told = self.ask(scenario, "--vary scheme=asynchronous,chain --seeds 1..2", "compare",
                         (0, 2))
         require_note(told, "final_reads_incomplete")
@@ -322,7 +322,7 @@ class Outages(Case):
     def test_a_lossy_store_that_nobody_reads_meets_no_bound_on_lost_writes(self):
         told = self.ask(simulator.shipped("replication/unclean_election"),
                         """--set 'workload.operations={"write": 1}'""",
-                        code=3, expect={"lost_writes": 0})
+                        code=2, expect={"lost_writes": 0})
         self.assertNotIn("lost_writes", told["metrics"])
 
     def test_a_lossy_service_whose_last_request_fails_is_not_down(self):
@@ -338,7 +338,7 @@ class Outages(Case):
         self.assertEqual(told["outages"], [])
         self.assertRegex(told["headline"], "^HELD: .")  # The verdict has a reservation.
         told = self.ask(STORE, faults=[early, *CRASH])
-        self.assertEqual((told["headline"], len(told["notes"])), ("HELD", 1))
+        self.assertEqual((told["impact"]["code"], len(told["notes"])), ("outage", 1))
         require_note(told, "idle_faults")
 
 
@@ -364,7 +364,7 @@ class Counts(Case):
 
     def test_a_run_that_a_violation_stops_does_not_vouch_for_its_writes(self):
         told = self.ask(simulator.shipped("faults/lying_disks"), expect={"verdict": "violated"})
-        self.assertNotEqual(told["metrics"].get("lost_writes"), 0)
+        self.assertIn("lost_writes", told["lower_limits"])
 
     def test_does_a_kill_lose_what_waits_for_the_disk(self):
         for kills in False, True:
@@ -417,8 +417,12 @@ class Metrics(Case):
                 ("p97", "p97_ns", "<2s"), ("max", "max_ns", "<2s"), ("failed", "failed", "<50%"),
                 ("longest_outage", "longest_outage_ns", "<2s"),
                 ("failover_time", "failover_time_ns", "<2s"),
-                ("availability", "availability", ">50%"), ("lost_writes", "lost_writes", "<1"),
-                ("messages_per_operation", "messages_per_operation", "<99")):
+                ("availability", "availability", ">50%"),
+                ("messages_per_operation", "messages_per_operation", "<99"),
+                ("lost_writes", "lost_writes", "<1")):
+            if name == "lost_writes":
+                scenario |= {"faults": [], "workload": scenario["workload"] | {
+                    "final_reads": {"at": "2s", "interval": "20ms"}}}
             with self.subTest(name):
                 told = self.ask(scenario, expect={"verdict": "held", name: bound})
                 opposite = bound.translate(str.maketrans("<>", "><"))
