@@ -140,7 +140,7 @@ ResultTable probe_table(const Frontier& frontier, const Range& range,
     for (std::size_t k = 0; k < metrics.size(); ++k) {
       const MetricEstimate measured = each.metrics.estimate(metrics, k);
       row.push_back({metrics[k].key(), metrics[k].name, estimate_cell(metrics[k].unit, measured)});
-      if (measured.runs == 0 && each.inconclusive == 0)
+      if (measured.runs == 0)
         table.footnotes = {"a metric has no value in any run; check the duration and the warmup"};
     }
     row.push_back({"", "what broke", joined(broken)});
