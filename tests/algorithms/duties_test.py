@@ -41,21 +41,20 @@ def order(at, command, node):
 class Bounds(simulator.Case):
     def test_a_missed_bound_is_exit_code_3(self):
         self.play(REPLICAS, 0,
-                  expect={"lost_writes": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
+                  expect={"stale_reads": 0, "p50": "< 9ms", "failed": "<=1%", "throughput": ">1.5"})
         self.assertTrue(self.summary()["as_expected"])
         self.play(REPLICAS, 3, "MISSED",
-                  expect={"lost_writes": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
+                  expect={"stale_reads": ">0", "write_outage": "<1ms", "unclean_elections": "<=0"})
         self.assertFalse(self.summary()["as_expected"])
         missed = self.summary()["missed"]
-        require_values(missed, "bound_missed", metric="lost_writes", relation=">", bound=0, value=0)
+        require_values(missed, "bound_missed", metric="stale_reads", relation=">", bound=0, value=0)
         require_values(missed, "bound_missed", metric="write_outage", bound=1_000_000)
         self.command("run out/scenario.resolved.json --out again", 3, "MISSED",
                      *(each["message"] for each in missed))
 
-    def test_a_measure_without_a_value_misses_its_bound(self):
-        self.play(REPLICAS, 3, faults=[], expect={"detection_time": "<1s"})
-        require_values(self.summary()["missed"], "bound_missed", metric="detection_time",
-                       value=None)
+    def test_a_measure_without_a_value_leaves_its_bound_undecided(self):
+        self.play(REPLICAS, 2, faults=[], expect={"detection_time": "<1s"})
+        require_values(self.summary()["reasons"], "not_observed", metric="detection_time")
 
     def test_mistakes_have_a_place_and_a_suggestion(self):
         wrong = REPLICAS | {"expect": {"lost_write": 0, "p99": "<50", "mean": "5ms"}}

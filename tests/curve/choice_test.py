@@ -87,7 +87,8 @@ class Choice(simulator.Case):
         told = self.choose(pool(rate=340), "--vary queue_limit=2,1000 --vary speed=1,1.1 "
                            "--metrics p50")
         self.assertEqual((told["choice"], told["winner"]), ("queue_limit=2 speed=1.1", None))
-        self.assertEqual([each["metric"] for each in told["trade_offs"]], ["failed"])
+        self.assertEqual([each["metric"] for each in told["trade_offs"]],
+                         ["failed", "availability"])
 
     def test_a_cell_with_a_violation_is_never_chosen(self):
         scenario = json.loads(

@@ -285,7 +285,7 @@ def failover_time(summary, failovers, outages, final_downtime, algorithm):
     resolved = json.loads(pathlib.Path("out/scenario.resolved.json").read_text())
     config = resolved["nodes"]["db"]["config"]
     if algorithm == "replica":
-        timeout = max(nanoseconds(config[key]) for key in ("max_lag", "lock_hold_limit"))
+        timeout = nanoseconds(config["max_lag"])
     else:
         timeout = nanoseconds((config.get("election_timeout") or config["view_change_timeout"])[1])
     exact = max([longest_stretch(failovers) or 0,
