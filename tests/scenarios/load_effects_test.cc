@@ -210,7 +210,7 @@ TEST_CASE("slow start protects a cold server from overload") {
   const RunOutcome spared = run_with(curves + "slow_start.json", {});
   const RunOutcome overloaded =
       run_with(curves + "slow_start.json", {"nodes.balancer.config.slow_start=null"});
-  CHECK(spared.operations.fail < 40);  // the requests in flight at the crash
+  CHECK(spared.operations.fail < 40);  // Only those in flight at the crash fail.
   CHECK(overloaded.operations.fail > 20 * spared.operations.fail);
 }
 
