@@ -296,3 +296,5 @@ class FiguresOfTables(Case):
             self.play(each, 0, options="--metrics workers_utilisation")
             self.assertAlmostEqual(self.metric("workers_utilisation"), 0.3, delta=0.005)
         self.play(steady, 2, expect={"disk_utilisation": "<50%"})
+        self.play({"nodes": WEB["nodes"]}, 2, expect={"workers_utilisation": "<50%"})
+        require_reason(self.summary(), "no_requests", metric="workers_utilisation")

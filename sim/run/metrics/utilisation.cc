@@ -19,6 +19,7 @@ class Utilisation final : public RunMetric, public OperationListener {
   }
 
   MetricValue value(const MeasuredRun&) const override {
+    if (since_.usage.empty()) return no_requests();
     const BusiestNode busiest =
         until_last_request_ && is_workload_idle() ? *until_last_request_ : busiest_until_now();
     if (busiest.node) return MetricValue::exact(busiest.share);
