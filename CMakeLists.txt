@@ -179,7 +179,7 @@ add_library(ballast_archive STATIC ${objects})
 add_library(ballast_simulator INTERFACE)
 target_link_libraries(ballast_simulator INTERFACE
   -Wl,--whole-archive ballast_archive -Wl,--no-whole-archive ballast_contract Threads::Threads
-  ${ballast_yaml_link} ${ballast_graphml_link})
+  ${ballast_yaml_link} ${ballast_graphml_link} ${ballast_re2_link})
 
 add_library(ballast_main STATIC sim/cli/main.cc)
 target_link_libraries(ballast_main PRIVATE ballast_contract)

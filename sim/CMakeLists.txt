@@ -37,6 +37,7 @@ endforeach()
 if(TARGET ballast_programs)
   include(extensions/programs/host/images.cmake)
   target_sources(ballast_programs_cold PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/images.cc)
+  target_include_directories(ballast_programs SYSTEM PRIVATE ${BALLAST_RE2_HEADERS})
   target_compile_definitions(ballast_programs PRIVATE BALLAST_VERSION="${PROJECT_VERSION}")
 endif()
 

@@ -250,10 +250,8 @@ class Parser {
 
   std::shared_ptr<const Pattern> pattern(const std::string& source) const {
     if (auto compiled = Pattern::compile(source)) return compiled;
-    for (const char* part : {"[:", "(?", "\\b", "\\B", "\\p", "\\A", "\\z", "\\x", "\\t", "\\n"}) {
-      if (source.find(part) != std::string::npos)
-        refuse(in_quotes(part) + " in a regular expression");
-    }
+    if (const std::string_view lacking = Pattern::unsupported_part(source); !lacking.empty())
+      refuse(in_quotes(lacking) + " in a regular expression");
     fail("a regular expression, such as 'n[1-3]|c.*',");
   }
 

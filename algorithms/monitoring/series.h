@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/base/pattern.h"
+#include "algorithms/monitoring/pattern.h"
 #include "sim/base/type_info.h"
 
 namespace ballast::monitoring {

@@ -24,6 +24,7 @@ ballast_install_notice(boost libboost${Boost_VERSION_MAJOR}.${Boost_VERSION_MINO
 ballast_install_notice(cli11 libcli11-dev)
 ballast_install_notice(libstdc++ libstdc++6)
 ballast_install_notice(nlohmann-json nlohmann-json3-dev)
+ballast_install_notice(re2 libre2-dev)
 ballast_install_notice(yaml-cpp libyaml-cpp-dev)
 
 set(CPACK_GENERATOR TGZ DEB)

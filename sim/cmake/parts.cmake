@@ -54,6 +54,17 @@ else()
   list(REMOVE_DUPLICATES ballast_parts)
 endif()
 
+if(NOT "programs" IN_LIST ballast_parts)
+  set(ballast_re2_link "")
+elseif(NOT ballast_re2_link)
+  set(problem "The part programs needs RE2; on Debian and Ubuntu: apt install libre2-dev")
+  if(NOT BALLAST_PARTS STREQUAL "all")
+    message(FATAL_ERROR "${problem}")
+  endif()
+  message(WARNING "${problem}. This build cannot run programs or real servers.")
+  list(REMOVE_ITEM ballast_parts programs)
+endif()
+
 # Removes from a list of paths those below the folders of the given parts. `from` is the folder
 # that the paths start in.
 function(ballast_leave_out list from)

@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.long, pytest.mark.lock("installation")]
 TUTORIALS = ("1-replay.md", "2-sweep-in-ci.md", "3-curves.md")
 NOTICES = {"boost": "Boost Software License", "cli11": "University of Cincinnati",
            "libstdc++": "RUNTIME LIBRARY EXCEPTION", "nlohmann-json": "Niels Lohmann",
-           "yaml-cpp": "Jesse Beder"}
+           "re2": "RE2", "yaml-cpp": "Jesse Beder"}
 on_debian_12 = unittest.skipUnless(platform.libc_ver() == ("glibc", "2.36"),
                                    "releases are built on Debian 12")
 

@@ -14,7 +14,7 @@ from stranger import Stranger, advice_of_setup
 pytestmark = pytest.mark.heavy
 
 HEADERS = ("nlohmann/json.hpp", "CLI/CLI.hpp", "doctest/doctest.h",
-           "boost/graph/adjacency_list.hpp")
+           "boost/graph/adjacency_list.hpp", "re2/re2.h")
 
 
 class Machine(unittest.TestCase):
@@ -46,7 +46,7 @@ class Setup(Machine):
         for line in ("Ubuntu +sudo apt-get install ninja-build libcli11-dev",
                      "Fedora +sudo dnf install ninja-build cli11-devel",
                      "macOS .* brew install ninja cli11",
-                     "-c conda-forge cxx-compiler cmake ninja .* libboost-devel"):
+                     "-c conda-forge cxx-compiler cmake ninja .* libboost-devel re2"):
             self.assertRegex(told.stderr, line + "\n")
         self.assertRegex(told.stderr, "(?m)^ballast: (?!.*sudo).*apt-get")
 

@@ -4,8 +4,8 @@
 #include <initializer_list>
 #include <vector>
 
-#include "sim/base/pattern.h"
 #include "sim/extensions/programs/child.h"
+#include "sim/extensions/programs/regex.h"
 
 namespace ballast::external {
 namespace {
@@ -102,10 +102,9 @@ std::string placed(const std::string& words, std::string_view trace) {
 
 // Returns the log from the first of its entries with this level on, without the time before that.
 std::string_view from_first_entry(std::string_view log, std::string_view level) {
-  static const auto entry =
-      Pattern::compile(R"((?:^|\s)(\[?(DEBUG|INFO|WARN|WARNING|ERROR|FATAL|PANIC))\W)");
+  static const Regex entry(R"((?:^|\s)(\[?(DEBUG|INFO|WARN|WARNING|ERROR|FATAL|PANIC))\W)");
   for (std::string_view rest = log; !rest.empty();) {
-    const auto found = entry->search(take_line(rest));
+    const auto found = entry.search(take_line(rest));
     if (found && (*found)[2] == level) return {(*found)[1].begin(), log.end()};
   }
   return {};
@@ -114,13 +113,13 @@ std::string_view from_first_entry(std::string_view log, std::string_view level) 
 // A server logs why it gives up, and then often that it shuts down. So this puts the first entry of
 // the worst level in `tail` before the last line. Both are parts of one log.
 std::string with_first_error(std::string_view tail, std::string_view last) {
-  static const auto exception_of_java = Pattern::compile(R"([\w.]+(Exception|Error)(: .*)?)");
+  static const Regex exception_of_java(R"([\w.]+(Exception|Error)(: .*)?)");
   for (const std::string_view level : {"PANIC", "FATAL", "ERROR"}) {
     std::string_view rest = from_first_entry(tail, level);
     if (rest.empty()) continue;
     std::string_view quoted = take_line(rest);
     std::string words(quoted);
-    if (const std::string_view next = take_line(rest); exception_of_java->matches(next))
+    if (const std::string_view next = take_line(rest); exception_of_java.matches(next))
       words.append(": ").append(quoted = next);
     return excerpt(words) + (last.data() > quoted.data() ? " ... " + excerpt(last) : "");
   }

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "sim/base/cancellation.h"
-#include "sim/base/pattern.h"
 #include "sim/output/files/earlier.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
@@ -83,14 +82,20 @@ std::vector<std::string> names_in(const fs::path& folder) {
   return names;
 }
 
+// Whether the name has the form of "n12.log" or "c1.log".
+bool is_log_of_node(std::string_view name) {
+  if (!name.ends_with(".log") || (name[0] != 'n' && name[0] != 'c')) return false;
+  const std::size_t end_of_number = name.find_first_not_of("0123456789", 1);
+  return end_of_number > 1 && name.substr(end_of_number) == ".log";
+}
+
 // The first of these names in a folder of results that no run, sweep, shrink or plot wrote; empty
 // if there is none.
 std::string foreign_among(const std::vector<std::string>& names, const fs::path& folder) {
-  static const auto log_of_node = Pattern::compile(R"([nc]\d+\.log)");
   std::error_code error;
   for (const std::string& name : names) {
     const fs::path path = folder / name;
-    const bool known = std::ranges::count(known_files, name) > 0 || log_of_node->matches(name);
+    const bool known = std::ranges::count(known_files, name) > 0 || is_log_of_node(name);
     const bool is_folder = fs::symlink_status(path, error).type() == fs::file_type::directory;
     if (!known || is_folder != (name == "failures" || name == "plots" || name == earlier_folder))
       return name;

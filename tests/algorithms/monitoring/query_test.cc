@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "algorithms/monitoring/monitor.h"
-#include "sim/base/pattern.h"
+#include "algorithms/monitoring/pattern.h"
 #include "tests/support/errors.h"
 #include "tests/support/golden.h"
 
@@ -167,6 +167,9 @@ TEST_CASE("a pattern matches the whole text") {
   for (const char* pattern :
        {"(", ")", "[a", "[z-a]", "a**", "a{2,1}", "\\", "\\b", "(?m)a", "(a{1000}){1000}"})
     CHECK_MESSAGE(!Pattern::compile(pattern), std::string(pattern));
+  for (const std::string part : {"\\b", "\\Q", "(?s)", "(?U:", "[:digit:]"})
+    CHECK(Pattern::unsupported_part("(?i)(?:a)(?P<n>\\d)\\\\b" + part) == part);
+  CHECK(Pattern::unsupported_part("(?:a").empty());
   CHECK(Pattern::compile("/{id}/a{")->matches("/{id}/a{"));
   CHECK(!Pattern::compile(std::string(100'000, '(')));
   CHECK(!Pattern::compile("(a*)*b")->matches(std::string(10'000, 'a')));

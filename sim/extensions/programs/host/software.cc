@@ -8,7 +8,7 @@
 #include <map>
 #include <mutex>
 
-#include "sim/base/pattern.h"
+#include "sim/extensions/programs/regex.h"
 
 namespace ballast::external {
 namespace {
@@ -21,15 +21,15 @@ bool is_folder(const fs::path& path) {
 }
 
 bool is_program_or_library(const fs::path& file) {
-  static const auto library = Pattern::compile(
-      R"(.*\.(so(\.\d+)*|pyc?|[cm]?js|node|wasm|jar|class|dll|rb|p[lm]|php|lua|beam|(ba)?sh))");
+  static const Regex library(
+      R"(\C*\.(so(\.\d+)*|pyc?|[cm]?js|node|wasm|jar|class|dll|rb|p[lm]|php|lua|beam|(ba)?sh))");
   // These files choose the interpreter or the libraries of a program.
-  static const auto manifest =
-      Pattern::compile(R"(pyvenv\.cfg|package\.json|\.(python|ruby|node)-version|\.tool-versions)");
+  static const Regex manifest(
+      R"(pyvenv\.cfg|package\.json|\.(python|ruby|node)-version|\.tool-versions)");
   std::error_code ignored;
   if (!fs::is_regular_file(file, ignored)) return false;
   const std::string name = file.filename();
-  if (library->matches(name) || manifest->matches(name)) return true;
+  if (library.matches(name) || manifest.matches(name)) return true;
   if (access(file.c_str(), X_OK) != 0) return false;
   // On some file systems every file may be executed, so the first bytes decide.
   std::string head(4, '\0');
@@ -41,15 +41,15 @@ bool is_program_or_library(const fs::path& file) {
 // The Filesystem Hierarchy Standard says which of its folders are static, unlike `var`.
 // The scenario's own folder is no installation, because a server may leave data anywhere in it.
 bool holds_packages(const fs::path& folder, const std::string& project) {
-  static const auto is_static = Pattern::compile("lib(32|64|exec)?|share|etc|conf");
-  static const auto of_language = Pattern::compile("node_modules|(site|dist)-packages");
+  static const Regex is_static("lib(32|64|exec)?|share|etc|conf");
+  static const Regex of_language("node_modules|(site|dist)-packages");
   const std::string name = folder.filename();
   if (folder.string().ends_with("/.local/share")) return false;  // XDG's place for data
-  if (of_language->matches(name)) return true;
+  if (of_language.matches(name)) return true;
   // The root of a version manager such as pyenv.
   if (is_folder(folder / "shims") && is_folder(folder / "versions")) return true;
   const bool is_in_project = folder.parent_path() == project && project != "/";
-  return !is_in_project && is_static->matches(name) && is_folder(folder.parent_path() / "bin");
+  return !is_in_project && is_static.matches(name) && is_folder(folder.parent_path() / "bin");
 }
 
 bool is_installed(const fs::path& path, const std::string& project) {

@@ -22,7 +22,7 @@ std::string awaited(const ServerSpec& spec) {
   const Port port = spec.awaited_port();
   const std::string listens = formatted("it must listen on {}, and not only on 127.0.0.1",
                                         port == 0 ? "a port" : formatted("port {}", port));
-  if (!spec.ready.log.pattern) return listens;
+  if (spec.ready.log.empty()) return listens;
   return "a line must match ready.log" + (port == 0 ? "" : ", and " + listens);
 }
 

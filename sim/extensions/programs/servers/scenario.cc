@@ -167,7 +167,7 @@ bool fit_to_servers(Scenario& scenario, Reader& r) {
 
 // Removing a node moves the numbers of the later ones, so no text may name any node itself.
 bool may_shrink_beside_servers(const Scenario& scenario, const NodeGroup& group) {
-  static const auto literal = Pattern::compile(R"(10\.0\.\d+\.\d|(^|[^\w\\])n\d+(\W|$))");
+  static const Regex literal(R"(10\.0\.\d+\.\d|(^|[^\w\\])n\d+(\W|$))");
   TemplateUse use;
   for (const NodeGroup& each : scenario.groups) {
     const ServerSpec* spec = server_in(each.config);
@@ -175,7 +175,7 @@ bool may_shrink_beside_servers(const Scenario& scenario, const NodeGroup& group)
     const Settings& settings = *settings_of(each.config);
     const Launch& launch = settings.program->launch();
     if (!spec->hosts.members.empty() || !each.variants.empty() ||
-        literal->search(launch.command + launch.server + launch.options))
+        literal.search(launch.command + launch.server + launch.options))
       return false;
     Site(scenario.peers_of(each)).setup_of({1}, settings, use);
   }

@@ -95,10 +95,10 @@ class ServerChannel final : public Channel {
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
     const std::string words = last_words(seen_.last_output + output, output.size());
-    static const auto file_of_kernel = Pattern::compile(R"((^|[\s'"(])/(proc|sys)/)");
+    static const Regex file_of_kernel(R"((^|[\s'"(])/(proc|sys)/)");
     if (incarnation_->accept_as_stop(error)) {
       w.member("stopped", true);
-    } else if (file_of_kernel->search(words)) {
+    } else if (file_of_kernel.search(words)) {
       w.member("refused",
                ": a node has only a part of /proc and /sys, and it ended with: " + words);
     }
@@ -140,7 +140,7 @@ class ServerChannel final : public Channel {
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));
     const ReadySpec& ready = spec_.ready;
-    if (!seen_.is_ready && (seen_.has_ready_line || !ready.log.pattern))
+    if (!seen_.is_ready && (seen_.has_ready_line || ready.log.empty()))
       seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
                        incarnation_->sockets().listens_on(ready.port);
     w.key("state").begin_object();
@@ -181,7 +181,7 @@ class ServerChannel final : public Channel {
       is_notable |= std::exchange(seen_.role, role) != role;
       seen_.term.clear();
       for (std::size_t i = 0; i < groups->size(); ++i) {
-        if (regex.pattern->group_names()[i] == "term") seen_.term = (*groups)[i];
+        if (regex.group_names()[i] == "term") seen_.term = (*groups)[i];
       }
     }
     for (const auto& [fact, regex, at] : spec_.facts.members) {
@@ -192,7 +192,7 @@ class ServerChannel final : public Channel {
       effects.begin_object().member("do", "observe").member("ahead", true);
       effects.key("fact").begin_object().key(fact).begin_object();
       for (std::size_t i = 0; i < groups->size(); ++i) {
-        const std::string& field = regex.pattern->group_names()[i];
+        const std::string field = regex.group_names()[i];
         if (!field.empty()) write_group(effects.key(field), (*groups)[i]);
       }
       effects.end_object().end_object().end_object();

@@ -19,9 +19,9 @@ std::size_t closing_brace(std::string_view text) {
 }
 
 void collect_placeholders(std::string_view text, std::set<std::string>& names) {
-  static const auto placeholder = Pattern::compile(R"((?:^|[^$%])\{([A-Za-z_]\w*)\})");
+  static const Regex placeholder(R"((?:^|[^$%])\{([A-Za-z_]\w*)\})");
   while (!text.empty()) {
-    for (std::string_view line = take_line(text); const auto found = placeholder->search(line);) {
+    for (std::string_view line = take_line(text); const auto found = placeholder.search(line);) {
       names.emplace((*found)[1]);
       line = {(*found)[0].end(), line.end()};
     }
@@ -136,12 +136,12 @@ Site::Site(const Peers& peers) {
 }
 
 std::string Site::add_host(const std::string& host, const std::string& owner) {
-  static const auto host_name = Pattern::compile(R"([\w.-]*[A-Za-z][\w.-]*)");
+  static const Regex host_name(R"([\w.-]*[A-Za-z][\w.-]*)");
   const std::vector<NodeId> nodes = nodes_of(owner);
   const std::optional<SocketAddress> address = parse_address(host);
   if (nodes.empty()) return "that is neither a group nor a server such as \"n2\"";
   if (!address) {
-    if (!host_name->matches(host))
+    if (!host_name.matches(host))
       return "the key must be a name, an IPv4 address, or such an address with a port";
     for (const NodeId node : nodes) names_.emplace_back(host, node);
     return {};
@@ -184,7 +184,7 @@ std::uint32_t Site::index_of(NodeId node) const {
 // {each GROUP, "SEPARATOR": TEXT} repeats the text for each node of the group, by default on lines
 // of their own. `first` in place of `each` takes only the first node, and `rest` all others.
 std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) const {
-  static const auto head = Pattern::compile(R"j(^\{(each|first|rest) ([^,:]+)(, *"([^"]*)")?: ?)j");
+  static const Regex head(R"j(^\{(each|first|rest) ([^,:]+)(, *"([^"]*)")?: ?)j");
   const auto values_of = [&](NodeId of) -> std::map<std::string, std::string> {
     return {{"name", name_of_node(of)},
             {"number", std::to_string(of.value)},
@@ -197,7 +197,7 @@ std::string Site::expand(std::string_view text, NodeId node, TemplateUse& use) c
     out += text.substr(0, at);
     text.remove_prefix(at);
     const std::size_t end = closing_brace(text);
-    const auto parts = end == none ? std::nullopt : head->search(text.substr(0, end));
+    const auto parts = end == none ? std::nullopt : head.search(text.substr(0, end));
     std::vector<NodeId> nodes = parts ? nodes_of(std::string((*parts)[2])) : std::vector<NodeId>{};
     if (nodes.empty()) {
       use.problems.insert(" has the template " + in_quotes(take_line(text)) +

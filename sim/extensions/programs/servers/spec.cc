@@ -56,7 +56,7 @@ std::string_view problem_of(const ClientSpec& client, std::string_view name,
     return R"(needs "send" with a command, as in "GET k{key}", and no "body")";
   const bool has_result =
       name != "write" && name != "work" && name != "append" && name != "enqueue";
-  if (has_result == operation.value.source.empty())
+  if (has_result == operation.value.empty())
     return has_result ? R"j(needs "value", the pattern of its result, as in "(\\d+)$")j"
                       : R"(has no result; remove "value")";
   return {};
@@ -106,8 +106,8 @@ bool check_facts(const ServerSpec& spec, Reader& r) {
     const auto kind = std::ranges::find(fact_kinds(), name, &FactKind::name);
     if (kind == fact_kinds().end()) {
       good = r.unknown(at, name, names);
-    } else if (regex.pattern) {
-      std::vector<std::string> groups = regex.pattern->group_names(), wanted;
+    } else if (!regex.empty()) {
+      std::vector<std::string> groups = regex.group_names(), wanted;
       std::erase(groups, "");
       for (const std::string_view field : (*kind)->field_names())
         wanted.push_back(formatted("(?P<{}>...)", field));
@@ -128,7 +128,7 @@ bool check_coverage(const ServerSpec& spec, Reader& r) {
       good = r.error(ErrorCode::wrong_value, at,
                      formatted("{} has the goal {}; expected a name such as \"snapshot_sent\"",
                                r.path(), in_quotes(name)));
-    } else if (regex.source.empty()) {
+    } else if (regex.empty()) {
       good = r.error(ErrorCode::wrong_value, at,
                      formatted("{}.{} needs the pattern of a log line", r.path(), name));
     }
@@ -155,12 +155,6 @@ bool check_versions(const ServerSpec& spec, Reader& r) {
 }
 
 }  // namespace
-
-bool read(const Value& v, Regex& out, Reader& r, const Limits&) {
-  if (!read(v, out.source, r)) return false;
-  out.pattern = out.source.empty() ? nullptr : Pattern::compile(out.source);
-  return out.source.empty() || out.pattern || r.wrong(v, "a regular expression of RE2");
-}
 
 bool read(const Value& v, FileLines& out, Reader& r, const Limits&) {
   std::vector<std::string> lines;
@@ -266,7 +260,7 @@ std::vector<std::string> usable_settings(const ServerSpec& spec) {
   for (const auto& role : spec.roles.members) all.push_back(unmatched("roles." + role.key));
   for (const auto& fact : spec.facts.members) all.push_back(unmatched("facts." + fact.key));
   for (const auto& version : spec.versions.members) all.push_back(unstarted(version.key));
-  if (spec.highlight.pattern) all.push_back(unmatched("highlight"));
+  if (!spec.highlight.empty()) all.push_back(unmatched("highlight"));
   return all;
 }
 

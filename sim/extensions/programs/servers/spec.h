@@ -7,24 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "sim/base/pattern.h"
 #include "sim/base/type_info.h"
 #include "sim/extensions/programs/host/setup.h"
 #include "sim/extensions/programs/program.h"
+#include "sim/extensions/programs/regex.h"
 
 namespace ballast::external {
-
-// A regular expression of the scenario. The empty one matches nothing.
-struct Regex {
-  std::string source;
-  std::shared_ptr<const Pattern> pattern;
-  std::optional<std::vector<std::string_view>> search(std::string_view text) const {
-    return pattern ? pattern->search(text) : std::nullopt;
-  }
-};
-bool read(const Value& v, Regex& out, Reader& r, const Limits& = {});
-inline void write_json(JsonWriter& w, const Regex& v) { w.value(v.source); }
-inline TypeInfo make_type_info(Type<Regex>, const Limits&) { return type_info<std::string>(); }
 
 // A list of lines. Reading the scenario's file puts one in the place of a file's name.
 struct FileLines {

@@ -284,7 +284,7 @@ class WireClient final : public DivertedClient {
       return {has_no_effect ? Outcome::failed : Outcome::unknown, 0, {}};
     }
     const auto groups = reply->is_error ? std::nullopt : operation.value.search(reply->text);
-    if (!groups && (is_absent || !operation.value.pattern)) return {};
+    if (!groups && (is_absent || operation.value.empty())) return {};
     const std::string text = !groups               ? ""
                              : groups->size() == 1 ? "1"
                              : spec_.base64        ? from_base64((*groups)[1])

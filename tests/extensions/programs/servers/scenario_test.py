@@ -63,6 +63,13 @@ class Templates(ServerCase):
             self.play_error(store(count=2), "invalid_config", value, workload={"value_size": 100},
                             faults=[{"at": "1s", "crash": "leader"}])
 
+    def test_patterns_are_those_of_re2(self):
+        patterns = [r"\bready\b", "(?s)^is.r", "[[:digit:]]{2}$", r"\p{Greek}", r"\Q(x)\E",
+                    r"\bread\b"]
+        goals = {f"goal{i}": pattern for i, pattern in enumerate(patterns)}
+        self.logs(server("print('is ready (x) λ 42')", coverage=goals))
+        self.assertEqual(list(self.summary()["coverage"].values()), [1, 1, 1, 1, 1, 0])
+
     def test_a_server_that_does_not_start_is_invalid_input(self):
         for scenario, *values in [
                 (store(before="raise SystemExit('bad line 3')"), "bad line 3"),

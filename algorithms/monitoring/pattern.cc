@@ -1,10 +1,10 @@
-#include "sim/base/pattern.h"
+#include "algorithms/monitoring/pattern.h"
 
 #include <algorithm>
 #include <charconv>
 #include <utility>
 
-namespace ballast {
+namespace ballast::monitoring {
 
 namespace {
 
@@ -217,7 +217,25 @@ std::shared_ptr<const Pattern> Pattern::compile(std::string_view source) {
   return compiler.valid ? std::make_shared<const Pattern>(std::move(compiler.pattern)) : nullptr;
 }
 
-std::optional<Pattern::Captures> Pattern::captures(std::string_view text, bool is_whole) const {
+std::string_view Pattern::unsupported_part(std::string_view source) {
+  constexpr std::size_t none = std::string_view::npos;
+  for (std::size_t at = source.starts_with("(?i)") ? 4 : 0; at + 1 < source.size(); ++at) {
+    const std::string_view rest = source.substr(at);
+    if (rest[0] == '\\') {
+      if (!compile(rest.substr(0, 2))) return rest.substr(0, 2);
+      ++at;
+    } else if (rest.starts_with("[:") && rest.find(":]") != none) {
+      return rest.substr(0, rest.find(":]") + 2);
+    } else if (const std::size_t end = rest.find_first_of(":>)");
+               rest.starts_with("(?") && end != none) {
+      const std::string_view opening = rest.substr(0, end + 1);
+      if (!compile(std::string(opening) + ")")) return opening;
+    }
+  }
+  return {};
+}
+
+std::optional<Pattern::Captures> Pattern::captures(std::string_view text) const {
   // A choice that remains, or a capture to restore on the way back.
   struct Task {
     int index;  // of an instruction, or of a capture
@@ -226,13 +244,7 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text, bool i
   };
   Captures found(2 * group_names_.size(), 0);
   std::vector<bool> tried(code_.size() * (text.size() + 1));
-  std::vector<Task> tasks;
-  for (std::size_t start = is_whole ? 1 : text.size() + 1; start-- > 0;) {
-    const Instruction& first = code_[1];  // the one before it saves the start
-    if (first.kind != Instruction::byte ||
-        (start < text.size() && first.bytes[static_cast<unsigned char>(text[start])]))
-      tasks.push_back({0, start});
-  }
+  std::vector<Task> tasks{{0, 0}};
   while (!tasks.empty()) {
     const auto [next, at, restores] = tasks.back();
     tasks.pop_back();
@@ -241,7 +253,7 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text, bool i
       found[index] = at;
       continue;
     }
-    if (index == code_.size() && (at == text.size() || !is_whole)) return found;
+    if (index == code_.size() && at == text.size()) return found;
     if (index == code_.size() || tried[at * code_.size() + index]) continue;
     tried[at * code_.size() + index] = true;
     const Instruction& step = code_[index];
@@ -260,15 +272,6 @@ std::optional<Pattern::Captures> Pattern::captures(std::string_view text, bool i
     }
   }
   return std::nullopt;
-}
-
-std::optional<std::vector<std::string_view>> Pattern::search(std::string_view text) const {
-  const std::optional<Captures> found = captures(text, false);
-  if (!found) return std::nullopt;
-  std::vector<std::string_view> groups;
-  for (std::size_t i = 0; i < found->size(); i += 2)
-    groups.push_back(text.substr((*found)[i], (*found)[i + 1] - (*found)[i]));
-  return groups;
 }
 
 std::optional<std::string> Pattern::replace(std::string_view text,
@@ -295,4 +298,4 @@ std::optional<std::string> Pattern::replace(std::string_view text,
   return out;
 }
 
-}  // namespace ballast
+}  // namespace ballast::monitoring

@@ -1,4 +1,5 @@
-// Regular expressions: a subset of RE2 that works on bytes.
+// The regular expressions of PromQL: a subset of RE2 that works on bytes. The monitor has its own
+// matcher, because an algorithm depends on no library.
 #pragma once
 
 #include <bitset>
@@ -9,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace ballast {
+namespace ballast::monitoring {
 
 // Matching backtracks, but tries each instruction at each position once, so it takes linear time
 // (Cox, "Regular Expression Matching in the Wild", 2010).
@@ -19,13 +20,11 @@ class Pattern {
   // escaped punctuation, groups, alternatives, anchors, the repetitions `*`, `+`, `?` and `{n,m}`,
   // `(?i:...)`, and `(?i)` at its start.
   static std::shared_ptr<const Pattern> compile(std::string_view source);
+  // Returns the first piece of RE2's syntax in the source that compile() lacks, such as "\b",
+  // "(?s)" or "[:digit:]". The result is empty if there is none.
+  static std::string_view unsupported_part(std::string_view source);
 
-  // Finds the leftmost match within the text, and returns its groups. Group 0 is the match itself.
-  std::optional<std::vector<std::string_view>> search(std::string_view text) const;
-  // By group; empty for a group without a name.
-  const std::vector<std::string>& group_names() const { return group_names_; }
-
-  // The other functions match the whole text.
+  // Both functions match the whole text.
   bool matches(std::string_view text) const { return captures(text).has_value(); }
   // Returns the replacement with the groups of the match in place of $1, ${1} or $name, as Go's
   // Regexp.Expand does. Nothing if the text does not match.
@@ -43,10 +42,10 @@ class Pattern {
   using Code = std::vector<Instruction>;
   using Captures = std::vector<std::size_t>;  // the start and the end of each group
 
-  std::optional<Captures> captures(std::string_view text, bool is_whole = true) const;
+  std::optional<Captures> captures(std::string_view text) const;
 
   Code code_;
   std::vector<std::string> group_names_ = {""};  // group 0 is the whole text
 };
 
-}  // namespace ballast
+}  // namespace ballast::monitoring
