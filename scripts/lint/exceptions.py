@@ -68,6 +68,8 @@ ALLOWED = {
     ("file", "sim/extensions/programs/servers/first_start.cc"): "finds the executable of a version",
     ("file", "sim/extensions/programs/host/setup.cc"): "normalises the text of a path",
     ("file", "sim/extensions/programs/groups.cc"): "finds the directory of a program",
+    ("thread", "sim/protocol/operation_names.cc"): "the names of operations, which all runs share",
+    ("mutable static", "sim/protocol/operation_names.cc"): "the names of operations, as above",
     ("thread", "sim/base/blob.cc"): "the names of messages, which all runs share",
     ("mutable static", "sim/base/blob.cc"): "the names of messages, as above",
     ("thread", "sim/extensions/programs/program.cc"): "the idle processes, which all runs share",

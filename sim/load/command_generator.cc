@@ -29,10 +29,15 @@ Command CommandGenerator::next() {
   Command command;
   std::uint64_t pick = operation_stream_.below(total_weight_);
   std::size_t kind = 0;
-  while (pick >= weights_[kind]) pick -= weights_[kind++];
-  command.operation = static_cast<Operation>(kind);
+  while (pick >= weights_[kind].second) pick -= weights_[kind++].second;
+  command.operation = weights_[kind].first;
   const std::uint64_t key = key_picker_.pick(key_stream_.next());
   const std::uint64_t work = job_size_stream_.next();
+  // Every written value is unique, so a read identifies the write that it saw.
+  const auto next_value = [&] { return values_generated_++ * client_count_ + client_index_ + 1; };
+  if (is_custom(command.operation))
+    return {command.operation, key, next_value(),
+            static_cast<std::int64_t>(key_picker_.pick(work))};
   switch (command.operation) {
     case Operation::read:
     case Operation::delete_:
@@ -51,8 +56,7 @@ Command CommandGenerator::next() {
       command.key = key;
       [[fallthrough]];
     case Operation::propose:
-      // Every written value is unique, so a read identifies the write that it saw.
-      command.value = values_generated_++ * client_count_ + client_index_ + 1;
+      command.value = next_value();
       break;
     case Operation::work:
       command.key = key;

@@ -190,6 +190,10 @@ void write_operation(JsonWriter& w, const HistoryLine& line) {
   const ClientOperation& op = *line.operation;
   w.member("f", name_of(op.operation));
   w.member("key", op.key);
+  if (is_custom(op.operation)) {
+    w.member("other_key", op.expected).member("value", op.value);
+    return;
+  }
   w.key("value");
   write_value(w, line);
   // An operation such as a cas that did not match has still observed the state. So it is recorded

@@ -1,11 +1,25 @@
 #include "sim/load/script.h"
 
+#include <stdexcept>
 #include <utility>
 
 namespace ballast {
 
+std::string scripted::Custom::problem() const try {
+  if (is_custom(operation_named(operation))) return {};
+  return formatted("{} is built in; write it in place of {}", in_quotes(operation),
+                   in_quotes(name));
+} catch (const std::invalid_argument& wanted) {
+  return formatted("expected {}", wanted.what());
+}
+
 ScriptedOperation ScriptedOperation::of(Time at, std::uint32_t client, const Command& command) {
   ScriptedOperation operation{at, client, {}};
+  if (is_custom(command.operation)) {
+    operation.action = scripted::Custom{std::string(name_of(command.operation)), command.key,
+                                        command.expected, command.value};
+    return operation;
+  }
   switch (command.operation) {
     case Operation::read:
       operation.action = scripted::Read{command.key};
@@ -55,6 +69,7 @@ Command ScriptedOperation::command() const {
   Command result;
   result.operation = static_cast<Operation>(action.index());
   const auto copy_members = [&](const auto& body) {
+    if constexpr (requires { body.operation; }) result.operation = operation_named(body.operation);
     if constexpr (requires { body.key; }) result.key = body.key;
     if constexpr (requires { body.command; }) result.key = static_cast<std::uint64_t>(body.command);
     if constexpr (requires { body.value; }) result.value = body.value;

@@ -134,10 +134,25 @@ struct Append {
       field("key", &Append::key, "The key of the list.")};
 };
 
+struct Custom {
+  std::string operation;
+  std::uint64_t key = 0;
+  std::int64_t expected = 0;
+  std::int64_t value = 0;
+  static constexpr std::string_view name = "custom";
+  static constexpr std::string_view doc = "Sends an operation that the target itself has named.";
+  static constexpr auto fields =
+      Fields{field("operation", &Custom::operation, "Its name, such as \"transfer\".").needed(),
+             field("key", &Custom::key, "The key."),
+             field("other_key", &Custom::expected, "The second key.").at_least(0),
+             field("value", &Custom::value, "The value.")};
+  std::string problem() const;
+};
+
 // The order must be that of Operation, because command() converts the index into an Operation.
 using Action = std::variant<Read, Write, Cas, Propose, Work, Delete, Add, Enqueue, Dequeue, Acquire,
-                            Release, Administer, Append>;
-static_assert(std::variant_size_v<Action> == enumerators(Operation{}).size());
+                            Release, Administer, Append, Custom>;
+static_assert(std::variant_size_v<Action> == enumerators(Operation{}).size() + 1);
 
 }  // namespace scripted
 

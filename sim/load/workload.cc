@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sim/base/assert.h"
 #include "sim/base/packed_list.h"
 
 namespace ballast {
@@ -21,6 +22,41 @@ std::optional<std::uint64_t> greatest_replayed_key(const Workload& workload) {
 }  // namespace
 
 BALLAST_SHARED_LIST(std::string);
+
+OperationMix::Weights OperationMix::weights() const {
+  Weights all;
+  fields.each([&](const auto& field) {
+    if (this->*field.member > 0) all.emplace_back(operation_named(field.name), this->*field.member);
+  });
+  for (const auto& [operation, weight] : custom) {
+    if (weight > 0) all.emplace_back(operation, weight);
+  }
+  SIM_ASSERT(std::ranges::is_sorted(all), "the fields have the order of Operation");
+  return all;
+}
+
+std::uint64_t OperationMix::total() const {
+  std::uint64_t sum = 0;
+  for (const auto& [operation, weight] : weights()) sum += weight;
+  return sum;
+}
+
+bool read(const Value& v, OperationMix& out, Reader& r, const Limits&) {
+  ObjectReader object(v, r);
+  for (auto& [operation, weight] : out.custom)
+    object.may_have(name_of(operation), weight, {0, OperationMix::max_weight});
+  OperationMix::fields.each(
+      [&](const auto& field) { object.may_have(field.name, out.*field.member, field.limits); });
+  return object.finish();
+}
+
+void write_json(JsonWriter& w, const OperationMix& mix) {
+  write_members(w.begin_object(), mix);
+  for (const auto& [operation, weight] : mix.weights()) {
+    if (is_custom(operation)) w.member(name_of(operation), weight);
+  }
+  w.end_object();
+}
 
 std::size_t Workload::recorded_count() const {
   const auto* replay = std::get_if<Replay>(&arrivals);
@@ -103,6 +139,8 @@ void write_json(JsonWriter& w, const Workload& v) {
 
 TypeInfo make_type_info(Type<Workload>, const Limits&) {
   TypeInfo info = object_info(Workload{}, Workload::fields);
+  // The further keys of the mix are custom operations.
+  std::ranges::find(info.fields, OperationMix::name, &FieldInfo::name)->type.parts = {TypeInfo{}};
   info.fields.push_back(FieldInfo::optional(
       "speed", type_info<Ratio>(speed_limits),
       "Plays a recording this many times as fast. Service times stay as they are.", "1"));

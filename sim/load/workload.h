@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -79,6 +80,8 @@ struct OperationMix {
   std::uint32_t acquire = 0;
   std::uint32_t release = 0;
   std::uint32_t append = 0;
+  // The JSON has these under their names, beside the fields.
+  std::map<Operation, std::uint32_t> custom = {};
   static constexpr std::int64_t max_weight = 1'000'000;
   static constexpr std::string_view name = "operations";
   static constexpr auto fields = Fields{
@@ -107,18 +110,14 @@ struct OperationMix {
             "on to the next key, whatever `keys` says.")
           .at_most(max_weight)};
 
-  // The index is an Operation. The weight of `administer` is 0, because only scripts send it.
-  using Weights = std::array<std::uint32_t, enumerators(Operation{}).size()>;
-  Weights weights() const {
-    return {read,    write,   cas,     propose, work, delete_, add,
-            enqueue, dequeue, acquire, release, 0,    append};
-  }
-  std::uint64_t total() const {
-    std::uint64_t sum = 0;
-    for (const std::uint32_t weight : weights()) sum += weight;
-    return sum;
-  }
+  // Returns the operations whose weight is not 0, in ascending order.
+  using Weights = std::vector<std::pair<Operation, std::uint32_t>>;
+  Weights weights() const;
+  std::uint64_t total() const;
 };
+// Accepts only the custom operations that `out` has already, so that a misspelt key is an error.
+bool read(const Value& v, OperationMix& out, Reader& r, const Limits& limits = {});
+void write_json(JsonWriter& w, const OperationMix& mix);
 
 // The job model of a workload, with its options.
 struct ChosenJobModel {
@@ -232,7 +231,7 @@ struct Workload {
           .at_most(1'000'000),
       field("operations", &Workload::operations,
             "The relative weights of the operations; by default equal for those that the target "
-            "serves."),
+            "serves. Any further key is a custom operation of the target, such as \"transfer\"."),
       field("script", &Workload::script,
             "An explicit list of operations, instead of arrivals, operations, start and stop."),
       field("spread_reads", &Workload::spread_reads,

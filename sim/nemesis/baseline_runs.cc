@@ -92,8 +92,8 @@ bool serves_clients(Scenario scenario) {
   if (!is_valid(scenario)) return false;
   const RunOutcome outcome = run(scenario, demands_of(scenario));
   return outcome.violations.empty() &&
-         std::ranges::all_of(outcome.operations.by_kind, [](const OperationTally& each) {
-           return each.ok * 2 >= each.invoked;
+         std::ranges::all_of(outcome.operations.by_kind, [](const auto& each) {
+           return each.second.ok * 2 >= each.second.invoked;
          });
 }
 
@@ -216,6 +216,8 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
     return baseline;
   if (workload.operations.read == 0 || workload.operations.write + workload.operations.append == 0)
     return baseline;
+  // A run with fresh keys has a mix of its own, which would leave the user's operations untested.
+  if (std::ranges::any_of(operations_of(workload), is_custom)) return baseline;
   baseline.supports_fresh_keys =
       workload.has_fresh_keys() || stores_keys_independently(scenario, baseline);
   if (!baseline.supports_fresh_keys) {

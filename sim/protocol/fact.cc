@@ -54,9 +54,9 @@ Sentence invoked_words(const Invoked& f) {
     case Operation::administer:
       return words += Sentence(" {} {}", static_cast<Administration>(f.key), f.value);
     case Operation::work:
-      break;
+      return words;
   }
-  return words;
+  return words += Sentence(" {} with the keys {} and {}", f.value, f.key, f.expected);
 }
 
 // The fact does not name the operation, and one without a result, such as a write, has the value 0.

@@ -9,7 +9,7 @@ namespace ballast {
 Traits PeerGroup::traits() const { return algorithm->options(*config).traits(); }
 
 Support PeerGroup::support(Operation operation) const {
-  if (!behind.empty()) return behind[static_cast<std::size_t>(operation)];
+  if (!behind.empty() && !is_custom(operation)) return behind[static_cast<std::size_t>(operation)];
   return algorithm->support(*config, operation);
 }
 

@@ -2,14 +2,19 @@
 // history format and one checker.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 #include "sim/base/describe.h"
 #include "sim/base/sentence.h"
 #include "sim/base/time.h"
 
 namespace ballast {
+
+class Reader;
+struct Value;
 
 // The operations that a client can request.
 //   read, write, cas  on a register that `key` names; a register is 0 until it is first written
@@ -21,9 +26,42 @@ namespace ballast {
 //   acquire, release  a lock, which a session of a client holds
 //   administer        the group itself: see Administration
 //   append            an element from 1 to 9 to the list that `key` names; `read` reads the list
-// Response lists the result of each operation.
-BALLAST_ENUM(Operation, read, write, cas, propose, work, delete_, add, enqueue, dequeue, acquire,
-             release, administer, append);
+// Response lists the result of each operation. Further values stand for custom operations.
+enum class Operation : std::uint32_t {
+  read,
+  write,
+  cas,
+  propose,
+  work,
+  delete_,
+  add,
+  enqueue,
+  dequeue,
+  acquire,
+  release,
+  administer,
+  append
+};
+constexpr auto enumerators(Operation) {
+  return std::to_array<std::string_view>({"read", "write", "cas", "propose", "work", "delete",
+                                          "add", "enqueue", "dequeue", "acquire", "release",
+                                          "administer", "append"});
+}
+
+// A custom operation has a name that the user has chosen, such as "transfer". Its Command has a
+// key, a second key in `expected`, and a value that no other request has. It may change data, and
+// no built-in check knows its result. An algorithm lists it like this:
+//
+//   static inline const std::array operations{operation_named("transfer")};
+constexpr bool is_custom(Operation operation) { return operation > Operation::append; }
+// Returns the built-in operation of this name, or else a custom one. The value of that is a hash of
+// the name, so a run does not depend on which other names the process has seen. Throws
+// std::invalid_argument unless the name has 1 to 64 letters, digits and underscores, or if another
+// name has the same hash.
+Operation operation_named(std::string_view name);
+std::string_view name_of(Operation operation);
+// Reads the name of any operation.
+bool read(const Value& v, Operation& out, Reader& r, const Limits& limits = {});
 
 // A list is the number whose decimal digits are its elements: 132 is [1, 3, 2], and 0 is empty.
 // Clients append each element at most once to a key, so only duplicates can fill all 18 digits.
@@ -80,7 +118,8 @@ struct Command {
   constexpr bool carries_value() const {
     return operation == Operation::write || operation == Operation::cas ||
            operation == Operation::propose || operation == Operation::work ||
-           operation == Operation::enqueue || operation == Operation::append;
+           operation == Operation::enqueue || operation == Operation::append ||
+           is_custom(operation);
   }
 };
 [[gnu::always_inline]] constexpr void fold(Fingerprint& f, const Command& command) {

@@ -1,8 +1,8 @@
 // Runs a scenario: builds its world, executes its events, and judges the outcome.
 #pragma once
 
-#include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -88,8 +88,12 @@ struct OperationCounts {
   std::uint64_t info = 0;
   std::uint64_t abandoned = 0;  // Counts those of `info` whose client crashed while they were open.
   std::uint64_t open = 0;       // Counts those that had not returned when the run ended.
-  // The index is the Operation.
-  std::array<OperationTally, enumerators(Operation{}).size()> by_kind{};
+  std::map<Operation, OperationTally> by_kind = {};
+
+  OperationTally of_kind(Operation kind) const {
+    const auto found = by_kind.find(kind);
+    return found == by_kind.end() ? OperationTally{} : found->second;
+  }
 };
 
 // What the servers have done in all phases of a run.

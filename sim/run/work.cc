@@ -168,7 +168,7 @@ Note why_operation_is_untested(std::string_view name, const OperationTally& tall
 void require_success_of_each_operation(const Workload& workload, const RunOutcome& outcome,
                                        Report& report) {
   for (const Operation operation : operations_of(workload)) {
-    const OperationTally& tally = outcome.operations.by_kind[static_cast<std::size_t>(operation)];
+    const OperationTally tally = outcome.operations.of_kind(operation);
     if (tally.ok > 0) continue;
     const std::string_view name = name_of(operation);
     report.mark_too_little_work(
@@ -205,7 +205,9 @@ std::optional<Note> why_history_proves_nothing(const RunOutcome& outcome) {
   return !why || has_safety_result(outcome) ? std::nullopt : why;
 }
 
-std::string advice_on_unjudged(const Store& store) {
+std::string advice_on_unjudged(const Store& store, const Workload& workload) {
+  if (std::ranges::any_of(operations_of(workload), is_custom))
+    return R"(say "check": ["linearizable"] if no custom operation changes what the others see)";
   if (!store.promise.empty()) return "ask only for the operations of one model";
   // The promise of a built-in store follows from its options, so the user cannot state one.
   return store.groups.front()->abilities.has(Ability::own_checks)
@@ -226,7 +228,8 @@ std::string why_no_check_covers_store(const Scenario& scenario, const RunOutcome
     if (!store.promise.empty() && (check.linearizable || usual_linearizable(scenario))) continue;
     if (group.abilities.has(Ability::own_checks) && has_safety_result(outcome)) continue;
     return "no check judged the answers of " + in_quotes(group.name) + "; " +
-           advice_on_unjudged(store) + ", or say \"check\": [{\"except\": \"linearizable\"}]";
+           advice_on_unjudged(store, *scenario.workload) +
+           ", or say \"check\": [{\"except\": \"linearizable\"}]";
   }
   return {};
 }
@@ -251,10 +254,8 @@ void require_check_results(const Scenario& scenario, const RunDemands& demands,
     if (tally.why_undecided)
       reasons += formatted("; {}: {}", tally.property, tally.why_undecided->message);
   }
-  // A `work` request has no result that could be wrong, so a run with only those needs no check.
-  if (!named && scenario.workload &&
-      operations_of(*scenario.workload) == std::vector{Operation::work})
-    return;
+  // A run that only measures jobs or custom operations needs no check.
+  if (!named && scenario.workload && !has_known_results(*scenario.workload)) return;
   if (reasons.empty()) {
     reasons = named ? "; name checks that concern these algorithms, or leave out \"check\""
                     : "; the nodes stated no fact that a check reads";

@@ -226,6 +226,20 @@ std::optional<Note> unplayed_requests(const Scenario& s) {
                                 cause, to_text(recording.time_of(recording.size - 1) - Time{})));
 }
 
+// Whoever calls a write "put" must learn that no check reads it.
+void note_custom_operations(const Scenario& s, const Notes& notes) {
+  std::vector<std::string> names;
+  for (const Operation each : operations_of(*s.workload)) {
+    if (is_custom(each)) names.emplace_back(name_of(each));
+  }
+  if (names.empty()) return;
+  notes.add(
+      "custom_operations", "workload",
+      formatted(
+          "has custom operations ({}), whose effects only your own assertions and checks can judge",
+          joined(names)));
+}
+
 void note_keys(const Workload& workload, const Notes& notes) {
   const auto* replay = std::get_if<Replay>(&workload.arrivals);
   const auto has_key = [](const ReplayedRequest& each) { return each.key.has_value(); };
@@ -467,6 +481,7 @@ void find_notes(Scenario& scenario) {
   note_limits_of_product_models(scenario, notes);
   note_network(scenario, notes.within("network", {}));
   if (scenario.workload) note_workload(scenario, notes);
+  if (scenario.workload) note_custom_operations(scenario, notes);
   note_faults(scenario, notes);
   if (scenario.expect && scenario.expect->verdict != Verdict::violated) {
     notes.within("expect", *scenario.expect)

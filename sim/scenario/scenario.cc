@@ -320,19 +320,24 @@ std::vector<std::uint64_t> NodeGroup::capacities(NodeId first) const {
 }
 
 std::vector<Operation> operations_of(const Workload& workload) {
-  auto weights = workload.operations.weights();
-  if (workload.script) {
-    weights.fill(0);
-    for (const ScriptedOperation& each : *workload.script) {
-      const Operation operation = each.command().operation;
-      if (operation != Operation::administer) weights[static_cast<std::size_t>(operation)] = 1;
-    }
-  }
   std::vector<Operation> asked;
-  for (std::size_t i = 0; i < weights.size(); ++i) {
-    if (weights[i] != 0) asked.push_back(static_cast<Operation>(i));
+  if (!workload.script) {
+    for (const auto& [operation, weight] : workload.operations.weights())
+      asked.push_back(operation);
+    return asked;
+  }
+  for (const ScriptedOperation& each : *workload.script) {
+    const Operation operation = each.command().operation;
+    if (operation != Operation::administer && std::ranges::count(asked, operation) == 0)
+      asked.insert(std::ranges::upper_bound(asked, operation), operation);
   }
   return asked;
+}
+
+bool has_known_results(const Workload& workload) {
+  return std::ranges::any_of(operations_of(workload), [](Operation each) {
+    return each != Operation::work && !is_custom(each);
+  });
 }
 
 std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups) {

@@ -514,6 +514,9 @@ struct Scenario {
 
 // The kinds of operations that the clients ask for, each once, in the order of Operation.
 std::vector<Operation> operations_of(const Workload& workload);
+// Whether some of them have a result that a built-in check could find wrong. A job has no result,
+// and only the user knows that of a custom operation.
+bool has_known_results(const Workload& workload);
 // The nodes that a selector names by number or by one of these groups. Roles add none.
 std::vector<NodeId> named_nodes(const Selector& selector, const std::vector<Group>& groups);
 // Whether clients retry a request without limit until it times out.

@@ -339,6 +339,37 @@ void read_network(ObjectReader& object, bool nodes_known, Scenario& s) {
     s.network.transport = Transport::tcp;
 }
 
+// Returns the custom operations that the workload may name: those that some group serves. A
+// program that has not started may serve any.
+std::vector<Operation> nameable_custom_operations(const Value& workload, const Scenario& s) {
+  std::vector<Operation> all;
+  bool has_unknown_group = false;
+  for (const NodeGroup& group : s.groups) {
+    has_unknown_group |= group.algorithm == nullptr || is_unstarted(group);
+    if (group.algorithm != nullptr)
+      std::ranges::copy(group.algorithm->operations, std::back_inserter(all));
+  }
+  if (const Value* mix = workload.find("operations"); mix != nullptr && has_unknown_group) {
+    Problems ignored;
+    Reader lenient(ignored, "operations");
+    for (const Value& each : mix->children)
+      read(Value{.kind = Value::Kind::string, .text = each.key}, all.emplace_back(), lenient);
+  }
+  std::erase_if(all, [](Operation each) { return !is_custom(each); });
+  return all;
+}
+
+void read_workload(ObjectReader& object, Scenario& s, Reader& r) {
+  const Value* given = object.take("workload");
+  if (given == nullptr || given->is(Value::Kind::null)) return;
+  Workload workload;
+  for (const Operation each : nameable_custom_operations(*given, s))
+    workload.operations.custom[each] = 0;
+  const Reader::Level level = r.enter("workload");
+  if (!read(*given, workload, r)) return object.fail();
+  s.workload = std::move(workload);
+}
+
 // Keeps the readable faults even if others have errors, so that cross-validation covers them.
 bool read_faults(const Value& v, std::vector<Fault>& faults, Reader& r) {
   if (!v.is(Value::Kind::array)) return r.wrong(v, "a list of faults");
@@ -418,7 +449,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
   }
   read_network(object, nodes_known, s);
   object.may_have("clock", s.clock);
-  object.may_have("workload", s.workload);
+  read_workload(object, s, r);
   if (s.workload && value.find("duration") == nullptr)
     s.duration = std::max(s.duration, end_of_recording(*s.workload));
   if (const Value* faults = object.take("faults")) {

@@ -7,7 +7,8 @@
 namespace ballast {
 namespace {
 
-// A job has no result that could be wrong.
+// A job has no result that could be wrong. A custom operation stays in the list, because it may
+// change what a read returns. No model knows it, so such a history is not judged by default.
 std::vector<Operation> operations_with_results(const Workload& workload) {
   std::vector<Operation> asked = operations_of(workload);
   std::erase(asked, Operation::work);
@@ -27,7 +28,7 @@ std::string promise_of(const NodeGroup& group, const Workload& workload, PeerVie
 
 std::vector<Store> stores_of(const Scenario& s) {
   std::vector<Store> stores;
-  if (!s.workload || operations_with_results(*s.workload).empty()) return stores;
+  if (!s.workload || !has_known_results(*s.workload)) return stores;
   const auto target = std::ranges::find(s.groups, s.workload->target, &NodeGroup::name);
   if (target == s.groups.end()) return stores;
   const bool is_one = s.is_one_store(*target);

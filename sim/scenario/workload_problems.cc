@@ -13,18 +13,22 @@ namespace {
 
 OperationMix usual_operations(const NodeGroup& group) {
   const auto serves = [&](Operation o) { return group.support(o).served; };
-  return {serves(Operation::read),
-          serves(Operation::write),
-          0,
-          serves(Operation::propose),
-          serves(Operation::work),
-          serves(Operation::delete_),
-          serves(Operation::add),
-          serves(Operation::enqueue),
-          serves(Operation::dequeue),
-          serves(Operation::acquire),
-          serves(Operation::release),
-          serves(Operation::append) && !serves(Operation::write)};
+  OperationMix mix{serves(Operation::read),
+                   serves(Operation::write),
+                   0,
+                   serves(Operation::propose),
+                   serves(Operation::work),
+                   serves(Operation::delete_),
+                   serves(Operation::add),
+                   serves(Operation::enqueue),
+                   serves(Operation::dequeue),
+                   serves(Operation::acquire),
+                   serves(Operation::release),
+                   serves(Operation::append) && !serves(Operation::write)};
+  for (const Operation each : group.algorithm->operations) {
+    if (is_custom(each)) mix.custom[each] = serves(each);
+  }
+  return mix;
 }
 
 class WorkloadValidator {
@@ -93,15 +97,14 @@ class WorkloadValidator {
       return;
     }
     if (is_unstarted(group)) return;
-    const auto weights = workload_.operations.weights();
-    for (std::size_t i = 0; i < weights.size(); ++i) {
-      if (weights[i] != 0) check_served("workload.operations", static_cast<Operation>(i), group);
-    }
+    for (const Operation each : operations_of(workload_))
+      check_served("workload.operations", each, group);
   }
 
   // Checks that the group serves the operation, and that the linearizability model supports it.
   void check_served(std::string_view who, Operation operation, const NodeGroup& group) {
     const AlgorithmInfo& algorithm = *group.algorithm;
+    if (is_custom(operation) && is_unstarted(group)) return;
     if (!group.support(operation).served) {
       std::vector<std::string_view> served;
       for (const Operation each : algorithm.operations) {

@@ -34,7 +34,7 @@ void ClientMetrics::record(const HistoryLine& line) {
   ended_write_outage_ =
       is_write(op.operation) ? write_outages_.record(line.what(), line.at()) : nullptr;
   if (partial_outages_) partial_outages_->record(line, ended_outage_);
-  OperationTally& tally = operations_[static_cast<std::size_t>(op.operation)];
+  OperationTally& tally = operations_[op.operation];
   if (line.invocation) {
     ++tally.invoked;
     first_invocation_ = std::min(first_invocation_, op.invoked);

@@ -63,8 +63,12 @@ class LostWrites final : public RunMetric {
     if (!history.keeps_operations())
       return MetricValue{}.because("no_history", "the run has no workload or no checks");
     const auto has_succeeded = [&](Operation operation) {
-      return run.observer.metrics().operations()[static_cast<std::size_t>(operation)].ok > 0;
+      return run.observer.operation_counts().of_kind(operation).ok > 0;
     };
+    if (!run.scenario.check.linearizable &&
+        std::ranges::any_of(operations_of(*run.scenario.workload), is_custom))
+      return MetricValue{}.because("custom_operations",
+                                   "a custom operation may have changed what was written");
     if (!has_succeeded(Operation::read))
       return MetricValue{}.because(
           "no_final_reads", "no read succeeded",

@@ -31,8 +31,6 @@ constexpr std::string_view presets[] = {
     R"j( 1 k{key} {expected} {value}"}}})j",
     R"j({"operations": {"work": {"send": "GET /{key}"}}})j"};
 
-constexpr auto operation_names = enumerators(Operation{});
-
 template <class Spec>
 void read_members(ObjectReader& object, Spec& spec) {
   Spec::fields.each([&]<class T>(const Field<Spec, T>& field) {
@@ -54,6 +52,11 @@ std::string_view problem_of(const ClientSpec& client, std::string_view name,
     return R"(needs "send" with a method and a path, as in "GET /kv/{key}")";
   if (!is_http && (!has_words(operation.send) || !operation.body.empty()))
     return R"(needs "send" with a command, as in "GET k{key}", and no "body")";
+  if (is_custom(operation_named(name))) {
+    return operation.value.empty()
+               ? ""
+               : R"(is a custom operation, whose result no check reads; remove "value", or give it a built-in name such as "read")";
+  }
   const bool has_result =
       name != "write" && name != "work" && name != "append" && name != "enqueue";
   if (has_result == operation.value.empty())
@@ -87,8 +90,10 @@ bool check_client(const Value& v, const ClientSpec& client, Reader& r) {
   const Reader::Level operations = r.enter("operations");
   for (const auto& [name, operation, at] : client.operations.members) {
     const Reader::Level level = r.enter(name);
-    if (std::ranges::count(operation_names, name) == 0 || name == "administer") {
-      good = r.unknown(at, name, operation_names);
+    if (Operation named{}; !read({.kind = Value::Kind::string, .text = name, .at = at}, named, r)) {
+      good = false;
+    } else if (named == Operation::administer) {
+      wrong(at, "is reserved for an operator's commands; choose another name");
     } else if (const std::string_view problem = problem_of(client, name, operation);
                !problem.empty()) {
       wrong(at, problem);
@@ -296,10 +301,8 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
   if (!spec.client) return hello;
   if (!spec.client->program.empty())
     hello.operations = Program::of(client_launch(launch, *spec.client)).hello().operations;
-  for (std::size_t i = 0; i < operation_names.size(); ++i) {
-    if (spec.client->operations.find(operation_names[i]) != nullptr)
-      hello.operations.push_back(static_cast<Operation>(i));
-  }
+  for (const auto& each : spec.client->operations.members)
+    hello.operations.push_back(operation_named(each.key));
   return hello;
 }
 

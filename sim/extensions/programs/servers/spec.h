@@ -61,7 +61,7 @@ struct OperationSpec {
   static constexpr auto fields = Fields{
       field("send", &OperationSpec::send,
             "The method and path of HTTP, or the command of RESP, with {key}, {value} and "
-            "{expected}."),
+            "{expected}, or for a custom operation {other_key}."),
       field("body", &OperationSpec::body,
             "The body of an HTTP request, with the same placeholders."),
       field("value", &OperationSpec::value,
@@ -107,7 +107,8 @@ struct ClientSpec {
              field("protocol", &ClientSpec::protocol, "HTTP/1.1, or the protocol of Redis."),
              field("port", &ClientSpec::port, "The server's port.").at_least(1),
              field("operations", &ClientSpec::operations,
-                   "The operations that the server serves, by name."),
+                   "The operations that the server serves, by name. A name that is not built in, "
+                   "such as \"transfer\", is a custom operation."),
              field("failed", &ClientSpec::failed,
                    "Matches the answers, of any status, after which an update has certainly not "
                    "happened. After any other error, its outcome is unknown."),

@@ -110,12 +110,14 @@ class WireClient final : public DivertedClient {
     const auto coded = [&](const std::string& plain) {
       return spec_.base64 ? to_base64(plain) : plain;
     };
-    return filled_in(text,
-                     {{"key", coded(command.key < key_names_.size() ? key_names_[command.key]
-                                                                    : std::to_string(command.key))},
-                      {"value", coded(std::to_string(command.value))},
-                      {"expected", coded(std::to_string(command.expected))},
-                      {"raw_expected", std::to_string(command.expected)}});
+    const auto key_text = [&](std::uint64_t key) {
+      return coded(key < key_names_.size() ? key_names_[key] : std::to_string(key));
+    };
+    return filled_in(text, {{"key", key_text(command.key)},
+                            {"other_key", key_text(static_cast<std::uint64_t>(command.expected))},
+                            {"value", coded(std::to_string(command.value))},
+                            {"expected", coded(std::to_string(command.expected))},
+                            {"raw_expected", std::to_string(command.expected)}});
   }
 
   // Closes the connections of requests that have timed out, and begins the new requests.

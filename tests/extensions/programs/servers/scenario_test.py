@@ -50,7 +50,7 @@ class Templates(ServerCase):
         for error in [("wrong_value", "roles.a", "RE2"), ("wrong_value", "(?P<term>...)"),
                       ("unknown_name", '"electd"'), ("wrong_value", "vary.v"),
                       ("wrong_value", '"firm"'), ("wrong_value", '"../x"'),
-                      ("invalid_config", '"headers"'), ("unknown_name", '"put"'),
+                      ("invalid_config", '"headers"'), ("invalid_config", "operations.put"),
                       ("invalid_config", "operations.read", '"value"')]:
             self.play_error(wrong, *error)
         wrong = store(hosts={"a": "n9", "a b": "n1", "127.0.0.1": "n1"}, config={"unused": 1},
