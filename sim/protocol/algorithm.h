@@ -78,6 +78,8 @@ struct Algorithm {
   static constexpr bool uses_members = true;
   // The situations that sweeps should reach.
   static constexpr std::array<GoalInfo, 0> goals{};
+  // The names of its user events; see Step::observe().
+  static constexpr std::array<std::string_view, 0> events{};
   // The names that metrics() returns.
   static constexpr std::array<std::string_view, 0> metric_names{};
 

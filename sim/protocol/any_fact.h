@@ -50,6 +50,8 @@ class FactKind {
     return *registered<F>;
   }
 
+  // This differs from `name` only for a user event; see user_event.h.
+  virtual std::string_view name_of(const Fact& /*fact*/) const { return name; }
   virtual void fold_into(Fingerprint& fingerprint, const Fact& fact) const = 0;
   virtual void write(JsonWriter& w, const Fact& fact) const = 0;
   virtual Fact read(FieldSource& source) const = 0;
@@ -111,7 +113,7 @@ class Fact {
   }
 
   const FactKind& kind() const { return *kind_; }
-  std::string_view name() const { return kind_->name; }
+  std::string_view name() const { return kind_->name_of(*this); }
 
   template <class F>
   bool is() const {

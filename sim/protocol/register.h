@@ -34,6 +34,7 @@ class Register {
             .summary = P::summary,
             .operations = P::operations,
             .goals = P::goals,
+            .events = P::events,
             .timers = timers,
             .config = config_spec<Config>(),
             .view = &view,

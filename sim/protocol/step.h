@@ -284,6 +284,15 @@ class Step {
   [[gnu::always_inline]] void observe(const F& fact) {
     append(context_.effects->facts, fact);
   }
+  // Both state a user event, which needs no struct: observe("job_ran", {{"job", 19}, {"by",
+  // "cron"}}). A scenario can name it in checks and triggers if the algorithm lists it in
+  // P::events.
+  void observe(std::string_view name, std::vector<EventField> fields) {
+    observe(context_.pools->user_events.add(name, std::move(fields)));
+  }
+  void observe_ahead(std::string_view name, std::vector<EventField> fields) {
+    observe_ahead(context_.pools->user_events.add(name, std::move(fields)));
+  }
 
   // Kills this node's process and its sidecars when the handler returns, and starts them again
   // after `down`, in true time. Meanwhile the machine refuses connections. As in any crash,

@@ -6,6 +6,7 @@
 
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
+#include "sim/scenario/event_names.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast {
@@ -234,13 +235,8 @@ class FaultValidator {
                        " has no \"of\"; messages, timers, records and facts have one");
     }
     if (event.what != TriggerEvent::stated) return;
-    std::vector<std::string_view> names;
-    for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
-    if (std::find(names.begin(), names.end(), event.of) != names.end()) return;
-    wrong(
-        ErrorCode::unknown_name, fault.where,
-        key + ": there is no fact " + in_quotes(event.of) + "; `ballast list facts` shows them all",
-        closest(event.of, names));
+    if (auto problem = event_name_problem(scenario_, key, event.of, fault.where))
+      problems_.push_back(std::move(*problem));
   }
 
   void check_trigger(const Fault& fault) {

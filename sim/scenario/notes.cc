@@ -8,6 +8,7 @@
 #include "sim/base/similar_names.h"
 #include "sim/base/text.h"
 #include "sim/load/dialect.h"
+#include "sim/scenario/event_names.h"
 #include "sim/scenario/fault_notes.h"
 #include "sim/scenario/mentions.h"
 #include "sim/scenario/offered_load.h"
@@ -482,6 +483,7 @@ void find_notes(Scenario& scenario) {
   note_network(scenario, notes.within("network", {}));
   if (scenario.workload) note_workload(scenario, notes);
   if (scenario.workload) note_custom_operations(scenario, notes);
+  note_event_names(scenario, notes);
   note_faults(scenario, notes);
   if (scenario.expect && scenario.expect->verdict != Verdict::violated) {
     notes.within("expect", *scenario.expect)

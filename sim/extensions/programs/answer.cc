@@ -2,7 +2,6 @@
 
 #include <charconv>
 
-#include "sim/base/similar_names.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/history/history.h"
 #include "sim/protocol/field_source.h"
@@ -307,9 +306,11 @@ class EffectReader {
       return;
     }
     const Value& body = v.children[0];
-    const FactKind* kind = kind_named(body.key);
-    if (kind == nullptr) return;
     const Reader::Level inner = r_.enter(body.key);
+    std::vector<std::string> keys;
+    for (const Value& member : body.children) keys.push_back(member.key);
+    const FactKind* kind = find_fact_kind(body.key, keys);
+    if (kind == nullptr) return state_user_event(body, ahead);
     ObjectReader object(body, r_);
     FactFields fields(object, node_.node_count, r_);
     const Fact fact = kind->read(fields);
@@ -320,15 +321,10 @@ class EffectReader {
     step_.observe(fact);
   }
 
-  const FactKind* kind_named(std::string_view name) {
-    for (const FactKind* kind : fact_kinds()) {
-      if (kind->name == name) return kind;
-    }
-    std::vector<std::string_view> names;
-    for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
-    r_.error(ErrorCode::unknown_name, {}, "`ballast list facts` has no fact " + in_quotes(name),
-             closest(name, names));
-    return nullptr;
+  void state_user_event(const Value& body, bool ahead) {
+    if (!body.is(Kind::object)) r_.wrong(body, "an object with its fields");
+    if (ahead) return step_.observe_ahead(body.key, event_fields_of(body));
+    step_.observe(body.key, event_fields_of(body));
   }
 
   Item item() {
@@ -506,8 +502,7 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
     EffectReader(effects[i], node, of_effect).apply();
     if (problems.empty()) continue;
     const Value* const name = effects[i].find("do");
-    reject({"wrong_effect", "the program asked for a wrong effect"}, problems,
-           quoted_effect(line, i), name != nullptr ? name->text : "");
+    reject(wrong_effect, problems, quoted_effect(line, i), name != nullptr ? name->text : "");
   }
   return answer;
 }

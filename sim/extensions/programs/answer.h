@@ -17,6 +17,8 @@ struct StepTypes {
   using Timer = std::uint32_t;
 };
 
+constexpr StepRule wrong_effect{"wrong_effect", "the program asked for a wrong effect"};
+
 Hello read_hello(std::string_view line);
 
 // The node that has answered.

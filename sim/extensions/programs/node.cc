@@ -327,6 +327,14 @@ class ProgramNode final : public Process {
         report_.warnings.insert(Note("quit_after_stop",
                                      R"(a program must answer "stop" and all later events; to end )"
                                      R"(the node, it returns the effect {"do": "exit"})"));
+      if (server() != nullptr && error.rule == wrong_effect) {  // The scenario's pattern made it.
+        context.effects->broken_rule = {
+            .rule = scenario_is_wrong,
+            .detail = R"(: a pattern of "facts" has matched a value that its field cannot hold)" +
+                      error.detail,
+            .is_wrong_setting = true};
+        return;
+      }
       const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered ||
                                     error.rule == program_sleeps;
       context.effects->broken_rule = {error.rule, error.detail, error.evidence, error.quote,

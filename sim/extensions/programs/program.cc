@@ -110,6 +110,7 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
   info.summary = hello.summary;
   info.operations = hello.operations;
   info.goals = hello.goals;
+  info.events = hello.events;
   info.timers = timers;
   info.config.defaults = Settings(program);
   info.config.read = read_options;

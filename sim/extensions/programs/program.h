@@ -46,7 +46,8 @@ struct Hello {
   bool tolerates_disruptive_servers = false;
   bool non_voters_stand = false;
   std::string term_field{Traits{}.term_field};
-  std::vector<GoalInfo> goals;  // Only a real server has these; see ServerSpec::coverage.
+  std::vector<GoalInfo> goals;           // Only a real server has these; see ServerSpec::coverage.
+  std::vector<std::string_view> events;  // Likewise; these are the names of ServerSpec::facts.
 };
 
 // An event and the program's answer.

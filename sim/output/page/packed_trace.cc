@@ -144,6 +144,9 @@ void PackedTrace::add(const Occurrence& seen, const World& world, const FieldTex
   NodeId peer = seen.peer;
   if (seen.fact != nullptr) {
     name = seen.fact->name();
+    // The page knows registered facts by their names, and relies on their fields.
+    if (user_event_of(*seen.fact) != nullptr && find_fact_kind(name) != nullptr)
+      name = Blob(formatted("{} (user event)", name)).bytes();
     if (seen.fact->kind().is_milestone && seen.at > Time{} && milestones_.size() < max_milestones)
       milestones_.emplace_back(count_, *seen.fact);
     if (const auto* invoked = seen.fact->get_if<Invoked>()) {

@@ -116,6 +116,8 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
   if (seen.delivery != nullptr) record.arrivals = seen.delivery->arrivals;
   if (seen.fact != nullptr) {
     record.fact = *seen.fact;
+    if (const UserEvent* event = user_event_of(*seen.fact))
+      record.user_event = event->shared_from_this();
     record.name = seen.fact->name();
   } else if (seen.message != 0) {
     const AnyPool& pool = world.pools()[seen.payload];

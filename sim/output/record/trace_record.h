@@ -7,6 +7,7 @@
 
 #include "sim/kernel/observer.h"
 #include "sim/output/text/names.h"
+#include "sim/protocol/user_event.h"
 
 namespace ballast {
 
@@ -27,6 +28,7 @@ struct TraceRecord {
   DropReason reason = DropReason::lost;
   std::uint64_t records = 0;
   std::optional<Fact> fact;
+  std::shared_ptr<const UserEvent> user_event;  // This keeps such a fact valid after the run.
 
   std::uint8_t arrivals = 0;  // sent: the number of copies on their way
   std::string name;           // of the message, fact, timer or condition; the broken rule

@@ -100,6 +100,13 @@ class StorySelector {
     known = std::max(known, relevance);
   }
 
+  // A check over user events names those that it has judged.
+  bool may_be_witness(const Fact& fact) const {
+    if (std::ranges::any_of(violation_.sentence.subjects(), &Subject::is<UserEvent>))
+      return violation_.sentence.mentions(subject_of_event_name(fact.name()));
+    return !property_facts_ || property_facts_->contains(fact.kind());
+  }
+
   // Finds the facts in the witness events that the property depends on. Among several in one event,
   // it prefers those about the violation's subjects. An unrelated fact at which the violation
   // merely came to light is not a witness.
@@ -110,8 +117,7 @@ class StorySelector {
       std::vector<const TraceRecord*> relevant_records;
       for (const TraceRecord* logged : log_.of(event)) {
         if (logged->what == OccurrenceKind::assertion_failed) relevant_records.push_back(logged);
-        if (!logged->fact) continue;
-        if (property_facts_ && !property_facts_->contains(logged->fact->kind())) continue;
+        if (!logged->fact || !may_be_witness(*logged->fact)) continue;
         last = logged;
         if (named.is_relevant(*logged->fact)) relevant_records.push_back(logged);
       }

@@ -1,5 +1,9 @@
 #include "sim/output/story/subjects.h"
 
+#include <algorithm>
+
+#include "sim/protocol/user_event.h"
+
 namespace ballast {
 namespace {
 
@@ -22,6 +26,8 @@ void Subjects::add(const std::vector<Subject>& subjects) {
 }
 
 void Subjects::add_witness(const Fact& fact) {
+  // Only a check knows which fields of a user event are its key.
+  if (user_event_of(fact) != nullptr) return;
   add(fact.kind().topics(fact));
   add(fact.kind().related(fact));
 }
@@ -36,6 +42,9 @@ bool Subjects::contains(Subject subject) const {
 }
 
 bool Subjects::is_relevant(const Fact& fact) const {
+  const auto is_field = [](const auto& each) { return each.second.template is<EventField>(); };
+  if (user_event_of(fact) != nullptr && std::ranges::none_of(others_by_number_, is_field))
+    return true;  // Without a key, any event of the application may matter.
   const FactKind& kind = fact.kind();
   if (kind.in_stories != InStories::on_topic) return kind.in_stories == InStories::always;
   return includes_topic_of(fact);

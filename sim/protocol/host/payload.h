@@ -17,6 +17,7 @@
 #include "sim/base/slab.h"
 #include "sim/base/time.h"
 #include "sim/protocol/request.h"
+#include "sim/protocol/user_event.h"
 
 namespace ballast {
 
@@ -212,6 +213,7 @@ class Pools {
   std::vector<std::pair<Request, Time>> commands;
   // The bytes of each client value in a message or a record; see Command::carries_value().
   std::uint64_t value_size = 0;
+  UserEvents user_events;
 
   // The number of the pool for `Message`, which is made if there is none yet.
   template <class Message>
@@ -253,7 +255,7 @@ class Pools {
     return {};
   }
   std::uint64_t bytes() const {
-    std::uint64_t total = 0;
+    std::uint64_t total = user_events.bytes();
     for (const auto& pool : pools_) total += pool->bytes();
     return total;
   }

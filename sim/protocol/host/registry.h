@@ -26,6 +26,8 @@ struct AlgorithmInfo {
   std::string_view summary;
   std::span<const Operation> operations;  // all that some options serve
   std::span<const GoalInfo> goals = {};
+  // These user events are known before a run. A program may state others too.
+  std::span<const std::string_view> events = {};
   std::span<const std::string_view> timers = {};
   ConfigSpec config;  // how the options are read, described and written
   const AlgorithmConfig& (*view)(const std::any& config) = nullptr;

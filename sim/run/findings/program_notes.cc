@@ -2,6 +2,7 @@
 
 #include "sim/base/text.h"
 #include "sim/protocol/host/program_report.h"
+#include "sim/scenario/event_names.h"
 
 namespace ballast {
 
@@ -9,6 +10,10 @@ ProgramRemarks program_remarks(const RunView& run) {
   const Scenario& scenario = run.scenario;
   ProgramRemarks remarks;
   remarks.warnings.assign(run.observer.host_warnings().begin(), run.observer.host_warnings().end());
+  for (const Blob name : run.world.pools().user_events.names()) {
+    if (auto warning = lookalike_event_warning(scenario, name.bytes()))
+      remarks.warnings.push_back(std::move(*warning));
+  }
   std::set<std::string> files;
   const auto report_nodes = [&](std::uint32_t first, std::uint32_t count, const std::string& path) {
     ProgramReport report;

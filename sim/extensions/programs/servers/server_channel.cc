@@ -14,10 +14,29 @@ namespace {
 
 constexpr std::size_t longest_log_line = 2000;
 
-// A group of digits is a number, and any other a text.
+// Returns the first text that a group of this name has matched.
+std::string_view named_group(const Regex& regex, std::span<const std::string_view> groups,
+                             std::string_view name) {
+  const std::vector<std::string> names = regex.group_names();
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    if (names[i] == name && !groups[i].empty()) return groups[i];
+  }
+  return {};
+}
+
+// Writes a field of a user event. It becomes a number only if that keeps its digits, so that the
+// ids "007" and "7" remain different.
+void write_field(JsonWriter& w, std::string_view text) {
+  static const Regex number(R"(0|-?[1-9]\d{0,17}|-?(0|[1-9]\d{0,17})\.\d+)");
+  static const Regex boolean("(?i)true|false");
+  number.matches(text) || boolean.matches(text) ? w.raw(lower(text)) : w.value(utf8(text));
+}
+
+// Writes a term, or a field of a registered fact. Such a number may have leading zeros.
 void write_group(JsonWriter& w, std::string_view text) {
   const auto number = integer_of({.kind = Value::Kind::number, .text = std::string(text)});
-  number ? w.value(*number) : w.value(utf8(text));
+  if (!number) return write_field(w, text);
+  w.value(*number);
 }
 
 class ServerChannel final : public Channel {
@@ -128,10 +147,12 @@ class ServerChannel final : public Channel {
     }
     w.key("effects").begin_array();
     while (!output.empty()) {
-      std::string line = utf8(take_line(output).substr(0, longest_log_line));
+      std::string line = utf8(take_line(output));
       std::ranges::replace(line, '\t', ' ');
-      if (!line.empty())
-        lines.begin_array().value(visible(line)).value(read_line(line, w)).end_array();
+      if (line.empty()) continue;
+      // Patterns see the whole line, and the log keeps only its start.
+      lines.begin_array().value(visible(utf8(line.substr(0, longest_log_line))));
+      lines.value(read_line(line, w)).end_array();
     }
     lines.end_array();
     incarnation_->write_effects(w);
@@ -179,22 +200,21 @@ class ServerChannel final : public Channel {
       if (!groups) continue;
       note_use(unmatched("roles." + role));
       is_notable |= std::exchange(seen_.role, role) != role;
-      seen_.term.clear();
-      for (std::size_t i = 0; i < groups->size(); ++i) {
-        if (regex.group_names()[i] == "term") seen_.term = (*groups)[i];
-      }
+      seen_.term = named_group(regex, *groups, "term");
     }
     for (const auto& [fact, regex, at] : spec_.facts.members) {
       const auto groups = regex.search(line);
       if (!groups) continue;
       note_use(unmatched("facts." + fact));
-      is_notable = true;
+      const std::vector<std::string> fields = fields_of(regex);
+      // A story selects user events by their keys, and so need not quote each of their lines.
+      const bool is_registered = find_fact_kind(fact, fields) != nullptr;
+      is_notable |= is_registered;
       effects.begin_object().member("do", "observe").member("ahead", true);
       effects.key("fact").begin_object().key(fact).begin_object();
-      for (std::size_t i = 0; i < groups->size(); ++i) {
-        const std::string field = regex.group_names()[i];
-        if (!field.empty()) write_group(effects.key(field), (*groups)[i]);
-      }
+      for (const std::string& field : fields)
+        (is_registered ? write_group : write_field)(effects.key(field),
+                                                    named_group(regex, *groups, field));
       effects.end_object().end_object().end_object();
     }
     return is_notable;

@@ -102,45 +102,48 @@ bool check_client(const Value& v, const ClientSpec& client, Reader& r) {
   return good;
 }
 
-bool check_facts(const ServerSpec& spec, Reader& r) {
-  const Reader::Level level = r.enter("facts");
-  std::vector<std::string_view> names;
-  for (const FactKind* kind : fact_kinds()) names.push_back(kind->name);
+// Each of the patterns under `key` needs a name that traces can show, such as `example`.
+bool check_named_patterns(std::string_view key, const Named<Regex>& patterns, const Value& given,
+                          std::string_view example, Reader& r) {
+  const Reader::Level level = r.enter(key);
   bool good = true;
-  for (const auto& [name, regex, at] : spec.facts.members) {
-    const auto kind = std::ranges::find(fact_kinds(), name, &FactKind::name);
-    if (kind == fact_kinds().end()) {
-      good = r.unknown(at, name, names);
-    } else if (!regex.empty()) {
-      std::vector<std::string> groups = regex.group_names(), wanted;
-      std::erase(groups, "");
-      for (const std::string_view field : (*kind)->field_names())
-        wanted.push_back(formatted("(?P<{}>...)", field));
-      if (!std::ranges::is_permutation(groups, (*kind)->field_names()))
-        good = r.error(ErrorCode::wrong_value, at,
-                       formatted("{}.{} needs exactly these named groups: {}", r.path(), name,
-                                 joined(wanted)));
+  for (const auto& [name, regex, at] : patterns.members) {
+    const Value& source = get(get(given, key), name);
+    if (!is_plain_name(name)) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{} has {}; expected a name of up to 64 letters, digits, spaces and "
+                               "_-.:/, such as {}",
+                               r.path(), in_quotes(name), in_quotes(example)));
+    } else if (source.is(Value::Kind::string) && source.text.empty()) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{}.{} needs the pattern of a log line", r.path(), name));
     }
   }
   return good;
 }
 
-bool check_coverage(const ServerSpec& spec, Reader& r) {
-  const Reader::Level level = r.enter("coverage");
+bool check_fields_of_facts(const ServerSpec& spec, Reader& r) {
+  const Reader::Level level = r.enter("facts");
   bool good = true;
-  for (const auto& [name, regex, at] : spec.coverage.members) {
-    if (!is_plain_name(name)) {
-      good = r.error(ErrorCode::wrong_value, at,
-                     formatted("{} has the goal {}; expected a name such as \"snapshot_sent\"",
-                               r.path(), in_quotes(name)));
-    } else if (regex.empty()) {
-      good = r.error(ErrorCode::wrong_value, at,
-                     formatted("{}.{} needs the pattern of a log line", r.path(), name));
-    }
+  for (const auto& [name, regex, at] : spec.facts.members) {
+    const std::vector<std::string> groups = fields_of(regex);
+    const FactKind* kind = find_fact_kind(name, groups);
+    if (kind == nullptr || std::ranges::is_permutation(groups, kind->field_names())) continue;
+    std::vector<std::string> wanted;
+    for (const std::string_view field : kind->field_names())
+      wanted.push_back(formatted("(?P<{}>...)", field));
+    good = r.error(ErrorCode::wrong_value, at,
+                   formatted("{}.{} is a built-in fact, and needs exactly these named groups: {}; "
+                             "for an event of your own, choose another name",
+                             r.path(), name, joined(wanted)));
   }
-  if (spec.coverage.members.size() <= max_goals) return good;
+  return good;
+}
+
+bool check_number_of_goals(const ServerSpec& spec, Reader& r) {
+  if (spec.coverage.members.size() <= max_goals) return true;
   return r.error(ErrorCode::too_large, spec.coverage.members[max_goals].at,
-                 formatted("{} has {} goals; a group can have {}", r.path(),
+                 formatted("{}.coverage has {} goals; a group can have {}", r.path(),
                            spec.coverage.members.size(), max_goals));
 }
 
@@ -216,8 +219,10 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   });
   ServerSpec spec;
   bool good = read(given, spec, r);
-  good = check_facts(spec, r) && good;
-  good = check_coverage(spec, r) && good;
+  good = check_named_patterns("facts", spec.facts, given, "job_ran", r) && good;
+  good = check_fields_of_facts(spec, r) && good;
+  good = check_named_patterns("coverage", spec.coverage, given, "snapshot_sent", r) && good;
+  good = check_number_of_goals(spec, r) && good;
   good = check_versions(spec, r) && good;
   if (!history::parse_consistency(spec.consistency)) {
     const Reader::Level level = r.enter("consistency");
@@ -237,6 +242,14 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
                             r.path(), in_quotes(path)));
   }
   return good ? std::optional(to_json(given)) : std::nullopt;
+}
+
+std::vector<std::string> fields_of(const Regex& pattern) {
+  std::vector<std::string> fields;
+  for (const std::string& name : pattern.group_names()) {
+    if (!name.empty() && std::ranges::count(fields, name) == 0) fields.push_back(name);
+  }
+  return fields;
 }
 
 ServerSpec server_of(const Launch& launch) {
@@ -298,6 +311,7 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
     hello.vary.push_back({name, parsed(to_json(values)).children});
   for (const auto& goal : spec.coverage.members)
     hello.goals.push_back({Blob(goal.key).bytes(), ""});
+  for (const auto& fact : spec.facts.members) hello.events.push_back(Blob(fact.key).bytes());
   if (!spec.client) return hello;
   if (!spec.client->program.empty())
     hello.operations = Program::of(client_launch(launch, *spec.client)).hello().operations;

@@ -205,7 +205,7 @@ struct ServerSpec {
             "named term gives the term."),
       field("facts", &ServerSpec::facts,
             "For a server: the pattern of the log line that states each fact, with a named group "
-            "for each field."),
+            "for each field. Any name and fields of your own make a user event."),
       field("highlight", &ServerSpec::highlight,
             "For a server: the pattern of further log lines that a story should quote."),
       field("coverage", &ServerSpec::coverage,
@@ -237,6 +237,8 @@ struct ServerSpec {
 
 // Reads these keys of a group, and returns them as JSON for Launch::server. Nothing after an error.
 std::optional<std::string> read_server(const Value& group, ObjectReader& object, Reader& r);
+// Returns the names of the groups, each once. Two alternatives of a pattern may use the same name.
+std::vector<std::string> fields_of(const Regex& pattern);
 // Both REQUIRE the launch of a server. The name is that of its executable.
 ServerSpec server_of(const Launch& launch);
 std::string server_name(const Launch& launch);

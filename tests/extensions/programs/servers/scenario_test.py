@@ -43,12 +43,12 @@ class Templates(ServerCase):
         self.assertTrue(self.command_json("replay out --allow-programs", 0)["reproduced"])
 
     def test_every_mistake_has_its_error(self):
-        wrong = store(roles={"a": "("}, facts={"elected": "x", "electd": "x"}, vary={"v": []},
-                      consistency="firm", files={"../x": []},
+        wrong = store(roles={"a": "("}, facts={"committed": "(?P<index>.)", "a*b": "x"},
+                      vary={"v": []}, consistency="firm", files={"../x": []},
                       client={"protocol": "resp", "headers": ["x"],
                               "operations": {"read": {"send": "GET"}, "put": {}}})
         for error in [("wrong_value", "roles.a", "RE2"), ("wrong_value", "(?P<term>...)"),
-                      ("unknown_name", '"electd"'), ("wrong_value", "vary.v"),
+                      ("wrong_value", '"a*b"'), ("wrong_value", "vary.v"),
                       ("wrong_value", '"firm"'), ("wrong_value", '"../x"'),
                       ("invalid_config", '"headers"'), ("invalid_config", "operations.put"),
                       ("invalid_config", "operations.read", '"value"')]:

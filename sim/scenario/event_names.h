@@ -1,0 +1,26 @@
+// Checks the names of facts and user events that the triggers and checks of a scenario use.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sim/protocol/notes.h"
+#include "sim/scenario/scenario.h"
+
+namespace ballast {
+
+// Returns the error if no node can state an event of this name. A program can state any. The
+// sentence begins with `setting`.
+std::optional<Problem> event_name_problem(const Scenario& scenario, std::string_view setting,
+                                          std::string_view name, Position at);
+
+// Notes each name that only a program could state, and that looks like a typing error.
+void note_event_names(const Scenario& scenario, const Notes& notes);
+
+// Returns a warning if a user event that a node has stated was probably meant as a registered fact,
+// because the checks of that fact do not hear it. There is none if the scenario itself uses the
+// name.
+std::optional<Note> lookalike_event_warning(const Scenario& scenario, std::string_view name);
+
+}  // namespace ballast
