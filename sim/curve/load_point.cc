@@ -267,7 +267,9 @@ std::uint64_t usual_requests(const Scenario& scenario) {
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed) {
   Scenario s = scenario;
   s.seed = seed;
-  s.check = {s.check.safety, s.check.except, s.check.linearizable, {}, {}, {}};
+  s.check.drop_later_phases();
+  s.check.quorum_liveness.reset();
+  s.check.stable_leader.reset();
   s.expect.reset();
   s.statistics.reset();
   Workload& workload = *s.workload;

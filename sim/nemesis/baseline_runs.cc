@@ -190,7 +190,7 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
     return baseline;
   scenario.seed = 1;  // The result must not depend on which seed of a sweep asks first.
   scenario.expect.reset();
-  scenario.check.liveness.reset();
+  scenario.check.drop_later_phases();
   scenario.budget.events = std::min(scenario.budget.events, max_baseline_events);
   BaselineRecorder recorder(scenario);
   const RunOutcome outcome = run(scenario, baseline_demands(scenario), {.recorder = &recorder});

@@ -21,6 +21,9 @@ struct CheckTally {
   // proves nothing.
   std::uint64_t decided = 0;
   std::optional<Note> why_undecided = {};  // This is empty if the check gives no reason.
+  // The user has written this check into the scenario. If it has decided something,
+  // the run has done work even without a workload.
+  bool is_promise = false;
 };
 
 // Returns a check's reason as one of the whole run, which must say which check it comes from.

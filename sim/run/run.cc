@@ -55,6 +55,7 @@ class Runner final : public RunExtension {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
       if (auto* listener = dynamic_cast<OperationListener*>(check.get()))
         observer_.listen(*listener);
+      if (auto* listener = dynamic_cast<EventListener*>(check.get())) observer_.listen(*listener);
     }
   }
 
@@ -65,8 +66,8 @@ class Runner final : public RunExtension {
     }
     if (options_.recorder != nullptr) options_.recorder->begin(scenario_, world_);
     simulation_.boot();
-    reseed_if_due();
     status_.is_stopped = !observer_.violations().empty();
+    after_faults();
     run_phase([&] { run_duration(); });
     end_duration();
     run_later_phases();
@@ -155,7 +156,7 @@ class Runner final : public RunExtension {
       const Simulation::Step done = simulation_.step(last);
       if (done == Simulation::Step::idle) return true;
       status_.is_stopped = !observer_.violations().empty();
-      done == Simulation::Step::event ? after_event() : reseed_if_due();
+      done == Simulation::Step::event ? after_event() : after_faults();
     }
     return false;
   }
@@ -164,6 +165,15 @@ class Runner final : public RunExtension {
     if (world_.counters().events >= next_periodic_work_event_) do_periodic_work();
     for (RunCheck* check : per_event_checks_) {
       check->after_event();
+      take_news_of(*check);
+    }
+  }
+
+  // A node that boots takes a step outside any event of the queue, and may break a promise in it.
+  void after_faults() {
+    reseed_if_due();
+    for (RunCheck* check : per_event_checks_) {
+      check->after_faults();
       take_news_of(*check);
     }
   }
@@ -338,6 +348,7 @@ class Runner final : public RunExtension {
       if (status_.is_stopped || !observer_.violations().empty()) return;
       run_phase([&] { check->extend(*this); });
       take_report_of(*check);
+      after_faults();  // The check may have restarted nodes.
     }
   }
 

@@ -1,5 +1,5 @@
 // The checks that need more than what nodes report: they look at the world, at the faults, or at
-// the whole client history. Each has a file in safety/ or liveness/. A check that
+// the whole client history. Each has a file in safety/, liveness/ or promises/. A check that
 // needs only facts is a Checker instead (sim/protocol/checking/checker.h).
 #pragma once
 
@@ -37,7 +37,8 @@ class RunExtension {
 };
 
 // The runner calls the hooks in the order in which they are declared, and takes the check's report
-// after each. A check that also derives from OperationListener gets each line of the history.
+// after each. A check that also derives from OperationListener gets each line of the history, and
+// one that derives from EventListener each fact.
 class RunCheck {
  public:
   RunCheck(std::string_view property, const RunView& run) : run_(run), property_(property) {}
@@ -50,6 +51,8 @@ class RunCheck {
   enum class Watch : std::uint8_t { nothing, duration, all_phases };
   virtual Watch watches() const { return Watch::nothing; }
   virtual void after_event() {}
+  // The runner calls this in the same phases: after the first boot, and after faults have acted.
+  virtual void after_faults() {}
 
   // The runner calls this after every 256th event, in all phases. The check may free the part of
   // the history that it has finished judging.

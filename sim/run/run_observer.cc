@@ -153,6 +153,7 @@ OccurrenceMask RunObserver::wants() const {
   const std::size_t group = group_of_[seen.node.value];
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
+  for (EventListener* listener : event_listeners_) listener->on_event(heard);
   queue_for_verification(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
@@ -297,6 +298,7 @@ void RunObserver::record(const HistoryLine& line) {
 
 void RunObserver::crashed(const Occurrence& seen) {
   injector_.crashed(seen.node, seen.at);
+  for (EventListener* listener : event_listeners_) listener->on_crash(seen.node);
   executed_by_node_[seen.node.value] = 0;
   catch_ups_[group_of(seen.node)].set_running(seen.node, false, seen.at);
   if (history_.keeps_operations()) {

@@ -30,6 +30,16 @@ class OperationListener {
   ~OperationListener() = default;
 };
 
+class EventListener {
+ public:
+  // A node has stated a fact or a user event.
+  virtual void on_event(const StatedFact& heard) = 0;
+  virtual void on_crash(NodeId /*node*/) {}
+
+ protected:
+  ~EventListener() = default;
+};
+
 // What a run keeps of the clients' operations, if some check or metric needs them all.
 struct KeptHistory {
   HistoryRecorder& operations;
@@ -61,6 +71,7 @@ class RunObserver final : public Observer {
   }
 
   void listen(OperationListener& listener) { listeners_.push_back(&listener); }
+  void listen(EventListener& listener) { event_listeners_.push_back(&listener); }
 
   // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
   // this after each event and after faults have acted.
@@ -156,6 +167,7 @@ class RunObserver final : public Observer {
   RequestDeliveries deliveries_;
   ClientMetrics metrics_;
   std::vector<OperationListener*> listeners_;
+  std::vector<EventListener*> event_listeners_;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.
   std::size_t client_group_;

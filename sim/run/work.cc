@@ -91,6 +91,12 @@ bool has_safety_result(const RunOutcome& outcome) {
   });
 }
 
+bool has_judged_promise(const RunOutcome& outcome) {
+  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
+    return tally.is_promise && tally.decided > 0;
+  });
+}
+
 // Bounds and scripted messages may concern the election at the boot, whereas a later fault cannot.
 bool stages_first_election(const Scenario& scenario) {
   return !scenario.network.messages.empty() ||
@@ -116,8 +122,9 @@ bool has_judged_elections(const Scenario& scenario, const RunOutcome& outcome) {
 // elections, or else name its checks, each of which must then have judged something.
 std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunDemands& demands,
                                               const RunOutcome& outcome) {
+  if (has_judged_promise(outcome) && !scenario.check.selects_safety_checks()) return {};
   // The checks of `role` and `term` read the nodes' state, and so need no facts.
-  if (outcome.counters.facts == 0 && !has_safety_result(outcome))
+  if (outcome.counters.facts == 0 && !has_safety_result(outcome) && !has_judged_promise(outcome))
     return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.selects_safety_checks()) {

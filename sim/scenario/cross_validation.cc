@@ -7,6 +7,7 @@
 #include "sim/base/similar_names.h"
 #include "sim/base/sort.h"
 #include "sim/kernel/node_size.h"
+#include "sim/scenario/event_names.h"
 #include "sim/scenario/fault_problems.h"
 #include "sim/scenario/peer_views.h"
 #include "sim/scenario/programs.h"
@@ -39,6 +40,7 @@ class CrossValidator {
     good_ = programs().fit_to_dialect(scenario_, places_.check, r_) && good_;
     check_workload();
     check_network();
+    check_events_of_checks();
     for (std::size_t i = 0; i < scenario_.faults.size(); ++i) {
       const Reader::Level faults = r_.enter("faults");
       const Reader::Level element = r_.enter(i);
@@ -274,6 +276,16 @@ class CrossValidator {
     }
     for (Problem& each : workload_problems(scenario_, *target, places_)) {
       wrong(each.code, each.at, std::move(each.sentence));
+    }
+  }
+
+  void check_events_of_checks() {
+    for (const EventCheck& check : scenario_.check.events) {
+      for (const std::string_view name : events_of(check)) {
+        const auto problem =
+            event_name_problem(scenario_, event_check_names[check.index()], name, places_.check);
+        if (problem) wrong(problem->code, problem->at, problem->sentence, problem->suggestion);
+      }
     }
   }
 

@@ -39,6 +39,10 @@ std::vector<EventUse> event_uses_in(const Scenario& scenario) {
     add(scenario.faults[i].when);
     add(scenario.faults[i].until);
   }
+  for (const EventCheck& check : scenario.check.events) {
+    for (const std::string_view name : events_of(check))
+      uses.push_back({formatted("check.{}", event_check_names[check.index()]), name});
+  }
   return uses;
 }
 

@@ -306,7 +306,7 @@ void add_checks(Page& page, const Scenario& s) {
   }
   const auto add = [&](const auto& options) {
     using Options = std::remove_cvref_t<decltype(options)>;
-    Value body = differing(tree(options), tree(Options{}));
+    Value body = differing(tree(options), tree(Options{}), type_info<Options>());
     if (body.children.empty()) {
       all.push_back(tree(std::string(Options::name)));
       return;
@@ -320,6 +320,7 @@ void add_checks(Page& page, const Scenario& s) {
   if (check.liveness) add(*check.liveness);
   if (check.quorum_liveness) add(*check.quorum_liveness);
   if (check.stable_leader) add(*check.stable_leader);
+  for (const EventCheck& each : check.events) std::visit(add, each);
   if (all.empty()) return;
   Value list{Value::Kind::array};
   list.children = std::move(all);

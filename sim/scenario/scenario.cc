@@ -278,6 +278,12 @@ std::string Liveness::problem() const {
   return {};
 }
 
+void CheckSpec::drop_later_phases() {
+  liveness.reset();
+  std::erase_if(events,
+                [](const EventCheck& each) { return std::holds_alternative<Eventually>(each); });
+}
+
 bool CheckSpec::excepts(std::string_view name) const {
   return std::find(except.begin(), except.end(), name) != except.end();
 }

@@ -20,6 +20,7 @@
 #include "sim/measure/statistics.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/register.h"
+#include "sim/scenario/event_checks.h"
 #include "sim/scenario/metrics.h"
 #include "sim/scenario/model_option.h"
 
@@ -351,6 +352,9 @@ struct CheckSpec {
   std::optional<Liveness> liveness;
   std::optional<QuorumLiveness> quorum_liveness;
   std::optional<StableLeader> stable_leader;
+  std::vector<EventCheck> events = {};
+  // Removes `liveness` and `eventually`, which go on with a run after its duration.
+  void drop_later_phases();
   bool heals(Heal heal) const { return liveness && liveness->heal == heal; }
   bool excepts(std::string_view name) const;
   // Whether a safety check is on.

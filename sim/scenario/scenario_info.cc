@@ -200,8 +200,9 @@ std::vector<TypeInfo> trigger_infos() {
 }
 
 std::vector<TypeInfo> run_check_infos() {
-  return {type_info<Linearizable>(), type_info<Liveness>(), type_info<QuorumLiveness>(),
-          type_info<StableLeader>()};
+  return {type_info<Linearizable>(), type_info<Liveness>(),   type_info<QuorumLiveness>(),
+          type_info<StableLeader>(), type_info<AtMostOnce>(), type_info<OneHolder>(),
+          type_info<Eventually>()};
 }
 
 std::vector<TypeInfo> distribution_infos() { return bodies(type_info<Distribution>()); }

@@ -35,6 +35,7 @@ std::vector<std::string_view> check_names() {
   names.push_back(Liveness::name);
   names.push_back(QuorumLiveness::name);
   names.push_back(StableLeader::name);
+  names.insert(names.end(), event_check_names.begin(), event_check_names.end());
   return names;
 }
 
@@ -217,6 +218,12 @@ bool read_check(const Value& v, CheckSpec& check, Reader& r) {
   const std::optional<NamedBody> named =
       read_named(v, "the name of a check, or an object with that one key", r);
   if (!named) return false;
+  if (std::ranges::count(event_check_names, named->name) > 0) {
+    EventCheck over_events;
+    if (!read_alternative(*named, over_events, r)) return false;
+    check.events.push_back(std::move(over_events));
+    return true;
+  }
   const Reader::Level level = r.enter(named->name);
   if (named->name == "except") return read_except(*named, check, r);
   if (named->name == Linearizable::name) {
@@ -556,6 +563,7 @@ void write_checks(JsonWriter& w, const CheckSpec& check) {
   if (check.liveness) write_named(w, *check.liveness);
   if (check.quorum_liveness) write_named(w, *check.quorum_liveness);
   if (check.stable_leader) write_named(w, *check.stable_leader);
+  for (const EventCheck& each : check.events) write_json(w, each);
   w.end_array();
 }
 

@@ -26,6 +26,9 @@ struct Violation {
   // For the property "assertion": what the code under test has said in its own words, such as the
   // message of an exception. That is all that tells two such failures apart.
   std::string quote = {};
+  // The user's own name for the promise that broke, such as the message of an assertion. Two names
+  // are two failures, even if they differ only in a number.
+  std::string promise = {};
 };
 
 // Collects the violations of a run. A run ends after the first event that raises one.

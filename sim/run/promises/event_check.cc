@@ -1,0 +1,85 @@
+#include "sim/run/promises/event_check.h"
+
+#include <algorithm>
+
+#include "sim/base/text.h"
+#include "sim/scenario/json.h"
+
+namespace ballast {
+namespace {
+
+std::vector<EventField> fields_of_fact(const Fact& fact) {
+  if (const UserEvent* event = user_event_of(fact)) return event->fields;
+  std::string json;
+  JsonWriter w(json);
+  fact.kind().write(w, fact);
+  Problems none;
+  return event_fields_of(parse_json(json, "", none).value_or(Value{}));
+}
+
+}  // namespace
+
+std::strong_ordering EventKey::operator<=>(const EventKey& other) const {
+  SIM_ASSERT(fields.size() == other.fields.size(), "the keys of one check have the same fields");
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    if (const auto order = fields[i].plain_value() <=> other.fields[i].plain_value(); order != 0)
+      return order;
+  }
+  return std::strong_ordering::equal;
+}
+
+std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const FieldNames& wanted) {
+  if (has_stopped_) return std::nullopt;
+  const std::vector<EventField> fields = fields_of_fact(*heard.fact);
+  EventKey key;
+  for (const std::string& name : wanted.names) {
+    const auto found = std::ranges::find(fields, name, &EventField::name);
+    if (found == fields.end()) {
+      has_stopped_ = true;
+      const Sentence why("{} stated {}, which has no field {}", heard.node,
+                         event_words(heard.fact->name(), fields), in_quotes(name));
+      cannot_judge(
+          Note("missing_field", why.brief(run_.scenario.node_names())).with("field", name));
+      return std::nullopt;
+    }
+    key.fields.push_back(*found);
+  }
+  return key;
+}
+
+void EventRunCheck::report_clash(std::string code, const std::string& promise,
+                                 const Sentence& sentence, const EventOrigin& earlier,
+                                 const EventOrigin& now) {
+  if (std::exchange(has_stopped_, true)) return;
+  std::vector<EventId> witnesses{earlier.event};
+  if (now.event != earlier.event) witnesses.push_back(now.event);
+  report_.violations.push_back({.property = std::string(property()),
+                                .sentence = sentence,
+                                .event = now.event,
+                                .at = now.at,
+                                .node = now.node,
+                                .witnesses = std::move(witnesses),
+                                .code = std::move(code),
+                                .promise = promise});
+}
+
+void EventRunCheck::never_stated(std::string_view event) {
+  if (has_stopped_) return;
+  // An application may put values into the names of its events.
+  constexpr std::size_t max_listed = 8;
+  std::vector<std::string> others;
+  for (const Blob name : run_.world.pools().user_events.names()) {
+    if (others.size() < max_listed) others.push_back(in_quotes(name.bytes()));
+  }
+  undecided(Note("event_never_stated",
+                 formatted("no node stated {}{}{}", in_quotes(event),
+                           others.empty() ? "" : "; among the events are ", joined(others)))
+                .with("event", event));
+}
+
+void EventRunCheck::sum_up() {
+  tally(judged_count_);
+  report_.checks.back().is_promise = true;
+}
+
+}  // namespace ballast

@@ -1,0 +1,138 @@
+// Checks that each event of one kind is followed by one of another kind with the same key.
+//
+// A key is *open* from the first event until the second. Faults may keep it open for any time, so
+// the check judges only after the duration: it heals everything, and waits for the keys that are
+// open then. The application goes on meanwhile. The keys that it opens after the healing are not
+// awaited, or the wait would never end.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "sim/base/text.h"
+#include "sim/run/liveness/core.h"
+#include "sim/run/promises/event_check.h"
+
+namespace ballast {
+namespace {
+
+class EventuallyCheck final : public EventRunCheck {
+ public:
+  using EventRunCheck::EventRunCheck;
+
+  void on_event(const StatedFact& heard) override {
+    const std::string_view name = heard.fact->name();
+    for (Entry& entry : entries_) {
+      if (name != entry.spec.after && name != entry.spec.event) continue;
+      const std::optional<EventKey> key = key_of(heard, entry.spec.key);
+      if (!key) return;
+      name == entry.spec.after ? open_key(entry, *key, heard) : close_key(entry, *key, heard.at);
+    }
+  }
+
+  void extend(RunExtension& extension) override {
+    if (has_stopped_ || most_urgent() == nullptr) return;
+    World& world = extension.take_over();
+    const std::vector<NodeId> all = NodeSet::first(world.node_count()).nodes();
+    healed_at_ = world.now();
+    heal(all, run_.scenario.server_count(), /*may_unhealed_disrupt=*/true, world);
+    // A connection that is backing off, or a slow link, still shows the faults for a while.
+    wait_begins_ = backlog_delivered_at(all, world);
+    while (const Entry* entry = most_urgent()) {
+      const RunExtension::Result result = extension.step(deadline_of(*entry));
+      if (result == RunExtension::Result::stopped || has_stopped_) return;
+      if (result != RunExtension::Result::idle) continue;
+      world.advance(deadline_of(*entry));
+      return judge_missed_deadline(*entry);
+    }
+  }
+
+  void finish() override {
+    for (const Entry& each : entries_) {
+      if (!each.was_opened) never_stated(each.spec.after);
+    }
+    if (most_urgent() != nullptr && run_.status.is_cut_short) undecided(cut_short_at());
+  }
+
+ private:
+  struct Entry {
+    const Eventually& spec;
+    std::map<EventKey, EventOrigin> open = {};
+    // The second event has come for these keys while they were not open, or with `any_order` at
+    // all.
+    std::set<EventKey> came_first = {};
+    bool was_opened = false;
+    Time last_closed_at = {};
+  };
+
+  void open_key(Entry& entry, const EventKey& key, const StatedFact& heard) {
+    if (healed_at_) return;
+    entry.was_opened = true;
+    if (entry.spec.any_order && entry.came_first.contains(key)) {
+      ++judged_count_;
+    } else {
+      entry.open.try_emplace(key, heard);
+    }
+  }
+
+  void close_key(Entry& entry, const EventKey& key, Time now) {
+    const bool was_open = entry.open.erase(key) > 0;
+    if (entry.spec.any_order || !was_open) entry.came_first.insert(key);
+    if (!was_open) return;
+    ++judged_count_;
+    entry.last_closed_at = now;
+  }
+
+  // A correct application may need any time for its backlog. So unless the scenario gives a limit,
+  // each key that closes renews the deadline. No key opens any more, and so the wait still ends.
+  Time deadline_of(const Entry& entry) const {
+    if (entry.spec.within) return saturating_add(wait_begins_, *entry.spec.within);
+    return saturating_add(std::max(wait_begins_, entry.last_closed_at), default_limit_);
+  }
+
+  // Returns the entry with open keys whose deadline comes first, or null if no key is open.
+  const Entry* most_urgent() const {
+    const Entry* first = nullptr;
+    for (const Entry& each : entries_) {
+      if (!each.open.empty() && (first == nullptr || deadline_of(each) < deadline_of(*first)))
+        first = &each;
+    }
+    return first;
+  }
+
+  void judge_missed_deadline(const Entry& entry) {
+    const World& world = run_.world;
+    for (NodeId node{1}; node.value <= world.node_count(); node = node.next()) {
+      if (world.refuses_to_start(node))
+        return undecided(
+            {"node_cannot_start",
+             formatted("{} has a damaged disk, so the healing could not start it", node)});
+    }
+    const Eventually& spec = entry.spec;
+    const auto& [key, opened] = *std::ranges::min_element(
+        entry.open, {}, [](const auto& each) { return each.second.event; });
+    Sentence sentence(
+        "{} stated {} at {}, but no {} followed by {}, although all faults were healed at {}",
+        opened.node, event_words(spec.after, key.fields), opened.at,
+        event_words(spec.event, key.fields), world.now(), *healed_at_);
+    if (entry.open.size() > 1)
+      sentence += Sentence("; likewise for {}", counted(entry.open.size() - 1, "other key"));
+    const bool came_first = entry.came_first.contains(key);
+    if (came_first) sentence += R"(; it had come before, which counts only with "any_order": true)";
+    ++judged_count_;
+    report_clash(came_first ? "came_first" : "never_followed",
+                 formatted("{} after {}", spec.event, spec.after), sentence, opened,
+                 EventOrigin({nullptr, world.last_event(), {}, world.now(), opened.node, {}}));
+  }
+
+  std::vector<Entry> entries_ = entries_for<Entry, Eventually>(run_.scenario);
+  const Duration default_limit_ = Liveness{}.limit(inactivity_timeout_of(run_.scenario));
+  std::optional<Time> healed_at_;
+  Time wait_begins_;
+};
+
+// This comes after `liveness`, which must find the nodes outside its core still broken.
+const RegisterRunCheck eventually_check({Eventually::name, Eventually::doc, 90,
+                                         &make_if_listed<EventuallyCheck, Eventually>});
+
+}  // namespace
+}  // namespace ballast
