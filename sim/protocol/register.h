@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/protocol/algorithm.h"
+#include "sim/protocol/checking/invariant.h"
 #include "sim/protocol/host/hosted.h"
 #include "sim/protocol/host/registry.h"
 

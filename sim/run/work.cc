@@ -87,7 +87,8 @@ bool serves_clients(const Scenario& scenario) {
 
 bool has_safety_result(const RunOutcome& outcome) {
   return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
-    return tally.decided > 0 && find_check(tally.property) != nullptr;
+    return tally.decided > 0 &&
+           (find_check(tally.property) != nullptr || tally.property == Invariant::property);
   });
 }
 

@@ -282,6 +282,7 @@ bool read_checks(const Value& v, CheckSpec& check, Reader& r) {
 bool is_property(const Value& expect, std::string_view name, Reader& r) {
   std::vector<std::string_view> names = check_names();
   names.push_back("assertion");
+  names.push_back(Invariant::property);
   names.push_back(Linearizable::weaker);
   for (const std::string_view property : programs().properties()) names.push_back(property);
   if (std::find(names.begin(), names.end(), name) != names.end()) return true;

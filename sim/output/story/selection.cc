@@ -205,7 +205,8 @@ class StorySelector {
 
   // The checks of these properties also read the visible state, and their witnesses are then steps.
   bool is_state_property() const {
-    return violation_.property == "election_safety" || violation_.property == "term_monotonic";
+    return violation_.property == "election_safety" || violation_.property == "term_monotonic" ||
+           violation_.property == Invariant::property;
   }
 
   // Some servers state no facts, or only what they proposed and decided. Such facts do not say how

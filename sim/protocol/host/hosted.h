@@ -198,6 +198,7 @@ class Hosted final : public Process {
   }
 
   const P& node() const { return *node_; }
+  const void* algorithm_object() const override { return &node(); }
 
  private:
   // A failed ensure() and every other exception end here: they become data, and the run a

@@ -149,6 +149,8 @@ class Process {
   virtual bool suspects(NodeId) const { return false; }
 
   virtual std::string_view algorithm() const = 0;
+  // Points to the object of the algorithm's class, for its invariants. A program has none.
+  virtual const void* algorithm_object() const { return nullptr; }
   virtual std::uint32_t timer_count() const = 0;
   virtual std::string_view timer_name(std::uint32_t timer) const = 0;
   // The algorithm's visible state: as a digest, and as members of an open JSON object.

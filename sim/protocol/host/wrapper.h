@@ -68,6 +68,7 @@ class ProcessWrapper : public Process {
   void add_to(ProgramReport& report) const override { inner_->add_to(report); }
   void see_flush(Duration took) override { inner_->see_flush(took); }
   std::string_view algorithm() const override { return inner_->algorithm(); }
+  const void* algorithm_object() const override { return inner_->algorithm_object(); }
   std::uint32_t timer_count() const override { return inner_->timer_count(); }
   std::string_view timer_name(std::uint32_t timer) const override {
     return inner_->timer_name(timer);
