@@ -8,7 +8,7 @@ set(ballast_cold_nemesis
 string(JOIN | ballast_cold_sources
   "^sim/(cli|command|curve|replay|scenario|sweep|trials)/"
   ${ballast_cold_nemesis}
-  "^sim/output/(files/|story/|page/page[.]cc$|grid_table[.]cc$|result[.]cc$)"
+  "^sim/output/(files/|story/|page/page[.]cc$|grid_table[.]cc$|result[.]cc$|assertions[.]cc$)"
   "^sim/extensions/[a-z]+/(commands|explanations|exports|import)/"
   "/observability/.*/(anomalies|critical_path|dependencies|formats)[.]cc$"
   "/observability/.*/(incident|overload|ranking|reruns)[.]cc$"

@@ -5,6 +5,7 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
+#include "sim/output/assertions.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/summary.h"
 #include "sim/run/faults.h"
@@ -173,6 +174,7 @@ void add_checks(const Scenario& scenario, const RunOutcome& outcome,
   lines.push_back({"checked", joined(checked)});
   lines.push_back({"not checked", joined(unchecked)});
   for (const std::string& each : explained) lines.push_back({"not checked", each});
+  std::ranges::move(assertion_lines(outcome.programs.assertions), std::back_inserter(lines));
 }
 
 }  // namespace

@@ -343,6 +343,10 @@ void World::report_write_error(Machine& node, NodeId id, EventId step) {
   last_stepped_node_ = id;
   if (effects_.reached != 0) node.count_goals(effects_.reached);
   if (effects_.broken_rule) {
+    if (!effects_.broken_rule->promise.empty()) {
+      effects_.facts.swap(effects_.facts_ahead);
+      publish_facts(id, effects_, effects_.facts.size(), step, {});
+    }
     discard(effects_);
     node.disk.abandon(effects_);
     fingerprint_.fold(digest(effects_.broken_rule->rule.code));

@@ -381,6 +381,11 @@ class Runner final : public RunExtension {
     const ProgramRemarks remarks = program_remarks(view());
     Report report;
     report.notes = program_notes(remarks.warnings, remarks.unused);
+    if (remarks.assertions.empty()) return report;
+    CheckTally& tally =
+        report.checks.emplace_back(CheckTally{.property = "assertion", .is_promise = true});
+    for (const AssertionTally& each : remarks.assertions)
+      tally.decided += each.passes + each.failures;
     return report;
   }
 

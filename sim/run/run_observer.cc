@@ -253,7 +253,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
          .node = seen.node,
          .witnesses = {seen.event},
          .code = std::string(broken.rule.code),
-         .quote = broken.quote});
+         .quote = broken.quote,
+         .promise = broken.promise});
   }
 }
 

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "sim/base/assert.h"
+#include "sim/base/escape.h"
 #include "sim/base/read.h"
 #include "sim/base/text.h"
 #include "sim/output/result.h"
@@ -136,10 +137,16 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.longest_outage = outcome.service.longest_outage;
   row.recovery = outcome.healing.recovery_time;
   row.goals = outcome.goals;
+  row.assertions = outcome.programs.assertions;
   row.warnings = outcome.programs.warnings;
   row.unused_files_and_patterns = outcome.programs.unused;
   row.csv = csv_line(run_columns(plan, row, outcome));
   return row;
+}
+
+std::string GoalTotal::label() const {
+  return algorithm.empty() ? formatted("\"{}\"", visible(goal))
+                           : formatted("{}.{}", algorithm, goal);
 }
 
 void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more) {
@@ -148,7 +155,12 @@ void add_goals(std::vector<GoalTotal>& sum, const std::vector<GoalTotal>& more) 
       return other.algorithm == each.algorithm && other.goal == each.goal;
     });
     if (known == sum.end()) {
-      sum.push_back(each);
+      // Runs discover assertions one by one. These goals come last and are sorted, so that their
+      // order does not depend on the shards.
+      const auto is_later = [&](const GoalTotal& other) {
+        return other.algorithm.empty() && (!each.algorithm.empty() || other.goal > each.goal);
+      };
+      sum.insert(std::ranges::find_if(sum, is_later), each);
       continue;
     }
     known->runs += each.runs;
@@ -216,6 +228,10 @@ void CellTotals::add(const SweepRow& row) {
     const Note& why = *each.why_undecided;
     add_undecided({each.property, 1, {row.run, row.seed, why.message, {}, why.code}});
   }
+  add_goals_and_assertions(row);
+}
+
+void CellTotals::add_goals_and_assertions(const SweepRow& row) {
   // All runs of a cell list their goals in the same order, so the index identifies a goal.
   if (goals.empty()) {
     for (const GoalTally& each : row.goals) {
@@ -228,6 +244,16 @@ void CellTotals::add(const SweepRow& row) {
     goals[i].runs += row.goals[i].count > 0;
     goals[i].count += row.goals[i].count;
     goals[i].reachable_runs += row.goals[i].open;
+  }
+  for (const AssertionTally& each : row.assertions) {
+    add_assertion(assertions, each);
+    if (!each.is_goal()) continue;
+    const std::uint64_t count = each.times_reached();
+    add_goals(goals, {{.algorithm = "",
+                       .goal = each.message,
+                       .runs = count > 0,
+                       .count = count,
+                       .reachable_runs = 1}});
   }
 }
 
@@ -283,6 +309,7 @@ void CellTotals::add(const CellTotals& other) {
   runs_ending_in_failover += other.runs_ending_in_failover;
   recoveries.add(other.recoveries);
   add_goals(goals, other.goals);
+  for (const AssertionTally& each : other.assertions) add_assertion(assertions, each);
 }
 
 void SweepTotals::add(const SweepRow& row) {

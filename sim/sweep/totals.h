@@ -67,6 +67,7 @@ struct SweepRow {
   std::optional<Outage> longest_outage;
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
+  std::vector<AssertionTally> assertions;
   // These checks have decided nothing in this run, and give a reason.
   std::vector<CheckTally> undecided_checks;
   std::vector<Note> warnings;  // Programs and real servers report these two.
@@ -97,13 +98,15 @@ struct ExampleRun {
 // The totals of one coverage goal. It was reached `count` times in `runs` different runs. A run's
 // options may rule a goal out, so it counts as missed only if some run could have reached it.
 struct GoalTotal {
-  std::string algorithm;
+  std::string algorithm;  // This is empty for an assertion, whose message is the goal.
   std::string goal;
   std::uint64_t runs = 0;
   std::uint64_t count = 0;
   std::uint64_t reachable_runs = 0;
   bool demanded = true;  // Some run of a large sweep is expected to reach the goal.
   bool is_missed() const { return count == 0 && reachable_runs > 0; }
+  // Returns "raft.split_vote", or the message of an assertion in quotes.
+  std::string label() const;
   static constexpr auto fields = Fields{field("algorithm", &GoalTotal::algorithm).needed(),
                                         field("goal", &GoalTotal::goal).needed(),
                                         field("runs", &GoalTotal::runs).needed(),
@@ -160,6 +163,7 @@ struct CellTotals {
   std::optional<ExampleRun> worst_outage;
   Histogram recoveries;  // Each is the time from healing to the first answer.
   std::vector<GoalTotal> goals;
+  std::vector<AssertionTally> assertions;
   // Programs and real servers report these. A warning is kept, in sorted order, if any run has it.
   // A file or pattern counts as unused only if it was unused in every run.
   std::vector<Note> warnings;
@@ -215,6 +219,7 @@ struct CellTotals {
              field("worst_outage", &CellTotals::worst_outage).needed(),
              field("recoveries", &CellTotals::recoveries).needed(),
              field("coverage", &CellTotals::goals).needed(),
+             field("assertions", &CellTotals::assertions),
              field("warnings", &CellTotals::warnings),
              field("unused", &CellTotals::unused_files_and_patterns),
              field("metrics", &CellTotals::metrics).needed()};
@@ -224,6 +229,7 @@ struct CellTotals {
   // REQUIRES that the new runs are not counted yet.
   void add_program_notes(const std::vector<Note>& new_warnings,
                          const std::vector<std::string>& new_unused);
+  void add_goals_and_assertions(const SweepRow& row);
   void add_undecided(const UndecidedTotal& more);
 };
 

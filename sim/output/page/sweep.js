@@ -98,7 +98,8 @@ function coveragePanel(coverage) {
     element("summary", `The runs reached ${reached} of ${counted(goals.length, "goal")}. ` +
       "A goal is a rare situation that is worth testing; ballast describe GOAL explains it."),
     table("rows", ["goal", "runs that reached it"], goals.map(({ algorithm, goal, runs }) =>
-      [`${algorithm}.${goal}`, runs > 0 ? commas(runs) : element("b", "none")])))];
+      [algorithm ? `${algorithm}.${goal}` : goal,
+        runs > 0 ? commas(runs) : element("b", "none")])))];
 }
 
 export function sweepPanel({ sweep, grid, recoveries }) {

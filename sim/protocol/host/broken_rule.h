@@ -27,6 +27,10 @@ struct BrokenRule {
   std::string quote = {};
   // If the scenario is at fault and not the algorithm, the run is only inconclusive.
   bool is_wrong_setting = false;
+  // If the step has broken one of the user's named promises, this is its name; see
+  // Violation::promise. Such a step has run to its end, so the facts that it has stated ahead are
+  // still published.
+  std::string promise = {};
 
   std::string text() const { return std::string(rule.sentence) + detail + evidence; }
 };

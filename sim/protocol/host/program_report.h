@@ -1,5 +1,5 @@
-// What the nodes of a group have done with their configuration and with the machine's files. Only
-// programs under the host have something to report. No event of a run depends on its report.
+// What the programs of a group have asserted, and what they have done with their configuration and
+// with the machine's files. No event of a run depends on its report.
 #pragma once
 
 #include <map>
@@ -7,6 +7,7 @@
 #include <string>
 
 #include "sim/base/note.h"
+#include "sim/protocol/host/assertion_tally.h"
 
 namespace ballast {
 
@@ -15,6 +16,7 @@ struct ProgramReport {
   // opened redis.conf", and whether a node has used it after all.
   std::map<std::string, bool> is_used;
   std::set<Note> warnings;
+  std::vector<AssertionTally> assertions;  // See add_assertion().
   std::set<std::string> executed;  // the real paths of the programs and scripts that have run
   // These are the absolute paths of all real files that the nodes have used, libraries too.
   std::set<std::string> read_files;

@@ -7,6 +7,7 @@
 #include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/measure/metric.h"
+#include "sim/output/assertions.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
@@ -48,7 +49,7 @@ void add_coverage(const CellTotals& sum, bool lists_missed, std::vector<ResultLi
   std::vector<std::string> missed;
   for (const GoalTotal& goal : sum.goals) {
     reached += goal.count > 0;
-    if (goal.is_missed()) missed.push_back(formatted("{}.{}", goal.algorithm, goal.goal));
+    if (goal.is_missed()) missed.push_back(goal.label());
   }
   if (reached + missed.size() > 0)
     lines.push_back(
@@ -69,6 +70,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"runs", SeedList::parse(result.plan().seeds).single_seed_hint()});
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
+  std::ranges::move(assertion_lines(sum.assertions), std::back_inserter(lines));
   // A scenario's own faults do not aim at the goals, so missing some of them is no news.
   const bool lists_missed = result.plan().has_random_faults() || result.misses_required_goals();
   if (result.plan().reports_coverage()) add_coverage(sum, lists_missed, lines);

@@ -4,6 +4,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
+#include "sim/output/assertions.h"
 #include "sim/output/page/page.h"
 #include "sim/output/record/series.h"
 #include "sim/sweep/results/cases.h"
@@ -51,7 +52,7 @@ std::string goals_md(const SweepResult& result) {
   for (const GoalTotal& goal : result.sum().goals) {
     if (goal.count == 0 && !goal.is_missed()) continue;
     table.rows.push_back(
-        {{"", "goal", formatted("{}.{}", goal.algorithm, goal.goal)},
+        {{"", "goal", goal.label()},
          {"", "runs that reached it", goal.count == 0 ? "never" : with_commas(goal.runs)}});
   }
   return table_markdown(table);
@@ -138,6 +139,7 @@ std::string sweep_json(const SweepResult& result) {
                    {"axis_names", json_cell(to_json(plan.axis_names))},
                    {"cells", list_cell(cells)},
                    {"coverage", json_cell(plan.reports_coverage() ? to_json(sum.goals) : "[]")},
+                   {"assertions", json_cell(to_json(sum.assertions))},
                    {"recovery_ns", object_cell(recovery)},
                    {"failures", list_cell(failure_rows(result))},
                    {"corpus", json_cell(to_json(result.part().corpus))}});
@@ -163,10 +165,10 @@ std::string sweep_md(const SweepResult& result) {
     text += formatted("- {}: {}\n", markdown(each.file), markdown(to_text(each)));
   if (!result.part().corpus.empty()) text += "\n";
   for (const Note& each : reservations(result)) text += markdown(each.message) + ".\n\n";
-  text +=
-      joined({table_markdown(cell_table(result, max_markdown_cells)),
-              table_markdown(metric_table(result, max_markdown_metric_cells)), goals_md(result)},
-             "\n");
+  text += joined({table_markdown(cell_table(result, max_markdown_cells)),
+                  table_markdown(metric_table(result, max_markdown_metric_cells)),
+                  table_markdown(assertion_table(result.sum().assertions)), goals_md(result)},
+                 "\n");
   return formatted("{}{}\nSeeds {}; exercised: {}.\n", text, failures_md(result),
                    result.plan().seeds, exercised_text(result.sum()));
 }
