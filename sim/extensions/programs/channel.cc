@@ -2,6 +2,7 @@
 
 #include "sim/extensions/programs/dialect.h"
 #include "sim/extensions/programs/host/threaded.h"
+#include "sim/extensions/programs/sdk/output.h"
 #include "sim/extensions/programs/servers/server_channel.h"
 
 namespace ballast::external {
@@ -9,15 +10,24 @@ namespace {
 
 class DirectChannel final : public Channel {
  public:
-  explicit DirectChannel(const Launch& launch) : child_(launch) {}
+  explicit DirectChannel(const Launch& launch) : child_(launch, sdk_folder_.offered_to({})) {}
   std::string_view ask(std::string_view event) override {
     child_.write_line(event);
     return child_.read_line();
   }
   std::string_view log() const override { return child_.log(); }
   std::string_view surplus() const override { return child_.unread(); }
+  std::vector<std::string> take_sdk_messages() override {
+    std::vector<std::string> messages = sdk_folder_.take();
+    has_used_sdk_ |= !messages.empty();
+    return messages;
+  }
+  // An SDK reports each result only once in a process, so a later run would hear nothing.
+  bool is_reusable() const override { return surplus().empty() && !has_used_sdk_; }
 
  private:
+  SdkFolder sdk_folder_;
+  bool has_used_sdk_ = false;
   Child child_;
 };
 

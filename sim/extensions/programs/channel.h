@@ -17,8 +17,8 @@ class Channel {
   // Sends an event and returns the answer, which lasts until the next call. Neither has a newline.
   // The first event is `hello`. A channel to the host also takes `inspect` as the last event of an
   // incarnation, and then logs where the threads wait. Or it takes `crash`, and answers with the
-  // cache of files. Throws ProgramError, after which only log() and take_read_files() may be
-  // called.
+  // cache of files. Throws ProgramError, after which only log(), take_read_files() and
+  // take_sdk_messages() may be called.
   virtual std::string_view ask(std::string_view event) = 0;
   // A program with sockets gets the content of each event `socket` before that event, and may have
   // orders after any answer.
@@ -27,6 +27,11 @@ class Channel {
   // Returns the absolute paths of the machine's files that a hosted program has run or opened since
   // the last call. They differ between machines, so they are no part of an answer.
   virtual std::vector<std::string> take_read_files() { return {}; }
+  // Returns the assertions and events that the program has sent since the last call; see
+  // sdk/messages.h.
+  virtual std::vector<std::string> take_sdk_messages() = 0;
+  // Whether the process can play another incarnation as a new one would.
+  virtual bool is_reusable() const { return true; }
   // The program's standard error during the last event.
   virtual std::string_view log() const = 0;
   // The output that followed the last answer; a correct program has none.

@@ -121,6 +121,7 @@ void Conversation::remember(std::string_view event, std::string_view answer,
 void Conversation::repeat(Channel& channel, std::string_view event, std::string_view answer,
                           const SocketTraffic& traffic) {
   expect_same(event, answer, ask_channel(channel, event, traffic.input));
+  channel.take_sdk_messages();  // The node has heard them from the first process.
   const SocketOrders orders = channel.take_socket_orders();
   if (digest(orders) != digest(traffic.orders))
     expect_same(event, to_json(traffic.orders), to_json(orders));

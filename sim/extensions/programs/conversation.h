@@ -29,6 +29,10 @@ class Conversation {
   std::string_view ask(NodeId node, std::string_view event, std::optional<SocketInput> input = {});
   // Returns the orders that belong to the last answer.
   SocketOrders take_socket_orders() { return std::exchange(orders_, {}); }
+  // Returns the SDK messages that came with the last answer, or before the last error.
+  std::vector<std::string> take_sdk_messages() {
+    return channel_ ? channel_->take_sdk_messages() : std::vector<std::string>();
+  }
   // Throws ProgramError if a second answer has followed the last one.
   void expect_silence() const;
   // Tells the listener where the threads of a hosted program wait. Returns false if nobody listens.

@@ -8,6 +8,7 @@
 #include "sim/extensions/programs/host/file_change.h"
 #include "sim/extensions/programs/host/socket_bridge.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/sdk/messages.h"
 #include "sim/extensions/programs/servers/site.h"
 #include "sim/protocol/host/program_report.h"
 
@@ -174,6 +175,7 @@ class ProgramNode final : public Process {
     report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
+    for (const AssertionTally& each : report_.assertions) add_assertion(report.assertions, each);
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
       report.read_files.insert(files->begin(), files->end());
   }
@@ -320,26 +322,39 @@ class ProgramNode final : public Process {
         report_.warnings.insert(
             Note("exit_without_stop", R"(the effect "exit" does nothing before the event "stop")"));
     } catch (const ProgramError& error) {
-      conversation_.abandon();
-      if (error.rule == cannot_start || error.rule == not_allowed) throw;
-      failed_ = true;
+      if (error.rule == cannot_start || error.rule == not_allowed) {
+        conversation_.abandon();
+        throw;
+      }
       if (error.rule == program_ended && is_stopping_ && !is_hosted_ && error.exit_status == 0)
         report_.warnings.insert(Note("quit_after_stop",
                                      R"(a program must answer "stop" and all later events; to end )"
                                      R"(the node, it returns the effect {"do": "exit"})"));
-      if (server() != nullptr && error.rule == wrong_effect) {  // The scenario's pattern made it.
-        context.effects->broken_rule = {
-            .rule = scenario_is_wrong,
-            .detail = R"(: a pattern of "facts" has matched a value that its field cannot hold)" +
-                      error.detail,
-            .is_wrong_setting = true};
-        return;
-      }
-      const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered ||
-                                    error.rule == program_sleeps;
-      context.effects->broken_rule = {error.rule, error.detail, error.evidence, error.quote,
-                                      is_wrong_setting};
+      context.effects->broken_rule = rule_broken_by(error);
     }
+    finish_step(context);
+  }
+
+  BrokenRule rule_broken_by(const ProgramError& error) const {
+    if (server() != nullptr && error.rule == wrong_effect) {  // The scenario's pattern has made it.
+      return {.rule = scenario_is_wrong,
+              .detail = R"(: a pattern of "facts" has matched a value that its field cannot hold)" +
+                        error.detail,
+              .is_wrong_setting = true};
+    }
+    const bool is_wrong_setting = error.rule == changes_real_file || error.rule == not_covered ||
+                                  error.rule == program_sleeps;
+    return {error.rule, error.detail, error.evidence, error.quote, is_wrong_setting};
+  }
+
+  // A program often ends right after a false assertion, which then says more than its end does.
+  void finish_step(StepContext& context) {
+    std::optional<BrokenRule>& broken = context.effects->broken_rule;
+    auto by_sdk =
+        apply_sdk_messages(conversation_.take_sdk_messages(), context, report_.assertions);
+    if (by_sdk && !(broken && by_sdk->is_wrong_setting)) broken = std::move(by_sdk);
+    failed_ = broken.has_value();
+    if (failed_) conversation_.abandon();
   }
 
   void read_report(const Value& report) {
@@ -353,6 +368,25 @@ class ProgramNode final : public Process {
     report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }
 
+  // Counts the lines of this step for each pattern of `never_logs`, and reports the one that has
+  // matched.
+  bool has_forbidden_line(const Value& answer, StepContext& context) {
+    const Value& forbidden = get(answer, "forbidden");
+    for (const auto& [name, pattern, at] : server()->never_logs.members) {
+      const bool has_matched = get(forbidden, "pattern").text == name;
+      add_assertion(report_.assertions, {.message = name,
+                                         .kind = AssertionKind::never_logs,
+                                         .passes = has_matched ? 0 : log_.size(),
+                                         .failures = has_matched});
+      if (!has_matched) continue;
+      context.effects->broken_rule = {
+          .rule = {"never_logs", "the log has a line that never_logs forbids"},
+          .detail = formatted(" as \"{}\": {}", name, get(forbidden, "line").text),
+          .promise = name};
+    }
+    return context.effects->broken_rule.has_value();
+  }
+
   void obey_host(const Value& answer, StepContext& context) {
     for (SocketOrder& order : conversation_.take_socket_orders())
       sockets_.carry_out(std::move(order), context);
@@ -362,6 +396,7 @@ class ProgramNode final : public Process {
     context.effects->log = &log_;
     for (const Value& goal : get(answer, "goals").children)
       context.effects->reached |= std::uint64_t{1} << integer_of(goal).value_or(0);
+    if (server() != nullptr && has_forbidden_line(answer, context)) return;
     if (const Value* why = answer.find("refused")) throw ProgramError{not_covered, why->text};
     if (const Value* why = answer.find("real_change"))
       throw ProgramError{changes_real_file, why->text};

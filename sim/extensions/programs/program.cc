@@ -265,7 +265,7 @@ std::unique_ptr<Channel> Program::take() const {
 }
 
 void Program::give_back(std::unique_ptr<Channel> channel) const {
-  if (!hello_.reuse || !channel->surplus().empty()) return;
+  if (!hello_.reuse || !channel->is_reusable()) return;
   ProgramCache& cache = program_cache();
   const std::lock_guard lock(cache.mutex);
   cache.idle.push_front({this, std::move(channel)});

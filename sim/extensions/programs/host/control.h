@@ -5,16 +5,23 @@
 
 // The program inherits these descriptors. Shell scripts use the low numbers themselves.
 enum { control_descriptor = 100, library_descriptor = 101, host_descriptor = 102 };
+// This file is libvoidstar.so. The library also writes its messages to this number, and the host
+// diverts them. So it needs no descriptor of its own, which the program could close or run out of.
+enum { sdk_descriptor = 103 };
 // The host keeps a copy of standard output, because a daemon closes its own.
-enum { output_descriptor = 103 };
+enum { output_descriptor = 104 };
 // This file holds the segments of System V shared memory; see runtime/shared_memory.c.
-enum { segments_descriptor = 104 };
+enum { segments_descriptor = 105 };
 
 // The host shows a program its working directory under this name, so that a run is the same in any
 // folder. The three folders above it stand for the real ones above.
 #define BALLAST_GUEST_DIRECTORY "/ballast/1/2/node"
 // This folder exists only for the program; see runtime/python.c.
 #define BALLAST_PYTHON_DIRECTORY "/ballast-python"
+// So does this one, with its two files for assertions and events; see runtime/sdk.c.
+#define BALLAST_SDK_DIRECTORY "/ballast-sdk"
+#define BALLAST_SDK_LOCAL_FILE "/sdk.json"
+#define BALLAST_SDK_SHARED_FILE "/sdk.jsonl"
 
 // Every program sees a machine like this.
 #define BALLAST_GUEST_RELEASE "6.1.0"
@@ -52,7 +59,8 @@ enum {
   control_warning = -20,       // A note's message and its code take the place of the two paths.
   control_socket_file = -21,   // The empty file with the inode `number` stands for a unix socket.
   control_unknown_call = -22,  // A call has failed, because the host lacks what `text` names.
-  control_read_real = -23      // The program opens or runs the machine's file with this real path.
+  control_read_real = -23,     // The program opens or runs the machine's file with this real path.
+  control_sdk_output = -24  // The bytes that follow belong to the stream `number` of SDK messages.
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.

@@ -10,5 +10,6 @@ extern const std::span<const unsigned char> preload_image;  // preload.c
 extern const std::span<const unsigned char> host_image;      // runtime/
 extern const std::span<const unsigned char> shim_image;      // shim.c
 extern const std::span<const unsigned char> launcher_image;  // shim.c, for a launcher script
+extern const std::span<const unsigned char> voidstar_image;  // voidstar.c
 
 }  // namespace ballast::external

@@ -1,13 +1,7 @@
 // The library that is preloaded wherever the host is used. It does two things that a filter of
 // system calls cannot do, and needs no C library of its own.
-#include <sys/syscall.h>
-
+#include "sim/extensions/programs/host/bare_call.c"
 #include "sim/extensions/programs/host/control.h"
-
-static long system_call(long number, long a, long b, long c) {
-  __asm__ volatile("syscall" : "+a"(number) : "D"(a), "S"(b), "d"(c) : "rcx", "r11", "memory");
-  return number;
-}
 
 // The std::random_device of libstdc++, which would ask the CPU.
 unsigned _ZNSt13random_device9_M_getvalEv(void) {

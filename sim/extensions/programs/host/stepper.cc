@@ -88,16 +88,19 @@ void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
   const Guest guest =
       launch.server.empty() ? guest_of_program(launch) : guest_of_server(launch, setup);
   directory_ = guest.directory;
-  Descriptor shim, host;
+  Descriptor shim, host, voidstar;
   open_image(shim, shim_image, library_descriptor);
   open_image(host, host_image, host_descriptor);
+  open_image(voidstar, voidstar_image, sdk_descriptor);
   ChildOptions options{
       {"/proc/self/fd/" + std::to_string(host_descriptor), files_.folder(), guest.file},
       guest.directory,
-      guest.variables,
-      {their_control_.get(), shim.get(), host.get()},
+      sdk_variables(BALLAST_SDK_DIRECTORY),
+      {their_control_.get(), shim.get(), host.get(), voidstar.get()},
       files_.folder()};
   options.words.insert(options.words.end(), guest.arguments.begin(), guest.arguments.end());
+  options.environment.insert(options.environment.end(), guest.variables.begin(),
+                             guest.variables.end());
   child_.emplace(launch, options);
 }
 
@@ -105,8 +108,9 @@ void Stepper::start_with_library(const Launch& launch) {
   Descriptor library;
   open_image(library, preload_image, library_descriptor);
   const FixedAddresses fixed;
-  child_.emplace(launch, ChildOptions{.environment = {preload_variable(), "PERL_HASH_SEED=0"},
-                                      .inherited = {their_control_.get(), library.get()}});
+  child_.emplace(launch, sdk_folder_.emplace().offered_to(
+                             {.environment = {preload_variable(), "PERL_HASH_SEED=0"},
+                              .inherited = {their_control_.get(), library.get()}}));
 }
 
 std::string Stepper::run(Time wall, Time monotonic, bool wakes) {
@@ -273,6 +277,8 @@ void Stepper::serve_files(const ControlQuestion& question) {
       return real_files_.warn({NoteCode::received(utf8(second_path)), visible(utf8(path))});
     case control_real_change:
       real_files_.refuse_change(path);
+    case control_sdk_output:
+      return sdk_messages_.add(question.number, attached_);
     case control_usage:
       now_.used = files_.used();
       return;

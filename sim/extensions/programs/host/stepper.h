@@ -9,6 +9,7 @@
 #include "sim/extensions/programs/host/file_cache.h"
 #include "sim/extensions/programs/host/real_files.h"
 #include "sim/extensions/programs/host/socket_table.h"
+#include "sim/extensions/programs/sdk/output.h"
 #include "sim/protocol/host/process.h"
 
 namespace ballast::external {
@@ -31,6 +32,10 @@ class Stepper {
 
   // See Channel::take_read_files().
   std::vector<std::string> take_read_files() { return std::exchange(read_files_, {}); }
+  // See Channel::take_sdk_messages().
+  std::vector<std::string> take_sdk_messages() {
+    return sdk_folder_ ? sdk_folder_->take() : sdk_messages_.take();
+  }
   // What the program has asked for and the host lacks, such as "the system call acct".
   const std::set<std::string>& unknown_calls() const { return unknown_calls_; }
 
@@ -67,6 +72,8 @@ class Stepper {
   SocketTable& sockets_;
   std::string why_no_host_;  // empty under the host
   Descriptor control_, their_control_;
+  SdkMessages sdk_messages_;
+  std::optional<SdkFolder> sdk_folder_;  // This takes their place if there is no host.
   std::optional<Child> child_;
   ControlAnswer now_{};
   std::int64_t last_ticket_ = 0;

@@ -51,6 +51,9 @@ class ThreadedChannel final : public Channel {
   std::vector<std::string> take_read_files() override {
     return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
   }
+  std::vector<std::string> take_sdk_messages() override {
+    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<std::string>();
+  }
   std::string_view log() const override { return log_; }
 
  private:

@@ -67,7 +67,7 @@ class FirstStart final : public Observer {
     world_.boot();
     for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
       const ServerSpec* spec = server_in(group_of(node).config);
-      while (good_ && spec != nullptr && is_starting(node)) {
+      while (good_ && !has_broken_promise_ && spec != nullptr && is_starting(node)) {
         if (world_.step(Time{} + spec->ready.within) && world_.counters().events < max_events)
           continue;
         report(node, formatted("it is not ready after {}; {}", spec->ready.within, awaited(*spec)));
@@ -95,7 +95,9 @@ class FirstStart final : public Observer {
   void see(const Occurrence& seen, const World&) override {
     if (seen.what == OccurrenceKind::booted) booting_ = seen.node.next();
     if (seen.what == OccurrenceKind::logged) logs_[seen.node].add(seen.at, seen.sentence);
-    if (seen.what == OccurrenceKind::assertion_failed) report(seen.node, seen.broken_rule->text());
+    if (seen.what != OccurrenceKind::assertion_failed) return;
+    if (seen.broken_rule->promise.empty()) return report(seen.node, seen.broken_rule->text());
+    has_broken_promise_ = true;
   }
 
   const NodeGroup& group_of(NodeId node) const {
@@ -131,6 +133,8 @@ class FirstStart final : public Observer {
   std::map<NodeId, StartLog> logs_;
   std::set<std::string> reported_;
   bool good_ = true;
+  // A false assertion is a bug of the server and no mistake of the scenario, so the run reports it.
+  bool has_broken_promise_ = false;
 };
 
 // A later version may need the data of an earlier one, so it gets no start of its own. This only

@@ -39,6 +39,13 @@ void write_group(JsonWriter& w, std::string_view text) {
   w.value(*number);
 }
 
+// A line of the log that the pattern of this name in `never_logs` has matched.
+struct ForbiddenLine {
+  std::string pattern;
+  std::string line;
+  BALLAST_DESCRIBE(ForbiddenLine, pattern, line);
+};
+
 class ServerChannel final : public Channel {
  public:
   explicit ServerChannel(const Launch& launch) : launch_(launch), spec_(server_of(launch)) {
@@ -78,6 +85,9 @@ class ServerChannel final : public Channel {
   }
   std::vector<std::string> take_read_files() override {
     return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
+  }
+  std::vector<std::string> take_sdk_messages() override {
+    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<std::string>();
   }
   std::string_view log() const override { return {}; }
 
@@ -160,6 +170,7 @@ class ServerChannel final : public Channel {
     watch_port();
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));
+    if (forbidden_) write_json(w.key("forbidden"), *std::exchange(forbidden_, {}));
     const ReadySpec& ready = spec_.ready;
     if (!seen_.is_ready && (seen_.has_ready_line || ready.log.empty()))
       seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
@@ -193,6 +204,11 @@ class ServerChannel final : public Channel {
     for (std::uint32_t goal = 0; goal < spec_.coverage.members.size(); ++goal) {
       if (!spec_.coverage.members[goal].value.search(line)) continue;
       reached_goals_.push_back(goal);
+      is_notable = true;
+    }
+    for (const auto& [name, regex, at] : spec_.never_logs.members) {
+      if (forbidden_ || !regex.search(line)) continue;
+      forbidden_ = {name, excerpt(line)};
       is_notable = true;
     }
     for (const auto& [role, regex, at] : spec_.roles.members) {
@@ -233,6 +249,7 @@ class ServerChannel final : public Channel {
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
+  std::optional<ForbiddenLine> forbidden_;    // This is the first of one answer.
   std::string answer_;
 };
 

@@ -221,6 +221,7 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
   bool good = read(given, spec, r);
   good = check_named_patterns("facts", spec.facts, given, "job_ran", r) && good;
   good = check_fields_of_facts(spec, r) && good;
+  good = check_named_patterns("never_logs", spec.never_logs, given, "data race", r) && good;
   good = check_named_patterns("coverage", spec.coverage, given, "snapshot_sent", r) && good;
   good = check_number_of_goals(spec, r) && good;
   good = check_versions(spec, r) && good;

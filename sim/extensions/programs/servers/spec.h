@@ -173,6 +173,7 @@ struct ServerSpec {
   ReadySpec ready;
   Named<Regex> roles;
   Named<Regex> facts;
+  Named<Regex> never_logs;
   Regex highlight;
   Named<Regex> coverage;
   std::optional<ClientSpec> client;
@@ -206,6 +207,9 @@ struct ServerSpec {
       field("facts", &ServerSpec::facts,
             "For a server: the pattern of the log line that states each fact, with a named group "
             "for each field. Any name and fields of your own make a user event."),
+      field("never_logs", &ServerSpec::never_logs,
+            "For a server: patterns by name that no line of its log may match, as in {\"data "
+            "race\": \"DATA RACE\"}. A match violates `assertion`."),
       field("highlight", &ServerSpec::highlight,
             "For a server: the pattern of further log lines that a story should quote."),
       field("coverage", &ServerSpec::coverage,

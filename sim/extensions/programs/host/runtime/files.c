@@ -118,6 +118,8 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
   const int named = descriptor_named(&path);
   if (named >= 0) return do_fcntl(named, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD, 0);
+  const long sdk_file = open_sdk_output(path.guest.chars, flags);
+  if (sdk_file != -ENOENT) return sdk_file;
   if (starts_with(path.guest.chars, "/proc/") || starts_with(path.guest.chars, "/sys/")) {
     if (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) return -EACCES;
     const long file = open_process_file(path.guest.chars, flags);
@@ -301,7 +303,8 @@ long long begin_sync(int descriptor) {
   const Kind kind = kind_of(descriptor);
   if (kind == private_file || kind == directory)
     return ask_for_sync(inode_of(descriptor), descriptors[descriptor].path);
-  return kind == shared_file || kind == project_file || (kind == output && simulator.is_server)
+  return kind == shared_file || kind == project_file || kind == sdk_output ||
+                 (kind == output && simulator.is_server)
              ? 0
              : -EINVAL;
 }

@@ -169,6 +169,7 @@ typedef struct __attribute__((aligned(page_size))) {
   char deferred[max_deferred_bytes];
   size_t deferred_size;
   int holders[4 * max_sockets];  // See Descriptor::holders. A free slot has 0.
+  int own_sdk_streams;           // This counts the streams that sdk.c has handed out.
 } Shared;
 extern Shared shared;
 extern bool has_made_call;  // since this process got its turn
@@ -290,6 +291,7 @@ typedef enum {
   change_queue,  // This is an inotify instance.
   simulated_socket,
   output,
+  sdk_output,  // This is one of the files of sdk.c.
   log_stream,
   entropy,
   shared_file,   // of the machine
@@ -302,7 +304,7 @@ enum { max_descriptors = 8192, max_path = 512 };
 typedef struct {
   Kind kind;
   bool syncs;  // O_SYNC
-  int number;  // of a socket, an epoll or an inotify instance
+  int number;  // of a socket, an epoll, an inotify instance or a stream of SDK messages
   // This counts the copies of the descriptor in all processes. It is null unless closing the last
   // one has an effect that the kernel does not know of.
   int* holders;
@@ -465,6 +467,16 @@ static const char python_module[] = "sitecustomize.py";
 void start_python(void);
 // Sets `shared` and returns true for a path in BALLAST_PYTHON_DIRECTORY.
 bool find_python_module(Path* path);
+
+// --- sdk.c ---------------------------------------------------------------------------------------
+
+static const char sdk_library[] = "/usr/lib/libvoidstar.so";
+// Sets `shared` and returns true for that library, and for BALLAST_SDK_DIRECTORY.
+bool find_sdk_path(Path* path);
+// Returns -ENOENT unless the path is that of one of the two files in that folder.
+long open_sdk_output(const char* path, int flags);
+bool is_sdk_output(int descriptor);
+long write_sdk_output(int descriptor, const struct iovec* parts, int count);
 
 // --- calls.c -------------------------------------------------------------------------------------
 

@@ -63,7 +63,8 @@ long do_getdents64(int descriptor, char* out, unsigned room) {
   if (own_type(&path) == S_IFDIR) read_folder(path.own.chars, last);
   if (compare(path.guest.chars, BALLAST_PYTHON_DIRECTORY) == 0) {
     add_python_module();
-  } else if (compare(path.guest.chars, "/tmp") != 0) {  // which is in flux
+  } else if (compare(path.guest.chars, "/tmp") != 0 &&  // which is in flux
+             compare(path.guest.chars, BALLAST_SDK_DIRECTORY) != 0) {
     read_shared_folder(&path, last);
   }
   sort_entries();

@@ -78,7 +78,8 @@ static bool may_see(const Path* path, enum Look why) {
   const char* const name = path->guest.chars;
   // The host itself has chosen the devices and the files of /proc that are left.
   if (!simulator.is_server || starts_with(name, "/dev/") || starts_with(name, "/proc/") ||
-      lies_in(name, BALLAST_PYTHON_DIRECTORY))
+      lies_in(name, BALLAST_PYTHON_DIRECTORY) || lies_in(name, BALLAST_SDK_DIRECTORY) ||
+      compare(name, sdk_library) == 0)
     return true;
   if (shared_type(path) == 0) return false;
   if (own_type(path) != 0) why = look_behind_own;
@@ -129,7 +130,7 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
   if (path->guest.size == 0) append(&path->guest, "/");
   if (path->guest.size >= max_path) return -ENAMETOOLONG;
 
-  path->is_in_project = find_in_project(path) || find_python_module(path);
+  path->is_in_project = find_in_project(path) || find_python_module(path) || find_sdk_path(path);
   if (!path->is_in_project && !is_hidden(path->guest.chars)) {
     // The kernel knows where .. leads after a symbolic link.
     const bool is_as_written = name[0] == '/' && !lies_in(path->guest.chars, "/proc");

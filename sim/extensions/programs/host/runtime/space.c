@@ -54,6 +54,7 @@ long write_private_file(int descriptor, const struct iovec* parts, int count, lo
 }
 
 long do_pwritev(int descriptor, const struct iovec* parts, int count, long offset) {
+  if (is_sdk_output(descriptor)) return write_sdk_output(descriptor, parts, count);
   if (kind_of(descriptor) != private_file) return pass_to_kernel();
   const long written = write_private_file(descriptor, parts, count, offset);
   return written > 0 && descriptors[descriptor].syncs ? sync_file(descriptor, written) : written;

@@ -1,0 +1,51 @@
+// The three ways on which assertions and events leave a program: the library libvoidstar.so, and
+// two files. What the program writes to those goes straight to the simulator; see sdk/output.h.
+#include <sys/mman.h>
+
+#include "sim/extensions/programs/host/runtime/handlers.h"
+
+// All writers that append to a file share one stream, as they would share the end of a real file.
+// Any other writer has an offset of its own there, and so gets a stream of its own.
+enum { library_stream, local_file_stream, shared_file_stream, first_own_stream };
+
+bool find_sdk_path(Path* path) {
+  if (compare(path->guest.chars, BALLAST_SDK_DIRECTORY) == 0) {
+    append(&path->shared, "/");  // Any folder will do, because listing.c does not read it.
+  } else if (compare(path->guest.chars, sdk_library) == 0) {
+    append(&path->shared, "/proc/self/fd/");
+    append_number(&path->shared, sdk_descriptor);
+  }
+  return path->shared.size > 0;
+}
+
+// The SDKs truncate the file and change its mode, so an empty file in memory stands in for it.
+long open_sdk_output(const char* path, int flags) {
+  const bool is_local = compare(path, BALLAST_SDK_DIRECTORY BALLAST_SDK_LOCAL_FILE) == 0;
+  if (!is_local && compare(path, BALLAST_SDK_DIRECTORY BALLAST_SDK_SHARED_FILE) != 0)
+    return -ENOENT;
+  const long file =
+      adopt(KERNEL(memfd_create, "sdk", flags & O_CLOEXEC ? MFD_CLOEXEC : 0), sdk_output);
+  if (file < 0) return file;
+  const int stream_of_file = is_local ? local_file_stream : shared_file_stream;
+  descriptors[file].number =
+      flags & O_APPEND ? stream_of_file : first_own_stream + shared.own_sdk_streams++;
+  return file;
+}
+
+bool is_sdk_output(int descriptor) {
+  return descriptor == sdk_descriptor || kind_of(descriptor) == sdk_output;
+}
+
+long write_sdk_output(int descriptor, const struct iovec* parts, int count) {
+  const struct ControlQuestion question = {
+      .what = control_sdk_output,
+      .number = descriptor == sdk_descriptor ? library_stream : descriptors[descriptor].number};
+  for (const struct iovec* part = parts; part < parts + count; ++part) {
+    for (size_t done = 0; done < part->iov_len; done += max_transfer) {
+      const struct iovec piece = {(char*)part->iov_base + done,
+                                  least_of(part->iov_len - done, max_transfer)};
+      ask_with(question, piece, (struct iovec){0});
+    }
+  }
+  return total_of(parts, count);
+}

@@ -1,0 +1,30 @@
+// Reads the messages of Antithesis's SDKs, whose format is published at
+// https://antithesis.com/docs/using_antithesis/sdk/fallback/schema/. Each is a JSON object:
+//
+//   {"antithesis_assert": {...}}   declares an assertion, or reports one of its results
+//   {"antithesis_...": {...}}      names the SDK, ends the setup or guides a search, and is skipped
+//   {"job_ran": {"job": 19}}       is a user event, as is any other key
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/base/value.h"
+#include "sim/protocol/host/assertion_tally.h"
+#include "sim/protocol/step.h"
+
+namespace ballast::external {
+
+// Returns nothing unless the text is one JSON object.
+std::optional<Value> parse_sdk_message(std::string_view text);
+
+// States the events of one step, and adds its assertions to `assertions`. Returns the first
+// assertion that has failed, and skips the messages after it. A message that cannot be read may
+// have been such an assertion, and so gives a wrong setting.
+std::optional<BrokenRule> apply_sdk_messages(std::span<const std::string> messages,
+                                             StepContext& context,
+                                             std::vector<AssertionTally>& assertions);
+
+}  // namespace ballast::external
