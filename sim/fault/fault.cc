@@ -66,4 +66,16 @@ std::optional<Duration> own_duration(const FaultAction& action) {
   });
 }
 
+std::vector<Selector::Part> leader_parts_of(Fault fault) {
+  std::vector<Selector::Part> parts;
+  const auto add = [&](const Selector& selector) {
+    std::ranges::copy_if(selector.parts, std::back_inserter(parts),
+                         &Selector::Part::asks_for_leader);
+  };
+  for_each_selector(fault.action, add);
+  if (fault.when && fault.when->node) add(*fault.when->node);
+  if (fault.until && fault.until->node) add(*fault.until->node);
+  return parts;
+}
+
 }  // namespace ballast

@@ -209,4 +209,7 @@ void for_each_selector(FaultAction& action, Visit&& visit) {
   }
 }
 
+// Returns each "leader" and "follower" that the action of a fault or its triggers name.
+std::vector<Selector::Part> leader_parts_of(Fault fault);
+
 }  // namespace ballast

@@ -87,6 +87,7 @@ void FaultInjector::derive_target_needs(std::size_t index) {
       // more than elections.
       if (part.role > Role::random && part.role != Role::trigger)
         watched_facts_ |= RoleTracker::all_role_facts();
+      needs.plain_leader |= part.asks_for_leader() && part.within.empty();
       needs.unflushed_records |= part.role == Role::unflushed;
       needs.retry_after_each_event |=
           part.role == Role::unflushed || part.role == Role::shortest_log;
@@ -369,7 +370,8 @@ bool FaultInjector::try_begin(WaitingFiring& waiting, World& world) {
   const auto is_writing = [&](NodeId node) { return world.is_writing(node); };
   if (target_needs_[index].leader) roles_.infer_leader(world);
   waiting.last_tried_version = target_version(world);
-  if (target_needs_[index].leader && !roles_.leader(members)) return false;
+  if (target_needs_[index].plain_leader && !roles_.leader(groups_[roles_.leader_group()].nodes))
+    return false;
   if (target_needs_[index].unflushed_records &&
       std::none_of(members.begin(), members.end(), is_writing)) {
     waiting.missing.unflushed_records = true;
@@ -411,6 +413,7 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
   history_.push_back(
       {.fault = fault, .fired = true, .outside_model = is_outside_fault_model(fault.action)});
   history_.back().schedule_index = firing.schedule_index;
+  history_.back().leader_group = roles_.leader_group();
   history_.back().fault.until.reset();
   history_.back().awaits_until = fault.until.has_value();
   has_left_fault_model_ = has_left_fault_model_ || history_.back().outside_model;

@@ -27,6 +27,7 @@ struct FaultRecord {
   std::string why_suppressed{};
   bool awaits_until = false;       // The event that its `until` names has not happened yet.
   std::size_t schedule_index = 0;  // This is set only if the fault has fired.
+  std::size_t leader_group = 0;    // This was RoleTracker::leader_group() at that time.
 };
 
 // The progress of one firing of a rolling restart.
@@ -57,7 +58,7 @@ class FaultInjector {
   // wait would outlast slower elections, but move the fault further from its scheduled time.
   static constexpr Duration target_timeout = 5_s;
 
-  // `groups` are the scenario's groups. Roles refer to the first of them.
+  // `groups` are the scenario's groups. selector.h says to which of them a role refers.
   FaultInjector(std::vector<Fault> schedule, std::vector<Group> groups, std::uint64_t seed);
 
   // The kinds of occurrences that see() needs, and the kinds of facts that hear() needs.
@@ -147,6 +148,7 @@ class FaultInjector {
   // The conditions that a fault needs to find a target, as its selectors show them.
   struct TargetNeeds {
     bool leader = false;
+    bool plain_leader = false;  // The action has a "leader" or a "follower" without a group.
     bool unflushed_records = false;
     // A target may appear at any event, so the fault must look for one after each.
     bool retry_after_each_event = false;

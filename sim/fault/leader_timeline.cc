@@ -9,7 +9,13 @@ LeaderTimeline::LeaderTimeline(std::span<const Group> groups)
     : groups_(std::max<std::size_t>(groups.size(), 1)) {
   for (std::size_t g = groups.size(); g-- > 0;) {
     for (const NodeId node : groups[g].nodes) nodes_[node].group = g;
+    if (groups[g].states_leader) mark_as_stating(g);
   }
+}
+
+void LeaderTimeline::mark_as_stating(std::size_t group) {
+  groups_[group].states_leader = true;
+  first_stating_group_ = std::min(first_stating_group_.value_or(group), group);
 }
 
 // --- Taking and leaving office -------------------------------------------------------------------
@@ -18,6 +24,7 @@ void LeaderTimeline::hear(const StatedFact& heard) {
   if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
     nodes_[heard.node].last_campaign_term = campaigned->term;
     nodes_[heard.node].candidate_since = heard.at;
+    mark_as_stating(nodes_[heard.node].group);
   } else if (const auto* elected = heard.fact->get_if<Elected>()) {
     record_reported_election(heard, elected->term);
   } else if (const auto* down = heard.fact->get_if<SteppedDown>()) {
@@ -68,6 +75,7 @@ void LeaderTimeline::take_office(NodeId id, Ballot term, Time at, EventId event)
   const bool campaigned_in_term = term.round > 0 && node.last_campaign_term.value == term.round;
   const bool is_renewal = node.tenure && group.leader == id && !campaigned_in_term;
   election_count_ += !is_renewal;
+  mark_as_stating(node.group);
   end_tenure(id, at);
   // Without terms, a second leader replaces the first only if clients wait for one.
   const bool replaces_leader =

@@ -81,6 +81,13 @@ class LeaderTimeline {
   // The election time of the leader of the highest term; Time::max() if it has left office.
   Time in_office_since() const;
   bool reports_elections(std::size_t group) const { return groups_[group].reports_elections; }
+  // Whether the nodes of the group say who leads: the scenario shows that, or one of them has stood
+  // for election or taken office.
+  bool states_leader(std::size_t group) const { return groups_[group].states_leader; }
+  // Returns the first such group.
+  std::optional<std::size_t> first_stating_group() const { return first_stating_group_; }
+  // Grows whenever a node takes or leaves office.
+  std::uint64_t change_count() const { return 2 * tenures_.size() - in_office_.size(); }
   bool has_campaigned(NodeId id) const {
     const Node* node = nodes_.find(id);
     return node != nullptr && node->last_campaign_term != Term{};
@@ -114,11 +121,13 @@ class LeaderTimeline {
     Time working_since;
     std::optional<Time> failover_start;  // This is set during a failover.
     bool reports_elections = false;
+    bool states_leader = false;
     std::optional<Time> vacant_since = Time{};  // This is set until all follow a new leader.
     Tenure new_leader_tenure;                   // The tenure of that leader.
     std::vector<NodeId> unaware_followers;      // These have not heard from that leader yet.
   };
 
+  void mark_as_stating(std::size_t group);
   void take_office(NodeId node, Ballot term, Time at, EventId event);
   void record_reported_election(const StatedFact& heard, Term term);
   // Closes the record of the node's time in office, and does nothing else.
@@ -137,6 +146,7 @@ class LeaderTimeline {
   std::vector<GroupState> groups_;
   std::vector<Tenure> tenures_;
   std::vector<NodeId> in_office_;
+  std::optional<std::size_t> first_stating_group_;
   Ballot highest_term_;
   std::uint64_t election_count_ = 0;
   Time client_outage_start_ = Time::max();

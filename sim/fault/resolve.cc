@@ -57,7 +57,7 @@ class SelectorResolver {
     } else if (part.role == Role::all) {
       take_all(members_);
     } else {
-      return take_holders(part.role);
+      return take_holders(part.role, context_.roles.scope_of(part, context_.groups));
     }
     return true;
   }
@@ -79,15 +79,15 @@ class SelectorResolver {
 
   // Lists the nodes that are up (for a restart: down), are not taken yet, and have the role or a
   // rank in it. The list is sorted.
-  std::vector<RankedNode> list_candidates(Role role) const {
+  std::vector<RankedNode> list_candidates(Role role, const std::vector<NodeId>& scope) const {
     std::vector<NodeId> rivals;
     if (role == Role::leader || role == Role::follower) {
-      if (const NodeId leader = context_.roles.leader(members_)) rivals = {leader};
+      if (const NodeId leader = context_.roles.leader(scope)) rivals = {leader};
     }
     const bool may_be_any_node = role == Role::balancer || role == Role::lock_holder;
     std::vector<RankedNode> candidates;
     for (const NodeId node :
-         may_be_any_node ? NodeSet::first(context_.world.node_count()).nodes() : members_) {
+         may_be_any_node ? NodeSet::first(context_.world.node_count()).nodes() : scope) {
       if (taken_.contains(node) || context_.world.is_up(node) == roles_pick_down_nodes_) continue;
       if (role == Role::unflushed ? context_.world.is_writing(node)
                                   : context_.roles.has_role(role, node, rivals))
@@ -98,9 +98,10 @@ class SelectorResolver {
   }
 
   // Chooses at random if more nodes have the role than it needs.
-  bool take_holders(Role role) {
-    if (!candidates_.contains(role)) candidates_[role] = list_candidates(role);
-    const std::vector<RankedNode>& candidates = candidates_[role];
+  bool take_holders(Role role, const std::vector<NodeId>& scope) {
+    const auto [place, is_new] = candidates_.try_emplace({role, scope.front()});
+    if (is_new) place->second = list_candidates(role, scope);
+    const std::vector<RankedNode>& candidates = place->second;
     const auto is_holder = [&](const RankedNode& each) {
       return each.first == candidates[0].first;
     };
@@ -124,8 +125,8 @@ class SelectorResolver {
 
   void take(NodeId node) {
     taken_.insert(node);
-    for (auto& [role, candidates] : candidates_) {
-      const auto place = std::ranges::lower_bound(candidates, ranked(role, node));
+    for (auto& [key, candidates] : candidates_) {
+      const auto place = std::ranges::lower_bound(candidates, ranked(key.first, node));
       if (place != candidates.end() && place->second == node) candidates.erase(place);
     }
   }
@@ -141,7 +142,8 @@ class SelectorResolver {
   const bool roles_pick_down_nodes_;
   Stream& random_;
   std::set<NodeId> taken_;
-  std::map<Role, std::vector<RankedNode>> candidates_;
+  // The key is a role, and the first node of the group in which it selects.
+  std::map<std::pair<Role, NodeId>, std::vector<RankedNode>> candidates_;
 };
 
 // A node in several groups, such as a leader in {"partition": ["leader", "all"]}, belongs to the

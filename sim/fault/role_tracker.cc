@@ -46,18 +46,14 @@ void RoleTracker::hear(const StatedFact& heard) {
   if (update_log_position(*heard.fact, state)) return;
   ++change_count_;
   leaders_.hear(heard);
-  if (heard.fact->is<Elected>()) {
-    reports_roles_ = reports_roles_ || is_member(heard.node);
-    if (reports_roles_) inferred_leader_ = {};
-    state.candidate_term = {};
-  } else if (heard.fact->is<SteppedDown>()) {
+  if (heard.fact->is<Elected>() || heard.fact->is<SteppedDown>()) {
     state.candidate_term = {};
   } else if (const auto* campaigned = heard.fact->get_if<Campaigned>()) {
     state.candidate_term = campaigned->term;
   } else if (heard.fact->is<PolicySet>()) {
     state.is_balancer = true;
     // A group of balancers has no leader to infer.
-    reports_roles_ = reports_roles_ || is_member(heard.node);
+    has_balancers_ = has_balancers_ || is_member(heard.node);
   } else if (const auto* granted = heard.fact->get_if<LockGranted>()) {
     ++mutable_state(granted->holder).locks_held;
   } else if (const auto* released = heard.fact->get_if<LockReleased>()) {
@@ -89,21 +85,12 @@ void RoleTracker::count_sent_message(const Occurrence& seen, const World& world,
 }
 
 void RoleTracker::infer_leader(const World& world) {
-  if (reports_roles_ || !has_answered_client_) return;
+  if (reports_roles() || !has_answered_client_) return;
   NodeId best;
-  // A node whose state shows that it leads outranks all others. Traffic breaks ties.
-  std::pair<bool, std::uint64_t> best_rank;
   for (const NodeId member : members_) {
-    if (!world.is_up(member)) continue;
-    const std::pair rank{leaders_.tenure_of(member) != nullptr, state(member).traffic_score};
-    if (rank <= best_rank) continue;
-    best_rank = rank;
-    best = member;
+    if (world.is_up(member) && state(member).traffic_score > state(best).traffic_score)
+      best = member;
   }
-  // Once any node's state has shown it as leader, traffic alone no longer makes a leader. If no
-  // state shows one now, a failover is under way.
-  has_shown_leader_ = has_shown_leader_ || best_rank.first;
-  if (has_shown_leader_ && !best_rank.first) best = {};
   change_count_ += std::exchange(inferred_leader_, best) != best;
 }
 
@@ -156,35 +143,24 @@ bool RoleTracker::has_role(Role role, NodeId node, const std::vector<NodeId>& am
   return true;
 }
 
-Ballot RoleTracker::reported_term(NodeId node) const {
-  const Tenure* tenure = leaders_.tenure_of(node);
-  return tenure != nullptr && tenure->is_reported ? tenure->term : Ballot{};
+const std::vector<NodeId>& RoleTracker::scope_of(const Selector::Part& part,
+                                                 const std::vector<Group>& groups) const {
+  if (part.within.empty()) return groups[part.asks_for_leader() ? leader_group() : 0].nodes;
+  const auto named = std::ranges::find(groups, part.within, &Group::name);
+  SIM_ASSERT(named != groups.end(), "validation has found the group of a role");
+  return named->nodes;
 }
 
 NodeId RoleTracker::leader(const std::vector<NodeId>& among) const {
-  // The members have consecutive numbers.
-  const bool asks_for_members = !among.empty() && among.size() == members_.size() &&
-                                among.front() == members_.front() &&
-                                among.back() == members_.back();
-  if (!asks_for_members) return find_leader(among);
-  if (std::exchange(leader_known_at_, change_count_) != change_count_)
-    leader_of_members_ = find_leader(among);
-  return leader_of_members_;
-}
-
-NodeId RoleTracker::find_leader(const std::vector<NodeId>& among) const {
-  if (inferred_leader_ && std::find(among.begin(), among.end(), inferred_leader_) != among.end())
-    return inferred_leader_;
-  NodeId best;
-  Ballot term;
-  for (const NodeId node : among) {
-    const Ballot leading = reported_term(node);
-    if (leading > term) {
-      term = leading;
-      best = node;
-    }
+  const Tenure* best = nullptr;
+  for (const NodeId node : leaders_.in_office()) {  // They are in the order of their elections.
+    const Tenure* tenure = leaders_.tenure_of(node);
+    if ((best == nullptr || tenure->term >= best->term) && std::ranges::binary_search(among, node))
+      best = tenure;
   }
-  return best;
+  if (best != nullptr) return best->node;
+  return !reports_roles() && std::ranges::binary_search(among, inferred_leader_) ? inferred_leader_
+                                                                                 : NodeId{};
 }
 
 }  // namespace ballast

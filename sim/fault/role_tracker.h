@@ -1,6 +1,6 @@
 // Tracks what each node reports about itself: whether it leads or campaigns, and how long its log
-// is. Faults use this to find the node that has a role now. If the nodes report no elections, the
-// leader is inferred from their state and their traffic.
+// is. Faults use this to find the node that has a role now. If the nodes do not say who leads, the
+// leader is inferred from their traffic.
 #pragma once
 
 #include <algorithm>
@@ -32,26 +32,33 @@ class RoleTracker {
   void crashed(NodeId node, Time at);
   void booted(NodeId node, Time at);
 
-  // Whether the leader need not be inferred: a member has reported an election, or has shown that
+  // Whether the leader need not be inferred: the members state it, or one has shown that
   // it is a balancer, which has no leader. From then on, count_sent_message() need not be called.
-  bool reports_roles() const { return reports_roles_; }
+  bool reports_roles() const { return has_balancers_ || leaders_.states_leader(0); }
   // Counts a message towards its sender's traffic, from which the leader is inferred.
   void count_sent_message(const Occurrence& seen, const World& world, bool to_client);
-  // Guesses the leader from the nodes' state and traffic. Does nothing until a member has answered
+  // Guesses the leader from the nodes' traffic. Does nothing until a member has answered
   // a request, because a group that reports its elections has reported one by then.
   void infer_leader(const World& world);
 
   // Counts the changes of all roles but "shortest_log", which changes with every entry of a log.
-  std::uint64_t change_count() const { return change_count_; }
+  std::uint64_t change_count() const { return change_count_ + leaders_.change_count(); }
+
+  // Returns the index of the group that a plain "leader" or "follower" means: the first whose nodes
+  // say who leads. If none does, it is the scenario's first group, whose leader is then inferred.
+  std::size_t leader_group() const { return leaders_.first_stating_group().value_or(0); }
+  // Returns the nodes among which the role of this part selects.
+  const std::vector<NodeId>& scope_of(const Selector::Part& part,
+                                      const std::vector<Group>& groups) const;
 
   // Whether the node has the role or, for a randomly chosen role, is eligible for it.
   bool has_role(Role role, NodeId node, const std::vector<NodeId>& among) const;
 
-  // The node in office with the highest term among these nodes, if any. It may be frozen or
-  // isolated, so that a schedule can first isolate the leader and then crash it.
+  // The node in office with the highest term among these nodes, and of several the latest. It may
+  // be frozen or isolated, so that a schedule can first isolate the leader and then crash it.
   // REQUIRES that `among` is ascending.
   NodeId leader(const std::vector<NodeId>& among) const;
-  bool leads(NodeId node) const { return reported_term(node) != Ballot{}; }
+  bool leads(NodeId node) const { return leaders_.tenure_of(node) != nullptr; }
   // Whether the node has started an election and has neither won nor stepped down.
   bool is_candidate(NodeId node) const { return state(node).candidate_term != Term{}; }
   std::uint64_t log_length(NodeId node) const { return state(node).log_length; }
@@ -72,9 +79,6 @@ class RoleTracker {
     std::uint64_t traffic_score = 0;
   };
   static bool update_log_position(const Fact& fact, NodeState& state);
-  // Returns the term that the node has reported winning, or zero unless it is still in office.
-  Ballot reported_term(NodeId node) const;
-  NodeId find_leader(const std::vector<NodeId>& among) const;
   NodeState& mutable_state(NodeId node);
   NodeState state(NodeId node) const {
     return node.value < states_.size() ? states_[node.value] : NodeState{};
@@ -87,16 +91,11 @@ class RoleTracker {
   LeaderTimeline leaders_;
   std::vector<NodeState> states_;  // The index is the node's number.
   std::vector<NodeId> members_;
-  bool reports_roles_ = false;
-  bool has_shown_leader_ = false;  // Some member's state has shown the role of a leader.
+  bool has_balancers_ = false;
   bool has_answered_client_ = false;
   std::uint64_t messages_since_decay_ = 0;
   NodeId inferred_leader_;
   std::uint64_t change_count_ = 0;
-  // Triggers and waiting faults may ask for the leader of the members after each event, so the
-  // answer is kept for as long as change_count_ stays the same.
-  mutable NodeId leader_of_members_;
-  mutable std::uint64_t leader_known_at_ = 0;
 };
 
 }  // namespace ballast

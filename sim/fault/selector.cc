@@ -35,6 +35,14 @@ bool read_part(const Value& v, Selector::Part& part, Reader& r) {
           return true;
         }
       }
+      const std::size_t slash = v.text.rfind('/');
+      for (const Role role : {Role::leader, Role::follower}) {
+        if (slash == 0 || slash == std::string::npos || v.text.substr(slash + 1) != name_of(role))
+          continue;
+        part.within = v.text.substr(0, slash);
+        part.role = role;
+        return true;
+      }
       if (v.text == "one") {
         part.role = Role::any;
       } else {
@@ -85,6 +93,8 @@ void write_json(JsonWriter& w, const Selector& selector) {
   const auto write_part = [&](const Selector::Part& part) {
     if (part.node) {
       w.value(part.node.value);
+    } else if (!part.within.empty()) {
+      w.value(part.within + "/" + std::string(name_of(part.role)));
     } else {
       w.value(part.group.empty() ? name_of(part.role) : std::string_view(part.group));
     }

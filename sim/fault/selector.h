@@ -12,10 +12,9 @@ namespace ballast {
 
 // A role selects nodes of the scenario's first group, unless noted below. Roles follow from the
 // facts stated up to the moment at which the fault fires.
-//   leader        elected in the highest term of all. If the group serves clients without stating
-//                 `elected`: a node whose state has the `role` leader, primary, master, head or
-//                 coordinator; else the node that has lately answered and sent most
-//   follower      a random one of the others, while there is a leader
+//   leader        leads the group that states roles or elections, in the highest term; see
+//                 RoleTracker::leader_group(). "db/leader" names the group
+//   follower      a random other node of that group, while there is a leader
 //   any           a random one; "one" is read as the same
 //   all           all of them
 //   minority      a random minority, as large as possible: 2 of 5, 1 of 4
@@ -40,10 +39,12 @@ struct Selector {
     NodeId node;
     std::string group;
     Role role = Role::all;
-    Position at;  // Error messages point to this place in the scenario file.
+    Position at;              // Error messages point to this place in the scenario file.
+    std::string within = {};  // A leader or a follower is one of this group, if it is named.
+    bool asks_for_leader() const { return is(Role::leader) || is(Role::follower); }
     bool is(Role r) const { return !node && group.empty() && role == r; }
     friend bool operator==(const Part& a, const Part& b) {
-      return a.node == b.node && a.group == b.group && a.role == b.role;
+      return a.node == b.node && a.group == b.group && a.role == b.role && a.within == b.within;
     }
   };
   std::vector<Part> parts;
@@ -53,11 +54,7 @@ struct Selector {
   static Selector all() { return of(Role::all); }
   static Selector group(std::string name);
   // Whether the selector needs to know who leads.
-  bool asks_for_leader() const {
-    return std::any_of(parts.begin(), parts.end(), [](const Part& part) {
-      return part.is(Role::leader) || part.is(Role::follower);
-    });
-  }
+  bool asks_for_leader() const { return std::ranges::any_of(parts, &Part::asks_for_leader); }
   friend bool operator==(const Selector&, const Selector&) = default;
 };
 

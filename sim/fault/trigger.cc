@@ -10,7 +10,7 @@ bool selects(const Selector& selector, NodeId node, const std::vector<Group>& gr
     if (part.node) {
       if (part.node == node) return true;
     } else if (part.group.empty()) {
-      const std::vector<NodeId>& members = groups.front().nodes;
+      const std::vector<NodeId>& members = roles.scope_of(part, groups);
       // The nodes of a group, unlike those of a zone, are consecutive.
       const bool is_member = members.front() <= node && node <= members.back();
       if (is_member && roles.has_role(part.role, node, members)) return true;
@@ -68,7 +68,7 @@ bool Trigger::see(const Occurrence& seen, const World& world, const std::vector<
     if (when_.node && !selects(*when_.node, seen.node, groups, roles)) return false;
   } else {
     const bool held_before = state_held_;
-    state_held_ = state_holds(groups.front().nodes, roles);
+    state_held_ = state_holds(groups[roles.leader_group()].nodes, roles);
     if (held_before || !state_held_) return false;
   }
   ++match_count_;

@@ -13,7 +13,7 @@ namespace ballast {
 
 // The causes that a trigger can wait for. The first nine are events, named as in traces.
 //   any           booted, received, fired, persisted, stated or sent
-// The others are states of the scenario's first group, and trigger when they become true.
+// The others are states of RoleTracker::leader_group(), and trigger when they become true.
 //   uncommitted   the leader's log holds an entry that it has not committed
 //   leaderless    nobody leads any more
 //   two_leaders   two nodes lead, in different terms

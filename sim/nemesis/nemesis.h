@@ -23,6 +23,7 @@ struct NemesisContext {
   Duration trip_time{1'000'000};    // One exchange of messages usually takes this long.
   Duration duration;                // Faults begin within this time.
   bool targets_all_groups = false;  // Faults also hit the servers outside the first group.
+  bool has_stated_leader = false;   // The nodes of some group say who leads.
 
   std::vector<NodeId> endpoints;  // These servers, of any group, have Ability::gray_failures.
   // The remaining fields describe the first group's algorithm.

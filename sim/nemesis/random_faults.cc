@@ -116,6 +116,7 @@ NemesisContext nemesis_context_of(const Scenario& scenario, const NodeGroup& fir
         return each.algorithm->forgets && is_called(scenario, each);
       });
   context.targets_all_groups = has_connected_groups(scenario);
+  context.has_stated_leader = std::ranges::any_of(scenario.groups, &NodeGroup::states_leader);
   NodeId node;
   for (const NodeGroup& group : scenario.groups) {
     for (std::uint32_t i = 0; i < group.count; ++i) {

@@ -44,6 +44,9 @@ struct Traits {
   Duration longest_round_trip = Duration::max();
   // Lets a run without a leader name timeouts that split the votes.
   std::optional<DurationRange> election_timeout = {};
+  // Whether the nodes say who leads, so that "leader" in a fault means one of them from the start.
+  // This goes without saying if their state has an enumeration `role` with a leader.
+  bool states_leader = false;
   // Whether a connected quorum makes progress whatever the other servers do. Raft needs PreVote and
   // CheckQuorum for that.
   bool tolerates_disruptive_servers = false;

@@ -6,6 +6,7 @@
 // Algorithms are linked as objects, so the line is enough; the simulator names none of them.
 #pragma once
 
+#include <algorithm>
 #include <any>
 #include <iterator>
 #include <memory>
@@ -49,6 +50,7 @@ class Register {
             .message_type = sends ? &typeid(typename P::Message) : nullptr,
             .messages = names_of(Type<typename P::Message>{}),
             .state_scalars = &state_scalars,
+            .has_leading_role = has_leading_role(),
             .metrics = P::metric_names,
             .yaml_files = Config::yaml_files,
             .mutant = &mutant};
@@ -77,6 +79,13 @@ class Register {
   template <class... Ts>
   static std::span<const std::string_view> names_of(Type<std::variant<Ts...>>) {
     return alternative_names<Ts...>;
+  }
+  static bool has_leading_role() {
+    for (const StateScalar& each : state_scalars()) {
+      if (each.name == "role")
+        return std::any_of(each.words.begin(), each.words.end(), is_leading_role);
+    }
+    return false;
   }
   static std::vector<StateScalar> state_scalars() {
     std::vector<StateScalar> all;

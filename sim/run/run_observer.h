@@ -79,6 +79,7 @@ class RunObserver final : public Observer {
     leader_feed_.update(world);
     if (last_changed_node_) verify_changed_nodes(world);
   }
+  void update_leaders(const World& world) { leader_feed_.update(world); }
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last, bool cut_short);

@@ -23,6 +23,7 @@ void Simulation::boot() {
 }
 
 void Simulation::inject_faults() {
+  observer.update_leaders(world);  // A fault may wait for the role that the last event has given.
   injector.act(world);
   if (injector.rollouts().empty()) return;
   std::vector<NodeId> behind = injector.nodes_to_catch_up();

@@ -49,6 +49,28 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
   mark_inconclusive(demands, {"ended_before_faults", text + "its first fault"}, report);
 }
 
+// Validation cannot know which programs will say who leads. A fault that has hit the leader of one
+// group, or a guessed one, has tested nothing if another group turns out to have a leader.
+void require_unambiguous_leader(const RunView& run, const RunOutcome& outcome, Report& report) {
+  const Scenario& scenario = run.scenario;
+  for (const FaultRecord& each : outcome.faults) {
+    if (!each.fired || (each.fault.optional && scenario.has_random_faults)) continue;
+    const std::vector<Selector::Part> parts = leader_parts_of(scenario.faults[each.schedule_index]);
+    if (std::ranges::count(parts, std::string(), &Selector::Part::within) == 0) continue;
+    for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
+      if (g == each.leader_group || !outcome.activity.leaders.states_leader(g)) continue;
+      const std::string& other = scenario.groups[g].name;
+      return report.reasons.push_back(
+          Note("ambiguous_leader", formatted("the fault \"{}\" at {} looked for the leader in {}, "
+                                             "but {} has one; name the group, as in {}",
+                                             name_of(each.fault.action), each.fault.at,
+                                             in_quotes(scenario.groups[each.leader_group].name),
+                                             in_quotes(other), in_quotes(other + "/leader")))
+              .with("group", other));
+    }
+  }
+}
+
 bool has_struck(const FaultRecord& firing, const World& world) {
   const Fault& fault = firing.fault;
   const auto* crash = fault.action.get_if<CrashAtWrite>();
@@ -287,6 +309,7 @@ Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Re
   const RunDemands& demands = run.demands;
   Report report;
   require_faults_fired(run, outcome, report);
+  require_unambiguous_leader(run, outcome, report);
   require_awaited_writes(demands, run.world, outcome, report);
   if (outcome.statistics && !outcome.statistics->converged) {
     report.reasons.push_back({"statistics_not_converged", outcome.statistics->shortfall()});

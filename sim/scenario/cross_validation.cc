@@ -433,6 +433,11 @@ class CrossValidator {
       } else if (!roles_allowed) {
         object(ErrorCode::wrong_value, part.at,
                "a role is not possible here: name nodes or a group");
+      } else if (!part.within.empty() && !is_group(part.within)) {
+        object(ErrorCode::unknown_name, part.at,
+               formatted("{} is no group of nodes; expected {}", in_quotes(part.within),
+                         one_of(group_names())),
+               closest(part.within, group_names()));
       }
     }
     return good;

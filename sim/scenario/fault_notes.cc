@@ -140,16 +140,37 @@ class IdleFault {
   Time begins_;  // at the earliest
 };
 
-// Roles select nodes of the first group, and neither a balancer nor a service has a leader.
+// Neither a balancer nor a service has a leader. A program behind them may turn out to state one.
 bool selects_role_of_front_end(const Scenario& s, FaultAction action) {
   bool found = false;
   for_each_selector(action, [&](const Selector& selector) {
     for (const Selector::Part& part : selector.parts) {
-      found = found || part.is(Role::leader) || part.is(Role::follower) || part.is(Role::candidate);
+      found |= part.is(Role::candidate) ||
+               (part.asks_for_leader() && &s.scope_of(part) == &s.groups.front() &&
+                s.all_have(Ability::declared_types));
     }
   });
   return found && (s.groups.front().forwards() ||
                    (has_tiers(s) && s.groups.front().traits().independent_nodes));
+}
+
+// {"partition": ["leader", "all"]} reads as if it cut the leader off from its followers.
+void note_roles_of_two_groups(const Scenario& s, FaultAction action, const std::string& setting,
+                              const Notes& notes) {
+  const NodeGroup* led = nullptr;
+  std::optional<Role> other;
+  for_each_selector(action, [&](const Selector& selector) {
+    for (const Selector::Part& part : selector.parts) {
+      if (part.node || !part.group.empty()) continue;
+      if (&s.scope_of(part) != &s.groups.front()) led = &s.scope_of(part);
+      if (!part.asks_for_leader() && part.role < Role::balancer) other = part.role;
+    }
+  });
+  if (led == nullptr || !other) return;
+  notes.add("roles_of_two_groups", setting,
+            formatted("finds the leader in {}, but \"{}\" selects in the first group, {}; name the "
+                      "nodes or the group instead",
+                      in_quotes(led->name), *other, in_quotes(s.groups.front().name)));
 }
 
 // Whether the fault draws one node, and leaves it up, so that a later fault may draw it again.
@@ -221,6 +242,7 @@ void note_faults(const Scenario& s, const Notes& notes) {
   for (std::size_t i = 0; i < s.faults.size(); ++i) {
     const FaultAction& action = s.faults[i].action;
     const std::string setting = formatted("faults.{}.{}", i, name_of(action));
+    note_roles_of_two_groups(s, action, setting, notes);
     if (!selects_role_of_front_end(s, action)) {
       if (const std::string why = idle.why(s.faults[i]); !why.empty())
         notes.no_effect(setting, why);

@@ -25,6 +25,7 @@ class FaultValidator {
     }
     check_trigger(fault);
     if (!has_valid_names) return;
+    check_group_of_leader(fault);
     if (const auto* partition = fault.action.get_if<Partition>()) {
       check_partition(fault, *partition);
     } else if (const auto* flap = fault.action.get_if<Flap>()) {
@@ -83,9 +84,25 @@ class FaultValidator {
   // Returns the nodes that a selector may pick. REQUIRES that it does not have the role trigger.
   std::vector<NodeId> candidates_of(Selector selector) const {
     for (Selector::Part& part : selector.parts) {
-      if (!part.node && part.group.empty()) part.group = scenario_.groups.front().name;
+      if (!part.node && part.group.empty()) part.group = scenario_.scope_of(part).name;
     }
     return named_nodes(selector, scenario_.named_groups());
+  }
+
+  // A random fault may take any group's leader, and so needs no name.
+  void check_group_of_leader(const Fault& fault) {
+    if (fault.optional && scenario_.has_random_faults) return;
+    for (const Selector::Part& part : leader_parts_of(fault)) {
+      std::vector<std::string> choices;
+      for (const NodeGroup& group : scenario_.groups) {
+        if (group.states_leader()) choices.push_back(formatted("{}/{}", group.name, part.role));
+      }
+      if (!part.within.empty() || choices.size() < 2) continue;
+      wrong(ErrorCode::conflict, part.at.line == 0 ? fault.where : part.at,
+            formatted("{}: several groups have a {}; expected {}", name_of(fault.action), part.role,
+                      one_of(std::vector<std::string_view>(choices.begin(), choices.end()))),
+            choices.front());
+    }
   }
 
   void check_version(const Fault& fault, const Selector& nodes, const std::string& version) {

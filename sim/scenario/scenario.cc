@@ -107,6 +107,7 @@ std::vector<Group> Scenario::node_groups() const {
     all.back().members = group.members;
     all.back().quorums = traits.quorums;
     all.back().non_voters_stand = traits.non_voters_stand;
+    all.back().states_leader = group.states_leader();
     for (const NodeId node : all.back().nodes) all.back().configs.push_back(&group.config_of(node));
     all.back().algorithm = group.algorithm->name;
     if (detector.algorithm != nullptr) all.back().detector = detector.algorithm->name;
@@ -245,6 +246,12 @@ std::vector<Group> Scenario::named_groups() const {
   return all;
 }
 
+const NodeGroup& Scenario::scope_of(const Selector::Part& role) const {
+  if (!role.within.empty()) return *std::ranges::find(groups, role.within, &NodeGroup::name);
+  const auto stating = std::ranges::find_if(groups, &NodeGroup::states_leader);
+  return role.asks_for_leader() && stating != groups.end() ? *stating : groups.front();
+}
+
 bool Scenario::is_one_store(const NodeGroup& asked) const {
   // The members of a group that splits the keys are parts of one store, which that group names.
   std::vector<const NodeGroup*> reached{&asked};
@@ -296,6 +303,10 @@ bool CheckSpec::selects_safety_checks() const {
   return safety && std::any_of(checks().begin(), checks().end(), [&](const CheckInfo& info) {
            return !excepts(info.name) && std::count(safety->begin(), safety->end(), info.name) == 0;
          });
+}
+
+bool NodeGroup::states_leader() const {
+  return algorithm->has_leading_role || traits().states_leader;
 }
 
 bool NodeGroup::has_member(const NodeGroup& other) const {

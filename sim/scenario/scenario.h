@@ -416,6 +416,8 @@ struct NodeGroup {
     return algorithm->mutant == nullptr ? "" : algorithm->mutant(config);
   }
   bool forwards() const { return traits().forwarding != Forwarding::none; }
+  // Whether it is known before a run that the nodes say who leads. A program shows that only later.
+  bool states_leader() const;
   // Whether the group looks up other groups; see AlgorithmConfig::connect().
   bool connects() const { return algorithm->connects && algorithm->options(config).needs_peers(); }
   std::vector<Callee> callees() const { return algorithm->options(config).callees(); }
@@ -492,6 +494,9 @@ struct Scenario {
   std::vector<Group> node_groups() const;
   // The groups, followed by the zones: all names that a selector can use.
   std::vector<Group> named_groups() const;
+  // Returns the group in which a role selects, as far as that is known before a run; see
+  // RoleTracker::scope_of(). REQUIRES a validated part.
+  const NodeGroup& scope_of(const Selector::Part& role) const;
   // REQUIRES a validated scenario with a workload.
   const NodeGroup& workload_target() const;
   // Whether one of `groups` is the workload's target, or among the members of the target.

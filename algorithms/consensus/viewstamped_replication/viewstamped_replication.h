@@ -116,6 +116,7 @@ struct Config : AlgorithmConfig, FlowControl, SnapshotData {
   // A backup that hears nothing for this long starts a view change.
   Traits traits() const override {
     return {.inactivity_timeout = view_change_timeout.max,
+            .states_leader = true,
             .removes_duplicates = true,
             .replicates_log = true};
   }

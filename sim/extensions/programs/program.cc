@@ -128,6 +128,7 @@ AlgorithmInfo algorithm_of(const Program& program, std::span<const std::string_v
 Traits Settings::traits() const {
   const Hello& hello = program->hello();
   return {.inactivity_timeout = hello.max_timeout,
+          .states_leader = program->server() != nullptr && program->server()->states_leader(),
           .tolerates_disruptive_servers = hello.tolerates_disruptive_servers,
           .non_voters_stand = hello.non_voters_stand,
           .removes_duplicates = hello.removes_duplicates,

@@ -47,7 +47,8 @@ void Episode::add_load_burst(Time at, Duration lasts) {
 }
 
 Selector Episode::leader_or_member() {
-  return context_.clients > 0 ? Selector::of(Role::leader) : Selector::of({any_member()});
+  return context_.clients > 0 || context_.has_stated_leader ? Selector::of(Role::leader)
+                                                            : Selector::of({any_member()});
 }
 
 Split Episode::split_off(const Selector& node) {

@@ -45,7 +45,7 @@ class Episode : protected FaultDraws {
   void add_load_burst(Time at, Duration lasts);
 
   NodeId any_member() { return {1 + static_cast<std::uint32_t>(random_.below(context_.members))}; }
-  // Without clients no leader can be inferred, so this then selects any member.
+  // Without clients no leader can be inferred, so this selects any member unless one is stated.
   Selector leader_or_member();
   // Cuts the node off from the other servers. In a large group it may keep a minority with it.
   Split split_off(const Selector& node);

@@ -42,6 +42,7 @@ struct AlgorithmInfo {
   const std::type_info* message_type = nullptr;     // null without a Message
   std::span<const std::string_view> messages = {};  // the names of the messages
   std::vector<StateScalar> (*state_scalars)() = nullptr;
+  bool has_leading_role = false;  // The state has an enumeration `role`, of which one word leads.
   std::span<const std::string_view> metrics = {};                // see metric.h
   std::string_view yaml_files = {};                              // see AlgorithmConfig
   std::string_view (*mutant)(const std::any& config) = nullptr;  // the one that the options name

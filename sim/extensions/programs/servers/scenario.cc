@@ -71,10 +71,15 @@ void check_templates(Scenario& scenario, const NodeGroup& group,
   }
 }
 
-bool strikes_by_role(const Scenario& scenario) {
+// Whether a fault asks for the leader of this group, and no other group can be meant.
+bool strikes_by_role(const Scenario& scenario, const NodeGroup& group) {
+  const bool is_default = &group == &scenario.groups.front() &&
+                          std::ranges::none_of(scenario.groups, &NodeGroup::states_leader);
   bool asks = false;
-  for (Fault fault : scenario.faults)
-    for_each_selector(fault.action, [&](const Selector& each) { asks |= each.asks_for_leader(); });
+  for (const Fault& fault : scenario.faults) {
+    for (const Selector::Part& part : leader_parts_of(fault))
+      asks |= part.within.empty() ? is_default : part.within == group.name;
+  }
   return asks && !scenario.has_random_faults;
 }
 
@@ -121,8 +126,7 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
     if (scenario.network.uses(Transport::datagram))
       problems.emplace_back(
           " is a real server, so all links need the transport tcp, beside which UDP works too");
-    if (&group == &scenario.groups.front() && group.count > 1 && spec->roles.members.empty() &&
-        spec->facts.find("elected") == nullptr && strikes_by_role(scenario))
+    if (group.count > 1 && !spec->states_leader() && strikes_by_role(scenario, group))
       problems.emplace_back(R"( needs "roles", as in {"leader": "became leader"}, )"
                             "because a fault names its leader or a follower");
     if (is_asked && scenario.workload->value_size != 0)

@@ -253,6 +253,12 @@ std::vector<std::string> fields_of(const Regex& pattern) {
   return fields;
 }
 
+bool ServerSpec::states_leader() const {
+  const Regex* elected = facts.find(Elected::name);
+  return (elected != nullptr && find_fact_kind(Elected::name, fields_of(*elected)) != nullptr) ||
+         std::ranges::any_of(roles.members, is_leading_role, &Named<Regex>::Member::key);
+}
+
 ServerSpec server_of(const Launch& launch) {
   return member_as<ServerSpec>(parsed("{\"server\":" + launch.server + "}"), "server");
 }

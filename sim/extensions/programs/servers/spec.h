@@ -184,6 +184,8 @@ struct ServerSpec {
   std::optional<Duration> restart;
   bool handles_write_errors = false;
   FileSystem file_system = FileSystem::ext4;
+  // Whether a pattern of `roles` or `facts` shows who leads.
+  bool states_leader() const;
   // 0 for any port.
   Port awaited_port() const {
     return ready.port == 0 && client && client->program.empty() ? client->port : ready.port;
