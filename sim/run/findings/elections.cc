@@ -7,6 +7,7 @@
 
 #include "sim/base/mean.h"
 #include "sim/base/parse.h"
+#include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/check/voters.h"
 
@@ -151,6 +152,39 @@ std::vector<Note> election_findings(const LeaderTimeline& leaders, const NodeNam
   return findings.all();
 }
 
+// Tells of the longest time in which the roles of two nodes of a group were both that of a leader.
+// An algorithm that states its elections is judged by its terms instead, because a deposed leader
+// of Raft may well not know it yet. For a server, the fact `stepped_down` must end such a tenure.
+std::vector<Note> two_leaders_findings(const RunView& run, const NodeNames& names) {
+  const bool ends_tenures = run.observer.stated(facts<SteppedDown>()) > 0;
+  std::map<std::size_t, Tenure> longest_lasting;  // The key is the group.
+  std::optional<std::pair<Tenure, Tenure>> worst;
+  Duration longest;
+  for (Tenure each : run.observer.leaders().tenures()) {
+    if (each.is_reported && (!ends_tenures || run.scenario.all_have(Ability::visible_steps)))
+      continue;
+    each.to = std::min(each.to, run.world.now());
+    Tenure& earlier = longest_lasting[each.group];
+    if (const Duration overlap = std::min(earlier.to, each.to) - each.from; overlap > longest) {
+      longest = overlap;
+      worst = {earlier, each};
+    }
+    if (each.to > earlier.to) earlier = each;
+  }
+  if (!worst) return {};
+  const auto& [first, second] = *worst;
+  Findings findings(names);
+  findings
+      .add("two_leaders", {"{} and {} both had the role of a leader for {}, from {} on; if that "
+                           "must never happen, add the check one_holder",
+                           first.node, second.node, rounded(longest), second.from})
+      .with("first", findings.name_of(first.node))
+      .with("second", findings.name_of(second.node))
+      .with("at", second.from)
+      .with("length_ns", longest);
+  return findings.all();
+}
+
 }  // namespace
 
 Report report_leaders_and_meters(const RunView& run) {
@@ -158,6 +192,7 @@ Report report_leaders_and_meters(const RunView& run) {
   if (!run.is_recorded()) return report;
   const NodeNames names = run.scenario.node_names();
   report.findings = election_findings(run.observer.leaders(), names);
+  std::ranges::move(two_leaders_findings(run, names), std::back_inserter(report.findings));
   std::ranges::move(run.observer.checks().findings(run.world.now(), names),
                     std::back_inserter(report.findings));
   // A split vote is told before the election that settles it.
