@@ -17,7 +17,8 @@ struct ClockJump {
   Selector nodes;
   Duration by;
   static constexpr std::string_view name = "clock_jump";
-  static constexpr FaultProperties properties{.instant = true, .phrase = "{}'s clock jumped"};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .instant = true, .phrase = "{}'s clock jumped"};
   static constexpr std::string_view doc =
       "Sets the nodes' clocks forward, or back. Running timers are not affected. Has no duration.";
   static constexpr auto fields =
@@ -31,7 +32,7 @@ struct ClockDrift {
   Selector nodes;
   std::int64_t ppm = 0;
   static constexpr std::string_view name = "clock_drift";
-  static constexpr FaultProperties properties{.phrase = "{}'s clock drifted"};
+  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{}'s clock drifted"};
   static constexpr std::string_view doc =
       "The nodes' clocks, and the timers that they set, run fast or slow until the fault ends.";
   static constexpr auto fields =
@@ -47,7 +48,7 @@ struct ClockStrobe {
   Duration by = 1_s;
   Duration period = 100_ms;
   static constexpr std::string_view name = "clock_strobe";
-  static constexpr FaultProperties properties{};
+  static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes' clocks jump forward and, one period later, back again. This repeats until the "
       "fault ends, and leaves no offset.";
@@ -63,7 +64,7 @@ struct ClockFreeze {
   Selector nodes;
   bool catch_up = true;
   static constexpr std::string_view name = "clock_freeze";
-  static constexpr FaultProperties properties{};
+  static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes' clocks stop until the fault ends. Timers keep running.";
   static constexpr auto fields =
@@ -76,7 +77,7 @@ struct LateTimers {
   Selector nodes;
   Distribution delay = Distribution::uniform({}, 100_ms);
   static constexpr std::string_view name = "late_timers";
-  static constexpr FaultProperties properties{};
+  static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
       "Timers that the nodes set during the fault fire late, each by a random delay.";
   static constexpr auto fields =

@@ -27,7 +27,7 @@ struct Crash {
   bool refuse = false;       // Only the process dies, and its machine refuses connections.
   std::optional<Duration> power_loss_after{};
   static constexpr std::string_view name = "crash";
-  static constexpr FaultProperties properties{.phrase = "{} crashed"};
+  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{} crashed"};
   static constexpr std::string_view doc =
       "The nodes go down and lose their volatile state and their unflushed records. With a "
       "duration, they then restart from their durable records, unless another fault keeps them "
@@ -70,7 +70,7 @@ struct CrashAtWrite {
   std::optional<Duration> down{};
   std::string of{};
   static constexpr std::string_view name = "crash_at_write";
-  static constexpr FaultProperties properties{.ability = Ability::disk};
+  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::disk};
   static constexpr std::string_view doc =
       "Each node crashes during a step that writes, before the step's messages are sent. Records "
       "of earlier steps are durable. The fault stays armed until it fires or ends.";
@@ -98,7 +98,7 @@ struct CrashLoop {
   Duration up = 5_ms;
   bool keep_memory = false;  // Spares nodes, so that a majority keeps its state.
   static constexpr std::string_view name = "crash_loop";
-  static constexpr FaultProperties properties{};
+  static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
       "A restart storm: the nodes repeatedly crash, restart and soon crash again. They stay up "
       "after the last restart, or when the fault ends.";
@@ -115,7 +115,7 @@ struct GracefulStop {
   Duration grace = default_grace_period;
   std::string version = {};
   static constexpr std::string_view name = "stop";
-  static constexpr FaultProperties properties{.phrase = "{} got SIGTERM"};
+  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{} got SIGTERM"};
   static constexpr std::string_view doc =
       "A graceful stop: the nodes get SIGTERM. A node without a handler ends at once. Its machine "
       "keeps all that it has written, and refuses connections. The nodes restart when the fault "
@@ -142,7 +142,7 @@ struct RollingRestart {
   Duration wait{};
   std::string version = {};
   static constexpr std::string_view name = "rolling_restart";
-  static constexpr FaultProperties properties{.instant = true};
+  static constexpr FaultProperties properties{.hits_machine = true, .instant = true};
   static constexpr std::string_view doc =
       "Stops the nodes gracefully and starts them again, one at a time. A run records one `stop` "
       "for each node. The fault ends after the wait for the last node. Has no duration.";
@@ -169,7 +169,8 @@ struct RollingRestart {
 struct Restart {
   Selector nodes;
   static constexpr std::string_view name = "restart";
-  static constexpr FaultProperties properties{.needs = FaultNeeds::down_nodes, .instant = true};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .needs = FaultNeeds::down_nodes, .instant = true};
   static constexpr std::string_view doc =
       "Boots crashed nodes again; nodes that are up are left alone. Has no duration.";
   static constexpr auto fields =
@@ -180,7 +181,7 @@ struct Pause {
   Selector nodes;
   bool clock_jump = true;
   static constexpr std::string_view name = "pause";
-  static constexpr FaultProperties properties{.phrase = "{} paused"};
+  static constexpr FaultProperties properties{.hits_machine = true, .phrase = "{} paused"};
   static constexpr std::string_view doc =
       "The nodes pause, as in a long garbage collection: they handle no events and complete no "
       "flushes, but their clocks keep running. They handle the queued events in order when they "
@@ -196,7 +197,7 @@ struct StallThread {
   Selector nodes;
   std::uint64_t call = 1;
   static constexpr std::string_view name = "stall_thread";
-  static constexpr FaultProperties properties{.ability = Ability::threads};
+  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::threads};
   static constexpr std::string_view doc =
       "One thread of each node's program stops after a system call, as if the kernel had taken its "
       "CPU. The other threads go on. Needs a program that runs under the host.";
@@ -213,7 +214,8 @@ struct SlowNode {
   std::optional<Distribution> service = {};
   std::optional<Ratio> factor = {};
   static constexpr std::string_view name = "slow_node";
-  static constexpr FaultProperties properties{.limits_throughput = true, .phrase = "{} ran slowly"};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .limits_throughput = true, .phrase = "{} ran slowly"};
   static constexpr std::string_view doc =
       "The nodes take more time for each message and timer; later events queue up in order. When "
       "the fault ends, the remaining queue is handled at the usual speed. For the time that a "
@@ -236,8 +238,8 @@ struct FailRequests {
   bool after_work = false;
   bool probes = false;
   static constexpr std::string_view name = "fail_requests";
-  static constexpr FaultProperties properties{.ability = Ability::gray_failures,
-                                              .phrase = "{} answered with errors"};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .ability = Ability::gray_failures, .phrase = "{} answered with errors"};
   static constexpr std::string_view doc =
       "The endpoints answer with an error, such as 503. This also hits the requests that they have "
       "queued or begun, if those end during the fault.";
@@ -254,7 +256,7 @@ struct Wipe {
   Selector nodes;
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "wipe";
-  static constexpr FaultProperties properties{};
+  static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes crash and lose all durable state, but keep their identity. They restart as after "
       "a crash. Outside the model of algorithms that rely on their disks.";
@@ -271,7 +273,7 @@ struct Rollback {
   std::optional<std::uint64_t> records{};
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "rollback";
-  static constexpr FaultProperties properties{};
+  static constexpr FaultProperties properties{.hits_machine = true};
   static constexpr std::string_view doc =
       "The nodes crash, and their disks revert to an older state, as if restored from a backup. "
       "They restart as after a crash. Outside the model of algorithms that rely on their disks.";
@@ -290,7 +292,8 @@ struct FireTimer {
   std::string timer{};
   std::uint64_t times = 1;
   static constexpr std::string_view name = "fire_timer";
-  static constexpr FaultProperties properties{.ability = Ability::named_timers, .instant = true};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .ability = Ability::named_timers, .instant = true};
   static constexpr std::string_view doc =
       "Fires a timer of each node early; on a Raft follower this starts a needless election. Waits "
       "for a node whose timer is set. Has no duration.";
@@ -310,7 +313,8 @@ struct Administer {
   Administration command = Administration::transfer_leadership;
   std::optional<Selector> node{};
   static constexpr std::string_view name = "administer";
-  static constexpr FaultProperties properties{.ability = Ability::commands, .instant = true};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .ability = Ability::commands, .instant = true};
   static constexpr std::string_view doc =
       "An operator's action: each node handles an administrative command, as if a client had sent "
       "it. The response is discarded, and a node that is not the leader does not forward the "

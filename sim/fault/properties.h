@@ -24,6 +24,8 @@ enum class FaultNeeds : std::uint8_t {
 //   - is_outside_fault_model() says whether it breaks the algorithms' assumptions about disks.
 //   - own_duration() returns the time after which it ends by itself.
 struct FaultProperties {
+  // The fault acts on the process, the disk or the clock of its `nodes`, and not on their links.
+  bool hits_machine = false;
   FaultNeeds needs = FaultNeeds::nothing;
   // The fault has no effect on nodes that lack this ability, and validation says so.
   std::optional<Ability> ability = {};

@@ -18,8 +18,8 @@ struct SlowDisk {
   Selector nodes;
   Distribution flush = Distribution::constant(100_ms);
   static constexpr std::string_view name = "slow_disk";
-  static constexpr FaultProperties properties{.ability = Ability::disk,
-                                              .phrase = "{}'s disk was slow"};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .ability = Ability::disk, .phrase = "{}'s disk was slow"};
   static constexpr std::string_view doc =
       "Changes the flush time of the nodes' disks until the fault ends.";
   static constexpr auto fields =
@@ -30,8 +30,8 @@ struct SlowDisk {
 struct DiskStall {
   Selector nodes;
   static constexpr std::string_view name = "disk_stall";
-  static constexpr FaultProperties properties{.ability = Ability::disk,
-                                              .phrase = "{}'s disk stalled"};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .ability = Ability::disk, .phrase = "{}'s disk stalled"};
   static constexpr std::string_view doc =
       "The nodes' flushes block until the fault ends, and then complete in order. A node continues "
       "all work that does not depend on a write.";
@@ -44,7 +44,7 @@ struct WriteError {
   std::uint64_t nth = 1;
   std::optional<Duration> down{};
   static constexpr std::string_view name = "write_error";
-  static constexpr FaultProperties properties{.ability = Ability::disk};
+  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::disk};
   static constexpr std::string_view doc =
       "A write fails and the node crashes itself, as databases do after a failed flush. All "
       "unflushed records are lost, and the step's messages are not sent. An algorithm that "
@@ -63,8 +63,8 @@ struct WriteError {
 struct DiskFull {
   Selector nodes;
   static constexpr std::string_view name = "disk_full";
-  static constexpr FaultProperties properties{.ability = Ability::disk,
-                                              .phrase = "{}'s disk was full"};
+  static constexpr FaultProperties properties{
+      .hits_machine = true, .ability = Ability::disk, .phrase = "{}'s disk was full"};
   static constexpr std::string_view doc =
       "Every write fails until the fault ends, and the node crashes itself at the first one. It "
       "restarts when there is room again; if restarted earlier, it crashes again at the next "
@@ -77,7 +77,7 @@ struct LyingDisk {
   Selector nodes;
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "lying_disk";
-  static constexpr FaultProperties properties{.ability = Ability::disk};
+  static constexpr FaultProperties properties{.hits_machine = true, .ability = Ability::disk};
   static constexpr std::string_view doc =
       "Flushes report success at once, but nothing is durable before the fault ends: a crash "
       "during the fault loses acknowledged writes. Outside the model of algorithms that rely on "
@@ -95,8 +95,10 @@ struct BitRot {
   std::vector<std::uint64_t> records{};
   bool bounded = true;  // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "bit_rot";
-  static constexpr FaultProperties properties{
-      .needs = FaultNeeds::durable_record, .ability = Ability::disk, .instant = true};
+  static constexpr FaultProperties properties{.hits_machine = true,
+                                              .needs = FaultNeeds::durable_record,
+                                              .ability = Ability::disk,
+                                              .instant = true};
   static constexpr std::string_view doc =
       "A durable record of each node is corrupted. The damage shows only when the node recovers "
       "from a crash. Waits for a node that has a durable record. Has no duration.";
@@ -121,8 +123,10 @@ struct MisdirectedWrite {
   std::vector<std::uint64_t> onto{};  // These are the indices of the overwritten records.
   bool bounded = true;                // The run damages the disks of at most a minority.
   static constexpr std::string_view name = "misdirected_write";
-  static constexpr FaultProperties properties{
-      .needs = FaultNeeds::durable_record, .ability = Ability::disk, .instant = true};
+  static constexpr FaultProperties properties{.hits_machine = true,
+                                              .needs = FaultNeeds::durable_record,
+                                              .ability = Ability::disk,
+                                              .instant = true};
   static constexpr std::string_view doc =
       "On each node, a durable record was written over an earlier one, which damages both. The "
       "damage shows only when the node recovers from a crash. Waits for a node that has two "

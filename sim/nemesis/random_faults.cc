@@ -9,6 +9,7 @@
 #include "sim/base/sentence.h"
 #include "sim/nemesis/episodes/episodes.h"
 #include "sim/nemesis/scenario_odds.h"
+#include "sim/nemesis/spared.h"
 #include "sim/nemesis/variations.h"
 #include "sim/run/round_trip.h"
 #include "sim/run/run.h"
@@ -415,8 +416,10 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   Stream random = swarm_stream(seed, SwarmStream::run_kind);
   scenario.seed = seed;
   scenario.has_random_faults = true;
+  const std::size_t own_faults = scenario.faults.size();
   style == RunStyle::dense ? draw_dense_run(scenario, profile, baseline, random)
                            : draw_wide_run(scenario, profile, baseline, style, random);
+  spare_groups(scenario, own_faults, random);
   return scenario;
 }
 

@@ -91,6 +91,12 @@ class CrossValidator {
                       with_commas(nodes()), with_commas(megabytes),
                       with_commas(scenario_.budget.megabytes)));
     }
+    if (const NodeGroup& front = scenario_.groups.front(); front.is_spared) {
+      wrong(ErrorCode::conflict, front.at,
+            formatted("nodes.{} is spared, but most random faults aim at the first group; list the "
+                      "system under test before it",
+                      front.name));
+    }
     std::uint32_t first = 1;
     for (NodeGroup& group : scenario_.groups) {
       check_variants(group, first);

@@ -233,6 +233,7 @@ Value group_tree(const Scenario& s, const NodeGroup& group) {
   }
   if (!variants.children.empty()) add("variants", std::move(variants));
   if (group.members != std::vector<std::string>{group.name}) add("members", tree(group.members));
+  if (group.is_spared) add("spared", tree(true));
   if (group.cpu) add("cpu", differing(tree(*group.cpu), tree(s.cpu)));
   if (group.nic) add("nic", differing(tree(*group.nic), tree(s.nic)));
   if (group.disk) add("disk", differing(tree(*group.disk), tree(s.disk)));

@@ -394,6 +394,7 @@ struct NodeGroup {
   std::any config;
   std::vector<NodeVariant> variants;  // if several name a node, the last one wins
   std::vector<std::string> members;   // group names; default: this group
+  bool is_spared = false;             // Random faults hit only its links.
   std::optional<CpuSpec> cpu;
   std::optional<NicSpec> nic;
   std::optional<DiskSpec> disk;

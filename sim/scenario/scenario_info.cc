@@ -51,6 +51,11 @@ TypeInfo group_info() {
        FieldInfo::optional(
            "members", type_info<std::vector<std::string>>(),
            "The groups that form these nodes' member list; by default their own group."),
+       FieldInfo::optional(
+           "spared", type_info<bool>(),
+           "Whether random faults spare the processes, disks and clocks of these nodes, as for an "
+           "auditor. Their links still fail, and the scenario's own faults still hit them.",
+           "false"),
        FieldInfo::optional("cpu", type_info<CpuSpec>(), "Overrides `cpu` for this group."),
        FieldInfo::optional("nic", type_info<NicSpec>(), "Overrides `nic` for this group."),
        FieldInfo::optional("disk", type_info<DiskSpec>(), "Overrides `disk` for this group."),

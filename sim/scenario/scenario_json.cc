@@ -137,6 +137,7 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
     if (group.algorithm != nullptr && !read_variants(*variants, group, r)) object.fail();
   }
   object.may_have("members", group.members);
+  object.may_have("spared", group.is_spared);
   read_override(object, s.nic, group.nic, r);
   read_override(object, s.disk, group.disk, r);
   object.may_have("clock", group.clock);
@@ -533,6 +534,7 @@ void write_group(JsonWriter& w, const NodeGroup& group) {
   }
   w.key("members");
   write_json(w, group.members);
+  if (group.is_spared) w.member("spared", true);
   if (group.cpu) write_member(w, "cpu", *group.cpu);
   if (group.nic) write_member(w, "nic", *group.nic);
   if (group.disk) write_member(w, "disk", *group.disk);
