@@ -98,6 +98,55 @@ void read_cpu(ObjectReader& object, const Scenario& s, NodeGroup& group, Reader&
   read_override(object, CpuSpec(s.cpu_of(group)), group.cpu, r);
 }
 
+constexpr std::string_view how_to_run_servers =
+    R"(to run a real program, give its command as "server", as in "server": "python3 app.py")";
+
+// Compose, Kubernetes and systemd have these keys for what a group calls "server".
+constexpr std::array command_keys{"command", "cmd", "entrypoint", "exec", "run", "binary", "image"};
+
+void report_missing_algorithm(const Value& group, ObjectReader& object, Reader& r) {
+  if (!group.is(Value::Kind::object)) return;
+  for (const char* key : command_keys) {
+    if (group.find(key) == nullptr) continue;
+    r.error(ErrorCode::unknown_key, object.take(key)->key_at,
+            formatted("unknown key {} in {}; {}", in_quotes(key), r.path(), how_to_run_servers),
+            "server");
+    // The keys that go with "server" are then no further mistakes.
+    for (const FieldInfo& field : programs().fields()) {
+      if (const Value* member = group.find(field.name)) object.take(member->key);
+    }
+    return;
+  }
+  r.error(ErrorCode::missing_key, group.at,
+          formatted("missing key \"algorithm\" in {}; a plain server behind a balancer is an "
+                    "\"endpoint\", and `ballast list algorithms` has the others; {}",
+                    r.path(), how_to_run_servers));
+}
+
+// A name that is no typing error and no synonym is probably that of a product, or a command.
+void report_unknown_algorithm(const Value& algorithm, Reader& r) {
+  const std::vector<std::string_view> names = algorithm_names();
+  const std::string_view starter = programs().starter_for(algorithm.text);
+  const NameMatch match = best_match(algorithm.text, names);
+  const bool is_command = algorithm.text.find_first_of(" /") != std::string::npos;
+  const bool is_similar = match.likeness > (is_command ? Likeness::shared_words : Likeness::none);
+  if (!needs_absent_part(algorithm.text).empty() || (starter.empty() && is_similar)) {
+    r.unknown(algorithm.at, algorithm.text, names);
+    return;
+  }
+  std::string sentence = formatted("{} is {}; ", r.path(), in_quotes(algorithm.text));
+  if (starter.empty() && !is_command) {
+    r.error(ErrorCode::unknown_name, algorithm.at,
+            sentence + formatted("expected {}; {}", one_of(names), how_to_run_servers));
+    return;
+  }
+  sentence += formatted("that is no built-in algorithm; {}", how_to_run_servers);
+  if (!starter.empty())
+    sentence += formatted("; `ballast new scenario {}` writes an example", starter);
+  const bool has_model = match.likeness >= Likeness::synonym;
+  r.error(ErrorCode::unknown_name, algorithm.at, sentence, has_model ? match.name : "server");
+}
+
 bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
   NodeGroup& group = s.groups.emplace_back();
   group.name = name;
@@ -109,19 +158,13 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
     programs().read(v, object, group, r);
   } else if (algorithm == nullptr) {
     object.fail();
-    if (v.is(Value::Kind::object)) {
-      r.error(ErrorCode::missing_key, v.at,
-              formatted("missing key \"algorithm\" in {}; a plain server behind a balancer is an "
-                        "\"endpoint\", and `ballast list algorithms` has the others",
-                        r.path()));
-    }
+    report_missing_algorithm(v, object, r);
   } else {
     const Reader::Level level = r.enter("algorithm");
     if (algorithm->is(Value::Kind::string)) group.algorithm = find_algorithm(algorithm->text);
     if (group.algorithm == nullptr) {
-      const std::vector<std::string_view> names = algorithm_names();
       object.fail();
-      r.unknown(algorithm->at, algorithm->text, names);
+      report_unknown_algorithm(*algorithm, r);
     }
   }
   read_cpu(object, s, group, r);

@@ -5,6 +5,7 @@
 
 #include "sim/base/escape.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/commands/new.h"
 #include "sim/extensions/programs/consent.h"
 #include "sim/extensions/programs/conversation.h"
 #include "sim/extensions/programs/dialect.h"
@@ -261,6 +262,9 @@ bool runs_servers(const Scenario& scenario) {
 class ExternalPrograms final : public Programs {
   std::vector<FieldInfo> fields() const override;
   void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const override;
+  std::string_view starter_for(std::string_view product) const override {
+    return server_starter_for(product);
+  }
   void write(JsonWriter& w, const NodeGroup& group) const override;
   void locate(Value& scenario, const std::string& file, Problems& problems) const override;
   std::string adopt(Value& recorded, const std::string& file,

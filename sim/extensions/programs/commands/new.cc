@@ -6,6 +6,7 @@
 
 #include "sim/base/embedded.h"
 #include "sim/base/json_writer.h"
+#include "sim/base/text.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/new.h"
 #include "sim/extensions/programs/commands/consent.h"
@@ -223,6 +224,15 @@ ExitCode execute_new_with_programs(const Arguments& arguments) {
 }
 
 }  // namespace
+
+std::string_view server_starter_for(std::string_view product) {
+  const std::string name = lower(product.substr(0, product.find_first_of("- ")));
+  for (const ServerStarter& server : servers) {
+    if (server.name.substr(0, server.name.find('-')) == (name == "postgresql" ? "postgres" : name))
+      return server.name;
+  }
+  return {};
+}
 
 CommandSpec new_with_programs_spec() {
   return {
