@@ -34,6 +34,12 @@ def server(code, **keys):
             "files": {"main.py": lines, **keys.get("files", {})}}
 
 
+def shell(*lines, **keys):
+    """A group that runs these lines of a shell script with its node's name as $1, then sleeps."""
+    return {"server": "sh app.sh {name}", "ready": {"log": "started"}, **keys,
+            "files": {"app.sh": ["echo started", *lines, "exec sleep 9999"]}}
+
+
 def store(answer=USUAL, before="", **keys):
     group = server(before + "\n" + STORE.replace("ANSWER", answer), **{"client": CLIENT, **keys})
     return {"duration": "3s", "nodes": {"s": group}, "workload": {}}

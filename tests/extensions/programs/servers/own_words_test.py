@@ -1,0 +1,126 @@
+"""The events, operations and leaders of an application. tests/run has the checks' own tests."""
+import json
+
+import pytest
+
+from notes import codes_of, require_finding, require_note, require_reason
+from python_server import CLIENT, ServerCase, shell, store
+
+pytestmark = pytest.mark.area
+
+JOB_RAN = {"job_ran": r"ran job (?P<job>\w+)"}
+ONCE = [{"at_most_once": {"event": "job_ran", "key": "job"}}]
+TRANSFER = {"transfer": {"send": "PUT /{key}-{other_key}={value}"}}
+
+
+class ApplicationCase(ServerCase):
+    def play_app(self, code, *groups, **more):
+        nodes = {f"g{i}": each for i, each in enumerate(groups)}
+        self.play({"duration": "6s", "nodes": nodes}, code, **more)
+
+    def records(self, what):
+        lines = (self.folder / "out/trace.jsonl").read_text().splitlines()
+        return [each for each in map(json.loads, lines) if each.get("what") == what]
+
+    def crashed(self):
+        return [each["node"] for each in self.records("crashed")]
+
+
+class Events(ApplicationCase):
+    def test_fields_are_numbers_texts_or_booleans(self):
+        values = {"19": 19, "007": "007", "a1": "a1", "False": False}
+        self.play_app(0, shell(*(f"echo ran job {each}" for each in values), facts=JOB_RAN),
+                      check=ONCE)
+        self.assertEqual([(each["name"], each["fields"]) for each in self.records("stated")],
+                         [("job_ran", {"job": each}) for each in values.values()])
+
+    @pytest.mark.gate
+    def test_an_event_triggers_the_crash_after_which_it_is_repeated(self):
+        self.play_app(1, shell("sleep 1", "echo ran job 19", facts=JOB_RAN), check=ONCE, faults=[
+            {"when": {"what": "stated", "of": "job_ran"}, "crash": "trigger", "for": "1s"}])
+        self.require_violation("at_most_once", "job 19", promise="job_ran")
+        self.command("replay out --allow-programs", 0)
+
+    def test_the_log_and_the_sdk_state_the_same_event(self):
+        by_sdk = """echo '{"job_ran": {"job": "19"}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""
+        self.play_app(1, shell("echo ran job 19", facts=JOB_RAN), shell(by_sdk), check=ONCE)
+        self.require_violation("at_most_once", "n1", "n2")
+
+    def test_a_misspelt_event_is_no_pass(self):
+        self.play_app(2, shell("echo ran job 19", facts=JOB_RAN),
+                      check=[*ONCE, {"at_most_once": {"event": "job_run", "key": "job"}}])
+        require_note(self.summary(), "undeclared_event", "job_ran")
+
+    def test_an_event_may_have_the_name_of_a_built_in_fact(self):
+        self.play_app(1, shell("echo order 3", count=2, facts={"committed": r"(?P<order>\d)"}),
+                      check=[{"at_most_once": {"event": "committed", "key": "order"}}])
+        self.require_violation("at_most_once")
+
+    def test_a_log_line_gives_a_boolean_to_a_built_in_fact(self):
+        facts = {"lock_used": r"(?P<key>\d) n(?P<session>(?P<section>\d)) (?P<shared>\w+)"}
+        for shared, code in (("true", 0), ("false", 1), ("perhaps", 2)):
+            self.play_app(code, shell(f"while sleep 1; do echo 0 $1 {shared}; done", count=2,
+                                      facts=facts), check=["one_valid_holder"])
+
+
+class Operations(ApplicationCase):
+    def test_a_custom_operation_fills_its_placeholders(self):
+        self.play(store(client={"operations": TRANSFER}), 0, workload={"script": [{
+            "at": "1s", "custom": {"operation": "transfer", "key": 1, "other_key": 2, "value": 3}}]})
+        self.assertIn("PUT /1-2=3", self.log(1))
+
+    def test_it_counts_for_availability_and_liveness(self):
+        hangs = "if os.path.exists('ran'): time.sleep(9999)\nopen('ran', 'w').close(); os.sync()"
+        for before, code in (("", 0), (hangs, 1)):
+            self.play(store(before=before, client={"operations": TRANSFER}), code,
+                      faults=[{"at": "1s", "crash": 1, "for": "1s"}], check=["liveness"],
+                      workload={"arrivals": {"periodic": "10/s"}, "timeout": "100ms"})
+            self.assertLess(self.summary()["metrics"]["availability"], 0.75)
+        self.require_violation("liveness")
+
+    def test_it_may_change_what_a_read_sees_unless_the_scenario_denies_that(self):
+        mixed = store(client={"operations": CLIENT["operations"] | TRANSFER})
+        self.play(mixed, 2)
+        self.play(mixed, 0, check=["linearizable"])
+
+
+def electing(leader, **keys):
+    return shell(f"[ $1 = {leader} ] && echo promoted", count=2, roles={"primary": "promoted"},
+                 **keys)
+
+
+class Leaders(ApplicationCase):
+    def test_a_role_needs_no_workload_and_no_place_in_the_first_group(self):
+        for target, node in (("leader", "n3"), ("follower", "n2")):
+            self.play_app(2, shell(), electing("n3"), faults=[{"at": "1s", "crash": target}])
+            self.assertEqual(self.crashed(), [node])
+
+    def test_a_fault_names_one_of_several_groups(self):
+        groups = electing("n1"), electing("n4")
+        self.play_app(65, *groups, faults=[{"at": "1s", "crash": "leader"}])
+        self.play_app(2, *groups, faults=[{"at": "1s", "crash": "g1/leader"}])
+        self.assertEqual(self.crashed(), ["n4"])
+
+    def test_no_leader_is_guessed_while_the_stated_one_is_missing(self):
+        self.play_app(2, store()["nodes"]["s"], electing("nobody"), workload={},
+                      faults=[{"at": "500ms", "crash": "leader"}])
+        require_reason(self.summary(), "fault_never_fired")
+
+    def test_a_finding_tells_of_two_leaders(self):
+        def hand_over(seconds):
+            self.play_app(2, shell("[ $1 = n2 ] && sleep 2", "echo leads", f"sleep {seconds}",
+                                   "echo follows", count=2,
+                                   roles={"leader": "leads", "follower": "follows"}))
+        hand_over(1)
+        self.assertNotIn("two_leaders", codes_of(self.summary()["findings"]))
+        hand_over(3)
+        values = require_finding(self.summary(), "two_leaders", first="n1", second="n2")
+        self.assertAlmostEqual(values["length_ns"], 1e9, delta=1e7)
+
+
+class Hints(ApplicationCase):
+    def test_a_command_or_a_product_leads_to_the_key_server(self):
+        for group in ({"command": "python3 worker.py"}, {"algorithm": "redis"}):
+            (self.folder / "s.json").write_text(json.dumps({"nodes": {"app": group}}))
+            errors = self.command_json("validate s.json", 65)["files"][0]["errors"]
+            self.assertIn("server", [each.get("suggestion", "").split(".")[-1] for each in errors])
