@@ -190,6 +190,12 @@ function checkList({ run, cursor }) {
     held.join(", ")));
 }
 
+// Takes the summary of a run or a sweep. That of an older version has no assertions.
+export const assertionTable = ({ assertions = [] }) => assertions.length > 0 && [
+  element("h2", "Assertions"),
+  table("rows", ["assertion", "kind", "passes", "failures"], assertions.map((each) =>
+    [each.message, each.kind, commas(each.passes), commas(each.failures)]))];
+
 export function eventPanel(view) {
   const { run: { trace }, cursor, focus } = view;
   if (cursor < 0) return element("h2", "No records");
@@ -214,7 +220,7 @@ export function statePanel(view) {
   return [cursor >= 0 && [
     element("h2", "State, and ", element("span.changed", "what this step changed")),
     stateTables(view)],
-  element("h2", "Checks"), checkList(view),
+  element("h2", "Checks"), checkList(view), assertionTable(run.summary),
   run.hasLogs && [element("h2", "Ends of the logs"),
     logsTable(view, replicas, cursor, longest() - 6, 7)]];
 }
