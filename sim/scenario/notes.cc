@@ -233,7 +233,7 @@ void note_custom_operations(const Scenario& s, const Notes& notes) {
   for (const Operation each : operations_of(*s.workload)) {
     if (is_custom(each)) names.emplace_back(name_of(each));
   }
-  if (names.empty()) return;
+  if (names.empty() || !s.check.events.empty()) return;
   notes.add(
       "custom_operations", "workload",
       formatted(

@@ -27,6 +27,7 @@ struct ServerStarter {
   std::string_view installation;  // This command installs all that the starter needs.
 };
 constexpr ServerStarter servers[] = {
+    {"app", "apt install python3 redis-server"},
     {"consul", "micromamba install -c conda-forge consul"},
     {"etcd", "apt install etcd-server"},
     {"haproxy", "apt install haproxy"},
@@ -253,7 +254,7 @@ CommandSpec new_with_programs_spec() {
        {"NAME",
         "",
         "For a scenario: raft, regions, balancer, curve, platform, maelstrom, service (your own "
-        "HTTP service), or a real server: "
+        "HTTP service), app (an application with its own promises), or a real server: "
         "consul, etcd, haproxy, nats, nginx, postgres, redis-sentinel, zookeeper. Otherwise: the "
         "new folder",
         Occurs::at_most_once,

@@ -17,8 +17,8 @@ pytestmark = [
 
 STARTERS = simulator.ROOT / "sim/extensions/programs/starters/servers"
 # Each starter needs the program of its own name, apart from these.
-PROGRAMS = {"nats": "nats-server", "redis-sentinel": "redis-server", "service": "python3",
-            "zookeeper": "/usr/share/java/zookeeper.jar"}
+PROGRAMS = {"app": "redis-server", "nats": "nats-server", "redis-sentinel": "redis-server",
+            "service": "python3", "zookeeper": "/usr/share/java/zookeeper.jar"}
 CLIENT_LIBRARIES = {"postgres": "psycopg2", "zookeeper": "kazoo"}
 
 
