@@ -17,8 +17,8 @@ class DirectChannel final : public Channel {
   }
   std::string_view log() const override { return child_.log(); }
   std::string_view surplus() const override { return child_.unread(); }
-  std::vector<std::string> take_sdk_messages() override {
-    std::vector<std::string> messages = sdk_folder_.take();
+  std::vector<SdkMessage> take_sdk_messages() override {
+    std::vector<SdkMessage> messages = sdk_folder_.take();
     has_used_sdk_ |= !messages.empty();
     return messages;
   }

@@ -8,6 +8,7 @@
 
 #include "sim/extensions/programs/child.h"
 #include "sim/extensions/programs/host/socket_traffic.h"
+#include "sim/extensions/programs/sdk/output.h"
 
 namespace ballast::external {
 
@@ -29,7 +30,7 @@ class Channel {
   virtual std::vector<std::string> take_read_files() { return {}; }
   // Returns the assertions and events that the program has sent since the last call; see
   // sdk/messages.h.
-  virtual std::vector<std::string> take_sdk_messages() = 0;
+  virtual std::vector<SdkMessage> take_sdk_messages() = 0;
   // Whether the process can play another incarnation as a new one would.
   virtual bool is_reusable() const { return true; }
   // The program's standard error during the last event.

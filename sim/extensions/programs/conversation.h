@@ -30,8 +30,8 @@ class Conversation {
   // Returns the orders that belong to the last answer.
   SocketOrders take_socket_orders() { return std::exchange(orders_, {}); }
   // Returns the SDK messages that came with the last answer, or before the last error.
-  std::vector<std::string> take_sdk_messages() {
-    return channel_ ? channel_->take_sdk_messages() : std::vector<std::string>();
+  std::vector<SdkMessage> take_sdk_messages() {
+    return channel_ ? channel_->take_sdk_messages() : std::vector<SdkMessage>();
   }
   // Throws ProgramError if a second answer has followed the last one.
   void expect_silence() const;

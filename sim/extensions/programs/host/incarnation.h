@@ -46,7 +46,7 @@ class HostedIncarnation {
   ProgramReport& report() { return report_; }
   std::vector<std::string> take_opened_files() { return files_.take_opened(); }
   std::vector<std::string> take_read_files() { return program_.take_read_files(); }
-  std::vector<std::string> take_sdk_messages() { return program_.take_sdk_messages(); }
+  std::vector<SdkMessage> take_sdk_messages() { return program_.take_sdk_messages(); }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }

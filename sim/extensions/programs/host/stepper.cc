@@ -278,7 +278,7 @@ void Stepper::serve_files(const ControlQuestion& question) {
     case control_real_change:
       real_files_.refuse_change(path);
     case control_sdk_output:
-      return sdk_messages_.add(question.number, attached_);
+      return sdk_messages_.add(question.number, attached_, output_.size());
     case control_usage:
       now_.used = files_.used();
       return;

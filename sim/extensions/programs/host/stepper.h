@@ -33,7 +33,7 @@ class Stepper {
   // See Channel::take_read_files().
   std::vector<std::string> take_read_files() { return std::exchange(read_files_, {}); }
   // See Channel::take_sdk_messages().
-  std::vector<std::string> take_sdk_messages() {
+  std::vector<SdkMessage> take_sdk_messages() {
     return sdk_folder_ ? sdk_folder_->take() : sdk_messages_.take();
   }
   // What the program has asked for and the host lacks, such as "the system call acct".

@@ -51,8 +51,8 @@ class ThreadedChannel final : public Channel {
   std::vector<std::string> take_read_files() override {
     return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
   }
-  std::vector<std::string> take_sdk_messages() override {
-    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<std::string>();
+  std::vector<SdkMessage> take_sdk_messages() override {
+    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<SdkMessage>();
   }
   std::string_view log() const override { return log_; }
 

@@ -84,7 +84,7 @@ class NodeIncarnation {
       answer.key("state").raw(is_starting ? R"({"starting":true})" : "{}");
   }
   std::vector<std::string> take_read_files() { return program_.take_read_files(); }
-  std::vector<std::string> take_sdk_messages() { return program_.take_sdk_messages(); }
+  std::vector<external::SdkMessage> take_sdk_messages() { return program_.take_sdk_messages(); }
   std::string take_log() { return program_.take_log(); }
   std::string inspect() { return program_.inspect(); }
   std::string cache() { return program_.cache(); }
@@ -263,8 +263,8 @@ class Bridge final : public external::Channel {
   std::vector<std::string> take_read_files() override {
     return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
   }
-  std::vector<std::string> take_sdk_messages() override {
-    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<std::string>();
+  std::vector<external::SdkMessage> take_sdk_messages() override {
+    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<external::SdkMessage>();
   }
   std::string_view log() const override { return log_; }
 

@@ -115,18 +115,22 @@ std::optional<Value> parse_sdk_message(std::string_view text) {
   return message;
 }
 
-std::optional<BrokenRule> apply_sdk_messages(std::span<const std::string> messages,
+std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> messages,
                                              StepContext& context,
                                              std::vector<AssertionTally>& assertions) {
-  for (const std::string& text : messages) {
+  std::vector<Fact>& facts = context.effects->facts_ahead;
+  std::size_t events_added = 0;
+  for (const auto& [text, output_before, facts_before] : messages) {
     const std::optional<Value> message = parse_sdk_message(text);
     if (!message) return unreadable_message("each line must be one JSON object", text);
     for (const Value& body : message->children) {
       if (body.key == "antithesis_assert") {
         if (auto broken = apply_assertion(body, assertions)) return broken;
       } else if (!body.key.starts_with("antithesis_")) {
-        append(context.effects->facts_ahead,
-               context.pools->user_events.add(body.key, event_fields_of(body)));
+        // The facts of the log are missing if the step has failed.
+        const std::size_t place = std::min(facts_before + events_added++, facts.size());
+        facts.insert(facts.begin() + static_cast<std::ptrdiff_t>(place),
+                     context.pools->user_events.add(body.key, event_fields_of(body)));
       }
     }
   }

@@ -18,7 +18,7 @@ std::vector<std::string> sdk_variables(const std::string& folder) {
           "ANTITHESIS_SDK_LOCAL_OUTPUT=" + folder + BALLAST_SDK_LOCAL_FILE};
 }
 
-void SdkMessages::add(std::int64_t stream, std::string_view bytes) {
+void SdkMessages::add(std::int64_t stream, std::string_view bytes, std::size_t output_before) {
   constexpr std::size_t longest_message = std::size_t{64} << 20;
   std::string& text = unfinished_by_stream_[stream] += bytes;
   std::string_view rest = text;
@@ -26,12 +26,13 @@ void SdkMessages::add(std::int64_t stream, std::string_view bytes) {
   while (rest.find('\n') != std::string_view::npos ||
          (rest.ends_with('}') && parse_sdk_message(rest))) {
     const std::string_view line = take_line(rest);
-    if (line.find_first_not_of(" \t\r") != std::string_view::npos) messages_.emplace_back(line);
+    if (line.find_first_not_of(" \t\r") != std::string_view::npos)
+      messages_.push_back({std::string(line), output_before});
   }
   const std::size_t left = rest.size();
   text.erase(0, text.size() - left);
   if (left == 0 || left > longest_message) unfinished_by_stream_.erase(stream);
-  if (left > longest_message) messages_.emplace_back("a line of over 64 MiB");
+  if (left > longest_message) messages_.push_back({"a line of over 64 MiB", output_before});
 }
 
 SdkFolder::SdkFolder() {
@@ -65,7 +66,7 @@ ChildOptions SdkFolder::offered_to(ChildOptions options) const {
 
 // A program may append, write on at its own offset, or truncate the file before each message.
 // Emptying the file serves all three: whatever it holds next is new, after a hole of zero bytes.
-std::vector<std::string> SdkFolder::take() {
+std::vector<SdkMessage> SdkFolder::take() {
   for (const Descriptor& file : files_) {
     if (lseek(file.get(), 0, SEEK_DATA) < 0) continue;
     char buffer[4096];

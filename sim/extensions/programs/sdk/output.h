@@ -15,16 +15,24 @@ namespace ballast::external {
 // Returns "NAME=value" for the two variables that lead a program to the files in this folder.
 std::vector<std::string> sdk_variables(const std::string& folder);
 
+struct SdkMessage {
+  std::string text;
+  // These place the message among a server's log lines of the same step: it came after so many
+  // bytes of output, whose lines have stated so many facts.
+  std::size_t output_before = 0;
+  std::size_t facts_before = 0;
+};
+
 // Joins writes into messages. A message is a line, which may come in pieces.
 class SdkMessages {
  public:
   // The pieces of different streams never mix. An endless line becomes a message that is no JSON.
-  void add(std::int64_t stream, std::string_view bytes);
-  std::vector<std::string> take() { return std::exchange(messages_, {}); }
+  void add(std::int64_t stream, std::string_view bytes, std::size_t output_before = 0);
+  std::vector<SdkMessage> take() { return std::exchange(messages_, {}); }
 
  private:
   std::map<std::int64_t, std::string> unfinished_by_stream_;
-  std::vector<std::string> messages_;
+  std::vector<SdkMessage> messages_;
 };
 
 // A temporary folder with the two files, for a program that runs without the host.
@@ -38,7 +46,7 @@ class SdkFolder {
   ChildOptions offered_to(ChildOptions options) const;
   // Returns the messages since the last call, and empties the files. REQUIRES that the program
   // waits.
-  std::vector<std::string> take();
+  std::vector<SdkMessage> take();
 
  private:
   std::string path_;

@@ -74,7 +74,7 @@ class ServerChannel final : public Channel {
     JsonWriter w(answer_);
     w.begin_object();
     const std::string output = run(w);
-    write_answer(w, incarnation_->take_log() + output);
+    write_answer(w, output);
     w.end_object();
     return answer_;
   }
@@ -86,8 +86,14 @@ class ServerChannel final : public Channel {
   std::vector<std::string> take_read_files() override {
     return incarnation_ ? incarnation_->take_read_files() : std::vector<std::string>();
   }
-  std::vector<std::string> take_sdk_messages() override {
-    return incarnation_ ? incarnation_->take_sdk_messages() : std::vector<std::string>();
+  std::vector<SdkMessage> take_sdk_messages() override {
+    if (!incarnation_) return {};
+    std::vector<SdkMessage> messages = incarnation_->take_sdk_messages();
+    for (SdkMessage& each : messages) {
+      const auto later = std::ranges::upper_bound(fact_line_ends_, each.output_before);
+      each.facts_before = static_cast<std::size_t>(later - fact_line_ends_.begin());
+    }
+    return messages;
   }
   std::string_view log() const override { return {}; }
 
@@ -156,13 +162,16 @@ class ServerChannel final : public Channel {
           .end_array();
     }
     w.key("effects").begin_array();
-    while (!output.empty()) {
-      std::string line = utf8(take_line(output));
+    fact_line_ends_.clear();
+    const std::string whole_log = incarnation_->take_log().append(output);
+    for (std::string_view rest = whole_log; !rest.empty();) {
+      std::string line = utf8(take_line(rest));
+      const std::size_t line_end = output.size() - std::min(rest.size(), output.size());
       std::ranges::replace(line, '\t', ' ');
       if (line.empty()) continue;
       // Patterns see the whole line, and the log keeps only its start.
       lines.begin_array().value(visible(utf8(line.substr(0, longest_log_line))));
-      lines.value(read_line(line, w)).end_array();
+      lines.value(read_line(line, line_end, w)).end_array();
     }
     lines.end_array();
     incarnation_->write_effects(w);
@@ -197,7 +206,7 @@ class ServerChannel final : public Channel {
   }
 
   // Returns whether the line is notable.
-  bool read_line(std::string_view line, JsonWriter& effects) {
+  bool read_line(std::string_view line, std::size_t line_end, JsonWriter& effects) {
     bool is_notable = spec_.highlight.search(line).has_value();
     if (is_notable) note_use(unmatched("highlight"));
     seen_.has_ready_line = seen_.has_ready_line || spec_.ready.log.search(line);
@@ -226,6 +235,7 @@ class ServerChannel final : public Channel {
       // A story selects user events by their keys, and so need not quote each of their lines.
       const bool is_registered = find_fact_kind(fact, fields) != nullptr;
       is_notable |= is_registered;
+      fact_line_ends_.push_back(line_end);
       effects.begin_object().member("do", "observe").member("ahead", true);
       effects.key("fact").begin_object().key(fact).begin_object();
       for (const std::string& field : fields)
@@ -250,6 +260,8 @@ class ServerChannel final : public Channel {
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
   std::optional<ForbiddenLine> forbidden_;    // This is the first of one answer.
+  // For each fact of the last answer, this says where its line ends in the output of that step.
+  std::vector<std::size_t> fact_line_ends_;
   std::string answer_;
 };
 

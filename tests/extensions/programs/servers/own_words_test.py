@@ -46,6 +46,14 @@ class Events(ApplicationCase):
         self.play_app(1, shell("echo ran job 19", facts=JOB_RAN), shell(by_sdk), check=ONCE)
         self.require_violation("at_most_once", "n1", "n2")
 
+    def test_the_events_of_one_instant_keep_their_order(self):
+        ways = {"l": "echo ran job %d", "e": "echo ran job %d >&2",
+                "s": """echo '{"job_ran": {"job": %d}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"""}
+        lines = [ways[way] % job for job, way in enumerate("slssellsesl")]
+        self.play_app(0, shell(*lines, facts=JOB_RAN), check=ONCE)
+        self.assertEqual([each["fields"]["job"] for each in self.records("stated")],
+                         list(range(len(lines))))
+
     def test_a_misspelt_event_is_no_pass(self):
         self.play_app(2, shell("echo ran job 19", facts=JOB_RAN),
                       check=[*ONCE, {"at_most_once": {"event": "job_run", "key": "job"}}])
