@@ -105,6 +105,10 @@ class Assertions(ServerCase):
         self.play(app(shell(in_pieces(assertion(True, "a")), in_pieces(assertion(True, "b")))), 0)
         self.assertEqual(self.tallies(), {"a": (1, 0), "b": (1, 0)})
 
+    def test_the_usual_tools_take_the_channel_for_a_file(self):
+        for line in ("test -f $F && test -w $F && cat x >>$F", "cp x $F", "tee -a $F <x"):
+            self.play(app(shell(f"F={SHARED_FILE}; echo '{assertion(False)}' >x", line)), 1)
+
     def test_a_power_loss_eats_no_message(self):
         self.play(app(shell("sleep 1", echo(assertion(True)))), 0, disk={"flush": "10s"},
                   faults=[{"at": "1100ms", "crash": 1}])

@@ -8,10 +8,18 @@
 // Any other writer has an offset of its own there, and so gets a stream of its own.
 enum { library_stream, local_file_stream, shared_file_stream, first_own_stream };
 
+static const char local_sdk_file[] = BALLAST_SDK_DIRECTORY BALLAST_SDK_LOCAL_FILE;
+static const char shared_sdk_file[] = BALLAST_SDK_DIRECTORY BALLAST_SDK_SHARED_FILE;
+
+static bool is_sdk_file(const char* path) {
+  return compare(path, local_sdk_file) == 0 || compare(path, shared_sdk_file) == 0;
+}
+
 bool find_sdk_path(Path* path) {
   if (compare(path->guest.chars, BALLAST_SDK_DIRECTORY) == 0) {
     append(&path->shared, "/");  // Any folder will do, because listing.c does not read it.
-  } else if (compare(path->guest.chars, sdk_library) == 0) {
+  } else if (compare(path->guest.chars, sdk_library) == 0 || is_sdk_file(path->guest.chars)) {
+    // For the two files, any regular file will do: only calls such as stat() get this far.
     append(&path->shared, "/proc/self/fd/");
     append_number(&path->shared, sdk_descriptor);
   }
@@ -20,13 +28,13 @@ bool find_sdk_path(Path* path) {
 
 // The SDKs truncate the file and change its mode, so an empty file in memory stands in for it.
 long open_sdk_output(const char* path, int flags) {
-  const bool is_local = compare(path, BALLAST_SDK_DIRECTORY BALLAST_SDK_LOCAL_FILE) == 0;
-  if (!is_local && compare(path, BALLAST_SDK_DIRECTORY BALLAST_SDK_SHARED_FILE) != 0)
-    return -ENOENT;
+  if (!is_sdk_file(path)) return -ENOENT;
+  if (flags & O_DIRECTORY) return -ENOTDIR;
   const long file =
       adopt(KERNEL(memfd_create, "sdk", flags & O_CLOEXEC ? MFD_CLOEXEC : 0), sdk_output);
   if (file < 0) return file;
-  const int stream_of_file = is_local ? local_file_stream : shared_file_stream;
+  const int stream_of_file =
+      compare(path, local_sdk_file) == 0 ? local_file_stream : shared_file_stream;
   descriptors[file].number =
       flags & O_APPEND ? stream_of_file : first_own_stream + shared.own_sdk_streams++;
   return file;
