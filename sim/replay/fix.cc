@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+
 namespace ballast {
 namespace {
 
@@ -30,6 +33,20 @@ Scenario continued(Scenario scenario) {
   return scenario;
 }
 
+// An auditor that hangs raises no violation, and other assertions may still let the run hold. So an
+// `Always` that has failed must now pass. The other kinds may be fixed by never reaching them.
+void require_pass_of_assertion(const Repro& record, RunOutcome& outcome) {
+  if (record.code != name_of(AssertionKind::always) || outcome.verdict == Verdict::violated) return;
+  for (const AssertionTally& each : outcome.programs.assertions) {
+    if (each.message == record.promise && each.passes > 0) return;
+  }
+  outcome.verdict = Verdict::inconclusive;
+  outcome.is_starved = false;
+  outcome.reasons.push_back(
+      {"assertion_not_reached",
+       formatted("the assertion {} was never evaluated", in_quotes(record.promise))});
+}
+
 FixTrial with_other_seeds(FixTrial trial, const std::string& property, const FixRunner& run_one) {
   Scenario scenario = trial.scenario;
   for (std::uint64_t events = 0;
@@ -54,6 +71,7 @@ FixTrial try_record(const Repro& record, const FixRunner& run_one) {
   const auto attempt = [&](Scenario scenario) {
     trial.scenario = std::move(scenario);
     trial.outcome = run_one(trial.scenario);
+    require_pass_of_assertion(record, trial.outcome);
     return trial.result = judge_entry(record, trial.outcome);
   };
   trial.is_exact = attempt(record.scenario) == CorpusResult::regression;

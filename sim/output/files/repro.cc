@@ -121,6 +121,7 @@ std::string repro_json(const Scenario& scenario, const RunOutcome& outcome) {
     const Violation& first = outcome.violations.front();
     w.member("property", std::string_view(first.property));
     w.member("code", first.code);
+    if (!first.promise.empty()) w.member("promise", first.promise);
     w.member("sentence", std::string_view(Names(scenario).of(first.sentence)));
     w.member("event", first.event.value).member("time", first.at.ns);
     w.member("seed", scenario.seed);
@@ -132,6 +133,7 @@ std::string fixed_repro_json(const Repro& failure) {
   return record_json(failure.scenario, run(failure.scenario, demands_of(failure.scenario)),
                      [&](JsonWriter& w) {
                        w.member("property", failure.property).member("code", failure.code);
+                       if (!failure.promise.empty()) w.member("promise", failure.promise);
                        w.member("sentence", failure.sentence);
                      });
 }
@@ -163,6 +165,7 @@ std::optional<Repro> read_repro(const Value& repro, const std::string& file, Pro
   out.property = document.text("property");
   out.property = present_property_name(out.property);
   if (document.has("code")) out.code = document.text("code");
+  if (document.has("promise")) out.promise = document.text("promise");
   if (document.has("sentence")) out.sentence = document.text("sentence");
   out.schema = document.number("fingerprint_schema");
   const Value* inner = document.member("scenario", Value::Kind::object);

@@ -24,6 +24,7 @@ struct Repro {
   std::string sentence = {};        // of the violation
   std::string code = {};            // See Violation::code. Older files have none.
   ProgramFiles program_files = {};
+  std::string promise = {};  // See Violation::promise.
 };
 
 // repro.json of a run that was violated.

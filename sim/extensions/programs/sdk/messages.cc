@@ -72,9 +72,8 @@ BrokenRule failed_assertion(const AssertionTally& tally, const Value& body) {
   if (const std::string details = to_json(get(body, "details"));
       details != "null" && details != "{}")
     detail += ", with " + excerpt(details);
-  return {.rule = {is_unreachable ? "unreachable" : "always", "the assertion"},
-          .detail = detail,
-          .promise = tally.message};
+  return {
+      .rule = {name_of(tally.kind), "the assertion"}, .detail = detail, .promise = tally.message};
 }
 
 std::optional<BrokenRule> apply_assertion(const Value& body, std::vector<AssertionTally>& sum) {

@@ -147,6 +147,14 @@ class Assertions(ServerCase):
         self.sweep(scenario, 2, 1, options="--profile none --vary nodes.app.config.shard=1,2")
         self.assertEqual(len({each["id"] for each in self.summary()["failures"]}), 2)
 
+    def test_a_fix_must_evaluate_the_assertion_that_failed(self):
+        audit = self.folder / "audit.sh"
+        audit.write_text(echo(assertion(False)))
+        self.play(app(shell(echo(assertion(True, "other")), "sleep 1", ". ./audit.sh")), 1)
+        for text, code in (("", 2), (echo(assertion(True)), 0)):
+            audit.write_text(text)
+            self.command("replay out --fixed --allow-programs", code)
+
     def test_a_log_pattern_can_be_forbidden(self):
         forbidden = {"race": r"\bDATA RACE\b"}
         self.play(app(shell("sleep 1", "echo NO DATA RACES", never_logs=forbidden)), 0)
