@@ -29,6 +29,8 @@ std::string OneHolder::problem() const {
 }
 
 std::string Eventually::problem() const {
+  if (any_order && key.names.empty())
+    return "any_order needs a key, or the first event would count for all later ones";
   return after == event ? "after and event must name two different events" : "";
 }
 

@@ -9,6 +9,7 @@
 #include "sim/base/text.h"
 #include "sim/protocol/register.h"
 #include "sim/scenario/json.h"
+#include "tests/support/needs.h"
 #include "tests/support/run.h"
 #include "tests/support/scenario_text.h"
 
@@ -36,6 +37,7 @@ struct Actor : Algorithm {
   static constexpr std::array<std::string_view, 2> events{"opened", "closed"};
   static inline const std::array operations{operation_named("transfer")};
   using Timer = ActorTimer;
+  enum Unhandled { on_connection_error };
   struct Config : AlgorithmConfig {
     Cues cues;
     std::uint32_t max_open = 99;
@@ -57,7 +59,7 @@ struct Actor : Algorithm {
   }
   void on_request(const Request& request, Step<Actor>& step) { step.reply(request.id, {}); }
 
-  const Config& config;
+  Config config;
   bool is_open = false;
 };
 const Register<Actor> actor;
@@ -142,7 +144,9 @@ TEST_CASE("eventually agrees with its definition") {
 }
 
 TEST_CASE("an invariant sees the states of all running nodes after each step") {
-  compare_with_definition(R"("invariant")", 1, is_overtaken<false>);
+  // This check always holds. It lets a run without clients count as work.
+  compare_with_definition(R"({"at_most_once": {"event": "opened", "key": "index"}})", 1,
+                          is_overtaken<false>);
 }
 
 TEST_CASE("eventually starts a crashed node, and waits as long as the scenario says") {
@@ -154,6 +158,16 @@ TEST_CASE("eventually starts a crashed node, and waits as long as the scenario s
     scenario.faults.front().lasts.reset();
     CHECK(run(scenario).verdict == verdict);
   }
+}
+
+TEST_CASE("eventually accuses no group that has lost its quorum for good" *
+          needs({"viewstamped_replication"})) {
+  const Scenario scenario = scenario_from(R"({"name": "lost", "duration": "4s", "workload": {},
+    "nodes": {"db": {"algorithm": "viewstamped_replication", "count": 3},
+              "actor": {"algorithm": "actor", "config": {"cues": [{"node": 4}]}}},
+    "faults": [{"at": "2s", "crash": "db"}], "check": [)" +
+                                          eventually(R"("within": "1s")") + "]}");
+  CHECK(run(scenario).verdict == Verdict::inconclusive);
 }
 
 TEST_CASE("two holders on one node are told apart by a field") {

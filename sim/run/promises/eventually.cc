@@ -10,6 +10,7 @@
 
 #include "sim/base/text.h"
 #include "sim/run/liveness/core.h"
+#include "sim/run/liveness/excuses.h"
 #include "sim/run/promises/event_check.h"
 
 namespace ballast {
@@ -31,6 +32,13 @@ class EventuallyCheck final : public EventRunCheck {
 
   void extend(RunExtension& extension) override {
     if (has_stopped_ || most_urgent() == nullptr) return;
+    // As for `liveness`, no system owes progress after it has lost more than it can tolerate.
+    if (run_.injector.has_left_fault_model())
+      return undecided(
+          {"outside_fault_model", "events are missing after a fault outside the model"});
+    if (const auto why =
+            choose_core(run_.scenario, run_.world, run_.observer.voters()).why_no_quorum)
+      return undecided(*why);
     World& world = extension.take_over();
     const std::vector<NodeId> all = NodeSet::first(world.node_count()).nodes();
     healed_at_ = world.now();
@@ -107,6 +115,7 @@ class EventuallyCheck final : public EventRunCheck {
             {"node_cannot_start",
              formatted("{} has a damaged disk, so the healing could not start it", node)});
     }
+    if (run_.scenario.workload && is_excused({.run = run_, .is_all_healed = true})) return;
     const Eventually& spec = entry.spec;
     const auto& [key, opened] = *std::ranges::min_element(
         entry.open, {}, [](const auto& each) { return each.second.event; });
@@ -116,7 +125,7 @@ class EventuallyCheck final : public EventRunCheck {
         event_words(spec.event, key.fields), world.now(), *healed_at_);
     if (entry.open.size() > 1)
       sentence += Sentence("; likewise for {}", counted(entry.open.size() - 1, "other key"));
-    const bool came_first = entry.came_first.contains(key);
+    const bool came_first = !key.fields.empty() && entry.came_first.contains(key);
     if (came_first) sentence += R"(; it had come before, which counts only with "any_order": true)";
     ++judged_count_;
     report_clash(came_first ? "came_first" : "never_followed",
