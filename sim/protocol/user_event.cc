@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/similar_names.h"
 #include "sim/base/value.h"
 
 namespace ballast {
@@ -113,7 +114,12 @@ const FactKind* find_fact_kind(std::string_view name) {
 const FactKind* find_fact_kind(std::string_view name, std::span<const std::string> fields) {
   const FactKind* kind = find_fact_kind(name);
   if (kind == nullptr || (fields.empty() && kind->field_names().empty())) return kind;
-  return std::ranges::find_first_of(fields, kind->field_names()) != fields.end() ? kind : nullptr;
+  // A misspelt field must give an error, and not an event that the checks never hear.
+  const auto is_of_kind = [&](const std::string& field) {
+    return std::ranges::count(kind->field_names(), field) > 0 ||
+           !closest_spelling(field, kind->field_names()).empty();
+  };
+  return std::ranges::any_of(fields, is_of_kind) ? kind : nullptr;
 }
 
 Subject subject_of_event_name(std::string_view name) {

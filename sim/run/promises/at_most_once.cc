@@ -12,7 +12,7 @@ class AtMostOnceCheck final : public EventRunCheck {
 
   void on_event(const StatedFact& heard) override {
     for (auto& [spec, first_by_key] : entries_) {
-      if (heard.fact->name() != spec.event) continue;
+      if (!is_named(heard, spec.event)) continue;
       const std::optional<EventKey> key = key_of(heard, spec.key);
       if (!key) return;
       ++judged_count_;

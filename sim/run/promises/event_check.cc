@@ -28,6 +28,16 @@ std::strong_ordering EventKey::operator<=>(const EventKey& other) const {
   return std::strong_ordering::equal;
 }
 
+bool EventRunCheck::is_named(const StatedFact& heard, std::string_view name) const {
+  if (heard.fact->name() != name || name.empty()) return false;
+  if (user_event_of(*heard.fact) != nullptr) return true;
+  const auto has_such_event = [&](const NodeGroup& group) {
+    return std::ranges::count(group.algorithm->events, name) > 0;
+  };
+  return heard.node.value <= run_.scenario.server_count() &&
+         std::ranges::none_of(run_.scenario.groups, has_such_event);
+}
+
 std::optional<EventKey> EventRunCheck::key_of(const StatedFact& heard, const FieldNames& wanted) {
   if (has_stopped_) return std::nullopt;
   const std::vector<EventField> fields = fields_of_fact(*heard.fact);

@@ -33,6 +33,9 @@ class EventRunCheck : public RunCheck, public EventListener {
   void sum_up() override;
 
  protected:
+  // Whether the scenario means this fact by `name`. An application's "returned" or "committed" must
+  // not be confused with the registered fact that a client or a built-in node states beside it.
+  bool is_named(const StatedFact& heard, std::string_view name) const;
   // Returns nothing if the event lacks one of the fields. The run is then inconclusive, and the
   // check accuses nobody any more, because it has missed an event.
   std::optional<EventKey> key_of(const StatedFact& heard, const FieldNames& wanted);

@@ -21,17 +21,17 @@ class EventuallyCheck final : public EventRunCheck {
   using EventRunCheck::EventRunCheck;
 
   void on_event(const StatedFact& heard) override {
-    const std::string_view name = heard.fact->name();
     for (Entry& entry : entries_) {
-      if (name != entry.spec.after && name != entry.spec.event) continue;
+      const bool opens = is_named(heard, entry.spec.after);
+      if (!opens && !is_named(heard, entry.spec.event)) continue;
       const std::optional<EventKey> key = key_of(heard, entry.spec.key);
       if (!key) return;
-      name == entry.spec.after ? open_key(entry, *key, heard) : close_key(entry, *key, heard.at);
+      opens ? open_key(entry, *key, heard) : close_key(entry, *key, heard.at);
     }
   }
 
   void extend(RunExtension& extension) override {
-    if (has_stopped_ || most_urgent() == nullptr) return;
+    if (has_stopped_ || next_due() == nullptr) return;
     // As for `liveness`, no system owes progress after it has lost more than it can tolerate.
     if (run_.injector.has_left_fault_model())
       return undecided(
@@ -45,7 +45,7 @@ class EventuallyCheck final : public EventRunCheck {
     heal(all, run_.scenario.server_count(), /*may_unhealed_disrupt=*/true, world);
     // A connection that is backing off, or a slow link, still shows the faults for a while.
     wait_begins_ = backlog_delivered_at(all, world);
-    while (const Entry* entry = most_urgent()) {
+    while (const Entry* entry = next_due()) {
       const RunExtension::Result result = extension.step(deadline_of(*entry));
       if (result == RunExtension::Result::stopped || has_stopped_) return;
       if (result != RunExtension::Result::idle) continue;
@@ -58,7 +58,7 @@ class EventuallyCheck final : public EventRunCheck {
     for (const Entry& each : entries_) {
       if (!each.was_opened) never_stated(each.spec.after);
     }
-    if (most_urgent() != nullptr && run_.status.is_cut_short) undecided(cut_short_at());
+    if (next_due() != nullptr && run_.status.is_cut_short) undecided(cut_short_at());
   }
 
  private:
@@ -98,7 +98,7 @@ class EventuallyCheck final : public EventRunCheck {
   }
 
   // Returns the entry with open keys whose deadline comes first, or null if no key is open.
-  const Entry* most_urgent() const {
+  const Entry* next_due() const {
     const Entry* first = nullptr;
     for (const Entry& each : entries_) {
       if (!each.open.empty() && (first == nullptr || deadline_of(each) < deadline_of(*first)))

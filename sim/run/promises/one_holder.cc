@@ -17,10 +17,9 @@ class OneHolderCheck final : public EventRunCheck {
   using EventRunCheck::EventRunCheck;
 
   void on_event(const StatedFact& heard) override {
-    const std::string_view name = heard.fact->name();
     for (Entry& entry : entries_) {
-      const bool ends = name == entry.spec.until && !name.empty();
-      if (name != entry.spec.from && !ends) continue;
+      const bool ends = is_named(heard, entry.spec.until);
+      if (!ends && !is_named(heard, entry.spec.from)) continue;
       const std::optional<EventKey> key = key_of(heard, entry.spec.key);
       const std::optional<EventKey> holder = key_of(heard, entry.spec.holder);
       if (!key || !holder) return;

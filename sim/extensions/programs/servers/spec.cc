@@ -55,7 +55,8 @@ std::string_view problem_of(const ClientSpec& client, std::string_view name,
   if (is_custom(operation_named(name))) {
     return operation.value.empty()
                ? ""
-               : R"(is a custom operation, whose result no check reads; remove "value", or give it a built-in name such as "read")";
+               : R"(is a custom operation, whose result no check reads; remove "value", )"
+                 R"(or give it a built-in name such as "read")";
   }
   const bool has_result =
       name != "write" && name != "work" && name != "append" && name != "enqueue";
@@ -318,7 +319,10 @@ Hello hello_of_server(const Launch& launch, const ServerSpec& spec) {
     hello.vary.push_back({name, parsed(to_json(values)).children});
   for (const auto& goal : spec.coverage.members)
     hello.goals.push_back({Blob(goal.key).bytes(), ""});
-  for (const auto& fact : spec.facts.members) hello.events.push_back(Blob(fact.key).bytes());
+  for (const auto& [name, pattern, at] : spec.facts.members) {
+    if (find_fact_kind(name, fields_of(pattern)) == nullptr)
+      hello.events.push_back(Blob(name).bytes());
+  }
   if (!spec.client) return hello;
   if (!spec.client->program.empty())
     hello.operations = Program::of(client_launch(launch, *spec.client)).hello().operations;

@@ -64,6 +64,14 @@ class Events(ApplicationCase):
                       check=[{"at_most_once": {"event": "committed", "key": "order"}}])
         self.require_violation("at_most_once")
 
+    def test_the_fact_of_a_client_does_not_stand_in_for_an_event(self):
+        self.play(store(facts={"lent": "starting"}), 1, check=[
+            {"eventually": {"after": "lent", "event": "returned", "key": [], "within": "1s"}}])
+        self.require_violation("eventually")
+
+    def test_a_misspelt_field_of_a_built_in_fact_is_refused(self):
+        self.play_app(65, shell(facts={"elected": r"leads (?P<trem>\d+)"}))
+
     def test_a_log_line_gives_a_boolean_to_a_built_in_fact(self):
         facts = {"lock_used": r"(?P<key>\d) n(?P<session>(?P<section>\d)) (?P<shared>\w+)"}
         for shared, code in (("true", 0), ("false", 1), ("perhaps", 2)):
