@@ -47,13 +47,13 @@ struct OneHolder {
   static constexpr std::string_view name = "one_holder";
   static constexpr std::string_view doc =
       "A lock, a lease or a role has one holder at a time. A node holds it from one event until "
-      "another, or until its process ends. A paused node still holds it.";
+      "another, or until it crashes or stops. A paused node still holds it.";
   static constexpr auto fields = Fields{
       field("from", &OneHolder::from,
             "The event with which a node begins to hold. The holder may repeat it.")
           .needed(),
       field("until", &OneHolder::until,
-            "The event with which that node stops. Without it, only the end of its process does."),
+            "The event with which that node stops. Without it, only a crash or a stop does."),
       field("key", &OneHolder::key,
             "The field of both events that says what is held, or a list of fields. By default "
             "there is one thing to hold."),

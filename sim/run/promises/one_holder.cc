@@ -69,7 +69,8 @@ class OneHolderCheck final : public EventRunCheck {
     Sentence sentence("two holders: {}, and {} before {} had {}", words(first), words(hold),
                       first.since.node,
                       spec.until.empty() ? "ended" : "stated " + in_quotes(spec.until));
-    const bool is_paused = run_.world.is_paused(first.since.node);
+    const Machine& machine = run_.world.machine(first.since.node);
+    const bool is_paused = machine.is_paused() || machine.conditions.thread_stall().number != 0;
     if (is_paused)
       sentence += Sentence("; {} was paused, and may act when it wakes up", first.since.node);
     report_clash(is_paused ? "paused_holder" : "two_holders", spec.from, sentence, first.since,

@@ -54,6 +54,15 @@ class Events(ApplicationCase):
         self.assertEqual([each["fields"]["job"] for each in self.records("stated")],
                          list(range(len(lines))))
 
+    def test_a_frozen_holder_has_a_code_of_its_own(self):
+        group = shell("[ $1 = n2 ] && sleep 2", "echo got", "sleep 1", "echo gave", count=2,
+                      facts={"got": "got", "gave": "gave"})
+        check = [{"one_holder": {"from": "got", "until": "gave"}}]
+        self.play_app(0, group, check=check)
+        for fault in ("pause", "stall_thread"):
+            self.play_app(1, group, check=check, faults=[{"at": "500ms", fault: 1, "for": "3s"}])
+            self.require_violation("one_holder", code="paused_holder")
+
     def test_a_misspelt_event_is_no_pass(self):
         self.play_app(2, shell("echo ran job 19", facts=JOB_RAN),
                       check=[*ONCE, {"at_most_once": {"event": "job_run", "key": "job"}}])
