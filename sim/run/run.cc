@@ -382,8 +382,7 @@ class Runner final : public RunExtension {
     Report report;
     report.notes = program_notes(remarks.warnings, remarks.unused);
     if (remarks.assertions.empty()) return report;
-    CheckTally& tally =
-        report.checks.emplace_back(CheckTally{.property = "assertion", .is_promise = true});
+    CheckTally& tally = report.checks.emplace_back(CheckTally{.property = "assertion"});
     for (const AssertionTally& each : remarks.assertions)
       tally.decided += each.passes + each.failures;
     return report;

@@ -114,10 +114,17 @@ bool has_safety_result(const RunOutcome& outcome) {
   });
 }
 
-bool has_judged_promise(const RunOutcome& outcome) {
-  return std::ranges::any_of(outcome.checks, [](const CheckTally& tally) {
+// A server that waits for clients in vain has a clean log, and that shows nothing.
+bool has_judged_promise(const Scenario& scenario, const RunOutcome& outcome) {
+  const auto is_work = [&](const AssertionTally& each) {
+    return each.passes + each.failures > 0 &&
+           (each.kind != AssertionKind::never_logs || !serves_clients(scenario));
+  };
+  const auto has_judged = [](const CheckTally& tally) {
     return tally.is_promise && tally.decided > 0;
-  });
+  };
+  return std::ranges::any_of(outcome.programs.assertions, is_work) ||
+         std::ranges::any_of(outcome.checks, has_judged);
 }
 
 // Bounds and scripted messages may concern the election at the boot, whereas a later fault cannot.
@@ -145,9 +152,10 @@ bool has_judged_elections(const Scenario& scenario, const RunOutcome& outcome) {
 // elections, or else name its checks, each of which must then have judged something.
 std::optional<Note> why_idle_without_workload(const Scenario& scenario, const RunDemands& demands,
                                               const RunOutcome& outcome) {
-  if (has_judged_promise(outcome) && !scenario.check.selects_safety_checks()) return {};
+  if (has_judged_promise(scenario, outcome) && !scenario.check.selects_safety_checks()) return {};
   // The checks of `role` and `term` read the nodes' state, and so need no facts.
-  if (outcome.counters.facts == 0 && !has_safety_result(outcome) && !has_judged_promise(outcome))
+  if (outcome.counters.facts == 0 && !has_safety_result(outcome) &&
+      !has_judged_promise(scenario, outcome))
     return Note("no_facts", "no node stated anything");
   if (!serves_clients(scenario)) return {};
   if (!scenario.check.selects_safety_checks()) {

@@ -5,7 +5,7 @@ import shlex
 import pytest
 
 from notes import require_reason
-from python_server import PYTHON, ServerCase, server, shell
+from python_server import PYTHON, ServerCase, server, shell, store
 
 pytestmark = pytest.mark.area
 
@@ -160,3 +160,6 @@ class Assertions(ServerCase):
         self.play(app(shell("sleep 1", "echo NO DATA RACES", never_logs=forbidden)), 0)
         self.play(app(shell("sleep 1", f"echo {'x' * 3000} DATA RACE", never_logs=forbidden)), 1)
         self.require_violation("assertion", code="never_logs", promise="race")
+
+    def test_the_clean_log_of_a_server_without_requests_is_no_pass(self):
+        self.play(app(store(never_logs={"race": "DATA RACE"})["nodes"]["s"]), 2)
