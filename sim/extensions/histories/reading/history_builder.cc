@@ -186,7 +186,10 @@ bool HistoryBuilder::set_argument(const ParsedLine& line, RecordedOperation& ope
       return set_accesses(line, operation);
     case Action::transfer:
       operation.argument = whole(scratch_);
-      return true;
+      if (!is_integer(operation.argument)) return true;
+      complain(ErrorCode::wrong_value, line,
+               "the value of a transfer names no accounts; no model can judge a custom operation");
+      return false;
     case Action::read:
     case Action::delete_:
     case Action::dequeue:

@@ -107,6 +107,7 @@ class Operations(ApplicationCase):
         mixed = store(client={"operations": CLIENT["operations"] | TRANSFER})
         self.play(mixed, 2)
         self.play(mixed, 0, check=["linearizable"])
+        self.command("check out/history.jsonl", 65)  # This transfer is not that of the model bank.
 
 
 def electing(leader, **keys):
