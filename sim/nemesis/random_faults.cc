@@ -468,8 +468,9 @@ RunMix estimate_run_mix(const Scenario& scenario, const Profile& profile,
                         const Baseline& baseline) {
   constexpr std::uint64_t whole = RunMix::all_events;
   const std::uint64_t offered = profile.dense_share.of(whole);
-  const bool may_be_dense = baseline.store_group && !scenario.check.liveness &&
-                            scenario.all_have(Ability::instant_start) &&
+  const bool may_be_dense = baseline.store_group &&
+                            !scenario.groups[*baseline.store_group].is_spared &&
+                            !scenario.check.liveness && scenario.all_have(Ability::instant_start) &&
                             pinned_against_dense_runs(scenario).empty();
   const std::uint64_t dense = !may_be_dense ? 0
                               : baseline.ignores_forced_elections
