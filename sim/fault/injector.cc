@@ -152,6 +152,16 @@ void FaultInjector::see(const Occurrence& seen, const World& world) {
   }
 }
 
+// The triggers that await a state look at it after each fact. So this is a statement without a
+// fact.
+void FaultInjector::see_new_roles(const World& world) {
+  Occurrence statement;
+  statement.what = OccurrenceKind::stated;
+  statement.at = world.now();
+  statement.node = world.last_node();
+  see(statement, world);
+}
+
 // Clients have the highest node numbers, so a comparison with the first client suffices.
 bool FaultInjector::is_client(NodeId node) const {
   return std::any_of(groups_.begin(), groups_.end(), [&](const Group& group) {

@@ -71,6 +71,8 @@ class FaultInjector {
   // Checks the armed triggers against an occurrence. A triggered fault fires at the next act().
   // Pass a fact to hear() before passing it here.
   void see(const Occurrence& seen, const World& world);
+  // Call this when the state of a node has shown a new role, of which no fact tells.
+  void see_new_roles(const World& world);
   // Uses this seed for all further random choices.
   void reseed(std::uint64_t seed);
 

@@ -64,6 +64,7 @@ bool Trigger::see(const Occurrence& seen, const World& world, const std::vector<
                   const RoleTracker& roles) {
   if (seen.at < armed_from_ || (watched_occurrences_ & mask_of(seen.what)) == 0) return false;
   if (awaits_event()) {
+    if (seen.what == OccurrenceKind::stated && seen.fact == nullptr) return false;
     if (!when_.of.empty() && subject_name(seen, world) != when_.of) return false;
     if (when_.node && !selects(*when_.node, seen.node, groups, roles)) return false;
   } else {

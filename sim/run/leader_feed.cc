@@ -29,16 +29,19 @@ void LeaderFeed::booted(NodeId node) {
   if (watched_group_count_ > 0) just_booted_.push_back(node);
 }
 
-void LeaderFeed::do_update(const World& world) {
+bool LeaderFeed::do_update(const World& world) {
+  const std::uint64_t changes_before = timeline_.change_count();
   for (const NodeId node : just_booted_) read_role_from_state(node, world);
   just_booted_.clear();
   read_role_from_state(world.last_node(), world);
   needs_update_ = watched_group_count_ > 0;
-  if (!std::exchange(is_reachability_stale_, false)) return;
-  for (const NodeId leader : timeline_.in_office()) {
-    timeline_.set_unreachable(leader, world.is_paused(leader) || is_isolated(leader, world),
-                              world.now());
+  if (std::exchange(is_reachability_stale_, false)) {
+    for (const NodeId leader : timeline_.in_office()) {
+      timeline_.set_unreachable(leader, world.is_paused(leader) || is_isolated(leader, world),
+                                world.now());
+    }
   }
+  return timeline_.change_count() != changes_before;
 }
 
 void LeaderFeed::stop_watching(std::size_t group) {

@@ -25,13 +25,12 @@ class LeaderFeed {
   // Call this when a fault has begun or ended, or the voters have changed.
   void invalidate_reachability() { is_reachability_stale_ = needs_update_ = true; }
 
-  // Call this after each event, and after faults have acted.
-  void update(const World& world) {
-    if (needs_update_) do_update(world);
-  }
+  // Call this after each event, and after faults have acted. Returns whether the state of a node
+  // has shown that it took or left office.
+  bool update(const World& world) { return needs_update_ && do_update(world); }
 
  private:
-  void do_update(const World& world);
+  bool do_update(const World& world);
   void read_role_from_state(NodeId node, const World& world);
   void stop_watching(std::size_t group);
   bool is_isolated(NodeId leader, const World& world) const;

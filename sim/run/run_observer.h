@@ -76,10 +76,12 @@ class RunObserver final : public Observer {
   // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
   // this after each event and after faults have acted.
   void after_step(const World& world) {
-    leader_feed_.update(world);
+    update_leaders(world);
     if (last_changed_node_) verify_changed_nodes(world);
   }
-  void update_leaders(const World& world) { leader_feed_.update(world); }
+  void update_leaders(const World& world) {
+    if (leader_feed_.update(world)) injector_.see_new_roles(world);
+  }
   MetricValues measure(Time ended, EventId last) { return checks_.measure(ended, last); }
   // Finishes the safety checks and frees them: judging a long history needs as much memory again.
   void finish(Time at, EventId last, bool cut_short);

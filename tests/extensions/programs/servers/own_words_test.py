@@ -90,8 +90,9 @@ class Events(ApplicationCase):
 
 class Operations(ApplicationCase):
     def test_a_custom_operation_fills_its_placeholders(self):
-        self.play(store(client={"operations": TRANSFER}), 0, workload={"script": [{
-            "at": "1s", "custom": {"operation": "transfer", "key": 1, "other_key": 2, "value": 3}}]})
+        transfer = {"operation": "transfer", "key": 1, "other_key": 2, "value": 3}
+        self.play(store(client={"operations": TRANSFER}), 0,
+                  workload={"script": [{"at": "1s", "custom": transfer}]})
         self.assertIn("PUT /1-2=3", self.log(1))
 
     def test_it_counts_for_availability_and_liveness(self):
@@ -107,7 +108,11 @@ class Operations(ApplicationCase):
         mixed = store(client={"operations": CLIENT["operations"] | TRANSFER})
         self.play(mixed, 2)
         self.play(mixed, 0, check=["linearizable"])
-        self.command("check out/history.jsonl", 65)  # This transfer is not that of the model bank.
+
+    @pytest.mark.needs("histories")
+    def test_its_history_is_not_that_of_a_bank(self):
+        self.play(store(client={"operations": TRANSFER}), 0)
+        self.command_error("check out/history.jsonl", 65, "wrong_value")
 
 
 def electing(leader, **keys):
@@ -131,6 +136,11 @@ class Leaders(ApplicationCase):
         self.play_app(2, store()["nodes"]["s"], electing("nobody"), workload={},
                       faults=[{"at": "500ms", "crash": "leader"}])
         require_reason(self.summary(), "fault_never_fired")
+
+    def test_a_change_of_roles_triggers_a_fault(self):
+        group = shell("sleep ${1#n}", "echo leads", count=2, roles={"leader": "leads"})
+        self.play_app(2, group, faults=[{"when": "two_leaders", "crash": "trigger"}])
+        self.assertEqual(self.crashed(), ["n2"])
 
     def test_a_finding_tells_of_two_leaders(self):
         def hand_over(seconds):
