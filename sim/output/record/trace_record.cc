@@ -1,10 +1,17 @@
 #include "sim/output/record/trace_record.h"
 
+#include "sim/base/escape.h"
 #include "sim/kernel/world.h"
 #include "sim/output/text/json_text.h"
 
 namespace ballast {
 namespace {
+
+// The user's assertions have names. Any other rule is known only by its sentence.
+std::string assertion_name(const Occurrence& failed) {
+  const std::string& name = failed.broken_rule->promise;
+  return name.empty() ? std::string(failed.sentence) : visible(name);
+}
 
 std::string message(const Occurrence& seen, const World& world, const Names& names) {
   const AnyPool& pool = world.pools()[seen.payload];
@@ -68,7 +75,7 @@ std::string occurrence_text(const Occurrence& seen, const World& world, const Na
       return name + ", " + with_commas(seen.records) +
              (seen.what == OccurrenceKind::crashed ? " records lost" : " records");
     case OccurrenceKind::assertion_failed:
-      return "failed the assertion \"" + std::string(seen.sentence) + "\"";
+      return "failed the assertion \"" + assertion_name(seen) + "\"";
     case OccurrenceKind::cut:
     case OccurrenceKind::healed:
       return formatted("{} {}", name, links_text(*seen.links, world));
@@ -127,6 +134,8 @@ TraceRecord TraceRecord::of(const Occurrence& seen, const World& world, JsonWrit
     w.end_object();
   } else if (seen.what == OccurrenceKind::fired) {
     record.name = world.process(seen.node).timer_name(seen.timer);
+  } else if (seen.what == OccurrenceKind::assertion_failed) {
+    record.name = assertion_name(seen);
   } else {
     record.name = seen.condition == nullptr ? seen.sentence : name_of(*seen.condition);
   }
