@@ -179,6 +179,11 @@ void start_processes(void);
 void share_among_processes(void* object, size_t size);
 // Lets the other processes and the simulator go on, until this one has something to look at.
 void await_turn(Nanoseconds deadline, long busy_calls);
+// May let another process go on although this one could, as the seed decides. Returns whether it
+// did.
+bool preempt_process(void);
+// Whether another process could go on now.
+bool is_other_process_due(void);
 // Takes a status as wait() gives it. Returns if the caller must end the whole program with the
 // status that is returned.
 int end_process(int status);

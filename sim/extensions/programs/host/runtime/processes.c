@@ -1,6 +1,6 @@
 // The processes of a server: its start script, its workers, and the programs that they run. Each
 // is a real process with its own copy of the host. They take turns: only one runs, and only that
-// one talks to the simulator.
+// one talks to the simulator. A turn may end after any call at which threads may switch.
 #include <linux/futex.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -155,6 +155,34 @@ void await_turn(Nanoseconds deadline, long busy_calls) {
     self->watches |= each->state == polling || waits_on_shared_futex(each);
   pass_turn(busy_calls);
   take_turn();
+}
+
+bool is_other_process_due(void) {
+  for (const Process* each = first; each < first + family.count; ++each) {
+    if (each != self && each->is_alive && each->deadline <= now) return true;
+  }
+  return false;
+}
+
+// Only a process itself can tell whether a pipe or a lock has ended its wait. So one that watches
+// gets the turn too, and hands it on if it has nothing to do.
+static bool may_go_on(const Process* process) {
+  return process == self || (process->is_alive && (process->deadline <= now || process->watches));
+}
+
+bool preempt_process(void) {
+  uint64_t count = 0;
+  for (const Process* each = first; each < first + family.count; ++each) count += may_go_on(each);
+  if (count == 1) return false;
+  uint64_t skipped = draw_for_schedule() % count;
+  Process* next = first;
+  while (!may_go_on(next) || skipped-- > 0) ++next;
+  if (next == self) return false;
+  self->deadline = now;
+  give_turn(next);
+  take_turn();
+  has_made_call = true;  // The other watchers have yet to see what this process did before.
+  return true;
 }
 
 // --- Beginning and ending ------------------------------------------------------------------------

@@ -187,14 +187,19 @@ static void inspect(void) {
   }
 }
 
-static void await_simulator(Nanoseconds deadline) {
-  await_turn(deadline, busy_calls);
-  woke = now;
+// Takes in what has happened while the simulator or another process had the turn.
+static void catch_up(void) {
   CLOCK_PAGE->wall_offset = simulator.wall - simulator.monotonic;
   has_changed = true;
   follow_disk();
   follow_stall();
   if (simulator.inspect) inspect();
+}
+
+static void await_simulator(Nanoseconds deadline) {
+  await_turn(deadline, busy_calls);
+  woke = now;
+  catch_up();
 }
 
 // --- Picking -------------------------------------------------------------------------------------
@@ -239,14 +244,18 @@ Thread* schedule(void) {
   manage_monitor();
   const bool goes_on = current->state == runnable && !current->is_stalled;
   if (goes_on && draw_for_schedule() % calls_per_switch != 0) return current;
-  if (now > woke + longest_turn) await_simulator(now);
+  if (now > woke + longest_turn) {
+    await_simulator(now);
+  } else if (goes_on && preempt_process()) {
+    catch_up();
+  }
   for (;;) {
     charge_time(NULL);
     const Nanoseconds earliest = end_waits();
     Thread* const next = pick_runnable();
     if (next != NULL) return next;
     if (has_changed) continue;
-    if (earliest <= woke + short_sleep) {
+    if (earliest <= woke + short_sleep && !is_other_process_due()) {
       now = earliest;
     } else {
       busy_calls = 0;

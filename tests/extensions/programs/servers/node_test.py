@@ -1,0 +1,35 @@
+"""What a node offers to a stranger's programs: processes that race, and their usual surroundings."""
+import pytest
+
+from python_server import ServerCase, server
+
+pytestmark = pytest.mark.area
+
+# Two processes each add 200 to a number in a file.
+COUNTER = """import fcntl
+open('count', 'w').write('000')
+child = os.fork()
+file = os.open('count', os.O_RDWR)
+for _ in range(200):
+    if LOCKS: fcntl.flock(file, fcntl.LOCK_EX)
+    os.lseek(file, 0, 0)
+    os.pwrite(file, b'%03d' % (int(os.read(file, 3)) + 1), 0)
+    if LOCKS: fcntl.flock(file, fcntl.LOCK_UN)
+if child == 0: os._exit(0)
+os.wait()
+print(open('count').read())"""
+
+
+class Processes(ServerCase):
+    def counts(self, locks):
+        return [int(self.logs(server(COUNTER.replace("LOCKS", str(locks))), seed=seed))
+                for seed in range(1, 6)]
+
+    def test_the_seed_decides_a_race(self):
+        counts = self.counts(locks=False)
+        self.assertLess(max(counts), 400)
+        self.assertGreater(len(set(counts)), 1)
+        self.assertEqual(self.counts(locks=False), counts)
+
+    def test_a_lock_prevents_it(self):
+        self.assertEqual(set(self.counts(locks=True)), {400})
