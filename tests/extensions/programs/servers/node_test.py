@@ -1,6 +1,7 @@
 """What a node offers to a stranger's programs: processes that race, and their usual surroundings."""
 import pytest
 
+from notes import require_note
 from python_server import ServerCase, server
 
 pytestmark = pytest.mark.area
@@ -33,3 +34,7 @@ class Processes(ServerCase):
 
     def test_a_lock_prevents_it(self):
         self.assertEqual(set(self.counts(locks=True)), {400})
+
+    def test_a_note_tells_of_the_limit(self):
+        self.logs("try:\n    while os.fork(): pass\nexcept BlockingIOError: pass")
+        require_note(self.summary(), "process_limit", "128")

@@ -200,7 +200,11 @@ long fork_guest(long flags, long stack, int* child_id) {
   if (flags & (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNET)) return -EPERM;
   Process* child = first + 1;
   while (child < first + family.count && child->id != 0) ++child;
-  if (child == first + COUNT(family.processes)) return -EAGAIN;
+  if (child == first + COUNT(family.processes)) {
+    warn("process_limit",
+         "a node has reached its limit of 128 processes, so it could not start another");
+    return -EAGAIN;
+  }
   family.count += child == first + family.count;
   enum { ids_of_process = 2000, max_ids = 100000 };
   *child = (Process){.id = first->id + (family.forks++ % max_ids + 1) * ids_of_process,
