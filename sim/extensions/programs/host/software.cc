@@ -52,11 +52,19 @@ bool holds_packages(const fs::path& folder, const std::string& project) {
   return !is_in_project && is_static.matches(name) && is_folder(folder.parent_path() / "bin");
 }
 
+// The files of /etc that not every user may read hold passwords and keys. A folder such as
+// /etc/ssl/private protects its files whatever their own modes are.
+bool is_secret(const fs::path& path) {
+  fs::perms needed = fs::perms::others_read;
+  for (fs::path each = path; lies_in(each, "/etc"); each = each.parent_path()) {
+    std::error_code ignored;
+    if ((fs::status(each, ignored).permissions() & needed) == fs::perms::none) return true;
+    needed = fs::perms::others_exec;
+  }
+  return false;
+}
+
 bool is_installed(const fs::path& path, const std::string& project) {
-  // The files of /etc that not every user may read hold passwords and keys.
-  std::error_code ignored;
-  const fs::perms rights = fs::status(path, ignored).permissions();
-  if (lies_in(path, "/etc") && (rights & fs::perms::others_read) == fs::perms::none) return false;
   for (fs::path folder = path; folder.has_relative_path(); folder = folder.parent_path()) {
     if (holds_packages(folder, project)) return true;
     if (folder == project) break;
@@ -93,7 +101,7 @@ bool has_software(const std::string& path, const std::string& project) {
   static std::map<std::pair<std::string, std::string>, bool> known;
   const std::lock_guard lock(mutex);
   const auto [answer, is_new] = known.try_emplace({path, project});
-  if (is_new) {
+  if (is_new && !is_secret(path)) {
     answer->second = is_installed(path, project) || is_program_or_library(path) ||
                      has_software_below(path, project);
   }

@@ -1,4 +1,6 @@
 """What a node offers to a stranger's programs: processes that race, and their usual surroundings."""
+import subprocess
+
 import pytest
 
 from notes import require_note
@@ -38,3 +40,13 @@ class Processes(ServerCase):
     def test_a_note_tells_of_the_limit(self):
         self.logs("try:\n    while os.fork(): pass\nexcept BlockingIOError: pass")
         require_note(self.summary(), "process_limit", "128")
+
+    def test_no_real_process_can_own_a_descriptor(self):
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as victim:
+            self.logs(f"""import fcntl, struct
+F_SETOWN_EX, F_OWNER_PID = 15, 1
+reader, writer = os.pipe()
+fcntl.fcntl(reader, F_SETOWN_EX, struct.pack('ii', F_OWNER_PID, {victim.pid}))
+fcntl.fcntl(reader, fcntl.F_SETFL, os.O_ASYNC)
+os.write(writer, b'x')""")
+        self.assertEqual(victim.returncode, 0)

@@ -170,7 +170,9 @@ long do_fcntl(int descriptor, int command, long argument) {
     has_changed |= result == 0;
     return result == -EAGAIN && command != attempt ? poll_for(never, 0) : result;
   }
-  if (command == F_SETOWN) return 0;  // nginx asks for SIGIO, and does not need it
+  // The kernel would signal a real process. nginx asks for SIGIO, and does not need it.
+  if (command == F_SETOWN || command == F_SETOWN_EX) return 0;
+  if (command == F_SETLEASE || command == F_NOTIFY) return lacks("leases and F_NOTIFY", EINVAL);
   if (command == F_SETFL && leads_to_simulator(descriptor)) return 0;
   // As in open(), the real file system must not decide whether direct I/O works.
   if (command == F_SETFL && kind_of(descriptor) == private_file) argument &= ~O_DIRECT;
