@@ -133,6 +133,10 @@ Site::Site(const Peers& peers) {
             formatted("hosts gives {} to {}, but {}", in_quotes(host), in_quotes(owner), problem));
     }
   }
+  // As in Compose, a group's name leads to all its nodes, unless `hosts` has given it away.
+  for (const auto& [name, nodes] : groups_) {
+    if (name != "localhost" && !parse_address(name) && !resolve(name, 0)) add_host(name, name);
+  }
 }
 
 std::string Site::add_host(const std::string& host, const std::string& owner) {

@@ -50,3 +50,10 @@ fcntl.fcntl(reader, F_SETOWN_EX, struct.pack('ii', F_OWNER_PID, {victim.pid}))
 fcntl.fcntl(reader, fcntl.F_SETFL, os.O_ASYNC)
 os.write(writer, b'x')""")
         self.assertEqual(victim.returncode, 0)
+
+
+class Surroundings(ServerCase):
+    def test_the_name_of_a_group_resolves_unless_hosts_has_it(self):
+        asks = "print(*sorted(gethostbyname_ex('g1')[2]))"
+        self.assertEqual(self.logs(asks, server("", count=2)), "10.0.0.2 10.0.0.3")
+        self.assertEqual(self.logs(asks, server("", count=2, hosts={"g1": "n3"})), "10.0.0.3")
