@@ -188,6 +188,7 @@ Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launc
       options.words.empty() ? words_of(launch.command) : options.words;
   std::vector<std::string> environment;
   for (const std::string& variable : options.environment) add_variable(environment, variable);
+  for (const auto& [name, value] : launch.variables) add_variable(environment, name + "=" + value);
   // Python otherwise orders a set of strings differently in each process.
   add_variable(environment, "PYTHONHASHSEED=0");
   for (const std::string_view name : usual_environment) {

@@ -1,6 +1,7 @@
 // A child process with pipes to its three standard streams.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,8 +59,9 @@ struct Launch {
   std::string protocol = "ballast";
   std::string options = "{}";                 // JSON, for `hello`
   std::vector<std::string> environment = {};  // names of variables, besides usual_environment
-  bool threads = false;                       // the host runs a program of Ballast's own protocol
-  std::string server = {};                    // for a real server: the JSON of its ServerSpec
+  std::map<std::string, std::string> variables = {};  // those to which the scenario gives a value
+  bool threads = false;       // the host runs a program of Ballast's own protocol
+  std::string server = {};    // for a real server: the JSON of its ServerSpec
   std::string expanded = {};  // the command without placeholders, if it may have had some
   // For a real server: each name and value that the scenario may give to a placeholder of the
   // command. A value can add words to the command, so the user's consent must cover them all.

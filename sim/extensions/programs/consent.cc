@@ -30,6 +30,8 @@ void require_consent(const Launch& launch) {
   for (const std::string& name : launch.environment) {
     variables += (variables.empty() ? ", with your " : ", ") + visible(name);
   }
+  for (const auto& [name, value] : launch.variables)
+    variables += ", with " + name + "=" + visible(value);
   throw ProgramError{not_allowed,
                      ": " + visible(joined(possible_commands(launch), ", or ")) + " (in " +
                          visible(launch.directory) + variables + ")",

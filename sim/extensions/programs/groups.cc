@@ -13,6 +13,7 @@
 #include "sim/extensions/programs/item.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/program_log.h"
+#include "sim/extensions/programs/sdk/output.h"
 #include "sim/extensions/programs/servers/ends.h"
 #include "sim/extensions/programs/servers/first_start.h"
 #include "sim/extensions/programs/servers/scenario.h"
@@ -109,7 +110,14 @@ void write_launch(JsonWriter& w, const external::Launch& launch) {
   const external::Launch usual;
   w.member(launch.server.empty() ? "program" : "server", launch.command)
       .member("directory", recorded_directory(launch));
-  if (!launch.environment.empty()) write_json(w.key("environment"), launch.environment);
+  if (!launch.variables.empty()) {
+    w.key("environment").begin_object();
+    for (const std::string& name : launch.environment) w.key(name).null();
+    for (const auto& [name, value] : launch.variables) w.member(name, value);
+    w.end_object();
+  } else if (!launch.environment.empty()) {
+    write_json(w.key("environment"), launch.environment);
+  }
   if (launch.protocol != usual.protocol) w.member("protocol", launch.protocol);
   if (launch.threads && launch.server.empty()) w.member("threads", true);
   if (launch.timeout != usual.timeout) write_json(w.key("timeout"), launch.timeout);
@@ -169,15 +177,41 @@ bool is_variable_name(std::string_view name) {
   return !name.empty() && std::all_of(name.begin(), name.end(), fits);
 }
 
+// Reads the form {"NAME": "value"}, in which null passes on the user's own value.
+bool read_variables(const Value& given, external::Launch& launch, Reader& r) {
+  const Reader::Level level = r.enter("environment");
+  external::Named<std::optional<external::PlaceholderValue>> variables;
+  bool good = read(given, variables, r);
+  for (const auto& [name, value, at] : variables.members) {
+    if (!is_variable_name(name)) {
+      good = r.error(ErrorCode::wrong_value, at,
+                     formatted("{} has {}; expected a name such as \"PYTHONPATH\"", r.path(),
+                               in_quotes(name)));
+    } else if (external::is_sdk_variable(name)) {
+      good = r.error(ErrorCode::conflict, at,
+                     formatted("{}.{} is set by Ballast; remove it", r.path(), name));
+    } else if (value) {
+      launch.variables[name] = value->text;
+    } else {
+      launch.environment.push_back(name);
+    }
+  }
+  return good;
+}
+
 void read_environment(const Value& group, ObjectReader& object, external::Launch& launch,
                       Reader& r) {
+  if (external::get(group, "environment").is(Value::Kind::object)) {
+    if (!read_variables(*object.take("environment"), launch, r)) object.fail();
+    return;
+  }
   object.may_have("environment", launch.environment);
   const Reader::Level level = r.enter("environment");
   for (std::size_t i = 0; i < launch.environment.size(); ++i) {
     if (is_variable_name(launch.environment[i])) continue;
     const Reader::Level element = r.enter(i);
     r.wrong(group.find("environment")->children[i],
-            "the name of a variable without its value, such as \"PYTHONPATH\"",
+            R"(the name of a variable; values need an object, as in {"PYTHONPATH": "lib"})",
             ExampleFrom::caller);
     object.fail();
   }
@@ -437,10 +471,15 @@ std::vector<FieldInfo> ExternalPrograms::fields() const {
                           "The program's working directory, relative to the scenario's file; "
                           "\"$PWD/node\" is relative to where Ballast is started.",
                           to_json(usual.directory)),
-      FieldInfo::optional("environment", type_info<std::vector<std::string>>(),
-                          "The names of your environment variables that the program gets, "
-                          "besides PATH, HOME, TMPDIR, LANG, LC_ALL and LC_CTYPE.",
-                          "[]"),
+      FieldInfo::optional(
+          "environment",
+          TypeInfo::one_of(
+              {type_info<std::vector<std::string>>(),
+               TypeInfo::map_of(type_info<std::optional<external::PlaceholderValue>>())}),
+          "The names of your environment variables that the program gets, "
+          "besides PATH, HOME, TMPDIR, LANG, LC_ALL and LC_CTYPE. Or an object with a value for "
+          "each variable, where null stands for yours.",
+          "[]"),
       FieldInfo::optional("protocol", TypeInfo::word(external::protocol_names()),
                           "The program's protocol.", to_json(usual.protocol)),
       FieldInfo::optional("threads", type_info<bool>(),

@@ -176,9 +176,23 @@ class Consent(Case):
         self.command("replay kept", 0)
         shutil.copytree(self.here, self.folder / "other")
         self.command("run node/cell.json", 65, cwd=self.folder / "other")
-        for change in ({"program": "sh cell.sh 2"}, {"environment": ["SECRET"]}):
+        for change in ({"program": "sh cell.sh 2"}, {"environment": ["SECRET"]},
+                       {"environment": {"LD_PRELOAD": "evil.so"}}):
             self.cell(**change)
             self.command("run node/cell.json", 65)
+
+    @pytest.mark.needs("host")
+    def test_a_yes_to_a_server_covers_all_its_nodes_but_not_the_real_disk(self):
+        (self.here / "node/cell.json").write_text(json.dumps({
+            "duration": "1s", "workload": {"script": [WRITE, READ]},
+            "nodes": {"s": {"server": "sh -c 'echo up; sleep 9'", "ready": {"log": "up"},
+                            "environment": {"WHO": "{name}"},
+                            "client": {"program": "sh cell.sh"}}}}))
+        self.assertEqual(self.answer("y\ny\nn")[0], 0)
+        self.command("run node/cell.json --set nodes.s.count=2", 0)
+        self.cell()
+        self.command_error("run node/cell.json", 65, "not_allowed")
+        self.assertFalse(self.has_started())
 
     def test_consent_never_comes_from_a_checkout_or_a_pipe(self):
         self.answer("y")

@@ -57,6 +57,7 @@ std::vector<std::string> entries_of(const external::Launch& launch) {
   JsonWriter w(line);
   w.begin_object().member("folder", folder_of(launch)).member("command", launch.command);
   write_json(w.key("environment"), launch.environment);
+  for (const auto& [name, value] : launch.variables) w.member("value of " + name, value);
   if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
   if (const auto real_files = real_files_of(launch); !real_files.empty())
     write_json(w.key("real_files"), real_files);
@@ -95,6 +96,8 @@ bool user_agrees(const external::Launch& launch) {
   for (const std::string& name : launch.environment) {
     question += "  environment  " + visible(name) + "\n";
   }
+  for (const auto& [name, value] : launch.variables)
+    question += "  environment  " + name + "=" + visible(value) + "\n";
   std::map<std::string, std::string> code = external::files_with_code(launch);
   for (const std::string& path : files_of(launch)) {
     question += "  file         " + visible(path) + "\n";

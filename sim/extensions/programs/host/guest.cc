@@ -189,6 +189,13 @@ struct Command {
   }
 };
 
+Command first_command(const Launch& launch, const std::vector<std::string>& words) {
+  Command command{launch.directory, words[0], words};
+  for (const auto& [name, value] : launch.variables)
+    command.variables.push_back(name + "=" + value);
+  return command;
+}
+
 // Writes the real directory, wherever it occurs, as the guest's.
 std::string as_guest_sees(std::string text, const std::string& directory) {
   for (std::size_t at = 0; directory != "/" && (at = text.find(directory, at)) != std::string::npos;
@@ -225,6 +232,7 @@ Guest guest_from(const Command& command, const Launch& launch) {
     if (is_users || std::ranges::count(shell_variables, name) > 0) continue;
     guest.variables.push_back(as_guest_sees(each, guest.directory));
   }
+  for (const auto& [name, value] : launch.variables) guest.variables.push_back(name + "=" + value);
   guest.variables.insert(guest.variables.end(), std::begin(guest_variables),
                          std::end(guest_variables));
   return guest;
@@ -235,7 +243,7 @@ Guest find_guest(const Launch& launch) {
   constexpr int max_wrappers = 16;
   const std::vector<std::string> words =
       words_of(launch.expanded.empty() ? launch.command : launch.expanded);
-  Command command{launch.directory, words[0], words};
+  Command command = first_command(launch, words);
   for (int step = 0; step < max_wrappers; ++step) {
     if (!command.locate()) throw command.not_found();
     const std::string name = fs::path(command.file).filename().string();
@@ -270,7 +278,7 @@ bool runs_other_programs(Command command) {
 
 Guest guest_of_server(const Launch& launch, const MachineSetup& setup) {
   const std::vector<std::string> words = words_of(setup.command);
-  Command command{launch.directory, words[0], words};
+  Command command = first_command(launch, words);
   const bool is_own =
       words[0].find('/') != std::string::npos &&
       std::ranges::count(setup.files, guest_path(words[0]), &InstalledFile::path) > 0;

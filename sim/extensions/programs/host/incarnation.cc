@@ -29,6 +29,8 @@ Duration lead_of_wall_clock(const Value& boot, bool is_server) {
 
 Launch with_command(Launch launch, const MachineSetup& setup) {
   launch.expanded = setup.command;
+  for (auto variable = launch.variables.begin(); const std::string& value : setup.variable_values)
+    (variable++)->second = value;
   return launch;
 }
 

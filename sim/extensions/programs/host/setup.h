@@ -56,8 +56,10 @@ struct MachineSetup {
   // An upgrade writes these just before the start. `files` stays as at the first start, because the
   // journal holds the changes since then.
   std::vector<InstalledFile> replaced_files = {};
+  // The values of Launch::variables in their order, with the placeholders filled in.
+  std::vector<std::string> variable_values = {};
   BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files,
-                   replaced_files);
+                   replaced_files, variable_values);
 };
 
 }  // namespace ballast::external

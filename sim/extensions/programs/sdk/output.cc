@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "sim/base/escape.h"
@@ -16,6 +17,11 @@ namespace ballast::external {
 std::vector<std::string> sdk_variables(const std::string& folder) {
   return {"ANTITHESIS_OUTPUT_DIR=" + folder,
           "ANTITHESIS_SDK_LOCAL_OUTPUT=" + folder + BALLAST_SDK_LOCAL_FILE};
+}
+
+bool is_sdk_variable(const std::string& name) {
+  return std::ranges::any_of(sdk_variables(""),
+                             [&](const std::string& each) { return each.starts_with(name + "="); });
 }
 
 void SdkMessages::add(std::int64_t stream, std::string_view bytes, std::size_t output_before) {

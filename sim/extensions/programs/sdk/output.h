@@ -14,6 +14,7 @@ namespace ballast::external {
 
 // Returns "NAME=value" for the two variables that lead a program to the files in this folder.
 std::vector<std::string> sdk_variables(const std::string& folder);
+bool is_sdk_variable(const std::string& name);
 
 struct SdkMessage {
   std::string text;

@@ -40,6 +40,7 @@ void add_placeholder_value(Launch& launch, const std::string& name, const Value&
   if (std::ranges::count(launch.values, entry) > 0) return;
   std::string code = joined(commands_of(launch));
   for (const auto& [path, text] : files_with_code(launch)) code += text;
+  for (const auto& [variable, text] : launch.variables) code += text;
   if (code.find('{' + name + '}') != none) launch.values.push_back(entry);
 }
 
@@ -283,6 +284,7 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   };
   MachineSetup setup{name_of_node(node), fill(command), addresses_,
                      system_files(node, server_name(launch))};
+  for (const auto& [name, value] : launch.variables) setup.variable_values.push_back(fill(value));
   if (spec == nullptr) return setup;
   setup.file_system = spec->file_system;
   for (const auto& [path, lines, at] : spec->files.members)
@@ -302,6 +304,7 @@ MachineSetup Site::setup_for_start(NodeId node, const Settings& settings,
     before.push_back(setup_of(node, settings, unused, each));
   const MachineSetup after = setup_of(node, settings, unused, version);
   setup.command = after.command;
+  setup.variable_values = after.variable_values;
   for (std::size_t i = 0; i < after.files.size(); ++i) {
     const auto differs = [&](const MachineSetup& old) {
       return old.files[i].text != after.files[i].text;

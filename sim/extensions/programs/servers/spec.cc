@@ -295,6 +295,7 @@ Launch client_launch(const Launch& server, const ClientSpec& client) {
           .directory = server.directory,
           .timeout = server.timeout,
           .environment = server.environment,
+          .variables = server.variables,
           .threads = true};
 }
 

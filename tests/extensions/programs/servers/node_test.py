@@ -57,3 +57,13 @@ class Surroundings(ServerCase):
         asks = "print(*sorted(gethostbyname_ex('g1')[2]))"
         self.assertEqual(self.logs(asks, server("", count=2)), "10.0.0.2 10.0.0.3")
         self.assertEqual(self.logs(asks, server("", count=2, hosts={"g1": "n3"})), "10.0.0.3")
+
+    def test_a_variable_gets_its_value(self):
+        values = {"WHO": "{name} of {size}", "HOME": "/srv", "PORT": 80, "PATH": None}
+        group = server("print(*map(os.getenv, ['WHO', 'HOME', 'PORT']))", environment=values,
+                       config={"size": 3})
+        self.assertEqual(self.logs(group), "n1 of 3 /srv 80")
+        self.command("replay out --allow-programs", 0)
+
+    def test_no_variable_diverts_the_assertions(self):
+        self.logs(server("", environment={"ANTITHESIS_OUTPUT_DIR": "/tmp"}), code=65)
