@@ -46,8 +46,12 @@ std::vector<std::string> files_of(const external::Launch& launch) {
 
 // The content of these files can reach a result, which the user may then share.
 std::vector<std::string> real_files_of(const external::Launch& launch) {
-  return launch.server.empty() ? std::vector<std::string>{}
-                               : external::server_of(launch).real_files;
+  std::vector<std::string> copies;
+  if (launch.server.empty()) return copies;
+  for (const auto spec = external::server_of(launch);
+       const auto& [source, target] : spec.real_files.files)
+    copies.push_back(source == target ? source : source + " at " + target);
+  return copies;
 }
 
 // The lines that allow this launch: all that the user agrees to. Each value of a placeholder has a

@@ -53,7 +53,7 @@ struct Copier {
   std::vector<InstalledFile> copies = {};
   std::size_t bytes = 0;
 
-  void copy(const fs::path& name) {
+  void copy(const fs::path& name, const fs::path& target) {
     const auto refusal = [&](const std::string& why) {
       return ProgramError{cannot_start, ": real_files has " + excerpt(name.string()) + ": " + why};
     };
@@ -65,18 +65,20 @@ struct Copier {
     bytes += size_of_name + (is_file ? fs::file_size(directory / name, error) : 0);
     if (bytes > disk_size) throw refusal("the copies exceed the 1 GiB of a node's disk");
     if (is_file) {
+      if (!target.has_filename())
+        throw refusal("it is a file, so its path on the node must not end with /");
       FileText content = read_file(directory / name, disk_size);
       if (content.status != FileStatus::complete) throw refusal(content.why);
-      copies.push_back({guest_path(name), std::move(content.text), name, mode});
+      copies.push_back({guest_path(target), std::move(content.text), name, mode});
     } else if (fs::is_directory(status)) {
-      copies.push_back({guest_path(name / ""), "", name, mode});
+      copies.push_back({guest_path(target / ""), "", name, mode});
       std::set<fs::path> names;
       for (fs::directory_iterator each(directory / name, error), end; !error && each != end;
            each.increment(error))
         names.insert(each->path().filename());
       if (error) throw refusal(error.message());
       for (const fs::path& each : names) {
-        if (!holds_results(directory / name / each)) copy(name / each);
+        if (!holds_results(directory / name / each)) copy(name / each, target / each);
       }
     }
   }
@@ -107,7 +109,7 @@ std::string lines_to_add(const std::string& path, bool is_folder) {
 
 MachineSetup with_real_copies(MachineSetup setup, const std::string& directory) {
   Copier copier{directory};
-  for (const std::string& name : setup.real_files) copier.copy(name);
+  for (const RealFile& each : setup.real_files) copier.copy(each.source, each.target);
   // Later files replace earlier ones, and those that the scenario spells out come last.
   setup.files.insert(setup.files.begin(), std::make_move_iterator(copier.copies.begin()),
                      std::make_move_iterator(copier.copies.end()));

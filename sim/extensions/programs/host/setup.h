@@ -46,13 +46,21 @@ std::string guest_path(const std::string& name);
 // The reverse: a path from the program's folder, if the file lies in or near that.
 std::string scenario_path(const std::string& path);
 
+// A file or folder of the real machine, of which a node gets a copy. Both paths are as in the
+// scenario.
+struct RealFile {
+  std::string source;
+  std::string target;
+  BALLAST_DESCRIBE(RealFile, source, target);
+};
+
 struct MachineSetup {
   std::string host_name;  // empty if the program has no network
   std::string command;
   AddressBook addresses;
   std::vector<InstalledFile> files;
   FileSystem file_system = FileSystem::posix;
-  std::vector<std::string> real_files = {};  // as the scenario names them
+  std::vector<RealFile> real_files = {};
   // An upgrade writes these just before the start. `files` stays as at the first start, because the
   // journal holds the changes since then.
   std::vector<InstalledFile> replaced_files = {};

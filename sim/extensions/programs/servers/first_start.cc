@@ -6,6 +6,7 @@
 #include "sim/base/text.h"
 #include "sim/command/load.h"
 #include "sim/extensions/programs/host/guest.h"
+#include "sim/extensions/programs/host/real_files.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/scenario.h"
 #include "sim/extensions/programs/servers/site.h"
@@ -150,7 +151,7 @@ bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Re
       TemplateUse unused;
       const MachineSetup setup = site.setup_of(node, settings, unused, version);
       Launch launch = settings.program->launch();
-      const Guest guest = guest_of_server(launch, setup);
+      const Guest guest = guest_of_server(launch, with_real_copies(setup, launch.directory));
       launch.command = setup.command;
       const std::filesystem::path executable =
           std::filesystem::path(guest.directory) / scenario_path(guest.file);

@@ -289,7 +289,7 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   setup.file_system = spec->file_system;
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
-  setup.real_files = spec->real_files;
+  setup.real_files = spec->real_files.files;
   return setup;
 }
 

@@ -148,6 +148,10 @@ bool check_number_of_goals(const ServerSpec& spec, Reader& r) {
                            spec.coverage.members.size(), max_goals));
 }
 
+bool is_path_on_node(const std::string& path) {
+  return !path.empty() && is_text(path) && ("/" + path + "/").find("/../") == std::string::npos;
+}
+
 bool check_versions(const ServerSpec& spec, Reader& r) {
   const Reader::Level level = r.enter("versions");
   bool good = true;
@@ -174,6 +178,25 @@ bool read(const Value& v, FileLines& out, Reader& r, const Limits&) {
 
 TypeInfo make_type_info(Type<FileLines>, const Limits&) {
   return TypeInfo::one_of({type_info<std::string>(), type_info<std::vector<std::string>>()});
+}
+
+bool read(const Value& v, RealFileList& out, Reader& r, const Limits&) {
+  std::vector<std::string> in_place;
+  Named<std::string> moved;
+  bool good = v.is(Value::Kind::object) ? read(v, moved, r) : read(v, in_place, r);
+  for (const std::string& path : in_place) out.files.push_back({path, path});
+  for (const auto& [target, source, at] : moved.members) {
+    out.files.push_back({source, target});
+    if (!is_path_on_node(target))
+      good = r.error(
+          ErrorCode::wrong_value, at,
+          formatted("{} has {}; expected a path without \"..\"", r.path(), in_quotes(target)));
+  }
+  return good;
+}
+
+TypeInfo make_type_info(Type<RealFileList>, const Limits&) {
+  return TypeInfo::one_of({type_info<std::vector<std::string>>(), type_info<Named<std::string>>()});
 }
 
 std::string placeholder_text(const Value& value) {
@@ -236,8 +259,7 @@ std::optional<std::string> read_server(const Value& group, ObjectReader& object,
                      formatted("{}.vary.{} needs at least one value", r.path(), name));
   }
   for (const auto& [path, lines, at] : spec.files.members) {
-    if (path.empty() || !is_text(path) || ("/" + path + "/").find("/../") != std::string::npos ||
-        (path.ends_with('/') && !lines.text.empty()))
+    if (!is_path_on_node(path) || (path.ends_with('/') && !lines.text.empty()))
       good =
           r.error(ErrorCode::wrong_value, at,
                   formatted("{}.files has {}; expected a path without \"..\", and [] for a folder",

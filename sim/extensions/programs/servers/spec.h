@@ -52,6 +52,15 @@ struct Named {
   }
 };
 
+// A scenario gives a list of paths, or an object with the source of each path on the node.
+struct RealFileList {
+  std::vector<RealFile> files;
+};
+bool read(const Value& v, RealFileList& out, Reader& r, const Limits& = {});
+// Only the default is ever written, as for Named.
+inline void write_json(JsonWriter& w, const RealFileList&) { w.begin_array().end_array(); }
+TypeInfo make_type_info(Type<RealFileList>, const Limits&);
+
 struct OperationSpec {
   std::string send;
   std::string body;
@@ -168,7 +177,7 @@ struct VersionSpec {
 
 struct ServerSpec {
   Named<FileLines> files;
-  std::vector<std::string> real_files;
+  RealFileList real_files;
   Named<std::string> hosts;
   ReadySpec ready;
   Named<Regex> roles;
@@ -198,7 +207,8 @@ struct ServerSpec {
       field(
           "real_files", &ServerSpec::real_files,
           "For a server: files and folders of this machine of which each node gets a copy, at the "
-          "same path. Otherwise it sees only software, and the files that its command names."),
+          "same path or, with {\"/opt/app\": \"build\"}, at another. Otherwise it sees only "
+          "software, and the files that its command names."),
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),

@@ -67,3 +67,13 @@ class Surroundings(ServerCase):
 
     def test_no_variable_diverts_the_assertions(self):
         self.logs(server("", environment={"ANTITHESIS_OUTPUT_DIR": "/tmp"}), code=65)
+
+    def test_a_folder_can_lie_at_another_path(self):
+        start = self.folder / "harness/start"
+        start.parent.mkdir()
+        start.write_text("#!/bin/sh\necho $0; rm -r /opt/test/v1; exec sleep 999")
+        start.chmod(0o755)
+        group = {"server": "/opt/test/v1/start", "real_files": {"/opt/test/v1": "harness"},
+                 "ready": {"log": "start"}}
+        self.assertEqual(self.logs(group), "/opt/test/v1/start")
+        self.assertTrue(start.exists())
