@@ -22,6 +22,8 @@ enum { segments_descriptor = 105 };
 #define BALLAST_SDK_DIRECTORY "/ballast-sdk"
 #define BALLAST_SDK_LOCAL_FILE "/sdk.json"
 #define BALLAST_SDK_SHARED_FILE "/sdk.jsonl"
+// A node with a network keeps the bytecode of Python here; see runtime/python.c.
+#define BALLAST_BYTECODE_DIRECTORY "/run/ballast-bytecode/"
 
 // Every program sees a machine like this.
 #define BALLAST_GUEST_RELEASE "6.1.0"

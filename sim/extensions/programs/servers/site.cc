@@ -1,6 +1,7 @@
 #include "sim/extensions/programs/servers/site.h"
 
 #include "sim/base/text.h"
+#include "sim/extensions/programs/host/control.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/machine_files.h"
 
@@ -252,7 +253,7 @@ std::vector<InstalledFile> Site::system_files(NodeId node, const std::string& se
       {"/etc/group", groups}};
   for (const char* folder : {"/tmp/", "/var/tmp/", "/dev/shm/", "/run/lock/", "/var/lock/"})
     files.push_back({folder, "", "", 01777});
-  for (const char* folder : {"/var/local/", "/var/opt/", "/var/spool/"})
+  for (const char* folder : {"/var/local/", "/var/opt/", "/var/spool/", BALLAST_BYTECODE_DIRECTORY})
     files.push_back({folder, ""});
   for (const char* folder : {"/var/lib/", "/var/log/", "/var/cache/", "/run/"}) {
     for (const std::string& user : packaged) files.push_back({folder + user + '/', ""});

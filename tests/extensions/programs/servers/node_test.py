@@ -1,10 +1,12 @@
 """What a node offers to a stranger's programs: processes that race, and their usual surroundings."""
+import os
 import subprocess
+import sys
 
 import pytest
 
 from notes import require_note
-from python_server import ServerCase, server
+from python_server import ServerCase, server, shell
 
 pytestmark = pytest.mark.area
 
@@ -77,3 +79,12 @@ class Surroundings(ServerCase):
                  "ready": {"log": "start"}}
         self.assertEqual(self.logs(group), "/opt/test/v1/start")
         self.assertTrue(start.exists())
+
+    def test_python_compiles_a_module_again_only_if_it_has_changed(self):
+        (self.folder / "main.py").write_text("""import sys
+sys.addaudithook(lambda event, _: event == 'compile' and print('compiled'))
+import module""")
+        start = f"{os.path.realpath(sys.executable)} main.py"
+        log = self.logs(shell("echo 'print(1)' >module.py", start, start,
+                              "echo 'print(2)' >module.py", start))
+        self.assertEqual(log.split(), ["started", "compiled", "1", "1", "compiled", "2"])

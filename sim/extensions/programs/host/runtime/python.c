@@ -3,6 +3,10 @@
 // Python lists every folder from which it imports, and keeps the names. One more file there moves
 // all later objects, and so changes the order of a set that hashes their addresses. Python loads
 // the module below at its start, and from then on asks only for the names that it needs.
+//
+// For the same reason, a node sees no __pycache__ of the project. So that not every process must
+// compile all modules, a node keeps their bytecode in its memory, under a hash of the source. That
+// concerns only the project's files and the node's own, which have the device 1; see attributes.c.
 #include "sim/extensions/programs/host/runtime/host.h"
 
 static const char source[] =
@@ -10,6 +14,27 @@ static const char source[] =
     "class Names(str):\n"
     "    def __contains__(self, name): return posix.access(self + '/' + name, 0)\n"
     "def fill(finder): finder._path_cache = Names(finder.path)\n"
+    "def compile_once(loader, data, path, *more, **options):\n"
+    "    compile_now = lambda: usual_compile(loader, data, path, *more, **options)\n"
+    "    if type(data) != bytes or not posix.access(path, 0) or posix.stat(path).st_dev != 1:\n"
+    "        return compile_now()\n"
+    "    key = ascii((path, more, options, sys.version, sys.flags.optimize)).encode() + data\n"
+    "    name = cache + _imp.source_hash(0, key).hex()\n"
+    "    try:\n"
+    "        with open(name, 'rb') as file: return marshal.loads(file.read())\n"
+    "    except (OSError, EOFError): pass\n"  // Another process may not have written it yet.
+    "    code = compile_now()\n"
+    "    try:\n"
+    "        with open(name, 'xb') as file: file.write(marshal.dumps(code))\n"
+    "    except OSError: pass\n"
+    "    return code\n"
+    "cache = '" BALLAST_BYTECODE_DIRECTORY
+    "'\n"
+    "if sys.version_info >= (3, 7) and posix.access(cache, 0):\n"
+    "    import _imp, marshal\n"
+    "    from _io import open\n"  // A test may replace the built-in one.
+    "    Loader = sys.modules['_frozen_importlib_external'].SourceFileLoader\n"
+    "    usual_compile, Loader.source_to_code = Loader.source_to_code, compile_once\n"
     "if sys.version_info[0] > 2:\n"
     "    sys.modules['_frozen_importlib_external'].FileFinder._fill_cache = fill\n"
     "    sys.path.remove('" BALLAST_PYTHON_DIRECTORY
