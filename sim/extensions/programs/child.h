@@ -60,12 +60,15 @@ struct Launch {
   std::string options = "{}";                 // JSON, for `hello`
   std::vector<std::string> environment = {};  // names of variables, besides usual_environment
   std::map<std::string, std::string> variables = {};  // those to which the scenario gives a value
-  bool threads = false;       // the host runs a program of Ballast's own protocol
-  std::string server = {};    // for a real server: the JSON of its ServerSpec
-  std::string expanded = {};  // the command without placeholders, if it may have had some
+  bool threads = false;        // the host runs a program of Ballast's own protocol
+  std::string server = {};     // for a real server: the JSON of its ServerSpec
+  std::string client_of = {};  // for a server's own client: the same JSON
+  std::string expanded = {};   // the command without placeholders, if it may have had some
   // For a real server: each name and value that the scenario may give to a placeholder of the
   // command. A value can add words to the command, so the user's consent must cover them all.
   std::vector<std::pair<std::string, std::string>> values = {};
+  // Whether the whole command runs on the node, with its scripts, and sees only software.
+  bool is_confined() const { return !server.empty() || !client_of.empty(); }
   friend bool operator==(const Launch&, const Launch&) = default;
 };
 

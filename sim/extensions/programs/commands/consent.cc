@@ -76,7 +76,7 @@ std::vector<std::string> entries_of(const external::Launch& launch) {
 }
 
 std::string where_it_runs(const external::Launch& launch) {
-  if (!launch.server.empty())
+  if (launch.is_confined())
     return "on the simulated disk of each node, which is no defence against a hostile program";
   if (launch.threads || launch.protocol != external::Launch{}.protocol)
     return "on the real machine until a launcher script calls exec, and then on a simulated disk";

@@ -159,8 +159,9 @@ struct ControlAnswer {
   // The answer to a wait or a send may end with all the unread bytes of one socket, so that the
   // host can defer reading them. They lie from `preview_begin` up to `preview_end`.
   long long preview_socket, preview_begin, preview_end;
-  long long is_server;  // An unmodified server may start processes, and its output is its log.
-  char host_name[16];   // The name is empty if the program has no network.
+  long long is_confined;  // A server or its client may start processes, and sees only software.
+  long long is_server;    // The standard output of a server is its log.
+  char host_name[16];     // The name is empty if the program has no network.
 };
 
 struct SocketReadiness {

@@ -79,6 +79,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
   require_success(fstat(child_->input(), &pipe) == 0);
   now_.input = pipe.st_ino;
   now_.seed = seed;
+  now_.is_confined = launch.is_confined();
   now_.is_server = !launch.server.empty();
   count(work_of::process);
   setup.host_name.copy(now_.host_name, sizeof now_.host_name - 1);
@@ -86,7 +87,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
 
 void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
   const Guest guest =
-      launch.server.empty() ? guest_of_program(launch) : guest_of_server(launch, setup);
+      launch.is_confined() ? guest_of_server(launch, setup) : guest_of_program(launch);
   directory_ = guest.directory;
   Descriptor shim, host, voidstar;
   open_image(shim, shim_image, library_descriptor);

@@ -7,6 +7,7 @@
 #include "sim/extensions/programs/host/guest.h"
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/servers/site.h"
 #include "sim/scenario/programs.h"
 
 namespace ballast::external {
@@ -15,6 +16,11 @@ namespace {
 constexpr Duration longest_greeting{10'000'000'000};
 
 bool is_verb(const Value& effect, std::string_view verb) { return get(effect, "do").text == verb; }
+
+Value boot_for_hello(const Launch& launch) {
+  if (!launch.is_confined()) return {};
+  return parsed(R"({"machine":{"setup":)" + to_json(Site::setup_for_hello(launch)) + "}}");
+}
 
 class ThreadedChannel final : public Channel {
  public:
@@ -63,7 +69,7 @@ class ThreadedChannel final : public Channel {
     if (const std::string why = why_host_cannot_run(); !why.empty()) {
       throw ProgramError{cannot_start, ": \"threads\" needs the host, which cannot run: " + why};
     }
-    incarnation_.emplace(launch_, Value{});
+    incarnation_.emplace(launch_, boot_for_hello(launch_));
     incarnation_->queue_line(hello_);
     std::string output = incarnation_->run();
     for (Duration waited; output.empty();) {

@@ -45,6 +45,16 @@ void add_placeholder_value(Launch& launch, const std::string& name, const Value&
   if (code.find('{' + name + '}') != none) launch.values.push_back(entry);
 }
 
+// A client gets its group's `real_files`, and those `files` that are empty. So the advice on a
+// hidden or changed real file holds for it too.
+void add_files_of_client(const Launch& client, MachineSetup& setup) {
+  const ServerSpec spec = server_of({.command = {}, .server = client.client_of});
+  setup.real_files = spec.real_files.files;
+  for (const auto& [path, lines, at] : spec.files.members) {
+    if (lines.text.empty()) setup.files.push_back({guest_path(path), "", path});
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> commands_of_versions(const Launch& launch) {
@@ -286,11 +296,18 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   MachineSetup setup{name_of_node(node), fill(command), addresses_,
                      system_files(node, server_name(launch))};
   for (const auto& [name, value] : launch.variables) setup.variable_values.push_back(fill(value));
+  if (!launch.client_of.empty()) add_files_of_client(launch, setup);
   if (spec == nullptr) return setup;
   setup.file_system = spec->file_system;
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
   setup.real_files = spec->real_files.files;
+  return setup;
+}
+
+MachineSetup Site::setup_for_hello(const Launch& client) {
+  MachineSetup setup{"", client.command, {}, Site(Peers{}).system_files({1}, server_name(client))};
+  add_files_of_client(client, setup);
   return setup;
 }
 

@@ -60,6 +60,9 @@ class Site {
   MachineSetup setup_for_start(NodeId node, const Settings& settings,
                                const std::set<std::string>& installed,
                                std::string_view version) const;
+  // The machine on which a server's client answers `hello`. That comes before the groups are
+  // known, so it has no network, and the placeholders stay as they are.
+  static MachineSetup setup_for_hello(const Launch& client);
 
  private:
   std::string add_host(const std::string& host, const std::string& owner);

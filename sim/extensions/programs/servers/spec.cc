@@ -318,7 +318,8 @@ Launch client_launch(const Launch& server, const ClientSpec& client) {
           .timeout = server.timeout,
           .environment = server.environment,
           .variables = server.variables,
-          .threads = true};
+          .threads = true,
+          .client_of = server.server};
 }
 
 std::string_view package_of(std::string_view name) {

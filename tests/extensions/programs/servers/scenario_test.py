@@ -242,6 +242,16 @@ class Clients(ServerCase):
         sentence = self.require_violation("linearizable", code="stale_read")["sentence"]
         self.assertEqual(sentence.count("c1"), 2)
 
+    def test_the_start_script_of_a_client_runs_on_its_node(self):
+        (self.folder / "client.py").write_text(OWN_CLIENT)
+        (self.folder / "peer.txt").write_text("n1")
+        (self.folder / "old.txt").write_text("precious")
+        (self.folder / "client.sh").write_text(
+            f"rm -f old.txt; touch new.txt; exec {PYTHON} client.py $(cat peer.txt)")
+        self.play(store(client={"program": "sh client.sh"}, real_files=["peer.txt"]), 0,
+                  workload=SCRIPT)
+        self.assertEqual({each.name for each in self.folder.glob("*.txt")}, {"old.txt", "peer.txt"})
+
     @pytest.mark.needs("balancing", "monitoring", "detection")
     def test_the_seams(self):
         scenario = store()

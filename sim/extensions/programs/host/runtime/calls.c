@@ -57,7 +57,7 @@ static const Call calls[512] = {
     QUIET(gettid), QUIET(set_tid_address), QUIET(prctl), PASSES(arch_prctl),
     ANSWERS(set_robust_list, 0), ANSWERS(membarrier, 0), ANSWERS(clone3, -ENOSYS),
     ANSWERS(rseq, -ENOSYS),
-    // Processes (processes.c, exec.c). Only a server may start one.
+    // Processes (processes.c, exec.c). Only a server or its client may start one.
     SWITCHES(fork), SWITCHES(vfork), QUIET(execve), SWITCHES(wait4), SWITCHES(waitid),
     QUIET(getpgrp), QUIET(getpgid), QUIET(setpgid), QUIET(getsid), QUIET(setsid),
     ANSWERS(pidfd_open, -ENOSYS),

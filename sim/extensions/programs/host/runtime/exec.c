@@ -116,7 +116,7 @@ static long read_head(const char* name, char head[longest_first_line]) {
     return 0;
   }
   note_reading(command.file.shared.chars);
-  if (simulator.is_server)
+  if (simulator.is_confined)
     ask_about((struct ControlQuestion){.what = control_executed}, command.file.shared.chars, "");
   return 0;
 }
@@ -142,7 +142,7 @@ static long load_command(void) {
 }
 
 long do_execve(const char* name, char** arguments, char** environment) {
-  if (!simulator.is_server) refuse_process();
+  if (!simulator.is_confined) refuse_process();
   const long error = prepare_command(name, arguments, environment);
   if (error != 0) return error;
   close_on_exec();

@@ -20,7 +20,7 @@ static void note_new(const Path* path, int mode) {
 }
 
 void note_opening(const Path* path) {
-  if (simulator.is_server)
+  if (simulator.is_confined)
     ask_about((struct ControlQuestion){.what = control_opened}, path->guest.chars, "");
 }
 
@@ -38,7 +38,7 @@ long refuse_special_file(void) {
 }
 
 long refuse_change(const Path* path) {
-  if (simulator.is_server)
+  if (simulator.is_confined)
     ask_about((struct ControlQuestion){.what = control_real_change}, path->guest.chars, "");
   return -EACCES;
 }
@@ -85,7 +85,7 @@ static long open_own(const Path* path, int flags, int mode) {
     if (type == S_IFDIR) return -EISDIR;
     if (type != 0 && (flags & O_CREAT) && (flags & O_EXCL)) return -EEXIST;
     if (type == 0 && (flags & O_CREAT) == 0) return -ENOENT;
-    if (type != 0 && simulator.is_server) return refuse_change(path);
+    if (type != 0 && simulator.is_confined) return refuse_change(path);
     const long error = prepare_own(path);
     if (error != 0) return error;
     if (type == S_IFREG && (flags & O_TRUNC) == 0 && !copy_to_own(path)) return -ENOSPC;
@@ -233,7 +233,7 @@ static long name_anew(long call, int from_directory, const char* from, int to_di
   Path old, new;
   long error = resolve_own(from_directory, from, &old);
   if (error == 0) error = resolve(to_directory, to, &new);
-  if (error == 0 && simulator.is_server && shared_type(&new) != 0)
+  if (error == 0 && simulator.is_confined && shared_type(&new) != 0)
     error = call == SYS_linkat || flags != 0 ? -EEXIST : refuse_change(&new);
   if (error == 0 && lies_in_tmpfs(&old) != lies_in_tmpfs(&new)) error = -EXDEV;
   if (error == 0) error = prepare_own(&new);

@@ -8,7 +8,7 @@ int guest_pid;
 // ids of all threads must stay below 2^28, or they do not fit into the ids of their clocks.
 void start_machine(uint64_t seed) {
   randomness = seed;
-  const int least = simulator.is_server ? 1000 : 100000000;
+  const int least = simulator.is_confined ? 1000 : 100000000;
   guest_pid = (int)(least + next_random(&randomness) % least);
 }
 
@@ -75,7 +75,7 @@ long do_getrusage(int who, struct rusage* usage) {
 long do_prlimit64(int process, int resource, const struct rlimit* wanted, struct rlimit* old) {
   static struct rlimit files;
   if (files.rlim_max == 0)
-    files.rlim_cur = files.rlim_max = simulator.is_server ? max_descriptors : FD_SETSIZE;
+    files.rlim_cur = files.rlim_max = simulator.is_confined ? max_descriptors : FD_SETSIZE;
   const rlim_t other = resource == RLIMIT_STACK ? stack_size : RLIM_INFINITY;
   const struct rlimit before = resource == RLIMIT_NOFILE ? files : (struct rlimit){other, other};
   if (wanted != NULL && resource == RLIMIT_NOFILE) files = *wanted;

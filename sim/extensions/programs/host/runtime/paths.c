@@ -77,7 +77,7 @@ static bool find_in_project(Path* path) {
 static bool may_see(const Path* path, enum Look why) {
   const char* const name = path->guest.chars;
   // The host itself has chosen the devices and the files of /proc that are left.
-  if (!simulator.is_server || starts_with(name, "/dev/") || starts_with(name, "/proc/") ||
+  if (!simulator.is_confined || starts_with(name, "/dev/") || starts_with(name, "/proc/") ||
       lies_in(name, BALLAST_PYTHON_DIRECTORY) || lies_in(name, BALLAST_SDK_DIRECTORY) ||
       compare(name, sdk_library) == 0)
     return true;
@@ -123,7 +123,7 @@ static long translate(int directory_descriptor, const char* name, Path* path) {
   if (compare(path->guest.chars, "/proc/self/exe") == 0)
     return translate(AT_FDCWD, guest_program.chars, path);
   // /var/run is a symbolic link to /run, and a node can have no such links.
-  if (simulator.is_server && lies_in(path->guest.chars, "/var/run")) {
+  if (simulator.is_confined && lies_in(path->guest.chars, "/var/run")) {
     const Text written = path->guest;
     return translate(AT_FDCWD, written.chars + length_of("/var"), path);
   }
@@ -148,7 +148,7 @@ long resolve(int directory_descriptor, const char* name, Path* path) {
 }
 
 bool is_listed(const Path* folder, const char* name) {
-  if (!simulator.is_server) return true;
+  if (!simulator.is_confined) return true;
   Text whole = folder->guest;
   append(&whole, "/");
   append(&whole, name);
@@ -205,7 +205,7 @@ long prepare_own(const Path* path) {
   const long error = resolve(AT_FDCWD, name.chars, &parent);
   if (error != 0 || own_type(&parent) == S_IFDIR) return error;
   // A program may write into a hidden folder such as /dev/shm. A server has its own.
-  if (!parent.is_in_project && !simulator.is_server) parent.shared = parent.guest;
+  if (!parent.is_in_project && !simulator.is_confined) parent.shared = parent.guest;
   if (own_type(&parent) != 0 || shared_type(&parent) != S_IFDIR) return -ENOENT;
   prepare_own_folder(&parent);
   return 0;

@@ -40,7 +40,7 @@ static Process* self = family.processes;
 
 void share_among_processes(void* object, size_t size) {
   const int rights = PROT_READ | PROT_WRITE, flags = MAP_SHARED | MAP_ANONYMOUS | MAP_FIXED;
-  if (simulator.is_server && KERNEL(mmap, object, size, rights, flags, -1, 0) < 0)
+  if (simulator.is_confined && KERNEL(mmap, object, size, rights, flags, -1, 0) < 0)
     refuse("the host gets no shared memory", "");
 }
 
@@ -194,7 +194,7 @@ long refuse_process(void) {
 // Every process is a real child of the simulator, which can thus wait for them all. The child of
 // vfork gets a copy of the memory, as POSIX allows. A `stack` of 0 stands for the caller's.
 long fork_guest(long flags, long stack, int* child_id) {
-  if (!simulator.is_server) refuse_process();
+  if (!simulator.is_confined) refuse_process();
   if ((flags & CLONE_FILES) || (flags & (CLONE_VM | CLONE_VFORK)) == CLONE_VM)
     refuse("it starts a process that shares its memory or its descriptors", "");
   if (flags & (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNET)) return -EPERM;
