@@ -1,4 +1,4 @@
-"""What a node offers to a stranger's programs: processes that race, and their usual surroundings."""
+"""What a node offers to a stranger's programs: processes that race, and their surroundings."""
 import os
 import subprocess
 import sys
@@ -35,6 +35,12 @@ class Processes(ServerCase):
         self.assertLess(max(counts), 400)
         self.assertGreater(len(set(counts)), 1)
         self.assertEqual(self.counts(locks=False), counts)
+
+    def test_another_process_may_run_between_a_look_and_a_creation(self):
+        log = self.logs("""os.fork()
+for name in map(str, range(200)):
+    if not os.path.exists(name): open(name, 'a'); os.write(1, b'won\\n')""")
+        self.assertGreater(log.count("won"), 200)
 
     def test_a_lock_prevents_it(self):
         self.assertEqual(set(self.counts(locks=True)), {400})

@@ -184,6 +184,40 @@ static bool may_switch(Treatment treatment, int descriptor) {
   return treatment == switches || (treatment == reads && kind_of(descriptor) <= simulated_socket);
 }
 
+// Processes race through files. Another must be able to run between a read and a write, or between
+// a look and a creation, although reads and looks are quiet.
+static bool uses_own_file(long number, const greg_t* registers) {
+  switch (number) {
+    case SYS_read:
+    case SYS_readv:
+    case SYS_pread64:
+    case SYS_write:
+    case SYS_writev:
+    case SYS_pwrite64:
+    case SYS_pwritev:
+    case SYS_ftruncate:
+      return kind_of((int)registers[REG_RDI]) == private_file;
+    case SYS_open:
+      return (registers[REG_RSI] & (O_CREAT | O_TRUNC)) != 0;
+    case SYS_openat:
+      return (registers[REG_RDX] & (O_CREAT | O_TRUNC)) != 0;
+    case SYS_creat:
+    case SYS_mkdir:
+    case SYS_mkdirat:
+    case SYS_rmdir:
+    case SYS_link:
+    case SYS_linkat:
+    case SYS_unlink:
+    case SYS_unlinkat:
+    case SYS_rename:
+    case SYS_renameat:
+    case SYS_renameat2:
+      return true;
+    default:
+      return false;
+  }
+}
+
 static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   const long number = info->si_syscall;
   note_progress(context);
@@ -193,6 +227,7 @@ static void on_call(int signal, siginfo_t* info, ucontext_t* context) {
   current->call = number;
   current->time_left = NULL;
   current->written = 0;
+  if (uses_own_file(number, current->registers)) switch_process_before_call();
   const bool switching =
       may_switch(call_numbered(number)->treatment, (int)current->registers[REG_RDI]);
   const long result = perform_call();

@@ -139,6 +139,11 @@ long poll_for(Nanoseconds timeout, long result);
 bool is_held_up(void);
 uint64_t draw_for_schedule(void);
 void start_scheduler(uint64_t seed);
+// Gives the child of a fork choices of its own.
+void reseed_scheduler(uint64_t seed);
+// Sometimes lets other processes run before the current call. That call must not wait for a signal,
+// because one may arrive meanwhile.
+void switch_process_before_call(void);
 // Ends a call at which another thread may go on. Returns that thread, or the current one.
 Thread* schedule(void);
 // Makes the host's signal handler return into a thread.
@@ -182,6 +187,7 @@ void await_turn(Nanoseconds deadline, long busy_calls);
 // May let another process go on although this one could, as the seed decides. Returns whether it
 // did.
 bool preempt_process(void);
+bool has_forked(void);
 // Whether another process could go on now.
 bool is_other_process_due(void);
 // Takes a status as wait() gives it. Returns if the caller must end the whole program with the

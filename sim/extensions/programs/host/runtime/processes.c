@@ -1,6 +1,7 @@
 // The processes of a server: its start script, its workers, and the programs that they run. Each
 // is a real process with its own copy of the host. They take turns: only one runs, and only that
-// one talks to the simulator. A turn may end after any call at which threads may switch.
+// one talks to the simulator. A turn may end after any call at which threads may switch, and
+// before any call on the node's own files.
 #include <linux/futex.h>
 #include <sched.h>
 #include <sys/mman.h>
@@ -157,6 +158,8 @@ void await_turn(Nanoseconds deadline, long busy_calls) {
   take_turn();
 }
 
+bool has_forked(void) { return family.forks > 0; }
+
 bool is_other_process_due(void) {
   for (const Process* each = first; each < first + family.count; ++each) {
     if (each != self && each->is_alive && each->deadline <= now) return true;
@@ -228,6 +231,7 @@ long fork_guest(long flags, long stack, int* child_id) {
     if (each != current) *each = (Thread){.vectors = each->vectors};
   }
   start_machine(seed);
+  reseed_scheduler(~seed);
   current->id = guest_pid = self->id;
   forget_pending_signals();
   if (flags & CLONE_CHILD_SETTID) *child_id = guest_pid;

@@ -27,6 +27,8 @@ void start_scheduler(uint64_t seed) {
   current = new_thread();
 }
 
+void reseed_scheduler(uint64_t seed) { choices = seed; }
+
 long wait_until(State state, Nanoseconds deadline, long result) {
   current->state = state;
   current->deadline = deadline;
@@ -231,6 +233,10 @@ static Thread* pick_runnable(void) {
   Thread* each = threads;
   while (each->state != runnable || each->is_stalled || skipped-- > 0) ++each;
   return each;
+}
+
+void switch_process_before_call(void) {
+  if (has_forked() && draw_for_schedule() % calls_per_switch == 0 && preempt_process()) catch_up();
 }
 
 Thread* schedule(void) {
