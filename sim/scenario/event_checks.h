@@ -98,5 +98,8 @@ inline constexpr std::array event_check_names{AtMostOnce::name, OneHolder::name,
 
 // Returns the names of the events that the check reads.
 std::vector<std::string_view> events_of(const EventCheck& check);
+inline bool is_eventually(const EventCheck& check) {
+  return std::holds_alternative<Eventually>(check);
+}
 
 }  // namespace ballast

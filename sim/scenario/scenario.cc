@@ -287,8 +287,7 @@ std::string Liveness::problem() const {
 
 void CheckSpec::drop_later_phases() {
   liveness.reset();
-  std::erase_if(events,
-                [](const EventCheck& each) { return std::holds_alternative<Eventually>(each); });
+  std::erase_if(events, is_eventually);
 }
 
 bool CheckSpec::excepts(std::string_view name) const {

@@ -180,6 +180,14 @@ ExitCode warn(const Curves& curves, const ResultDirectory& directory, Result& re
   if (const auto mixed = transport_warning(variants, curves.labels, curves.varied))
     result.warnings.push_back(*mixed);
   if (const auto lost = lost_by_load(variants.front())) result.warnings.push_back(*lost);
+  const auto awaits_events = [](const Scenario& each) {
+    return std::ranges::any_of(each.check.events, is_eventually);
+  };
+  if (std::ranges::any_of(variants, awaits_events))
+    result.warnings.push_back({"check_not_judged",
+                               "the check eventually is not judged at the loads of a curve; run "
+                               "the scenario at the load that matters",
+                               "check"});
   ExitCode code = ExitCode::held;
   for (std::size_t i = 0; i < variants.size(); ++i) {
     const CurveLine& line = curves.lines[i];

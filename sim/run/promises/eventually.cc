@@ -58,7 +58,8 @@ class EventuallyCheck final : public EventRunCheck {
     for (const Entry& each : entries_) {
       if (!each.was_opened) never_stated(each.spec.after);
     }
-    if (next_due() != nullptr && run_.status.is_cut_short) undecided(cut_short_at());
+    // A sweep must not just leave out such a run, because all that lose an event are among them.
+    if (next_due() != nullptr && run_.status.is_cut_short) cannot_judge(cut_short_at());
   }
 
  private:
@@ -120,7 +121,7 @@ class EventuallyCheck final : public EventRunCheck {
     const auto& [key, opened] = *std::ranges::min_element(
         entry.open, {}, [](const auto& each) { return each.second.event; });
     Sentence sentence(
-        "{} stated {} at {}, but no {} followed by {}, although all faults were healed at {}",
+        "{} stated {} at {}, but no {} followed by {}, although no fault was in force after {}",
         opened.node, event_words(spec.after, key.fields), opened.at,
         event_words(spec.event, key.fields), world.now(), *healed_at_);
     if (entry.open.size() > 1)

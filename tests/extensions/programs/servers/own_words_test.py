@@ -88,6 +88,19 @@ class Events(ApplicationCase):
                                       facts=facts), check=["one_valid_holder"])
 
 
+class Eventually(ApplicationCase):
+    def queue(self, loses_job):
+        """n1 accepts a job, which n2 runs unless the shell command succeeds."""
+        group = shell("# {each app, \",\": {name}}", "[ {index} = 0 ] && echo accepted",
+                      f"sleep 1; [ {{index}} = 0 ] || {loses_job} || echo ran", count=2,
+                      facts={"taken": "accepted", "finished": "ran"})
+        return {"duration": "3s", "nodes": {"app": group},
+                "check": [{"eventually": {"after": "taken", "event": "finished", "key": []}}]}
+
+    def test_a_sweep_that_ends_the_wait_early_does_not_hold(self):
+        self.sweep(self.queue("[ $(od -An -N1 -tu1 /dev/urandom) -lt 64 ]"), 30, 2,
+                   options="--profile none --until 5s")
+
 class Operations(ApplicationCase):
     def test_a_custom_operation_fills_its_placeholders(self):
         transfer = {"operation": "transfer", "key": 1, "other_key": 2, "value": 3}
