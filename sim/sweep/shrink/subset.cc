@@ -58,6 +58,10 @@ std::optional<Scenario> with_only_nodes(const Scenario& scenario, const std::vec
     group.count = 0;
     for (std::uint32_t i = 0; i < before; ++i) group.count += kept[node_index++];
     if (group.count == 0) return std::nullopt;
+    // An event also fails to come if the node that would state it is gone, and no fix could help
+    // that.
+    if (group.count != before && std::ranges::any_of(scenario.check.events, is_eventually))
+      return std::nullopt;
     if (group.count != before && (!std::holds_alternative<FullMesh>(smaller.network.topology) ||
                                   !programs().may_shrink(scenario, group))) {
       return std::nullopt;

@@ -101,6 +101,12 @@ class Eventually(ApplicationCase):
         self.sweep(self.queue("[ $(od -An -N1 -tu1 /dev/urandom) -lt 64 ]"), 30, 2,
                    options="--profile none --until 5s")
 
+    def test_shrinking_keeps_the_node_that_owes_the_event(self):
+        self.play(self.queue("true"), 1)
+        self.command("shrink out --allow-programs", 0)
+        (self.folder / "s.json").write_text(json.dumps({"name": "s", **self.queue("false")}))
+        self.command("replay out --fixed --servers s.json --allow-programs", 0)
+
 class Operations(ApplicationCase):
     def test_a_custom_operation_fills_its_placeholders(self):
         transfer = {"operation": "transfer", "key": 1, "other_key": 2, "value": 3}
