@@ -46,13 +46,28 @@ std::vector<EventUse> event_uses_in(const Scenario& scenario) {
   return uses;
 }
 
+// Returns a declared user event that no check reads, if `name` looks like a typing error for it.
+std::string_view misspelt_event(const Scenario& scenario, std::string_view name) {
+  std::vector<std::string_view> unread;
+  for (const NodeGroup& group : scenario.groups)
+    std::ranges::copy(group.algorithm->events, std::back_inserter(unread));
+  for (const EventCheck& check : scenario.check.events) {
+    for (const std::string_view each : events_of(check)) std::erase(unread, each);
+  }
+  return closest_spelling(name, unread);
+}
+
 }  // namespace
 
 std::optional<Problem> event_name_problem(const Scenario& scenario, std::string_view setting,
                                           std::string_view name, Position at) {
   const std::vector<std::string_view> names = declared_event_names(scenario);
-  if (std::ranges::count(names, name) > 0 || !scenario.all_have(Ability::declared_types))
-    return std::nullopt;
+  if (std::ranges::count(names, name) > 0) return std::nullopt;
+  if (const std::string_view meant = misspelt_event(scenario, name); !meant.empty())
+    return Problem{ErrorCode::unknown_name, at,
+                   formatted("{}: no group declares the event {}", setting, in_quotes(name)),
+                   std::string(meant)};
+  if (!scenario.all_have(Ability::declared_types)) return std::nullopt;
   return Problem{ErrorCode::unknown_name, at,
                  formatted("{}: there is no fact {}; `ballast list facts` shows them all, and an "
                            "algorithm lists its user events in `events`",

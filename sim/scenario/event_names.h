@@ -10,8 +10,8 @@
 
 namespace ballast {
 
-// Returns the error if no node can state an event of this name. A program can state any. The
-// sentence begins with `setting`.
+// Returns the error if no node can state an event of this name. A program can state any, so then
+// only a likely typing error is refused. The sentence begins with `setting`.
 std::optional<Problem> event_name_problem(const Scenario& scenario, std::string_view setting,
                                           std::string_view name, Position at);
 

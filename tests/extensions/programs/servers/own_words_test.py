@@ -107,6 +107,12 @@ class Eventually(ApplicationCase):
         (self.folder / "s.json").write_text(json.dumps({"name": "s", **self.queue("false")}))
         self.command("replay out --fixed --servers s.json --allow-programs", 0)
 
+    def test_a_misspelt_second_event_accuses_nobody(self):
+        scenario = self.queue("false")
+        scenario["check"][0]["eventually"]["event"] = "finsihed"
+        self.assertEqual(self.play_error(scenario, "unknown_name")["suggestion"], "finished")
+
+
 class Operations(ApplicationCase):
     def test_a_custom_operation_fills_its_placeholders(self):
         transfer = {"operation": "transfer", "key": 1, "other_key": 2, "value": 3}
