@@ -114,11 +114,15 @@ bool has_safety_result(const RunOutcome& outcome) {
   });
 }
 
-// A server that waits for clients in vain has a clean log, and that shows nothing.
+// A server that waits for clients in vain has a clean log, and that shows nothing. Nor does a clean
+// log make up for assertions that were never reached.
 bool has_judged_promise(const Scenario& scenario, const RunOutcome& outcome) {
+  const bool log_suffices =
+      !serves_clients(scenario) &&
+      std::ranges::none_of(outcome.programs.assertions, &AssertionTally::declared);
   const auto is_work = [&](const AssertionTally& each) {
     return each.passes + each.failures > 0 &&
-           (each.kind != AssertionKind::never_logs || !serves_clients(scenario));
+           (each.kind != AssertionKind::never_logs || log_suffices);
   };
   const auto has_judged = [](const CheckTally& tally) {
     return tally.is_promise && tally.decided > 0;

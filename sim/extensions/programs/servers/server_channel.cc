@@ -168,6 +168,7 @@ class ServerChannel final : public Channel {
       std::string line = utf8(take_line(rest));
       const std::size_t line_end = output.size() - std::min(rest.size(), output.size());
       std::ranges::replace(line, '\t', ' ');
+      if (line.ends_with('\r')) line.pop_back();
       if (line.empty()) continue;
       // Patterns see the whole line, and the log keeps only its start.
       lines.begin_array().value(visible(utf8(line.substr(0, longest_log_line))));

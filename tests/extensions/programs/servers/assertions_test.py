@@ -96,7 +96,7 @@ class Assertions(ServerCase):
                                     echo(assertion(condition, **more)))), code)
 
     def test_a_declaration_is_no_work(self):
-        self.play(app(shell(echo(assertion(True, hit=False)))), 2)
+        self.play(app(shell(echo(assertion(True, hit=False)), never_logs={"race": "RACE"})), 2)
 
     def test_processes_may_write_their_messages_in_pieces(self):
         def in_pieces(text):
@@ -163,3 +163,6 @@ class Assertions(ServerCase):
 
     def test_the_clean_log_of_a_server_without_requests_is_no_pass(self):
         self.play(app(store(never_logs={"race": "DATA RACE"})["nodes"]["s"]), 2)
+
+    def test_a_carriage_return_is_no_part_of_a_line(self):
+        self.play(app(shell(r"printf 'PANIC\r\n'", never_logs={"panic": "^PANIC$"})), 1)
