@@ -127,7 +127,8 @@ std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group)
       problems.emplace_back(
           " is a real server, so all links need the transport tcp, beside which UDP works too");
     if (group.count > 1 && !spec->states_leader() && strikes_by_role(scenario, group))
-      problems.emplace_back(R"( needs "roles", as in {"leader": "became leader"}, )"
+      problems.emplace_back(R"( needs "roles" with a leader, primary or master, )"
+                            R"(as in {"leader": "became leader"}, )"
                             "because a fault names its leader or a follower");
     if (is_asked && scenario.workload->value_size != 0)
       problems.emplace_back(
