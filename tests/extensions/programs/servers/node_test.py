@@ -45,6 +45,10 @@ for name in map(str, range(200)):
     def test_a_lock_prevents_it(self):
         self.assertEqual(set(self.counts(locks=True)), {400})
 
+    def test_their_lines_stay_whole(self):
+        log = self.logs("os.fork()\nfor _ in range(3000): print('in', 'pieces')")
+        self.assertEqual(log.splitlines(), ["in pieces"] * 6000)
+
     def test_a_note_tells_of_the_limit(self):
         self.logs("try:\n    while os.fork(): pass\nexcept BlockingIOError: pass")
         require_note(self.summary(), "process_limit", "128")

@@ -317,6 +317,7 @@ long do_sendmsg(int descriptor, const struct msghdr* message, int flags) {
 }
 
 long do_writev(int descriptor, const struct iovec* parts, int count) {
+  if (is_sdk_output(descriptor) || kind_of(descriptor) == output) note_written_text(parts, count);
   if (is_sdk_output(descriptor)) return write_sdk_output(descriptor, parts, count);
   const struct msghdr message = message_of(parts, count);
   if (kind_of(descriptor) <= simulated_socket) return write_stream(descriptor, &message, 0);

@@ -144,6 +144,8 @@ void reseed_scheduler(uint64_t seed);
 // Sometimes lets other processes run before the current call. That call must not wait for a signal,
 // because one may arrive meanwhile.
 void switch_process_before_call(void);
+// Takes each write to the log or to the files of sdk.c.
+void note_written_text(const struct iovec* parts, int count);
 // Ends a call at which another thread may go on. Returns that thread, or the current one.
 Thread* schedule(void);
 // Makes the host's signal handler return into a thread.

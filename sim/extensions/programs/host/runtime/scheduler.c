@@ -235,8 +235,27 @@ static Thread* pick_runnable(void) {
   return each;
 }
 
+// Python's print() writes a text and its newline one after the other. A switch between the two
+// would mix the lines of two processes far more often than on Linux, and patterns would miss them.
+// So a process gets some calls in which to finish its line.
+static int calls_left_for_line;
+
+void note_written_text(const struct iovec* parts, int count) {
+  enum { calls_per_line = 64 };
+  static bool is_line_open;
+  for (const struct iovec* part = parts; part < parts + count; ++part) {
+    if (part->iov_len == 0) continue;
+    if (!is_line_open && has_forked()) calls_left_for_line = calls_per_line;
+    is_line_open = ((const char*)part->iov_base)[part->iov_len - 1] != '\n';
+    if (!is_line_open) calls_left_for_line = 0;
+  }
+}
+
+static bool is_finishing_line(void) { return calls_left_for_line > 0 && --calls_left_for_line > 0; }
+
 void switch_process_before_call(void) {
-  if (has_forked() && draw_for_schedule() % calls_per_switch == 0 && preempt_process()) catch_up();
+  if (!has_forked() || is_finishing_line()) return;
+  if (draw_for_schedule() % calls_per_switch == 0 && preempt_process()) catch_up();
 }
 
 Thread* schedule(void) {
@@ -249,7 +268,8 @@ Thread* schedule(void) {
   }
   manage_monitor();
   const bool goes_on = current->state == runnable && !current->is_stalled;
-  if (goes_on && draw_for_schedule() % calls_per_switch != 0) return current;
+  if (goes_on && (is_finishing_line() || draw_for_schedule() % calls_per_switch != 0))
+    return current;
   if (now > woke + longest_turn) {
     await_simulator(now);
   } else if (goes_on && preempt_process()) {
