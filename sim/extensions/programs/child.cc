@@ -188,7 +188,8 @@ Child::Child(const Launch& launch, const ChildOptions& options) : timeout_(launc
       options.words.empty() ? words_of(launch.command) : options.words;
   std::vector<std::string> environment;
   for (const std::string& variable : options.environment) add_variable(environment, variable);
-  for (const auto& [name, value] : launch.variables) add_variable(environment, name + "=" + value);
+  for (const auto& [name, value] : launch.final_variables())
+    add_variable(environment, name + "=" + value);
   // Python otherwise orders a set of strings differently in each process.
   add_variable(environment, "PYTHONHASHSEED=0");
   for (const std::string_view name : usual_environment) {

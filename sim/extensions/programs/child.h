@@ -64,9 +64,13 @@ struct Launch {
   std::string server = {};     // for a real server: the JSON of its ServerSpec
   std::string client_of = {};  // for a server's own client: the same JSON
   std::string expanded = {};   // the command without placeholders, if it may have had some
+  std::map<std::string, std::string> expanded_variables = {};  // likewise
   // For a real server: each name and value that the scenario may give to a placeholder of the
   // command. A value can add words to the command, so the user's consent must cover them all.
   std::vector<std::pair<std::string, std::string>> values = {};
+  const std::map<std::string, std::string>& final_variables() const {
+    return expanded_variables.empty() ? variables : expanded_variables;
+  }
   // Whether the whole command runs on the node, with its scripts, and sees only software.
   bool is_confined() const { return !server.empty() || !client_of.empty(); }
   friend bool operator==(const Launch&, const Launch&) = default;

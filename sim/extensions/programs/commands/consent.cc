@@ -63,6 +63,8 @@ std::vector<std::string> entries_of(const external::Launch& launch) {
   write_json(w.key("environment"), launch.environment);
   for (const auto& [name, value] : launch.variables) w.member("value of " + name, value);
   if (!launch.server.empty()) write_json(w.key("files"), files_of(launch));
+  // The same command as a `program` would run on the real disk.
+  if (!launch.client_of.empty()) w.member("client", true);
   if (const auto real_files = real_files_of(launch); !real_files.empty())
     write_json(w.key("real_files"), real_files);
   if (const auto commands = external::commands_of_versions(launch); !commands.empty())

@@ -191,7 +191,7 @@ struct Command {
 
 Command first_command(const Launch& launch, const std::vector<std::string>& words) {
   Command command{launch.directory, words[0], words};
-  for (const auto& [name, value] : launch.variables)
+  for (const auto& [name, value] : launch.final_variables())
     command.variables.push_back(name + "=" + value);
   return command;
 }
@@ -232,7 +232,8 @@ Guest guest_from(const Command& command, const Launch& launch) {
     if (is_users || std::ranges::count(shell_variables, name) > 0) continue;
     guest.variables.push_back(as_guest_sees(each, guest.directory));
   }
-  for (const auto& [name, value] : launch.variables) guest.variables.push_back(name + "=" + value);
+  for (const auto& [name, value] : launch.final_variables())
+    guest.variables.push_back(name + "=" + value);
   guest.variables.insert(guest.variables.end(), std::begin(guest_variables),
                          std::end(guest_variables));
   return guest;

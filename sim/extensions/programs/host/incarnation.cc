@@ -30,7 +30,7 @@ Duration lead_of_wall_clock(const Value& boot, bool is_server) {
 Launch with_command(Launch launch, const MachineSetup& setup) {
   launch.expanded = setup.command;
   for (auto variable = launch.variables.begin(); const std::string& value : setup.variable_values)
-    (variable++)->second = value;
+    launch.expanded_variables[(variable++)->first] = value;
   return launch;
 }
 

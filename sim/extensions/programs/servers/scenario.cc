@@ -179,8 +179,9 @@ bool may_shrink_beside_servers(const Scenario& scenario, const NodeGroup& group)
     if (spec == nullptr) continue;
     const Settings& settings = *settings_of(each.config);
     const Launch& launch = settings.program->launch();
-    if (!spec->hosts.members.empty() || !each.variants.empty() ||
-        literal.search(launch.command + launch.server + launch.options))
+    std::string texts = launch.command + launch.server + launch.options;
+    for (const auto& [name, value] : launch.variables) texts += " " + value;
+    if (!spec->hosts.members.empty() || !each.variants.empty() || literal.search(texts))
       return false;
     Site(scenario.peers_of(each)).setup_of({1}, settings, use);
   }

@@ -313,11 +313,16 @@ std::vector<std::string> usable_settings(const ServerSpec& spec) {
 }
 
 Launch client_launch(const Launch& server, const ClientSpec& client) {
+  // A value with a placeholder describes one of the servers.
+  static const Regex placeholder(R"((^|[^$])\{[A-Za-z_])");
+  std::map<std::string, std::string> variables = server.variables;
+  std::erase_if(variables,
+                [](const auto& each) { return placeholder.search(each.second).has_value(); });
   return {.command = client.program,
           .directory = server.directory,
           .timeout = server.timeout,
           .environment = server.environment,
-          .variables = server.variables,
+          .variables = variables,
           .threads = true,
           .client_of = server.server};
 }
