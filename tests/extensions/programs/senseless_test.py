@@ -98,7 +98,11 @@ def facts():
     listed = json.loads(simulator.ballast("list", "facts", "--json").stdout)["facts"]
     shapes, heard = {}, {}
     for name in sorted({fact["name"] for fact in listed} - {"invoked", "returned"}):
-        keys = set(re.findall(r'"(\w+)"', mistakes(observe(name, {}))))
+        (item,) = json.loads(simulator.ballast("describe", "fact", name, "--json").stdout)["items"]
+        fields = re.search(r"Fields: (.*)\nChecks", item["text"], re.DOTALL)[1]
+        # A program can set those fields whose wrong value is reported under their path.
+        keys = [key for key in re.findall(r"\w+", fields)
+                if f"{name}.{key}" in mistakes(observe(name, {key: 0.5}))]
         shapes[name] = {key: shape(name, lambda v, key=key: {key: v}) for key in sorted(keys)}
         # The description ends with the list of the checks.
         for check in judged("describe", "fact", name).rpartition(": ")[2].split(", "):
