@@ -159,8 +159,8 @@ class Wiring(Case):
     def test_either_order_of_the_groups_says_what_is_missing(self):
         crash = [{"at": "1s", "crash": "leader", "for": "1s"}]
         scenario = before("raft", {}, faults=crash)
-        self.play(scenario, 2)
-        require_note(self.summary(), "no_effect", "workload.target", setting="faults.0.crash")
+        self.play(scenario, 0)
+        self.assertGreater(self.summary()["metrics"]["failover_time_ns"], 0)
         scenario["nodes"] = dict(reversed(scenario["nodes"].items()))
         self.play(scenario, 0)
         require_note(self.summary(), "group_gets_no_requests", setting="nodes.front")

@@ -129,7 +129,7 @@ def test_calls_spread_over_a_store_without_a_leader():
 @pytest.mark.needs("raft")
 def test_notes_name_the_traps_of_a_called_store():
     run = Run(pair({"algorithm": "raft", "count": 3}, retries=1),
-              faults=[{"at": "2s", "crash": "leader"}])
+              faults=[{"at": "2s", "crash": "candidate", "optional": True}])
     for code in "calls_not_checked", "role_of_service", "timeouts_not_retried":
         assert notes_in(run.summary, code)
 
