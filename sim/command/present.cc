@@ -5,9 +5,9 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/measure/latency.h"
-#include "sim/output/assertions.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/summary.h"
+#include "sim/output/tallies.h"
 #include "sim/run/faults.h"
 
 namespace ballast {
@@ -174,7 +174,7 @@ void add_checks(const Scenario& scenario, const RunOutcome& outcome,
   lines.push_back({"checked", joined(checked)});
   lines.push_back({"not checked", joined(unchecked)});
   for (const std::string& each : explained) lines.push_back({"not checked", each});
-  std::ranges::move(assertion_lines(outcome.programs.assertions), std::back_inserter(lines));
+  std::ranges::move(tally_lines(outcome.programs.tallies), std::back_inserter(lines));
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ Scenario continued(Scenario scenario) {
 // `Always` that has failed must now pass. The other kinds may be fixed by never reaching them.
 void require_pass_of_assertion(const Repro& record, RunOutcome& outcome) {
   if (record.code != name_of(AssertionKind::always) || outcome.verdict == Verdict::violated) return;
-  for (const AssertionTally& each : outcome.programs.assertions) {
+  for (const AssertionTally& each : outcome.programs.tallies.assertions) {
     if (each.message == record.promise && each.passes > 0) return;
   }
   outcome.verdict = Verdict::inconclusive;

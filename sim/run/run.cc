@@ -381,9 +381,9 @@ class Runner final : public RunExtension {
     const ProgramRemarks remarks = program_remarks(view());
     Report report;
     report.notes = program_notes(remarks.warnings, remarks.unused);
-    if (remarks.assertions.empty()) return report;
+    if (remarks.tallies.assertions.empty()) return report;
     CheckTally& tally = report.checks.emplace_back(CheckTally{.property = "assertion"});
-    for (const AssertionTally& each : remarks.assertions)
+    for (const AssertionTally& each : remarks.tallies.assertions)
       tally.decided += each.passes + each.failures;
     return report;
   }

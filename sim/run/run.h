@@ -16,7 +16,7 @@
 #include "sim/measure/steady_state.h"
 #include "sim/protocol/checking/checker.h"
 #include "sim/protocol/checking/meter.h"
-#include "sim/protocol/host/assertion_tally.h"
+#include "sim/protocol/host/program_tallies.h"
 #include "sim/run/findings/outage_report.h"
 #include "sim/run/metrics/service_report.h"
 #include "sim/run/report.h"
@@ -114,7 +114,7 @@ struct ServerActivity {
 struct ProgramRemarks {
   std::vector<Note> warnings;
   std::vector<std::string> unused;
-  std::vector<AssertionTally> assertions;
+  ProgramTallies tallies;
   // The absolute paths of the binaries, libraries and other real files that the programs have read.
   std::vector<std::string> files;
 };

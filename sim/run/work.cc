@@ -119,7 +119,7 @@ bool has_safety_result(const RunOutcome& outcome) {
 bool has_judged_promise(const Scenario& scenario, const RunOutcome& outcome) {
   const bool log_suffices =
       !serves_clients(scenario) &&
-      std::ranges::none_of(outcome.programs.assertions, &AssertionTally::declared);
+      std::ranges::none_of(outcome.programs.tallies.assertions, &AssertionTally::declared);
   const auto is_work = [&](const AssertionTally& each) {
     return each.passes + each.failures > 0 &&
            (each.kind != AssertionKind::never_logs || log_suffices);
@@ -127,7 +127,7 @@ bool has_judged_promise(const Scenario& scenario, const RunOutcome& outcome) {
   const auto has_judged = [](const CheckTally& tally) {
     return tally.is_promise && tally.decided > 0;
   };
-  return std::ranges::any_of(outcome.programs.assertions, is_work) ||
+  return std::ranges::any_of(outcome.programs.tallies.assertions, is_work) ||
          std::ranges::any_of(outcome.checks, has_judged);
 }
 

@@ -137,7 +137,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
   row.longest_outage = outcome.service.longest_outage;
   row.recovery = outcome.healing.recovery_time;
   row.goals = outcome.goals;
-  row.assertions = outcome.programs.assertions;
+  row.tallies = outcome.programs.tallies;
   row.warnings = outcome.programs.warnings;
   row.unused_files_and_patterns = outcome.programs.unused;
   row.csv = csv_line(run_columns(plan, row, outcome));
@@ -228,10 +228,10 @@ void CellTotals::add(const SweepRow& row) {
     const Note& why = *each.why_undecided;
     add_undecided({each.property, 1, {row.run, row.seed, why.message, {}, why.code}});
   }
-  add_goals_and_assertions(row);
+  add_goals_and_tallies(row);
 }
 
-void CellTotals::add_goals_and_assertions(const SweepRow& row) {
+void CellTotals::add_goals_and_tallies(const SweepRow& row) {
   // All runs of a cell list their goals in the same order, so the index identifies a goal.
   if (goals.empty()) {
     for (const GoalTally& each : row.goals) {
@@ -245,16 +245,17 @@ void CellTotals::add_goals_and_assertions(const SweepRow& row) {
     goals[i].count += row.goals[i].count;
     goals[i].reachable_runs += row.goals[i].open;
   }
-  for (const AssertionTally& each : row.assertions) {
-    add_assertion(assertions, each);
-    if (!each.is_goal()) continue;
-    const std::uint64_t count = each.times_reached();
-    add_goals(goals, {{.algorithm = "",
-                       .goal = each.message,
-                       .runs = count > 0,
-                       .count = count,
-                       .reachable_runs = 1}});
+  tallies.add(row.tallies);
+  const auto add_goal = [&](const std::string& goal, std::uint64_t count) {
+    add_goals(
+        goals,
+        {{.algorithm = "", .goal = goal, .runs = count > 0, .count = count, .reachable_runs = 1}});
+  };
+  for (const AssertionTally& each : row.tallies.assertions) {
+    if (each.is_goal()) add_goal(each.message, each.times_reached());
   }
+  for (const CommandTally& each : row.tallies.commands)
+    add_goal(each.command + " succeeds", each.passes);
 }
 
 void CellTotals::add_outages(const Histogram& more, const std::optional<ExampleRun>& worst) {
@@ -309,7 +310,7 @@ void CellTotals::add(const CellTotals& other) {
   runs_ending_in_failover += other.runs_ending_in_failover;
   recoveries.add(other.recoveries);
   add_goals(goals, other.goals);
-  for (const AssertionTally& each : other.assertions) add_assertion(assertions, each);
+  tallies.add(other.tallies);
 }
 
 void SweepTotals::add(const SweepRow& row) {

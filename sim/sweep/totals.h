@@ -67,7 +67,7 @@ struct SweepRow {
   std::optional<Outage> longest_outage;
   std::optional<Duration> recovery;
   std::vector<GoalTally> goals;
-  std::vector<AssertionTally> assertions;
+  ProgramTallies tallies;
   // These checks have decided nothing in this run, and give a reason.
   std::vector<CheckTally> undecided_checks;
   std::vector<Note> warnings;  // Programs and real servers report these two.
@@ -163,7 +163,7 @@ struct CellTotals {
   std::optional<ExampleRun> worst_outage;
   Histogram recoveries;  // Each is the time from healing to the first answer.
   std::vector<GoalTotal> goals;
-  std::vector<AssertionTally> assertions;
+  ProgramTallies tallies;
   // Programs and real servers report these. A warning is kept, in sorted order, if any run has it.
   // A file or pattern counts as unused only if it was unused in every run.
   std::vector<Note> warnings;
@@ -219,7 +219,7 @@ struct CellTotals {
              field("worst_outage", &CellTotals::worst_outage).needed(),
              field("recoveries", &CellTotals::recoveries).needed(),
              field("coverage", &CellTotals::goals).needed(),
-             field("assertions", &CellTotals::assertions),
+             field("tallies", &CellTotals::tallies),
              field("warnings", &CellTotals::warnings),
              field("unused", &CellTotals::unused_files_and_patterns),
              field("metrics", &CellTotals::metrics).needed()};
@@ -229,7 +229,7 @@ struct CellTotals {
   // REQUIRES that the new runs are not counted yet.
   void add_program_notes(const std::vector<Note>& new_warnings,
                          const std::vector<std::string>& new_unused);
-  void add_goals_and_assertions(const SweepRow& row);
+  void add_goals_and_tallies(const SweepRow& row);
   void add_undecided(const UndecidedTotal& more);
 };
 

@@ -175,7 +175,7 @@ class ProgramNode final : public Process {
     report.warnings.insert(report_.warnings.begin(), report_.warnings.end());
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
-    for (const AssertionTally& each : report_.assertions) add_assertion(report.assertions, each);
+    report.tallies.add(report_.tallies);
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
       report.read_files.insert(files->begin(), files->end());
   }
@@ -350,8 +350,7 @@ class ProgramNode final : public Process {
   // A program often ends right after a false assertion, which then says more than its end does.
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
-    auto by_sdk =
-        apply_sdk_messages(conversation_.take_sdk_messages(), context, report_.assertions);
+    auto by_sdk = apply_sdk_messages(conversation_.take_sdk_messages(), context, report_.tallies);
     if (by_sdk && !(broken && by_sdk->is_wrong_setting)) broken = std::move(by_sdk);
     failed_ = broken.has_value();
     if (failed_) conversation_.abandon();
@@ -374,7 +373,7 @@ class ProgramNode final : public Process {
     const Value& forbidden = get(answer, "forbidden");
     for (const auto& [name, pattern, at] : server()->never_logs.members) {
       const bool has_matched = get(forbidden, "pattern").text == name;
-      add_assertion(report_.assertions, {.message = name,
+      report_.tallies.add(AssertionTally{.message = name,
                                          .kind = AssertionKind::never_logs,
                                          .passes = has_matched ? 0 : log_.size(),
                                          .failures = has_matched});

@@ -165,7 +165,7 @@ void write_goals_and_checks(JsonWriter& w, const RunOutcome& outcome) {
     w.member(std::string(goal.algorithm) + "." + std::string(goal.goal), goal.count);
   }
   w.end_object();
-  write_json(w.key("assertions"), outcome.programs.assertions);
+  write_members(w, outcome.programs.tallies);
   w.key("checks").begin_object();
   for (const CheckTally& tally : outcome.checks) w.member(tally.property, tally.decided);
   w.end_object();

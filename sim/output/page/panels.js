@@ -190,11 +190,17 @@ function checkList({ run, cursor }) {
     held.join(", ")));
 }
 
-// Takes the summary of a run or a sweep. That of an older version has no assertions.
-export const assertionTable = ({ assertions = [] }) => assertions.length > 0 && [
-  element("h2", "Assertions"),
-  table("rows", ["assertion", "kind", "passes", "failures"], assertions.map((each) =>
-    [each.message, each.kind, commas(each.passes), commas(each.failures)]))];
+const section = (title, heads, rows) =>
+  rows.length > 0 && [element("h2", title), table("rows", heads, rows)];
+
+// Takes the summary of a run or a sweep. That of an older version lacks these lists.
+export const tallyTables = ({ commands = [], assertions = [], known_failures: known = [] }) => [
+  section("Commands", ["command", "runs", "succeeded", "failed"], commands.map((each) =>
+    [each.command, ...[each.runs, each.passes, each.failures].map((count) => commas(count))])),
+  section("Assertions", ["assertion", "kind", "passes", "failures"], assertions.map((each) =>
+    [each.message, each.kind, commas(each.passes), commas(each.failures)])),
+  section("Known failures", ["failure", "set aside"], known.map((each) =>
+    [each.failure, commas(each.count)]))];
 
 export function eventPanel(view) {
   const { run: { trace }, cursor, focus } = view;
@@ -220,7 +226,7 @@ export function statePanel(view) {
   return [cursor >= 0 && [
     element("h2", "State, and ", element("span.changed", "what this step changed")),
     stateTables(view)],
-  element("h2", "Checks"), checkList(view), assertionTable(run.summary),
+  element("h2", "Checks"), checkList(view), tallyTables(run.summary),
   run.hasLogs && [element("h2", "Ends of the logs"),
     logsTable(view, replicas, cursor, longest() - 6, 7)]];
 }
@@ -228,8 +234,6 @@ export function statePanel(view) {
 export function storyPanel(view) {
   const { story, description } = view.run;
   const link = (place) => button("link", () => view.visit(place), seconds(place.time));
-  const section = (title, heads, rows) =>
-    rows.length > 0 && [element("h2", title), table("rows", heads, rows)];
   const lines = (list) => list.map((line) => [link(line), line.text]);
   return story && [description && [element("h2", "The scenario"), element("p", description)],
     section("The stall", [], lines(story.diagnosis)),

@@ -1,6 +1,6 @@
 // The page of a sweep: its verdict and failures, charts of the grid and the outages, and coverage.
 import { badge, bar, command, element, table } from "./dom.js";
-import { assertionTable } from "./panels.js";
+import { tallyTables } from "./panels.js";
 import { commas, counted, duration, parseCsv } from "./text.js";
 
 const percent = (share) => `${Number((100 * share).toPrecision(2))} %`;
@@ -125,5 +125,5 @@ export function sweepPanel({ sweep, grid, recoveries }) {
     cells.length === 1 && gridPanel(cells, sweep),
     sweep.corpus.length > 0 && [element("h2", "Earlier failures, repeated"),
       table("rows", [], sweep.corpus.map((each) => [each.file, each.property, each.result]))],
-    assertionTable(sweep), coveragePanel(sweep.coverage)];
+    tallyTables(sweep), coveragePanel(sweep.coverage)];
 }

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "sim/base/note.h"
-#include "sim/protocol/host/assertion_tally.h"
+#include "sim/protocol/host/program_tallies.h"
 
 namespace ballast {
 
@@ -16,7 +16,7 @@ struct ProgramReport {
   // opened redis.conf", and whether a node has used it after all.
   std::map<std::string, bool> is_used;
   std::set<Note> warnings;
-  std::vector<AssertionTally> assertions;  // See add_assertion().
+  ProgramTallies tallies;
   std::set<std::string> executed;  // the real paths of the programs and scripts that have run
   // These are the absolute paths of all real files that the nodes have used, libraries too.
   std::set<std::string> read_files;

@@ -28,7 +28,7 @@ ProgramRemarks program_remarks(const RunView& run) {
     }
     files.merge(report.read_files);
     files.merge(report.executed);
-    for (const AssertionTally& each : report.assertions) add_assertion(remarks.assertions, each);
+    remarks.tallies.add(report.tallies);
   };
   std::uint32_t first = 1;
   for (const NodeGroup& group : scenario.groups) {

@@ -7,10 +7,10 @@
 #include "sim/command/pictures.h"
 #include "sim/command/present.h"
 #include "sim/measure/metric.h"
-#include "sim/output/assertions.h"
 #include "sim/output/files/invocation.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/statistics.h"
+#include "sim/output/tallies.h"
 #include "sim/sweep/commands/github.h"
 #include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/files.h"
@@ -70,7 +70,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
   lines.push_back({"runs", SeedList::parse(result.plan().seeds).single_seed_hint()});
   lines.push_back({"completed", early_stop_text(result.part())});
   lines.push_back({"exercised", exercised_text(sum)});
-  std::ranges::move(assertion_lines(sum.assertions), std::back_inserter(lines));
+  std::ranges::move(tally_lines(sum.tallies), std::back_inserter(lines));
   // A scenario's own faults do not aim at the goals, so missing some of them is no news.
   const bool lists_missed = result.plan().has_random_faults() || result.misses_required_goals();
   if (result.plan().reports_coverage()) add_coverage(sum, lists_missed, lines);

@@ -4,9 +4,9 @@
 
 #include "sim/base/escape.h"
 #include "sim/base/text.h"
-#include "sim/output/assertions.h"
 #include "sim/output/page/page.h"
 #include "sim/output/record/series.h"
+#include "sim/output/tallies.h"
 #include "sim/sweep/results/cases.h"
 #include "sim/sweep/results/phrases.h"
 #include "sim/trials/interval.h"
@@ -44,6 +44,15 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
                     {"directory", is_recorded ? failure_folder(kind) : ResultCell()}});
   }
   return rows;
+}
+
+std::string tallies_md(const ProgramTallies& tallies) {
+  // An assertion may have values in its message, so there can be any number of them.
+  constexpr std::size_t max_assertions = 200;
+  std::string text;
+  for (const ResultLine& line : tally_lines(tallies, max_assertions))
+    text += formatted("- {}: {}\n", line.label, markdown(line.text));
+  return text;
 }
 
 std::string goals_md(const SweepResult& result) {
@@ -139,7 +148,9 @@ std::string sweep_json(const SweepResult& result) {
                    {"axis_names", json_cell(to_json(plan.axis_names))},
                    {"cells", list_cell(cells)},
                    {"coverage", json_cell(plan.reports_coverage() ? to_json(sum.goals) : "[]")},
-                   {"assertions", json_cell(to_json(sum.assertions))},
+                   {"assertions", json_cell(to_json(sum.tallies.assertions))},
+                   {"commands", json_cell(to_json(sum.tallies.commands))},
+                   {"known_failures", json_cell(to_json(sum.tallies.known_failures))},
                    {"recovery_ns", object_cell(recovery)},
                    {"failures", list_cell(failure_rows(result))},
                    {"corpus", json_cell(to_json(result.part().corpus))}});
@@ -167,7 +178,7 @@ std::string sweep_md(const SweepResult& result) {
   for (const Note& each : reservations(result)) text += markdown(each.message) + ".\n\n";
   text += joined({table_markdown(cell_table(result, max_markdown_cells)),
                   table_markdown(metric_table(result, max_markdown_metric_cells)),
-                  table_markdown(assertion_table(result.sum().assertions)), goals_md(result)},
+                  tallies_md(result.sum().tallies), goals_md(result)},
                  "\n");
   return formatted("{}{}\nSeeds {}; exercised: {}.\n", text, failures_md(result),
                    result.plan().seeds, exercised_text(result.sum()));

@@ -76,7 +76,7 @@ BrokenRule failed_assertion(const AssertionTally& tally, const Value& body) {
       .rule = {name_of(tally.kind), "the assertion"}, .detail = detail, .promise = tally.message};
 }
 
-std::optional<BrokenRule> apply_assertion(const Value& body, std::vector<AssertionTally>& sum) {
+std::optional<BrokenRule> apply_assertion(const Value& body, ProgramTallies& tallies) {
   Problems problems;
   const SdkAssertion assertion = read_assertion(body, problems);
   if (!problems.empty())
@@ -87,7 +87,7 @@ std::optional<BrokenRule> apply_assertion(const Value& body, std::vector<Asserti
                              .passes = assertion.hit && assertion.passes(),
                              .failures = assertion.hit && !assertion.passes(),
                              .declared = !assertion.hit};
-  add_assertion(sum, tally);
+  tallies.add(tally);
   if (tally.failures == 0 || tally.kind == AssertionKind::sometimes) return std::nullopt;
   return failed_assertion(tally, body);
 }
@@ -115,8 +115,7 @@ std::optional<Value> parse_sdk_message(std::string_view text) {
 }
 
 std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> messages,
-                                             StepContext& context,
-                                             std::vector<AssertionTally>& assertions) {
+                                             StepContext& context, ProgramTallies& tallies) {
   std::vector<Fact>& facts = context.effects->facts_ahead;
   std::size_t events_added = 0;
   for (const auto& [text, output_before, facts_before] : messages) {
@@ -124,7 +123,7 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
     if (!message) return unreadable_message("each line must be one JSON object", text);
     for (const Value& body : message->children) {
       if (body.key == "antithesis_assert") {
-        if (auto broken = apply_assertion(body, assertions)) return broken;
+        if (auto broken = apply_assertion(body, tallies)) return broken;
       } else if (!body.key.starts_with("antithesis_")) {
         // The facts of the log are missing if the step has failed.
         const std::size_t place = std::min(facts_before + events_added++, facts.size());

@@ -13,7 +13,7 @@
 
 #include "sim/base/value.h"
 #include "sim/extensions/programs/sdk/output.h"
-#include "sim/protocol/host/assertion_tally.h"
+#include "sim/protocol/host/program_tallies.h"
 #include "sim/protocol/step.h"
 
 namespace ballast::external {
@@ -21,11 +21,10 @@ namespace ballast::external {
 // Returns nothing unless the text is one JSON object.
 std::optional<Value> parse_sdk_message(std::string_view text);
 
-// States the events of one step, and adds its assertions to `assertions`. Returns the first
+// States the events of one step, and adds its assertions to `tallies`. Returns the first
 // assertion that has failed, and skips the messages after it. A message that cannot be read may
 // have been such an assertion, and so gives a wrong setting.
 std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> messages,
-                                             StepContext& context,
-                                             std::vector<AssertionTally>& assertions);
+                                             StepContext& context, ProgramTallies& tallies);
 
 }  // namespace ballast::external

@@ -1,4 +1,4 @@
-// Counts the results of the assertions that programs and real servers report.
+// Counts how the assertions and commands of programs and real servers have turned out.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,34 @@ struct AssertionTally {
   }
 };
 
-// Adds to a list that is sorted by message and kind. The sum does not depend on the order of calls.
-void add_assertion(std::vector<AssertionTally>& sum, const AssertionTally& more);
+// Counts the runs of one command of a test template. A run that has neither passed nor failed was
+// killed, or was still under way at the end.
+struct CommandTally {
+  std::string command;
+  std::uint64_t runs = 0;
+  std::uint64_t passes = 0;
+  std::uint64_t failures = 0;
+  BALLAST_DESCRIBE(CommandTally, command, runs, passes, failures);
+};
+
+// Counts the failures that one entry of a scenario's `known_failures` has set aside.
+struct KnownFailureTally {
+  std::string failure;
+  std::uint64_t count = 0;
+  BALLAST_DESCRIBE(KnownFailureTally, failure, count);
+};
+
+// Each list is sorted by name, so a sum does not depend on the order of the calls of add().
+struct ProgramTallies {
+  std::vector<AssertionTally> assertions;
+  std::vector<CommandTally> commands;
+  std::vector<KnownFailureTally> known_failures;
+  BALLAST_DESCRIBE(ProgramTallies, assertions, commands, known_failures);
+
+  void add(const AssertionTally& more);
+  void add(const CommandTally& more);
+  void add(const KnownFailureTally& more);
+  void add(const ProgramTallies& more);
+};
 
 }  // namespace ballast
