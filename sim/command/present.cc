@@ -203,8 +203,14 @@ Result run_verdict(const Scenario& scenario, const RunOutcome& outcome, const St
       result.explanation.push_back(
           {"", (i == 0 ? "inconclusive: " : "and ") + outcome.reasons[i].message});
   }
-  if (story == nullptr) return result;
-  for (const std::string& sentence : in_short(*story)) result.explanation.push_back({"", sentence});
+  if (story != nullptr) {
+    for (const std::string& sentence : in_short(*story))
+      result.explanation.push_back({"", sentence});
+  }
+  for (const Violation& each : outcome.violations) {
+    if (!each.known_as.empty())
+      result.explanation.push_back({"", set_aside_advice(each.known_as), /*is_verbatim=*/true});
+  }
   return result;
 }
 

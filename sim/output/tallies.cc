@@ -56,4 +56,8 @@ std::vector<ResultLine> tally_lines(const ProgramTallies& tallies, std::size_t m
   return lines;
 }
 
+std::string set_aside_advice(const std::string& known_as) {
+  return formatted(R"(to set it aside: "known_failures": [{}])", visible(to_json(known_as)));
+}
+
 }  // namespace ballast

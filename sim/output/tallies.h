@@ -13,4 +13,7 @@ namespace ballast {
 // counted.
 std::vector<ResultLine> tally_lines(const ProgramTallies& tallies, std::size_t max_assertions = 10);
 
+// Returns the line that shows how to set a failure aside; see Violation::known_as.
+std::string set_aside_advice(const std::string& known_as);
+
 }  // namespace ballast

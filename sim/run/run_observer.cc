@@ -254,7 +254,8 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
          .witnesses = {seen.event},
          .code = std::string(broken.rule.code),
          .quote = broken.quote,
-         .promise = broken.promise});
+         .promise = broken.promise,
+         .known_as = broken.known_as});
   }
 }
 

@@ -121,7 +121,10 @@ bool has_judged_promise(const Scenario& scenario, const RunOutcome& outcome) {
       !serves_clients(scenario) &&
       std::ranges::none_of(outcome.programs.tallies.assertions, &AssertionTally::declared);
   const auto is_work = [&](const AssertionTally& each) {
-    return each.passes + each.failures > 0 &&
+    // A failure that was set aside shows nothing.
+    const bool failures_count =
+        each.kind == AssertionKind::sometimes || !outcome.violations.empty();
+    return (each.passes > 0 || (each.failures > 0 && failures_count)) &&
            (each.kind != AssertionKind::never_logs || log_suffices);
   };
   const auto has_judged = [](const CheckTally& tally) {

@@ -379,6 +379,7 @@ std::string minimal_json(const Scenario& scenario, const std::vector<std::string
   }
   page.member_unless_usual("has_random_faults", s.has_random_faults, usual.has_random_faults);
   add_checks(page, s);
+  page.member_unless_usual("known_failures", s.known_failures, usual.known_failures);
   if (s.expect) {
     page.member("expect", on_one_line(differing(tree(*s.expect), tree(ExpectSpec{}))));
   }

@@ -36,6 +36,8 @@ class Programs {
   // Reads those keys, greets the program, and sets the group's program, algorithm and default
   // configuration. `object` reads `value`.
   virtual void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const;
+  // Reads "known_failures" into a scenario that has its groups, and tells their programs.
+  virtual bool read_known_failures(const Value&, Scenario&, Reader&) const { return true; }
   // Returns the name of the scenario that `ballast new` writes for a product, or an empty string.
   virtual std::string_view starter_for(std::string_view /*product*/) const { return {}; }
   // Writes those keys. REQUIRES that the group has a program.

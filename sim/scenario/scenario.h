@@ -458,6 +458,7 @@ struct Scenario {
   std::vector<Fault> faults;
   bool has_random_faults = false;  // a profile has added to `faults`
   CheckSpec check;
+  std::vector<std::string> known_failures;  // Programs go on after the failures with these names.
   std::optional<ExpectSpec> expect;
   std::optional<StatisticsSpec> statistics;
   BudgetSpec budget;

@@ -165,6 +165,10 @@ TypeInfo scenario_info() {
            "check", TypeInfo::list_of(check_info()),
            "The properties to check. If no safety check is named, all of them run. The entry "
            "{\"except\": [\"log_matching\"]} turns single checks off."),
+       field_info("known_failures", usual.known_failures,
+                  "Failures of programs and servers that are only counted, so that a run goes on: "
+                  "\"assertion: MESSAGE\", \"exit of COMMAND\" or \"last words: TEXT\". * stands "
+                  "for any text."),
        FieldInfo::optional("expect", expect_info(), ExpectSpec::doc),
        FieldInfo::optional("statistics", type_info<StatisticsSpec>(), StatisticsSpec::doc),
        FieldInfo::optional("budget", type_info<BudgetSpec>(), BudgetSpec::doc)});

@@ -438,6 +438,16 @@ bool read_faults(const Value& v, std::vector<Fault>& faults, Reader& r) {
   return good;
 }
 
+void read_known_failures(ObjectReader& object, Scenario& s, Reader& r) {
+  const Value* given = object.take("known_failures");
+  if (given == nullptr) return;
+  const Reader::Level level = r.enter("known_failures");
+  if (!programs().read_known_failures(*given, s, r)) object.fail();
+  const auto is_built_in = [](const NodeGroup& group) { return !group.program; };
+  if (!given->children.empty() && std::ranges::all_of(s.groups, is_built_in))
+    s.notes.push_back(no_effect_note("known_failures", "no group runs a program or a server"));
+}
+
 // Unless the file says otherwise, the workload begins when the real servers are ready.
 bool await_servers(const Value& file, Scenario& s, Reader& r) {
   const std::optional<Duration> ready = programs().await_servers(s, r);
@@ -513,6 +523,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     const Reader::Level level = r.enter("check");
     if (!read_checks(*check, s.check, r)) object.fail();
   }
+  read_known_failures(object, s, r);
   const Value* expect = object.take("expect");
   if (expect != nullptr && !expect->is(Value::Kind::null) &&
       !read_expect(*expect, nodes_known, s, r))
@@ -644,6 +655,7 @@ std::string resolved_json(const Scenario& scenario) {
   write_member(w, "faults", s.faults);
   if (s.has_random_faults) w.member("has_random_faults", true);
   write_checks(w, s.check);
+  if (!s.known_failures.empty()) write_member(w, "known_failures", s.known_failures);
   if (s.expect) write_member(w, "expect", *s.expect);
   if (s.statistics) write_member(w, "statistics", *s.statistics);
   write_member(w, "budget", s.budget);

@@ -101,6 +101,7 @@ SweepRow sweep_row(const SweepPlan& plan, std::uint64_t run, std::uint64_t cell,
     const Violation& first = outcome.violations.front();
     row.property = first.property;
     row.code = first.code;
+    row.known_as = first.known_as;
     row.fault_kinds = fired_fault_kinds(outcome, random_faults);
     row.failure = failure_id(cause_of(scenario, outcome));
     row.sentence = first.sentence.brief(scenario.node_names());
@@ -322,6 +323,7 @@ void SweepTotals::add(const SweepRow& row) {
     ++known->runs;
   } else {
     kinds.push_back({row.failure, row.property, row.fault_kinds, 1, row.cell, example_of(row), {}});
+    kinds.back().known_as = row.known_as;
   }
 }
 

@@ -36,7 +36,8 @@ struct SweepRow {
   std::string fault_kinds;
   // The sentence describes the violation, or says why the run is inconclusive.
   std::string sentence;
-  std::string code;  // This is the code of that violation or reason.
+  std::string code;      // This is the code of that violation or reason.
+  std::string known_as;  // See Violation::known_as.
   // Describes the first bound of `expect` that the run has missed, if there is one.
   std::string missed_bound;
   // Holds the line of runs.csv from the column `seed` on, with its newline.
@@ -250,6 +251,7 @@ struct FailureKind {
   std::vector<std::string> joined_ids = {};
   // A failure of real servers has a short story here, which the terminal shows.
   std::vector<std::string> story = {};
+  std::string known_as = {};  // See Violation::known_as.
   // Ctrl-C came before the failure had its folder. Such a part is incomplete, so no file stores
   // this.
   bool is_recording_interrupted = false;
@@ -263,7 +265,8 @@ struct FailureKind {
                                         field("shrunk", &FailureKind::shrunk_schedule).needed(),
                                         field("signature", &FailureKind::signature),
                                         field("same", &FailureKind::joined_ids),
-                                        field("story", &FailureKind::story)};
+                                        field("story", &FailureKind::story),
+                                        field("known_as", &FailureKind::known_as)};
 };
 
 // The totals of a sweep. Rows must be added in run order; parts may be added in any order.

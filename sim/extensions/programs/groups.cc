@@ -296,6 +296,12 @@ bool runs_servers(const Scenario& scenario) {
 class ExternalPrograms final : public Programs {
   std::vector<FieldInfo> fields() const override;
   void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const override;
+  bool read_known_failures(const Value& list, Scenario& scenario, Reader& r) const override {
+    const bool good = external::read_known_failures(list, scenario.known_failures, r);
+    for (external::Settings* each : all_settings(scenario))
+      each->known_failures = {scenario.known_failures};
+    return good;
+  }
   std::string_view starter_for(std::string_view product) const override {
     return server_starter_for(product);
   }

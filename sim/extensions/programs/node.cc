@@ -307,7 +307,8 @@ class ProgramNode final : public Process {
   void ask(JsonWriter& event, StepContext& context, std::optional<SocketInput> input = {}) {
     Step<StepTypes> step(context, message_type_, journal_);
     if (has_ended_) step.exit();
-    if (has_ended_ && !is_stopping_) step.restart(*server()->restart);
+    if (has_ended_ && !is_stopping_)
+      step.restart(server()->restart.value_or(server()->max_timeout));
     if (failed_ || has_ended_) return;
     event.end_object();
     try {
@@ -350,7 +351,8 @@ class ProgramNode final : public Process {
   // A program often ends right after a false assertion, which then says more than its end does.
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
-    auto by_sdk = apply_sdk_messages(conversation_.take_sdk_messages(), context, report_.tallies);
+    auto by_sdk = apply_sdk_messages(conversation_.take_sdk_messages(), context,
+                                     settings_.known_failures, report_.tallies);
     if (by_sdk && !(broken && by_sdk->is_wrong_setting)) broken = std::move(by_sdk);
     failed_ = broken.has_value();
     if (failed_) conversation_.abandon();
@@ -367,21 +369,28 @@ class ProgramNode final : public Process {
     report_bytes_ += std::string_view(R"(,"report":)").size() + to_json(report).size();
   }
 
-  // Counts the lines of this step for each pattern of `never_logs`, and reports the one that has
+  bool set_aside(const FailureName& failure) {
+    return settings_.known_failures.set_aside(failure, report_.tallies);
+  }
+
+  // Counts the lines of this step for each pattern of `never_logs`, and reports the first that has
   // matched.
   bool has_forbidden_line(const Value& answer, StepContext& context) {
     const Value& forbidden = get(answer, "forbidden");
     for (const auto& [name, pattern, at] : server()->never_logs.members) {
-      const bool has_matched = get(forbidden, "pattern").text == name;
+      const bool has_matched = forbidden.find(name) != nullptr;
       report_.tallies.add(AssertionTally{.message = name,
                                          .kind = AssertionKind::never_logs,
                                          .passes = has_matched ? 0 : log_.size(),
                                          .failures = has_matched});
       if (!has_matched) continue;
+      const FailureName failure = FailureName::of_assertion(name);
+      if (set_aside(failure) || context.effects->broken_rule) continue;
       context.effects->broken_rule = {
           .rule = {"never_logs", "the log has a line that never_logs forbids"},
-          .detail = formatted(" as \"{}\": {}", name, get(forbidden, "line").text),
-          .promise = name};
+          .detail = formatted(" as \"{}\": {}", name, get(forbidden, name).text),
+          .promise = name,
+          .known_as = failure.suggested_entry};
     }
     return context.effects->broken_rule.has_value();
   }
@@ -401,10 +410,15 @@ class ProgramNode final : public Process {
       throw ProgramError{changes_real_file, why->text};
     const Value* ended = answer.find("ended");
     if (ended == nullptr) return;
-    if (!server()->restart && answer.find("stopped") == nullptr)
-      throw ProgramError{.rule = {"server_ended", "the server ended"},
-                         .detail = ended->text,
-                         .quote = get(answer, "last_words").text};
+    const std::string& words = get(answer, "last_words").text;
+    const FailureName failure = FailureName::of_server_end(words.empty() ? "(none)" : words);
+    if (!server()->restart && answer.find("stopped") == nullptr && !set_aside(failure)) {
+      context.effects->broken_rule = {.rule = {"server_ended", "the server ended"},
+                                      .detail = ended->text,
+                                      .quote = words,
+                                      .known_as = failure.suggested_entry};
+      return;
+    }
     // The last writes leave in this step, and the next one ends the process.
     has_ended_ = true;
     context.effects->timers.push_back({timer_count() - 1, false, {}, {}});

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sim/extensions/programs/channel.h"
+#include "sim/extensions/programs/known_failures.h"
 #include "sim/protocol/register.h"
 
 namespace ballast::external {
@@ -127,6 +128,7 @@ struct Settings : AlgorithmConfig {
   const Program* program;
   Value options{Value::Kind::object};
   bool check_determinism = false;
+  KnownFailures known_failures;
   std::string groups = "{}";         // JSON, for `boot`
   std::shared_ptr<const Site> site;  // null unless the program has a network
   Listener* listener = nullptr;

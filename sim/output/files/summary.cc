@@ -25,6 +25,7 @@ void write_violations(JsonWriter& w, const Names& names, const RunOutcome& outco
     w.member("property", std::string_view(violation.property));
     w.member("code", violation.code);
     if (!violation.promise.empty()) w.member("promise", violation.promise);
+    if (!violation.known_as.empty()) w.member("known_as", violation.known_as);
     w.member("sentence", std::string_view(names.of(violation.sentence)));
     w.member("event", violation.event.value);
     w.member("time", violation.at.ns);

@@ -29,6 +29,8 @@ struct Violation {
   // The user's own name for the promise that broke, such as the message of an assertion. Two names
   // are two failures, even if they differ only in a number.
   std::string promise = {};
+  // This entry of `known_failures` would set the violation aside. It is empty if none could.
+  std::string known_as = {};
 };
 
 // Collects the violations of a run. A run ends after the first event that raises one.

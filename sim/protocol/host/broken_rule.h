@@ -31,6 +31,7 @@ struct BrokenRule {
   // Violation::promise. Such a step has run to its end, so the facts that it has stated ahead are
   // still published.
   std::string promise = {};
+  std::string known_as = {};  // See Violation::known_as.
 
   std::string text() const { return std::string(rule.sentence) + detail + evidence; }
 };

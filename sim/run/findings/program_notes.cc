@@ -14,6 +14,8 @@ ProgramRemarks program_remarks(const RunView& run) {
     if (auto warning = lookalike_event_warning(scenario, name.bytes()))
       remarks.warnings.push_back(std::move(*warning));
   }
+  for (const std::string& entry : scenario.known_failures)
+    remarks.tallies.add(KnownFailureTally{entry});
   std::set<std::string> files;
   const auto report_nodes = [&](std::uint32_t first, std::uint32_t count, const std::string& path) {
     ProgramReport report;

@@ -128,6 +128,7 @@ std::vector<ResultLine> failure_lines(const SweepResult& result, const std::stri
     // Unless the run was shrunk, its story begins with the sentence above.
     for (std::size_t i = kind.shrunk_schedule.empty() ? 1 : 0; i < kind.story.size(); ++i)
       add_line("    " + kind.story[i]);
+    if (!kind.known_as.empty()) add_verbatim_line(set_aside_advice(kind.known_as));
     if (kind.is_recording_interrupted) {
       add_line("  not recorded yet; --resume records it, and this command repeats the run:");
       add_verbatim_line(run_command(cell, kind.first.seed) + consent_flags);

@@ -39,6 +39,7 @@ std::vector<ResultRow> failure_rows(const SweepResult& result) {
                     {"cell", kind.cell + 1},
                     {"sentence", kind.first.sentence},
                     {"shrunk", kind.shrunk_schedule},
+                    {"known_as", kind.known_as},
                     {"joined_ids", json_cell(to_json(kind.joined_ids))},
                     {"replay_command", run_command(cell, kind.first.seed)},
                     {"directory", is_recorded ? failure_folder(kind) : ResultCell()}});
@@ -77,6 +78,7 @@ std::string failures_md(const SweepResult& result) {
                       markdown(kind.first.sentence));
     if (!kind.shrunk_schedule.empty())
       text += formatted("Smallest schedule found: {}\n\n", markdown(kind.shrunk_schedule));
+    if (!kind.known_as.empty()) text += markdown(set_aside_advice(kind.known_as)) + "\n\n";
     text += formatted("```\n{}\n```\n", run_command(cell, kind.first.seed));
     if (!kind.is_recording_interrupted)
       text += formatted("\nRecorded in `{}/violation.md`.\n", failure_folder(kind));

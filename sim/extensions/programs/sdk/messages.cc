@@ -14,8 +14,8 @@ BALLAST_ENUM(AssertType, always, sometimes, reachability);
 struct SdkAssertion {
   std::string message;
   AssertType type = AssertType::always;
-  bool hit =
-      true;  // Otherwise the message only declares the assertion, and its condition means nothing.
+  // Without a hit, the message only declares the assertion, and its condition means nothing.
+  bool hit = true;
   bool must_hit = true;
   bool condition = false;
 
@@ -72,11 +72,14 @@ BrokenRule failed_assertion(const AssertionTally& tally, const Value& body) {
   if (const std::string details = to_json(get(body, "details"));
       details != "null" && details != "{}")
     detail += ", with " + excerpt(details);
-  return {
-      .rule = {name_of(tally.kind), "the assertion"}, .detail = detail, .promise = tally.message};
+  return {.rule = {name_of(tally.kind), "the assertion"},
+          .detail = detail,
+          .promise = tally.message,
+          .known_as = FailureName::of_assertion(tally.message).suggested_entry};
 }
 
-std::optional<BrokenRule> apply_assertion(const Value& body, ProgramTallies& tallies) {
+std::optional<BrokenRule> apply_assertion(const Value& body, const KnownFailures& known,
+                                          ProgramTallies& tallies) {
   Problems problems;
   const SdkAssertion assertion = read_assertion(body, problems);
   if (!problems.empty())
@@ -89,6 +92,7 @@ std::optional<BrokenRule> apply_assertion(const Value& body, ProgramTallies& tal
                              .declared = !assertion.hit};
   tallies.add(tally);
   if (tally.failures == 0 || tally.kind == AssertionKind::sometimes) return std::nullopt;
+  if (known.set_aside(FailureName::of_assertion(tally.message), tallies)) return std::nullopt;
   return failed_assertion(tally, body);
 }
 
@@ -115,7 +119,8 @@ std::optional<Value> parse_sdk_message(std::string_view text) {
 }
 
 std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> messages,
-                                             StepContext& context, ProgramTallies& tallies) {
+                                             StepContext& context, const KnownFailures& known,
+                                             ProgramTallies& tallies) {
   std::vector<Fact>& facts = context.effects->facts_ahead;
   std::size_t events_added = 0;
   for (const auto& [text, output_before, facts_before] : messages) {
@@ -123,7 +128,7 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
     if (!message) return unreadable_message("each line must be one JSON object", text);
     for (const Value& body : message->children) {
       if (body.key == "antithesis_assert") {
-        if (auto broken = apply_assertion(body, tallies)) return broken;
+        if (auto broken = apply_assertion(body, known, tallies)) return broken;
       } else if (!body.key.starts_with("antithesis_")) {
         // The facts of the log are missing if the step has failed.
         const std::size_t place = std::min(facts_before + events_added++, facts.size());

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/base/value.h"
+#include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/sdk/output.h"
 #include "sim/protocol/host/program_tallies.h"
 #include "sim/protocol/step.h"
@@ -22,9 +23,10 @@ namespace ballast::external {
 std::optional<Value> parse_sdk_message(std::string_view text);
 
 // States the events of one step, and adds its assertions to `tallies`. Returns the first
-// assertion that has failed, and skips the messages after it. A message that cannot be read may
-// have been such an assertion, and so gives a wrong setting.
+// assertion that has failed and is not `known`, and skips the messages after it. A message that
+// cannot be read may have been such an assertion, and so gives a wrong setting.
 std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> messages,
-                                             StepContext& context, ProgramTallies& tallies);
+                                             StepContext& context, const KnownFailures& known,
+                                             ProgramTallies& tallies);
 
 }  // namespace ballast::external

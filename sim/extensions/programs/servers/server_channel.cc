@@ -39,13 +39,6 @@ void write_group(JsonWriter& w, std::string_view text) {
   w.value(*number);
 }
 
-// A line of the log that the pattern of this name in `never_logs` has matched.
-struct ForbiddenLine {
-  std::string pattern;
-  std::string line;
-  BALLAST_DESCRIBE(ForbiddenLine, pattern, line);
-};
-
 class ServerChannel final : public Channel {
  public:
   explicit ServerChannel(const Launch& launch) : launch_(launch), spec_(server_of(launch)) {
@@ -180,7 +173,11 @@ class ServerChannel final : public Channel {
     watch_port();
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));
-    if (forbidden_) write_json(w.key("forbidden"), *std::exchange(forbidden_, {}));
+    if (!forbidden_.empty()) {
+      w.key("forbidden").begin_object();
+      for (const auto& [name, line] : std::exchange(forbidden_, {})) w.member(name, line);
+      w.end_object();
+    }
     const ReadySpec& ready = spec_.ready;
     if (!seen_.is_ready && (seen_.has_ready_line || ready.log.empty()))
       seen_.is_ready = (seen_.has_ready_line && ready.port == 0) ||
@@ -217,8 +214,8 @@ class ServerChannel final : public Channel {
       is_notable = true;
     }
     for (const auto& [name, regex, at] : spec_.never_logs.members) {
-      if (forbidden_ || !regex.search(line)) continue;
-      forbidden_ = {name, excerpt(line)};
+      if (!regex.search(line)) continue;
+      forbidden_.try_emplace(name, excerpt(line));
       is_notable = true;
     }
     for (const auto& [role, regex, at] : spec_.roles.members) {
@@ -260,7 +257,8 @@ class ServerChannel final : public Channel {
     std::string last_output;  // Go sleeps between the reason for a panic and its stacks
   } seen_;
   std::vector<std::uint32_t> reached_goals_;  // These index ServerSpec::coverage, for one answer.
-  std::optional<ForbiddenLine> forbidden_;    // This is the first of one answer.
+  // This holds the first line of one answer that each pattern of `never_logs` has matched.
+  std::map<std::string, std::string> forbidden_;
   // For each fact of the last answer, this says where its line ends in the output of that step.
   std::vector<std::size_t> fact_line_ends_;
   std::string answer_;

@@ -1,0 +1,84 @@
+#include "sim/extensions/programs/known_failures.h"
+
+#include <algorithm>
+
+#include "sim/base/sentence.h"
+#include "sim/extensions/programs/regex.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::string_view assertion_kind = "assertion: ";
+constexpr std::string_view exit_kind = "exit of ";
+constexpr std::string_view server_end_kind = "last words: ";
+
+// Unlike fnmatch(3), this gives no meaning to ?, [ and \, which are common in messages.
+bool matches_wildcards(std::string_view entry, std::string_view name) {
+  constexpr std::size_t none = std::string_view::npos;
+  bool is_anchored = true;
+  for (std::size_t star = 0; (star = entry.find('*')) != none; is_anchored = false) {
+    const std::size_t at = name.find(entry.substr(0, star));
+    if (at == none || (is_anchored && at != 0)) return false;
+    name.remove_prefix(at + star);
+    entry.remove_prefix(star + 1);
+  }
+  return is_anchored ? name == entry : name.ends_with(entry);
+}
+
+// Times, ids and addresses become *. The line in "(at node.py:12)" does too, so that the entry
+// survives an edit of the file.
+std::string with_wildcards_for_numbers(std::string_view words) {
+  static const Regex number(R"(\w*\d\w*(?:[-:./ ]\w*\d\w*)*)");
+  std::string out;
+  while (const auto found = number.search(words)) {
+    out.append(words.begin(), (*found)[0].begin()) += '*';
+    words = {(*found)[0].end(), words.end()};
+  }
+  return out.append(words);
+}
+
+}  // namespace
+
+FailureName FailureName::of_assertion(std::string_view message) {
+  const std::string name = std::string(assertion_kind).append(message);
+  return {name, name};
+}
+
+FailureName FailureName::of_exit(std::string_view command, std::string_view last_words) {
+  const std::string name = std::string(exit_kind).append(command);
+  return {(name + ": ").append(last_words), name};
+}
+
+FailureName FailureName::of_server_end(std::string_view last_words) {
+  const std::string kind(server_end_kind);
+  return {kind + std::string(last_words), kind + with_wildcards_for_numbers(last_words)};
+}
+
+bool KnownFailures::set_aside(const FailureName& failure, ProgramTallies& tallies) const {
+  const auto found = std::ranges::find_if(entries, [&](const std::string& entry) {
+    return matches_wildcards(entry, failure.exact) ||
+           matches_wildcards(entry, failure.suggested_entry);
+  });
+  if (found != entries.end()) tallies.add(KnownFailureTally{*found, 1});
+  return found != entries.end();
+}
+
+bool read_known_failures(const Value& list, std::vector<std::string>& entries, Reader& r) {
+  if (!read(list, entries, r)) return false;
+  bool good = true;
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const std::string& entry = entries[i];
+    if (entry.starts_with(assertion_kind) || entry.starts_with(exit_kind) ||
+        entry.starts_with(server_end_kind))
+      continue;
+    const Reader::Level level = r.enter(i);
+    good = r.wrong(
+        list.children[i],
+        formatted(R"("{}MESSAGE", "{}COMMAND" or "{}TEXT", as the report of a failure gives it)",
+                  assertion_kind, exit_kind, server_end_kind),
+        ExampleFrom::caller);
+  }
+  return good;
+}
+
+}  // namespace ballast::external
