@@ -19,7 +19,8 @@ bool has_program(const Value& group) { return command_of(group) != nullptr; }
 
 }  // namespace
 
-void Programs::read(const Value& value, ObjectReader& object, NodeGroup&, Reader& r) const {
+void Programs::read(const Value& value, const Value&, ObjectReader& object, NodeGroup&,
+                    Reader& r) const {
   r.error(ErrorCode::not_in_build, command_of(value)->at,
           std::string(r.path()) + " has a program" + needs_absent_part("programs"));
   for (const Value& member : value.children) object.take(member.key);  // some belong to the program

@@ -34,8 +34,9 @@ class Programs {
   // Describes "program" and the keys that go with it.
   virtual std::vector<FieldInfo> fields() const { return {}; }
   // Reads those keys, greets the program, and sets the group's program, algorithm and default
-  // configuration. `object` reads `value`.
-  virtual void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const;
+  // configuration. `object` reads `value`, which is a member of `nodes`.
+  virtual void read(const Value& value, const Value& nodes, ObjectReader& object, NodeGroup& group,
+                    Reader& r) const;
   // Reads "known_failures" into a scenario that has its groups, and tells their programs.
   virtual bool read_known_failures(const Value&, Scenario&, Reader&) const { return true; }
   // Returns the name of the scenario that `ballast new` writes for a product, or an empty string.

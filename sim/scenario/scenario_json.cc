@@ -147,7 +147,7 @@ void report_unknown_algorithm(const Value& algorithm, Reader& r) {
   r.error(ErrorCode::unknown_name, algorithm.at, sentence, has_model ? match.name : "server");
 }
 
-bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
+bool read_group(std::string_view name, const Value& v, const Value& nodes, Scenario& s, Reader& r) {
   NodeGroup& group = s.groups.emplace_back();
   group.name = name;
   group.at = v.key_at;
@@ -155,7 +155,7 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
   object.may_have("count", group.count, {1, max_nodes});
   const Value* algorithm = object.take("algorithm");
   if (object.take("server") != nullptr || object.take("program") != nullptr) {
-    programs().read(v, object, group, r);
+    programs().read(v, nodes, object, group, r);
   } else if (algorithm == nullptr) {
     object.fail();
     report_missing_algorithm(v, object, r);
@@ -190,7 +190,7 @@ bool read_group(std::string_view name, const Value& v, Scenario& s, Reader& r) {
 bool read_groups(const Value& v, Scenario& s, Reader& r) {
   bool good = true;
   const bool is_object = for_each_member(v, r, [&](std::string_view name, const Value& body) {
-    good = read_group(name, body, s, r) && good;
+    good = read_group(name, body, v, s, r) && good;
   });
   if (is_object && s.groups.empty() && good) return r.wrong(v, "at least one group of nodes");
   return is_object && good;

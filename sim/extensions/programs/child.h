@@ -57,14 +57,17 @@ struct Launch {
   std::string directory = ".";
   Duration timeout{5'000'000'000};  // See answer_timer.h.
   std::string protocol = "ballast";
-  std::string options = "{}";                 // JSON, for `hello`
-  std::vector<std::string> environment = {};  // names of variables, besides usual_environment
-  std::map<std::string, std::string> variables = {};  // those to which the scenario gives a value
-  bool threads = false;        // the host runs a program of Ballast's own protocol
-  std::string server = {};     // for a real server: the JSON of its ServerSpec
-  std::string client_of = {};  // for a server's own client: the same JSON
-  std::string expanded = {};   // the command without placeholders, if it may have had some
-  std::map<std::string, std::string> expanded_variables = {};  // likewise
+  std::string options = "{}";  // The event `hello` carries this JSON.
+  // The program gets the user's values of these variables, besides usual_environment.
+  std::vector<std::string> environment = {};
+  std::map<std::string, std::string> variables = {};  // The scenario gives these values.
+  bool threads = false;     // The host runs the program, so that it may have threads.
+  std::string server = {};  // A real server has the JSON of its ServerSpec here.
+  // A server's own client has the same JSON here, and any other program beside a server has "{}".
+  std::string client_of = {};
+  // A node that starts has its command and variables here, with the placeholders filled in.
+  std::string expanded = {};
+  std::map<std::string, std::string> expanded_variables = {};
   // For a real server: each name and value that the scenario may give to a placeholder of the
   // command. A value can add words to the command, so the user's consent must cover them all.
   std::vector<std::pair<std::string, std::string>> values = {};

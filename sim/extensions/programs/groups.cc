@@ -234,6 +234,27 @@ bool read_manner(const Value& group, ObjectReader& object, external::Launch& lau
   return read_word(*protocol, index, r, external::protocol_names());
 }
 
+// No command of a scenario with servers runs on the real disk. So a program there runs under the
+// host from its first instruction on, as a server's client does. Returns false if it cannot.
+bool confine_beside_servers(const Value& group, const Value& nodes, external::Launch& launch,
+                            Reader& r) {
+  const auto is_server = [](const Value& each) {
+    return !is_comment_key(each.key) && each.find("server") != nullptr;
+  };
+  if (is_server(group) || std::ranges::none_of(nodes.children, is_server)) return true;
+  if (launch.protocol != external::Launch{}.protocol ||
+      (!launch.threads && group.find("threads") != nullptr)) {
+    return r.error(
+        ErrorCode::conflict, group.key_at,
+        formatted(
+            R"({} runs beside a real server, which needs "threads" and Ballast's own protocol)",
+            r.path()));
+  }
+  launch.threads = true;
+  launch.client_of = "{}";
+  return true;
+}
+
 std::vector<external::Settings*> all_settings(Scenario& scenario) {
   std::vector<external::Settings*> all;
   for (NodeGroup& group : scenario.groups) {
@@ -295,7 +316,8 @@ bool runs_servers(const Scenario& scenario) {
 
 class ExternalPrograms final : public Programs {
   std::vector<FieldInfo> fields() const override;
-  void read(const Value& value, ObjectReader& object, NodeGroup& group, Reader& r) const override;
+  void read(const Value& value, const Value& nodes, ObjectReader& object, NodeGroup& group,
+            Reader& r) const override;
   bool read_known_failures(const Value& list, Scenario& scenario, Reader& r) const override {
     const bool good = external::read_known_failures(list, scenario.known_failures, r);
     for (external::Settings* each : all_settings(scenario))
@@ -354,8 +376,8 @@ std::string ExternalPrograms::adopt(Value& recorded, const std::string& file,
   return {};
 }
 
-void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup& group,
-                            Reader& r) const {
+void ExternalPrograms::read(const Value& value, const Value& nodes, ObjectReader& object,
+                            NodeGroup& group, Reader& r) const {
   const Value& command = *command_of(value);
   external::Launch launch;
   bool check_determinism = false;
@@ -365,6 +387,7 @@ void ExternalPrograms::read(const Value& value, ObjectReader& object, NodeGroup&
   object.may_have("timeout", launch.timeout, answer_timeouts);
   object.may_have("check_determinism", check_determinism);
   if (!read_manner(value, object, launch, r)) return object.fail();
+  if (!confine_beside_servers(value, nodes, launch, r)) return object.fail();
   if (const Value* algorithm = value.find("algorithm")) {
     r.error(ErrorCode::conflict, algorithm->key_at,
             std::string(r.path()) + " has an algorithm and a " + command.key + "; keep one");

@@ -98,3 +98,17 @@ import module""")
         log = self.logs(shell("echo 'print(1)' >module.py", start, start,
                               "echo 'print(2)' >module.py", start))
         self.assertEqual(log.split(), ["started", "compiled", "1", "1", "compiled", "2"])
+
+
+class ProgramBesideServer(ServerCase):
+    def test_its_script_changes_no_real_file(self):
+        (self.folder / "node.sh").write_text(
+            "touch made\nread hello\n"
+            """echo '{"protocol": 1, "name": "x"}'\nexec sed -u 's/.*/{}/'\n""")
+        nodes = {"p": {"program": "sh node.sh"}, "s": shell()}
+        self.play({"nodes": nodes}, 2)
+        self.assertEqual(self.summary()["reasons"][0]["code"], "no_facts")
+        self.command("replay out --allow-programs", (0, 2))
+        nodes["p"]["threads"] = False
+        self.play_error({"nodes": nodes}, "conflict", "threads")
+        self.assertFalse((self.folder / "made").exists())
