@@ -147,7 +147,7 @@ void FaultInjector::see(const Occurrence& seen, const World& world) {
   for (auto armed_until = armed_untils_.begin(); armed_until != armed_untils_.end();) {
     const bool has_ended = applied_[armed_until->applied_index].ended;
     const bool ends = !has_ended && armed_until->trigger.see(seen, world, groups_, roles_);
-    if (ends) end_after_event(*armed_until, seen.at);
+    if (ends) end_after_event(armed_until->applied_index, seen.at);
     armed_until = has_ended || ends ? armed_untils_.erase(armed_until) : armed_until + 1;
   }
 }
@@ -171,12 +171,13 @@ bool FaultInjector::is_client(NodeId node) const {
 
 // The fault ends a nanosecond after the event. Faults act before the events of their instant, so
 // only this duration lets a replay end the fault at the same point.
-void FaultInjector::end_after_event(const ArmedUntil& armed_until, Time event) {
+void FaultInjector::end_after_event(std::size_t applied_index, Time event) {
   const Time end = saturating_add(event, 1_ns);
-  Fault& recorded = history_[armed_until.history_index].fault;
+  FaultRecord& record = history_[origins_[applied_index].history_index];
+  Fault& recorded = record.fault;
   recorded.lasts = std::min(recorded.lasts.value_or(Duration::max()), end - recorded.at);
-  history_[armed_until.history_index].awaits_until = false;
-  schedule_step(end, Step::end, armed_until.applied_index);
+  record.awaits_until = false;
+  schedule_step(end, Step::end, applied_index);
 }
 
 void FaultInjector::count_firing(std::size_t index) {
@@ -231,7 +232,7 @@ void FaultInjector::act(World& world) {
         break;
     }
   }
-  retry_waiting_firings(world);
+  if (!is_suspended_) retry_waiting_firings(world);
 }
 
 // Retries the waiting firings, and removes those that have begun or timed out. This runs after
@@ -287,6 +288,25 @@ void FaultInjector::cancel(std::size_t schedule_index) {
   });
 }
 
+// A rollout only pauses, whereas its current stop ends like any other fault. A fault without a
+// duration, such as a series of early timers, cannot record one. A replay ends it by suspending at
+// the same point.
+void FaultInjector::suspend(Time now) {
+  is_suspended_ = true;
+  for (const std::size_t index : active_) {
+    const FaultAction& action = applied_[index].action;
+    if (action.is<RollingRestart>()) continue;
+    const bool may_record_end = has_duration(action) && !own_duration(action);
+    may_record_end ? end_after_event(index, now) : schedule_step(now + 1_ns, Step::end, index);
+  }
+}
+
+void FaultInjector::resume(Time now) {
+  is_suspended_ = false;
+  ++stream_version_;
+  for (WaitingFiring& each : waiting_firings_) each.since = now;
+}
+
 void FaultInjector::freeze() {
   for (const WaitingFiring& waiting : waiting_firings_) record_unfired(waiting);
   waiting_firings_.clear();
@@ -305,7 +325,7 @@ void FaultInjector::record_unfired(const WaitingFiring& waiting) {
   Fault fault = schedule_[index];
   bind_trigger_node(fault, waiting.firing.trigger_node);
   replace_trigger_by_time(fault, waiting.since, index);
-  history_.push_back({.fault = std::move(fault), .fired = false});
+  history_.push_back({.fault = std::move(fault), .fired = false, .was_held_back = is_suspended_});
   count_firing(index);
 }
 
@@ -363,7 +383,7 @@ void FaultInjector::begin(const Firing& firing, World& world) {
   const Fault& fault = schedule_[firing.schedule_index];
   if (fault.every) schedule_repetition(firing, world.now());
   WaitingFiring waiting{firing, world.now()};
-  if (try_begin(waiting, world)) return;
+  if (is_suspended_ ? fault.every.has_value() : try_begin(waiting, world)) return;
   // A repeated trigger will fire again; any other fault waits for a target.
   if (fault.when && fault.when->repeated) return;
   waiting_firings_.push_back(std::move(waiting));
@@ -428,7 +448,7 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
   history_.back().awaits_until = fault.until.has_value();
   has_left_fault_model_ = has_left_fault_model_ || history_.back().outside_model;
   AppliedFault& applied = applied_.emplace_back();
-  origins_.push_back(firing);
+  origins_.emplace_back(firing).history_index = history_index;
   active_.push_back(applied_index);
   applied.action = fault.action;
   applied.began_at = world.now();
@@ -443,8 +463,7 @@ void FaultInjector::apply(const Fault& fault, const Firing& firing, World& world
     applied_[applied_index].ended = true;
   }
   if (fault.until)
-    armed_untils_.push_back(
-        {applied_index, history_index, Trigger(fault.until->as_when(), world.now())});
+    armed_untils_.push_back({applied_index, Trigger(fault.until->as_when(), world.now())});
   if (wake_after)
     schedule_step(saturating_add(world.now(), *wake_after), Step::wake, applied_index);
   schedule_dependents(firing, FaultBoundary::start, world.now());

@@ -28,6 +28,7 @@ struct FaultRecord {
   bool awaits_until = false;       // The event that its `until` names has not happened yet.
   std::size_t schedule_index = 0;  // This is set only if the fault has fired.
   std::size_t leader_group = 0;    // This was RoleTracker::leader_group() at that time.
+  bool was_held_back = false;      // It has not fired, and faults were suspended at the end.
 };
 
 // The progress of one firing of a rolling restart.
@@ -94,6 +95,10 @@ class FaultInjector {
   // Keeps an entry of the schedule from firing from now on. The other entries draw as they would
   // have, and those that follow this one never fire.
   void cancel(std::size_t schedule_index);
+  // Ends all active faults a nanosecond from now, and lets none begin until resume(). A fault that
+  // becomes due meanwhile waits for that, unless it repeats anyway.
+  void suspend(Time now);
+  void resume(Time now);
   // Stops the schedule: no fault begins, ends or changes any more. Active faults stay until the
   // caller heals them.
   void freeze();
@@ -135,6 +140,7 @@ class FaultInjector {
     std::size_t schedule_index = 0;
     NodeId trigger_node;
     bool is_part_of_rollout = false;  // Other faults follow the whole rollout, and not its stops.
+    std::size_t history_index = 0;    // apply() sets this in origins_.
   };
 
   // A firing that is due, but has not found its targets yet.
@@ -164,7 +170,6 @@ class FaultInjector {
   // An active fault that waits for its `until`.
   struct ArmedUntil {
     std::size_t applied_index = 0;
-    std::size_t history_index = 0;
     Trigger trigger;
   };
 
@@ -173,7 +178,7 @@ class FaultInjector {
   void derive_target_needs(std::size_t index);
   void listen_for(const Trigger& trigger);
   void apply(const Fault& fault, const Firing& firing, World& world);
-  void end_after_event(const ArmedUntil& armed_until, Time event);
+  void end_after_event(std::size_t applied_index, Time event);
   void record_unfired(const WaitingFiring& waiting);
   void replace_trigger_by_time(Fault& fault, Time at, std::size_t index) const;
   std::vector<NodeId> repeating_nodes(std::size_t index);
@@ -230,6 +235,7 @@ class FaultInjector {
   std::vector<std::size_t> active_rollouts_;  // These elements of rollouts_ go on.
   bool awaits_started_node_ = false;
   bool has_left_fault_model_ = false;
+  bool is_suspended_ = false;
 };
 
 }  // namespace ballast

@@ -41,6 +41,7 @@ std::vector<NodeId> FaultInjector::nodes_to_catch_up() const {
 void FaultInjector::continue_rollouts(World& world, const std::vector<NodeId>& behind) {
   using Stage = Rollout::Stage;
   awaits_started_node_ = false;
+  if (is_suspended_) return;
   for (const std::size_t index : active_rollouts_) {
     Rollout& rollout = rollouts_[index];
     if (rollout.stage == Stage::starting && applied_[rollout.stop_applied_index].ended) {

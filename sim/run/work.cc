@@ -29,10 +29,12 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
       continue;
     const std::string_view kind = name_of(fault.fault.action);
     const bool is_suppressed = !fault.why_suppressed.empty();
-    Note reason(
-        "fault_never_fired",
-        formatted("the fault \"{}\" due at {} never fired: {}", kind, fault.fault.at,
-                  is_suppressed ? fault.why_suppressed : "its trigger or selector never matched"));
+    const char* const why_unfired = fault.was_held_back
+                                        ? "the workload kept faults stopped until the end"
+                                        : "its trigger or selector never matched";
+    Note reason("fault_never_fired",
+                formatted("the fault \"{}\" due at {} never fired: {}", kind, fault.fault.at,
+                          is_suppressed ? fault.why_suppressed : why_unfired));
     reason.with("fault", kind).with("at", fault.fault.at).with("suppressed", is_suppressed);
     mark_inconclusive(demands, std::move(reason), report);
   }
