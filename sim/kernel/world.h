@@ -134,6 +134,13 @@ class World {
   bool fire_now(NodeId node, std::uint32_t timer);
   // Delivers a command to the node now, as if a client had sent it. The response is discarded.
   void administer(NodeId node, const Command& command);
+  // Delivers a message to the node's present incarnation now, as if it had sent that to itself.
+  // REQUIRES that the node is up, and has made the pool for this type in Process::attach().
+  template <class Message>
+  void post(NodeId node, Message message) {
+    const std::uint32_t type = pools_.index_of<Message>();
+    post_payload(node, {type, pools_.typed<Message>(type).put(std::move(message), 1)});
+  }
 
   // Imposes or lifts a condition of a node; see condition.h. A condition without effect, such as a
   // delay of zero, gets the empty id, which lift() ignores.
@@ -255,6 +262,7 @@ class World {
   inline void flush_completed(const Event& event);
   void start(NodeId id);
   bool continue_stop(std::uint32_t slot);
+  void post_payload(NodeId id, PayloadRef payload);
 
   // --- Conditions, world_conditions.cc ---
   Stream fault_stream(Purpose purpose, NodeId node, std::uint64_t salt) const;

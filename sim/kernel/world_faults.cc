@@ -104,6 +104,16 @@ void World::administer(NodeId id, const Command& command) {
                               .cause = last_event()});
 }
 
+void World::post_payload(NodeId id, PayloadRef payload) {
+  SIM_ASSERT(is_up(id), "only a running node gets a posted message");
+  Event event{
+      .kind = Kind::deliver, .node = id, .incarnation = incarnation(id), .cause = last_event()};
+  event.from = id;
+  event.payload = payload;
+  event.number = messaging_.take_message_number();
+  scheduler_.schedule(now(), event);
+}
+
 void World::restart(NodeId id) {
   Machine& node = at(id);
   if (node.is_stopping()) end_stop(node, Kind::sigkill);

@@ -19,6 +19,24 @@ std::optional<std::uint64_t> greatest_replayed_key(const Workload& workload) {
   return greatest;
 }
 
+// This comes before the other keys, because it changes their defaults.
+void read_template(const Value& v, ObjectReader& object, Workload& out, Reader& r) {
+  if (v.find(TestTemplate::name) != nullptr) {
+    out = Workload::for_template();
+    TestTemplate::fields.each([&](const auto& field) {
+      object.may_have(field.name, (*out.test_template).*field.member, field.limits);
+    });
+    return;
+  }
+  TestTemplate::fields.each([&](const FieldSpec& field) {
+    const Value* given = object.take(field.name);
+    if (given == nullptr) return;
+    r.error(ErrorCode::conflict, given->key_at,
+            formatted("{}.{} needs a \"template\"", r.path(), field.name));
+    object.fail();
+  });
+}
+
 }  // namespace
 
 BALLAST_SHARED_LIST(std::string);
@@ -58,6 +76,15 @@ void write_json(JsonWriter& w, const OperationMix& mix) {
   w.end_object();
 }
 
+Workload Workload::for_template() {
+  Workload workload;
+  workload.arrivals = Poisson{Rate{1, 1_s}};
+  workload.timeout = 60_s;
+  workload.retry_after.reset();
+  workload.test_template.emplace();
+  return workload;
+}
+
 std::size_t Workload::recorded_count() const {
   const auto* replay = std::get_if<Replay>(&arrivals);
   return jobs.recorded_count() > 0 || replay == nullptr ? jobs.recorded_count()
@@ -95,6 +122,7 @@ std::string Workload::problem() const {
 
 bool read(const Value& v, Workload& out, Reader& r, const Limits&) {
   ObjectReader object(v, r);
+  read_template(v, object, out, r);
   Workload::fields.each([&]<class T>(const Field<Workload, T>& field) {
     object.read_member(field, &(out.*field.member), &read_erased<T>);
   });
@@ -123,6 +151,7 @@ bool read(const Value& v, Workload& out, Reader& r, const Limits&) {
 
 void write_json(JsonWriter& w, const Workload& v) {
   w.begin_object();
+  if (v.test_template) write_members(w, *v.test_template);
   write_members(w, v);
   if (v.speed != Ratio{1, 1} && v.recorded_count() > 0) write_json(w.key("speed"), v.speed);
   if (!v.key_names.empty()) write_json(w.key("key_names"), v.key_names);
@@ -141,6 +170,7 @@ TypeInfo make_type_info(Type<Workload>, const Limits&) {
   TypeInfo info = object_info(Workload{}, Workload::fields);
   // The further keys of the mix are custom operations.
   std::ranges::find(info.fields, OperationMix::name, &FieldInfo::name)->type.parts = {TypeInfo{}};
+  std::ranges::copy(type_info<TestTemplate>().fields, std::back_inserter(info.fields));
   info.fields.push_back(FieldInfo::optional(
       "speed", type_info<Ratio>(speed_limits),
       "Plays a recording this many times as fast. Service times stay as they are.", "1"));

@@ -158,6 +158,29 @@ struct Substitution {
   std::int64_t replacement = 0;
 };
 
+// A folder of commands that take the place of the clients; see
+// scenarios/guide/reference/templates.md. The JSON has these keys among those of the workload.
+struct TestTemplate {
+  std::string folder;
+  std::uint32_t at_once = 16;
+  std::optional<bool> awaits_setup;
+  static constexpr std::string_view name = "template";
+  static constexpr auto fields = Fields{
+      field(
+          "template", &TestTemplate::folder,
+          "In place of clients: a folder on the servers with commands named first_*, "
+          "parallel_driver_*, finally_* and so on, or the name of one in /opt/antithesis/test/v1. "
+          "The default of arrivals is then 1/s, and that of timeout 60s."),
+      field("at_once", &TestTemplate::at_once,
+            "For a template: how many drivers may run at the same time, and likewise anytime_ "
+            "commands. Sweeps also try lower limits.")
+          .at_least(1)
+          .at_most(1000),
+      field("awaits_setup", &TestTemplate::awaits_setup,
+            "For a template: whether it begins with the message antithesis_setup, or when all "
+            "servers are ready. With null, a trial start shows whether that message comes.")};
+};
+
 struct Workload {
   std::uint32_t clients = 1;
   std::string target;  // The group with this name receives the requests.
@@ -183,14 +206,19 @@ struct Workload {
   bool propagate_deadline = false;
   Duration start;
   std::optional<Duration> stop;
-  // The next three members are not in `fields`; workload.cc reads, writes and documents them. The
-  // JSON key of `jobs` is the model's name. The other two are written only if they have an effect.
+  // The next four members are not in `fields`; workload.cc reads, writes and documents them. The
+  // JSON key of `jobs` is the model's name. The others are written only if they have an effect.
   ChosenJobModel jobs;
   Ratio speed{1, 1};                       // A recording plays this many times as fast.
   SharedList<std::string> key_names = {};  // If keys have names, key i is called key_names[i].
+  std::optional<TestTemplate> test_template = {};
   std::optional<Substitution> substitution = {};  // A scenario file cannot set this.
   // A client may hold tables with an entry for each key, and KeyPicker's sums must fit in 64 bits.
   static constexpr std::uint64_t max_keys = 1'000'000;
+
+  // Returns the defaults of a workload with a template. A start of Python costs half a CPU-second
+  // but hardly any simulated time, so starts must be far rarer than requests.
+  static Workload for_template();
 
   // Returns the number of recorded requests. A job model's recording overrides a Replay.
   std::size_t recorded_count() const;

@@ -56,8 +56,8 @@ constexpr auto enumerators(Operation) {
 constexpr bool is_custom(Operation operation) { return operation > Operation::append; }
 // Returns the built-in operation of this name, or else a custom one. The value of that is a hash of
 // the name, so a run does not depend on which other names the process has seen. Throws
-// std::invalid_argument unless the name has 1 to 64 letters, digits and underscores, or if another
-// name has the same hash.
+// std::invalid_argument unless the name has 1 to 128 letters, digits, dots, hyphens and
+// underscores, or if another name has the same hash.
 Operation operation_named(std::string_view name);
 std::string_view name_of(Operation operation);
 // Reads the name of any operation.

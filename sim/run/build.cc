@@ -94,7 +94,7 @@ void add_servers(const Scenario& scenario, const JobSource* jobs, World& world) 
 
 void add_clients(const Scenario& scenario, const std::vector<Group>& groups, const JobSource* jobs,
                  World& world) {
-  if (!scenario.workload) return;
+  if (scenario.client_count() == 0) return;
   const auto target = std::find_if(groups.begin(), groups.end(), [&](const Group& group) {
     return group.name == scenario.workload->target;
   });

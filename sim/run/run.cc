@@ -93,6 +93,7 @@ class Runner final : public RunExtension {
   }
 
   Checks& fact_checks() override { return observer_.checks(); }
+  WorkloadDriver& driver() override { return *simulation_.driver; }
 
  private:
   static constexpr std::uint64_t never = ~std::uint64_t{0};
@@ -102,7 +103,8 @@ class Runner final : public RunExtension {
   static constexpr std::uint64_t storm_window_events = 1 << 20;
 
   RunView view() const {
-    return {scenario_, demands_, options_, status_, world_, injector_, observer_};
+    return {scenario_, demands_,  options_,  status_,
+            world_,    injector_, observer_, simulation_.driver.get()};
   }
 
   // The observer gets the violations, so that the other checks and the metrics know of them.

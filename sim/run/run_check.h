@@ -31,6 +31,8 @@ class RunExtension {
   virtual World& take_over() = 0;
   // The checks of facts, among them the duties of the nodes.
   virtual Checks& fact_checks() = 0;
+  // The driver acts no more by itself in these phases. REQUIRES that the run has one.
+  virtual WorkloadDriver& driver() = 0;
 
  protected:
   ~RunExtension() = default;

@@ -154,12 +154,13 @@ OccurrenceMask RunObserver::wants() const {
   const FactKind& kind = seen.fact->kind();
   checks_.hear(group, heard);
   for (EventListener* listener : event_listeners_) listener->on_event(heard);
+  if (driver_ != nullptr) driver_->hear(heard);
   queue_for_verification(seen.node, group);
   if (injector_.facts().contains(kind)) injector_.hear(heard);
   if (seen.fact->is<Invoked>() || seen.fact->is<Returned>()) {
     // The sender of the last message is the server that answered. If that message came from a
     // program on the client's own node, the server is unknown.
-    if (group == client_group_)
+    if (group == client_group_ || driver_ != nullptr)
       record(
           history_.hear(heard, world.last_sender() == seen.node ? NodeId{} : world.last_sender()));
   } else if (seen.fact->is<Elected>()) {
@@ -301,6 +302,7 @@ void RunObserver::record(const HistoryLine& line) {
 void RunObserver::crashed(const Occurrence& seen) {
   injector_.crashed(seen.node, seen.at);
   for (EventListener* listener : event_listeners_) listener->on_crash(seen.node);
+  if (driver_ != nullptr) driver_->crashed(seen.node);
   executed_by_node_[seen.node.value] = 0;
   catch_ups_[group_of(seen.node)].set_running(seen.node, false, seen.at);
   if (history_.keeps_operations()) {

@@ -10,6 +10,7 @@
 #include "sim/base/note.h"
 #include "sim/check/checks.h"
 #include "sim/check/voters.h"
+#include "sim/fault/workload_driver.h"
 #include "sim/run/leader_feed.h"
 #include "sim/run/metrics/catch_up_tracker.h"
 #include "sim/run/metrics/client_metrics.h"
@@ -72,6 +73,7 @@ class RunObserver final : public Observer {
 
   void listen(OperationListener& listener) { listeners_.push_back(&listener); }
   void listen(EventListener& listener) { event_listeners_.push_back(&listener); }
+  void inform(WorkloadDriver* driver) { driver_ = driver; }
 
   // Updates who leads, and verifies that the nodes' state matches what they have reported. Call
   // this after each event and after faults have acted.
@@ -171,6 +173,7 @@ class RunObserver final : public Observer {
   ClientMetrics metrics_;
   std::vector<OperationListener*> listeners_;
   std::vector<EventListener*> event_listeners_;
+  WorkloadDriver* driver_ = nullptr;
 
   std::vector<std::size_t> group_of_;  // The index is the node's number.
   std::size_t client_group_;

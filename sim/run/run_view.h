@@ -24,6 +24,7 @@ struct RunView {
   const World& world;
   const FaultInjector& injector;
   const RunObserver& observer;
+  const WorkloadDriver* driver;  // This is null unless the workload is a template.
 
   // Only a recorded run has findings, so that they cost a sweep nothing.
   bool is_recorded() const { return options.recorder != nullptr; }

@@ -2,24 +2,50 @@
 
 #include <vector>
 
+#include "sim/scenario/programs.h"
+
 namespace ballast {
 
 Simulation::Simulation(const Scenario& scenario, const RunDemands& demands,
                        const RunOptions& options)
     : world(build_world(scenario)),
       injector(scenario.faults, scenario.named_groups(), scenario.seed),
-      observer(scenario, demands, options, injector) {}
+      driver(scenario.has_template() ? programs().make_driver(scenario) : nullptr),
+      observer(scenario, demands, options, injector) {
+  observer.inform(driver.get());
+}
 
 Simulation::Simulation(const World& its_world, const FaultInjector& its_injector,
-                       const RunObserver& its_observer)
-    : world(its_world), injector(its_injector), observer(its_observer, injector) {
+                       const RunObserver& its_observer, const WorkloadDriver* its_driver)
+    : world(its_world),
+      injector(its_injector),
+      driver(its_driver != nullptr ? its_driver->clone() : nullptr),
+      observer(its_observer, injector) {
+  observer.inform(driver.get());
   world.observe(&observer);
 }
 
 void Simulation::boot() {
   world.observe(&observer);
   world.boot();
+  if (driver) driver->act(world, injector);
   observer.after_step(world);
+}
+
+// The driver may have let faults resume, so the injector acts after it.
+Simulation::Step Simulation::step_with_driver(Time limit) {
+  const Time due = driver->next_at();
+  Step done = step_world(std::min(limit, due));
+  if (done == Step::idle) {
+    if (due > limit || due == Time::max()) return done;
+    world.advance(due);
+    done = Step::faults;
+  }
+  if (!observer.violations().empty()) return done;
+  driver->act(world, injector);
+  inject_faults();
+  observer.after_step(world);
+  return done;
 }
 
 void Simulation::inject_faults() {

@@ -15,8 +15,9 @@ class Simulation {
   // Copies a simulation between two of its steps. The copy has no checks, no recorder and no
   // listeners, and keeps no history. It follows faults, leaders and outages as the original does.
   Simulation(const World& its_world, const FaultInjector& its_injector,
-             const RunObserver& its_observer);
-  Simulation(const Simulation& other) : Simulation(other.world, other.injector, other.observer) {}
+             const RunObserver& its_observer, const WorkloadDriver* its_driver);
+  Simulation(const Simulation& other)
+      : Simulation(other.world, other.injector, other.observer, other.driver.get()) {}
 
   void boot();
 
@@ -24,6 +25,18 @@ class Simulation {
   // Executes the next event, or lets the faults act that are due next. Faults come before the
   // events of the same instant. Returns `idle` if neither is due by the limit.
   [[gnu::always_inline]] Step step(Time limit) {
+    if (driver) [[unlikely]]
+      return step_with_driver(limit);
+    return step_world(limit);
+  }
+
+  World world;
+  FaultInjector injector;
+  std::unique_ptr<WorkloadDriver> driver;  // This is null unless the workload is a template.
+  RunObserver observer;
+
+ private:
+  [[gnu::always_inline]] Step step_world(Time limit) {
     const Time faults_at = injector.next_at();
     Step done = Step::event;
     if (world.step(std::min(limit, faults_at - 1_ns))) {
@@ -40,11 +53,7 @@ class Simulation {
     return done;
   }
 
-  World world;
-  FaultInjector injector;
-  RunObserver observer;
-
- private:
+  Step step_with_driver(Time limit);
   void inject_faults();
 };
 

@@ -185,7 +185,8 @@ std::optional<Note> why_idle_without_workload(const Scenario& scenario, const Ru
 }
 
 std::optional<Note> why_no_success(const Scenario& scenario, const RunOutcome& outcome) {
-  if (outcome.operations.ok > 0) return {};
+  // The check of a template says what its run lacks.
+  if (outcome.operations.ok > 0 || scenario.has_template()) return {};
   if (outcome.operations.invoked > 0) return Note("no_success", "no client operation succeeded");
   const Workload& workload = *scenario.workload;
   const Time start = Time{} + workload.start;
@@ -346,7 +347,8 @@ Report find_lack_of_work(const RunView& run, const RunOutcome& outcome, const Re
   if (idle) mark_inconclusive(demands, *idle, report);
   if (no_leader || idle || !outcome.violations.empty()) return report;
   if (const auto note = elections_only_note(scenario, demands)) report.notes.push_back(*note);
-  if (scenario.workload) require_success_of_each_operation(*scenario.workload, outcome, report);
+  if (scenario.client_count() > 0)
+    require_success_of_each_operation(*scenario.workload, outcome, report);
   require_mandatory_goals(outcome, report);
   if (!demands.checks) {
     report.reasons.push_back({"checks_disabled", "nothing was checked"});

@@ -269,6 +269,10 @@ class CrossValidator {
       }
       return;
     }
+    if (scenario_.has_template()) {
+      good_ = programs().fit_to_template(scenario_, places_.workload, r_) && good_;
+      return;
+    }
     Workload& workload = *scenario_.workload;
     if (workload.target.empty()) workload.target = scenario_.groups.front().name;
     const auto target = std::find_if(scenario_.groups.begin(), scenario_.groups.end(),

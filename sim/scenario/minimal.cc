@@ -268,7 +268,7 @@ void add_resource(Page& page, const Spec& spec) {
 
 void add_workload(Page& page, const Scenario& s) {
   if (!s.workload) return;
-  Workload usual;
+  Workload usual = s.has_template() ? Workload::for_template() : Workload{};
   if (!s.all_have(Ability::instant_start))
     usual.start = Duration::max();  // their default is measured
   Value changed = differing(tree(*s.workload), tree(usual));

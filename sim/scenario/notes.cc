@@ -233,7 +233,7 @@ void note_custom_operations(const Scenario& s, const Notes& notes) {
   for (const Operation each : operations_of(*s.workload)) {
     if (is_custom(each)) names.emplace_back(name_of(each));
   }
-  if (names.empty() || !s.check.events.empty()) return;
+  if (names.empty() || !s.check.events.empty() || s.has_template()) return;
   notes.add(
       "custom_operations", "workload",
       formatted(
@@ -255,6 +255,7 @@ void note_keys(const Workload& workload, const Notes& notes) {
 }
 
 void note_workload(const Scenario& s, const Notes& scenario_notes) {
+  if (s.has_template()) return;  // Its validation refuses the settings of clients.
   const Workload& workload = *s.workload;
   const Notes notes = scenario_notes.within("workload", workload);
   if (workload.script) {

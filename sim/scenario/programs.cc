@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/base/parts.h"
+#include "sim/fault/workload_driver.h"
 #include "sim/scenario/json.h"
 
 namespace ballast {
@@ -31,6 +32,13 @@ std::string Programs::adopt(Value& recorded, const std::string&,
                             const std::vector<Scenario>&) const {
   return names_program(recorded) ? "the entry has a program" + needs_absent_part("programs") : "";
 }
+
+bool Programs::fit_to_template(Scenario&, Position at, Reader& r) const {
+  return r.error(ErrorCode::not_in_build, at,
+                 "workload has a template" + needs_absent_part("programs"));
+}
+
+std::unique_ptr<WorkloadDriver> Programs::make_driver(const Scenario&) const { return nullptr; }
 
 std::unique_ptr<ProgramLog> Programs::listen(Scenario&) const {
   return std::make_unique<ProgramLog>();

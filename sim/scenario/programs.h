@@ -11,6 +11,7 @@
 namespace ballast {
 
 struct ClientSettings;
+class WorkloadDriver;
 
 // A result names a program's directory from the directory in which Ballast was started, so that the
 // result can move and serves in every checkout.
@@ -68,6 +69,11 @@ class Programs {
   virtual std::unique_ptr<Process> make_client(const Scenario&, const ClientSettings&) const {
     return nullptr;
   }
+  // Checks a workload that is a test template, and tells the groups their commands. `at` is the
+  // place of "workload".
+  virtual bool fit_to_template(Scenario& scenario, Position at, Reader& r) const;
+  // REQUIRES a scenario that fit_to_template() has accepted.
+  virtual std::unique_ptr<WorkloadDriver> make_driver(const Scenario& scenario) const;
   // The properties that the checks of dialects report.
   virtual std::vector<std::string_view> properties() const { return {}; }
 

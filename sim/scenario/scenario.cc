@@ -112,7 +112,7 @@ std::vector<Group> Scenario::node_groups() const {
     all.back().algorithm = group.algorithm->name;
     if (detector.algorithm != nullptr) all.back().detector = detector.algorithm->name;
   }
-  if (workload) {
+  if (client_count() > 0) {
     add("client", workload->clients);
     all.back().has_finite_workload = workload->is_finite();
   }

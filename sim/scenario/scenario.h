@@ -476,7 +476,9 @@ struct Scenario {
   // Nodes are numbered group after group in the order of the file, then the clients.
   std::uint32_t server_count() const;
   NodeNames node_names() const;
-  std::uint32_t client_count() const { return workload ? workload->clients : 0; }
+  bool has_template() const { return workload && workload->test_template; }
+  // The commands of a template run on the servers, so such a workload has no clients.
+  std::uint32_t client_count() const { return workload && !has_template() ? workload->clients : 0; }
   // Whether one of `groups` has the ability, with its options and on this network.
   bool has(const NodeGroup& group, Ability ability) const;
   bool all_have(Ability ability) const;

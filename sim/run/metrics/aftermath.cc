@@ -76,6 +76,7 @@ bool are_open_requests_negligible(const RunView& run) {
 bool is_copy_worthwhile(const RunView& run) {
   if (run.status.is_stopped) return false;
   if (run.demands.judges_objectives && has_metric_bounds(run.scenario)) return true;
+  if (run.driver != nullptr) return false;  // A copy would have to repeat every command.
   if (run.observer.history().open_count() == 0 || !run.demands.follows_open_requests) return false;
   if (!run.scenario.all_have(Ability::cheap_experiments)) return !are_open_requests_negligible(run);
   const std::uint64_t bytes_of_world = run.world.bytes_held() + run.world.bytes_of_nodes();
@@ -121,7 +122,7 @@ void Continuation::FollowedOutage::record(RequestEvent event, Time began, Time a
 
 Continuation::Continuation(const RunView& run)
     : run_(run),
-      copy_(run.world, run.injector, run.observer),
+      copy_(run.world, run.injector, run.observer, run.driver),
       outage_(run.observer.metrics(), OutageOf::all_requests, now()),
       write_outage_(run.observer.metrics(), OutageOf::writes, now()),
       events_left_(run.world.counters().events + extra_event_budget(run.scenario)),
