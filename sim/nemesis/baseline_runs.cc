@@ -201,6 +201,8 @@ Baseline measure_baseline(Scenario scenario, const Profile& profile) {
   baseline.requests = extrapolation.of(outcome.operations.invoked);
   baseline.median_latency = outcome.metrics.requests.answered.quantile({1, 2});
   baseline.first_answer_at = *recorder.first_answer_at;
+  // A command may take the whole run, and faults must not wait for its end.
+  if (scenario.has_template()) baseline.first_answer_at = Time{} + scenario.workload->start;
   baseline.rare_writes = recorder.rare_writes();
   const std::vector<Store> stores = stores_of(scenario);
   if (stores.size() != 1 || stores[0].groups[0]->count > max_store_nodes) return baseline;

@@ -51,11 +51,11 @@ void adapt_to_tcp(Fault& fault, const Scenario& scenario, Stream& random) {
 }
 
 // Whether the fault stops a node for good although the first group needs every node, or may need it
-// after an operator's change. Liveness could not be judged after it.
+// after an operator's change. Liveness could not be judged after it, nor a template's final check.
 bool destroys_quorum(const Fault& fault, const Scenario& scenario, bool has_operator) {
   const auto* rot = fault.action.get_if<BitRot>();
   if (rot == nullptr || rot->on_recovery != Finding::refuse) return false;
-  if (has_operator) return true;
+  if (has_operator || scenario.has_template()) return true;
   const Group group = scenario.node_groups().front();
   // The injector damages only a minority, and one or two nodes have none.
   if (group.nodes.size() < 3) return false;
@@ -273,7 +273,8 @@ std::vector<Fault> family_faults(const Scenario& scenario, const Profile& profil
       scenario.workload->start >= context.duration)
     return draw_fault_schedule(profile, context, scenario.seed);
   Stream random = swarm_stream(scenario.seed, SwarmStream::server_startup);
-  const bool is_early = StartupOdds::early_faults.happens(random.next());
+  const bool is_early =
+      StartupOdds::early_faults.happens(random.next()) && !scenario.has_template();
   const Duration fault_offset = is_early ? Duration{} : scenario.workload->start;
   context.duration -= fault_offset;
   std::vector<Fault> faults = draw_fault_schedule(profile, context, scenario.seed);
@@ -525,7 +526,7 @@ bool adds_liveness(const Profile& profile, const Scenario& scenario) {
   const bool pins_liveness = std::ranges::any_of(
       scenario.pinned_paths,
       [](const std::string& path) { return path.starts_with("check.liveness"); });
-  return scenario.workload && profile.liveness > 0 &&
+  return scenario.client_count() > 0 && profile.liveness > 0 &&
          (!scenario.check.liveness || scenario.check.heals(Heal::scheduled)) &&
          !scenario.check.excepts(Liveness::name) && !pins_liveness;
 }

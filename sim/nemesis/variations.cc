@@ -168,6 +168,12 @@ void disable_client_timeout(Scenario& scenario) {
 }
 
 void vary_clients(Scenario& scenario, Stream& random) {
+  if (scenario.has_template() && !scenario.workload->script) {
+    std::uint32_t& at_once = scenario.workload->test_template->at_once;
+    set_unless_pinned(scenario, "workload.at_once", at_once,
+                      static_cast<std::uint32_t>(log_uniform(random, 1, at_once)));
+    return;
+  }
   if (!may_be_shortened(scenario) || scenario.has_pinned_clients()) return;
   Workload& workload = *scenario.workload;
   if (scenario.all_have(Ability::client_retries) && !vary_retries(scenario, random)) return;

@@ -34,17 +34,24 @@ Scenario continued(Scenario scenario) {
 }
 
 // An auditor that hangs raises no violation, and other assertions may still let the run hold. So an
-// `Always` that has failed must now pass. The other kinds may be fixed by never reaching them.
+// `Always` or a command that has failed must now pass. The other kinds may be fixed by never
+// reaching them.
 void require_pass_of_assertion(const Repro& record, RunOutcome& outcome) {
-  if (record.code != name_of(AssertionKind::always) || outcome.verdict == Verdict::violated) return;
+  const bool is_command = record.code == command_failed.code;
+  if (record.code != name_of(AssertionKind::always) && !is_command) return;
+  if (outcome.verdict == Verdict::violated) return;
   for (const AssertionTally& each : outcome.programs.tallies.assertions) {
-    if (each.message == record.promise && each.passes > 0) return;
+    if (!is_command && each.message == record.promise && each.passes > 0) return;
+  }
+  for (const CommandTally& each : outcome.programs.tallies.commands) {
+    if (is_command && each.command == record.promise && each.passes > 0) return;
   }
   outcome.verdict = Verdict::inconclusive;
   outcome.is_starved = false;
   outcome.reasons.push_back(
       {"assertion_not_reached",
-       formatted("the assertion {} was never evaluated", in_quotes(record.promise))});
+       is_command ? formatted("the command {} never succeeded", in_quotes(record.promise))
+                  : formatted("the assertion {} was never evaluated", in_quotes(record.promise))});
 }
 
 FixTrial with_other_seeds(FixTrial trial, const std::string& property, const FixRunner& run_one) {

@@ -44,6 +44,7 @@ inline void enforce(bool condition, const StepRule& rule) {
 inline constexpr StepRule receiver_exists{"no_such_receiver",
                                           "a message is sent to a node that exists"};
 inline constexpr StepRule scenario_is_wrong{"wrong_setting", "the scenario is wrong"};
+inline constexpr StepRule command_failed{"command_failed", "the command"};
 
 // No handler of an algorithm may throw.
 namespace no_exception {

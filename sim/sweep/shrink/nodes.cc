@@ -25,7 +25,7 @@ void drop_clients(Search& search) {
     candidate.workload.reset();
     candidate.statistics.reset();  // Statistics are invalid without a workload.
   };
-  if (search.scenario().workload && search.try_change(drop_all)) return;
+  if (search.scenario().client_count() == 0 || search.try_change(drop_all)) return;
   const Scenario base = search.scenario();
   const std::uint32_t servers = base.server_count();
   search.minimize(base.client_count(), [&](const std::vector<bool>& kept_clients) {

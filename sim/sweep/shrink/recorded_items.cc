@@ -48,6 +48,21 @@ class OperationRecorder final : public SendRecorder {
   std::set<RequestId> recorded_requests_;
 };
 
+// Records the starts of a template's commands. Those with the key 0 begin or end every run, so a
+// script neither lists them nor can do without them.
+class StartRecorder final : public Recorder {
+ public:
+  OccurrenceMask wants() const override { return 0; }
+  void see(const Occurrence&, const World&) override {}
+  void line(const HistoryLine& line) override {
+    const ClientOperation& op = *line.operation;
+    if (!line.invocation || op.key == 0) return;
+    starts.push_back(ScriptedOperation::of(op.invoked, 1, {op.operation, op.key}));
+    starts.back().server = op.client;
+  }
+  std::vector<ScriptedOperation> starts;
+};
+
 // Records whether each message was lost, duplicated or delayed.
 class FateRecorder final : public SendRecorder {
  public:
@@ -81,6 +96,11 @@ class FateRecorder final : public SendRecorder {
 }  // namespace
 
 std::vector<ScriptedOperation> record_operations(const Scenario& scenario) {
+  if (scenario.has_template()) {
+    StartRecorder recorder;
+    run(scenario, demands_of(scenario), {.recorder = &recorder});
+    return std::move(recorder.starts);
+  }
   OperationRecorder recorder(scenario);
   run(scenario, demands_of(scenario), {.recorder = &recorder});
   return std::move(recorder.operations);

@@ -97,7 +97,7 @@ void reset_environment(Search& search) {
 
 void reset_workload_settings(Search& search) {
   const Scenario& current = search.scenario();
-  if (!current.workload) return;
+  if (current.client_count() == 0) return;
   const auto try_value = [&](auto member, const auto& value) {
     if ((*current.workload).*member == value) return;
     search.try_change([&](Scenario& candidate) { (*candidate.workload).*member = value; });

@@ -28,6 +28,7 @@ bool if_runs_are_expensive(const Search& search) {
 bool if_random_faults_and_cheap_runs(const Search& search) {
   return if_random_faults(search) && !if_runs_are_expensive(search);
 }
+bool if_template(const Search& search) { return search.scenario().has_template(); }
 bool if_final_reads(const Search& search) {
   return search.scenario().workload && search.scenario().workload->final_reads;
 }
@@ -47,6 +48,8 @@ constexpr auto preparing_passes = std::to_array<Pass>({
     {drop_checks},
     {drop_until},
     {drop_random_faults_flag},
+    // The starts of a template cost far more than anything else, and are drawn for one duration.
+    {script_operations, if_template},
     {end_at_violation},
     {split_swizzles},
     // Final reads and closed loops adapt to a change of the faults, and a script does not. So these

@@ -51,6 +51,8 @@ class Renumbering {
 }  // namespace
 
 std::optional<Scenario> with_only_nodes(const Scenario& scenario, const std::vector<bool>& kept) {
+  // A command may name any node, and would fail just because that is gone.
+  if (scenario.has_template()) return std::nullopt;
   Scenario smaller = scenario;
   std::size_t node_index = 0;
   for (NodeGroup& group : smaller.groups) {

@@ -28,7 +28,7 @@ constexpr auto removal_retries = std::to_array<RemovalRetry>({
 // Installs the script, and clears the settings whose effects it already contains.
 void use_script(Workload& workload, std::vector<ScriptedOperation> operations) {
   workload.script = std::move(operations);
-  workload.arrivals = Workload{}.arrivals;
+  workload.arrivals = (workload.test_template ? Workload::for_template() : Workload{}).arrivals;
   workload.operations = {};
   workload.start = {};
   workload.stop.reset();
