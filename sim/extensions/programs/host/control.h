@@ -25,9 +25,24 @@ enum { segments_descriptor = 105 };
 // A node with a network keeps the bytecode of Python here; see runtime/python.c.
 #define BALLAST_BYTECODE_DIRECTORY "/run/ballast-bytecode/"
 
+// A node that runs the commands of a test template has these three files; see runner.c.
+#define BALLAST_RUNNER_FILE "/ballast-template/runner"
+#define BALLAST_STOP_FAULTS_FILE "/ballast-template/stop_faults"
+#define BALLAST_EVENTS_FILE "/ballast-template/events.jsonl"
+// The runner asks the host for what Linux lacks with these options of prctl().
+enum {
+  // The caller and its later children do not belong to the server, and so do not keep the node up.
+  runner_detach = 0x42414c00,
+  runner_open_stream,  // This returns a descriptor; see control_command_output.
+  runner_reseed,       // The caller's random bytes follow from the argument alone.
+  runner_kill_session  // All processes of this session get SIGKILL.
+};
+// The runner reports on this stream. Each command writes to the stream with its own number.
+enum { runner_stream = 0 };
+
 // Every program sees a machine like this.
 #define BALLAST_GUEST_RELEASE "6.1.0"
-enum { guest_cpus = 2, guest_memory_kib = 4 << 20, max_listen_backlog = 4096 };
+enum { guest_cpus = 2, guest_memory_kib = 4 << 20, max_listen_backlog = 4096, max_processes = 128 };
 
 // A node's files may take this many bytes. A file or a folder also takes some for its name.
 enum { disk_size = 1 << 30, size_of_name = 4096 };
@@ -57,12 +72,13 @@ enum {
   control_executed = -17,  // A process runs the machine's file with this real path.
   // The node asks whether it may see a file of the machine, and gives its path and its real path.
   control_look = -18,
-  control_real_change = -19,   // The node tries to change the machine's file with this path.
-  control_warning = -20,       // A note's message and its code take the place of the two paths.
-  control_socket_file = -21,   // The empty file with the inode `number` stands for a unix socket.
-  control_unknown_call = -22,  // A call has failed, because the host lacks what `text` names.
-  control_read_real = -23,     // The program opens or runs the machine's file with this real path.
-  control_sdk_output = -24  // The bytes that follow belong to the stream `number` of SDK messages.
+  control_real_change = -19,    // The node tries to change the machine's file with this path.
+  control_warning = -20,        // A note's message and its code take the place of the two paths.
+  control_socket_file = -21,    // The empty file with the inode `number` stands for a unix socket.
+  control_unknown_call = -22,   // A call has failed, because the host lacks what `text` names.
+  control_read_real = -23,      // The program opens or runs the machine's file with this real path.
+  control_sdk_output = -24,     // The bytes that follow belong to the SDK's stream `number`.
+  control_command_output = -25  // They belong to the stream `number` of a template's commands.
 };
 // If control_named or control_copied makes a new file, `size` is its mode.
 // For control_look, `size` says why the node looks.

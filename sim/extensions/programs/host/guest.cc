@@ -277,7 +277,7 @@ bool runs_other_programs(Command command) {
 
 }  // namespace
 
-Guest guest_of_server(const Launch& launch, const MachineSetup& setup) {
+Guest confined_guest(const Launch& launch, const MachineSetup& setup) {
   const std::vector<std::string> words = words_of(setup.command);
   Command command = first_command(launch, words);
   const bool is_own =
@@ -292,8 +292,15 @@ Guest guest_of_server(const Launch& launch, const MachineSetup& setup) {
   // An absolute path must mean the same in the command as in the server's files and scripts.
   std::copy(words.begin() + 1, words.end(), guest.arguments.begin() + 1);
   // The user's PATH differs between machines, so only a command that needs it gets it.
-  if (is_own || runs_other_programs(command))
+  if (is_own || setup.runs_commands || runs_other_programs(command))
     guest.variables.insert(guest.variables.begin(), "PATH=" + command.search_path());
+  if (setup.runs_commands) {
+    guest.arguments.insert(guest.arguments.begin(), {BALLAST_RUNNER_FILE, guest.file});
+    guest.file = BALLAST_RUNNER_FILE;
+    guest.variables.insert(guest.variables.begin(),
+                           {"ANTITHESIS_STOP_FAULTS=" BALLAST_STOP_FAULTS_FILE,
+                            "BALLAST_EVENTS=" BALLAST_EVENTS_FILE});
+  }
   return guest;
 }
 

@@ -23,7 +23,7 @@ struct Guest {
 
 // Finds the first word of a server's command among the node's files or in PATH. Nothing runs: a
 // script is the guest itself. Throws ProgramError.
-Guest guest_of_server(const Launch& launch, const MachineSetup& setup);
+Guest confined_guest(const Launch& launch, const MachineSetup& setup);
 
 // For a program that speaks a protocol, and may start no process under the host.
 // Follows PATH, #! lines and env. A shell script, such as the shim of a version manager, runs once

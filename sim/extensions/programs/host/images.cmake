@@ -7,7 +7,7 @@ file(MAKE_DIRECTORY ${to})
 file(GLOB runtime CONFIGURE_DEPENDS ${from}/runtime/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
   ${runtime} ${from}/preload.c ${from}/shim.c ${from}/voidstar.c ${from}/bare_call.c
-  ${from}/control.h)
+  ${from}/runner.c ${from}/control.h)
 separate_arguments(driver UNIX_COMMAND "${CMAKE_CXX_COMPILER_ARG1}")  # as in CXX="ccache g++"
 
 function(ballast_compile_c)
@@ -26,6 +26,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   ballast_compile_c(${bare} ${from}/shim.c -shared -fPIC -o shim)
   ballast_compile_c(${bare} ${from}/shim.c -DBALLAST_LAUNCHER -shared -fPIC -o launcher)
   ballast_compile_c(${bare} ${from}/voidstar.c -shared -fPIC -o voidstar -Wl,-soname,libvoidstar.so)
+  ballast_compile_c(${bare} ${from}/runner.c -static -o runner -Wl,-z,noexecstack)
   ballast_compile_c(${bare} ${from}/runtime/vdso.c -shared -fPIC -o vdso.so
     -Wl,-T,${from}/runtime/vdso.lds,--hash-style=sysv,--build-id=none,-soname,linux-vdso.so.1)
 
@@ -40,11 +41,11 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   list(TRANSFORM runtime PREPEND "-xc;")  # g++ applies the option to one file only
   ballast_compile_c(${bare} ${runtime} -fPIE -fvisibility=hidden -static -o host
     -Wl,-Ttext-segment=0x7e9000000000,--no-relax,-z,noexecstack)
-  list(APPEND built shim launcher host voidstar)
+  list(APPEND built shim launcher host voidstar runner)
 endif()
 
 set(text "#include \"sim/extensions/programs/host/images.h\"\nnamespace ballast::external {\n")
-foreach(name preload shim launcher host voidstar)
+foreach(name preload shim launcher host voidstar runner)
   set(bytes "")
   if(name IN_LIST built)
     file(READ ${to}/${name} bytes HEX)

@@ -11,5 +11,6 @@ extern const std::span<const unsigned char> host_image;      // runtime/
 extern const std::span<const unsigned char> shim_image;      // shim.c
 extern const std::span<const unsigned char> launcher_image;  // shim.c, for a launcher script
 extern const std::span<const unsigned char> voidstar_image;  // voidstar.c
+extern const std::span<const unsigned char> runner_image;    // runner.c
 
 }  // namespace ballast::external

@@ -6,6 +6,7 @@
 #include "sim/base/random.h"
 #include "sim/base/text.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/host/images.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/scenario/programs.h"
 
@@ -34,13 +35,32 @@ Launch with_command(Launch launch, const MachineSetup& setup) {
   return launch;
 }
 
+// The sleep lets the simulator end the faults before the caller goes on.
+constexpr const char* stop_faults_script =
+    "#!/bin/sh\n"
+    R"(printf '{"antithesis_stop_faults": {"seconds": "%s"}}\n' "$1")"
+    " >>" BALLAST_SDK_DIRECTORY BALLAST_SDK_LOCAL_FILE "\nexec /bin/sleep 0.002\n";
+
+MachineSetup with_runner(MachineSetup setup) {
+  if (!setup.runs_commands) return setup;
+  // A node can see how full its disk is, so the file has the same size whatever has compiled it.
+  constexpr std::size_t runner_bytes = 1 << 16;
+  SIM_ASSERT(runner_image.size() <= runner_bytes, "the runner is small");
+  std::string runner(runner_image.begin(), runner_image.end());
+  runner.resize(runner_bytes);
+  setup.files.push_back({BALLAST_RUNNER_FILE, std::move(runner), "", 0755});
+  setup.files.push_back({BALLAST_STOP_FAULTS_FILE, stop_faults_script});
+  setup.files.push_back({BALLAST_EVENTS_FILE, ""});
+  return setup;
+}
+
 }  // namespace
 
 HostedIncarnation::HostedIncarnation(const Launch& launch, const Value& boot)
     : self_(number_at(boot, "self")),
       uptime_{number_at(get(boot, "machine"), "uptime")},
       lead_(lead_of_wall_clock(boot, !launch.server.empty())),
-      setup_(with_real_copies(member_as<MachineSetup>(get(boot, "machine"), "setup"),
+      setup_(with_real_copies(with_runner(member_as<MachineSetup>(get(boot, "machine"), "setup")),
                               launch.directory)),
       real_files_(setup_, launch.directory, report_),
       files_(setup_, read_changes(get(boot, "journal")),

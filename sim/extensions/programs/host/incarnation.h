@@ -47,6 +47,10 @@ class HostedIncarnation {
   std::vector<std::string> take_opened_files() { return files_.take_opened(); }
   std::vector<std::string> take_read_files() { return program_.take_read_files(); }
   std::vector<SdkMessage> take_sdk_messages() { return program_.take_sdk_messages(); }
+  std::map<std::size_t, std::int64_t> take_streams_of_lines() {
+    return program_.take_streams_of_lines();
+  }
+  const std::set<std::string>& unknown_calls() const { return program_.unknown_calls(); }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }
@@ -77,8 +81,7 @@ class HostedIncarnation {
   bool wakes_ = false;
   bool is_stopping_ = false;
   bool has_reported_udp_ = false;
-  bool is_thawing_ =
-      false;  // more input comes at this instant, and the program gets it all at once
+  bool is_thawing_ = false;  // More input comes at this instant, and the program gets all at once.
   bool is_stalled_ = false;
   bool was_stalled_ = false;       // in this incarnation
   bool has_written_ = false;       // in the last step

@@ -126,7 +126,7 @@ RealFiles::RealFiles(const MachineSetup& setup, const std::string& directory, Pr
   }
   // A result does not hold the copies of real files, so they count as a part of the program.
   for (const InstalledFile& file : setup.files) {
-    if (file.mode != 0 && !file.path.ends_with('/')) note_execution(file.key);
+    if (file.mode != 0 && !file.key.empty() && !file.path.ends_with('/')) note_execution(file.key);
   }
 }
 

@@ -66,8 +66,9 @@ struct MachineSetup {
   std::vector<InstalledFile> replaced_files = {};
   // The values of Launch::variables in their order, with the placeholders filled in.
   std::vector<std::string> variable_values = {};
+  bool runs_commands = false;  // The node has commands of a test template; see runner.c.
   BALLAST_DESCRIBE(MachineSetup, host_name, command, addresses, files, file_system, real_files,
-                   replaced_files, variable_values);
+                   replaced_files, variable_values, runs_commands);
 };
 
 }  // namespace ballast::external

@@ -87,7 +87,7 @@ Stepper::Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& s
 
 void Stepper::start_host(const Launch& launch, const MachineSetup& setup) {
   const Guest guest =
-      launch.is_confined() ? guest_of_server(launch, setup) : guest_of_program(launch);
+      launch.is_confined() ? confined_guest(launch, setup) : guest_of_program(launch);
   directory_ = guest.directory;
   Descriptor shim, host, voidstar;
   open_image(shim, shim_image, library_descriptor);
@@ -168,9 +168,10 @@ std::optional<Duration> Stepper::sleep() const {
 bool Stepper::feed() {
   int unread = 0;
   if (input_.empty() || ioctl(child_->input(), FIONREAD, &unread) != 0 || unread > 0) return false;
-  const std::size_t size = std::min<std::size_t>(input_.find('\n') + 1, 4096);
-  if (::write(child_->input(), input_.data(), size) < 0) return false;
-  input_.erase(0, size);
+  std::string& line = input_.front();
+  const std::size_t size = std::min<std::size_t>(line.size(), 4096);
+  if (::write(child_->input(), line.data(), size) < 0) return false;
+  if (line.erase(0, size).empty()) input_.pop_front();
   busy_ += cost_of_input;
   idle_polls_ = 0;
   return true;
@@ -236,6 +237,21 @@ void Stepper::serve_stat(std::int64_t inode) {
   now_.changed = attributes.changed;
 }
 
+// Only whole lines join the output, and before any line that the server has yet to finish. So the
+// lines of commands never mix, and keep their order with the server's lines and with SDK messages.
+void Stepper::add_command_output(std::int64_t stream) {
+  constexpr std::size_t longest_line = 1 << 20;
+  std::string& text = unfinished_line_by_stream_[stream] += attached_;
+  if (text.size() > longest_line) text += '\n';
+  const std::size_t whole = text.rfind('\n') + 1;
+  const std::size_t place = output_.rfind('\n') + 1;
+  output_.insert(place, text, 0, whole);
+  for (std::size_t end = 1; end <= whole; ++end) {
+    if (text[end - 1] == '\n') streams_of_lines_[place + end] = stream;
+  }
+  if (text.erase(0, whole).empty()) unfinished_line_by_stream_.erase(stream);
+}
+
 void Stepper::serve_files(const ControlQuestion& question) {
   const std::string paths = std::string(attached_) + '\0', path = paths.substr(0, paths.find('\0'));
   const auto size = static_cast<std::uint64_t>(question.size);
@@ -280,6 +296,8 @@ void Stepper::serve_files(const ControlQuestion& question) {
       real_files_.refuse_change(path);
     case control_sdk_output:
       return sdk_messages_.add(question.number, attached_, output_.size());
+    case control_command_output:
+      return add_command_output(question.number);
     case control_usage:
       now_.used = files_.used();
       return;

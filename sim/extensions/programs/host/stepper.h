@@ -2,6 +2,8 @@
 // host or, where that cannot run, the preloaded library.
 #pragma once
 
+#include <deque>
+#include <map>
 #include <optional>
 
 #include "sim/extensions/programs/child.h"
@@ -20,7 +22,7 @@ class Stepper {
   Stepper(const Launch& launch, std::uint64_t seed, const MachineSetup& setup, FileCache& files,
           RealFiles& real_files, SocketTable& sockets);
 
-  void queue_line(std::string_view line) { input_.append(line) += '\n'; }
+  void queue_line(std::string_view line) { input_.emplace_back(line) += '\n'; }
   // Runs the program until it waits for a later time or for more input. Returns the whole lines
   // that it has written. `wakes` tells that something other than input may end a wait.
   std::string run(Time wall, Time monotonic, bool wakes);
@@ -29,6 +31,11 @@ class Stepper {
   std::string take_log();
   // After an error of run(): all that it would have returned.
   std::string take_output() { return std::exchange(output_, {}); }
+  // Returns the stream of each line in that output which a template's command has written, by the
+  // offset of the line's end. See control_command_output.
+  std::map<std::size_t, std::int64_t> take_streams_of_lines() {
+    return std::exchange(streams_of_lines_, {});
+  }
 
   // See Channel::take_read_files().
   std::vector<std::string> take_read_files() { return std::exchange(read_files_, {}); }
@@ -62,6 +69,7 @@ class Stepper {
   ControlQuestion next_question();
   void await_wait();
   void serve_files(const ControlQuestion& question);
+  void add_command_output(std::int64_t stream);
   void serve_stat(std::int64_t inode);
   std::string explain_spin(const ControlQuestion& question);
   void explain_timeout(ProgramError& error);
@@ -89,8 +97,10 @@ class Stepper {
   std::string directory_;      // The host runs in this real folder.
   std::vector<std::string> read_files_;
   std::set<std::string> unknown_calls_;
-  std::string input_;
+  std::deque<std::string> input_;  // Each element is a line with its newline, or the rest of one.
   std::string output_;
+  std::map<std::size_t, std::int64_t> streams_of_lines_;
+  std::map<std::int64_t, std::string> unfinished_line_by_stream_;
 };
 
 }  // namespace ballast::external

@@ -149,9 +149,10 @@ bool find_executables_of_versions(const Scenario& scenario, NodeGroup& group, Re
   for (const std::string& version : group.program->versions) {
     try {
       TemplateUse unused;
-      const MachineSetup setup = site.setup_of(node, settings, unused, version);
+      MachineSetup setup = site.setup_of(node, settings, unused, version);
+      setup.runs_commands = false;  // The runner would stand in for the executable.
       Launch launch = settings.program->launch();
-      const Guest guest = guest_of_server(launch, with_real_copies(setup, launch.directory));
+      const Guest guest = confined_guest(launch, with_real_copies(setup, launch.directory));
       launch.command = setup.command;
       const std::filesystem::path executable =
           std::filesystem::path(guest.directory) / scenario_path(guest.file);

@@ -150,7 +150,8 @@ long do_close_range(unsigned first, unsigned last, int flags) {
 
 // Whether the pipes to the simulator are full depends on real time, so they must go on blocking.
 static bool leads_to_simulator(int descriptor) {
-  return kind_of(descriptor) == output || kind_of(descriptor) == log_stream;
+  return kind_of(descriptor) == output || kind_of(descriptor) == command_output ||
+         kind_of(descriptor) == log_stream;
 }
 
 // Only the guest's own files are locked, because other nodes and runs share the machine's.

@@ -304,7 +304,7 @@ long long begin_sync(int descriptor) {
   if (kind == private_file || kind == directory)
     return ask_for_sync(inode_of(descriptor), descriptors[descriptor].path);
   return kind == shared_file || kind == project_file || kind == sdk_output ||
-                 (kind == output && simulator.is_server)
+                 kind == command_output || (kind == output && simulator.is_server)
              ? 0
              : -EINVAL;
 }

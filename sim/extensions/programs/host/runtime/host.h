@@ -204,6 +204,9 @@ void signal_children_of_thread(void);
 long signal_group(int group, int signal);
 // Lets the parent go on, if it waits in vfork.
 void release_parent(void);
+// These serve runner_detach and runner_kill_session.
+long detach_from_server(void);
+long kill_session(int session);
 
 // --- clocks.c ------------------------------------------------------------------------------------
 
@@ -275,6 +278,7 @@ void reset_memory(void);
 
 extern int guest_pid;
 void start_machine(uint64_t seed);
+void reseed_machine(uint64_t seed);
 long fill_random(char* bytes, size_t size);
 
 // The limits of a command's arguments and environment together, in bytes.
@@ -304,7 +308,8 @@ typedef enum {
   change_queue,  // This is an inotify instance.
   simulated_socket,
   output,
-  sdk_output,  // This is one of the files of sdk.c.
+  sdk_output,      // This is one of the files of sdk.c.
+  command_output,  // This is the standard output of a template's command.
   log_stream,
   entropy,
   shared_file,   // of the machine
@@ -317,7 +322,7 @@ enum { max_descriptors = 8192, max_path = 512 };
 typedef struct {
   Kind kind;
   bool syncs;  // O_SYNC
-  int number;  // of a socket, an epoll, an inotify instance or a stream of SDK messages
+  int number;  // This identifies a socket, an epoll, an inotify instance or a stream of sdk.c.
   // This counts the copies of the descriptor in all processes. It is null unless closing the last
   // one has an effect that the kernel does not know of.
   int* holders;
@@ -484,10 +489,12 @@ bool find_python_module(Path* path);
 // --- sdk.c ---------------------------------------------------------------------------------------
 
 static const char sdk_library[] = "/usr/lib/libvoidstar.so";
-// Sets `shared` and returns true for that library, and for BALLAST_SDK_DIRECTORY.
+// Sets `shared` and returns true for that library, BALLAST_SDK_DIRECTORY and its two files.
 bool find_sdk_path(Path* path);
 // Returns -ENOENT unless the path is that of one of the two files in that folder.
 long open_sdk_output(const char* path, int flags);
+long open_command_output(int number);
+// These two also take the output of a command, which travels in the same way.
 bool is_sdk_output(int descriptor);
 long write_sdk_output(int descriptor, const struct iovec* parts, int count);
 

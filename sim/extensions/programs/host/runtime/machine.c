@@ -12,6 +12,8 @@ void start_machine(uint64_t seed) {
   guest_pid = (int)(least + next_random(&randomness) % least);
 }
 
+void reseed_machine(uint64_t seed) { randomness = seed; }
+
 long fill_random(char* bytes, size_t size) {
   for (size_t i = 0; i < size; ++i) bytes[i] = (char)next_random(&randomness);
   return size;

@@ -14,6 +14,7 @@ typedef struct {
   int parent, group, session;
   bool holds_parent;  // from vfork until it calls exec or ends
   bool is_alive;
+  bool is_detached;  // See runner_detach.
   int status;
   int parent_thread, parent_death_signal;
   int has_turn;  // a futex
@@ -29,8 +30,8 @@ Shared shared;
 bool has_made_call;
 
 static struct __attribute__((aligned(page_size))) {
-  Process processes[128];  // the first is the one that the simulator has started
-  int count;               // the slots that were ever used
+  Process processes[max_processes];  // the first is the one that the simulator has started
+  int count;                         // the slots that were ever used
   int forks;
   bool is_terminated;
   struct ControlAnswer answer;
@@ -217,6 +218,7 @@ long fork_guest(long flags, long stack, int* child_id) {
                      .session = self->session,
                      .holds_parent = flags & CLONE_VFORK,
                      .is_alive = true,
+                     .is_detached = self->is_detached,
                      .deadline = now};
   for (int each = 0; each < descriptor_count; ++each) hold(each);
   inherit_segments();
@@ -251,6 +253,20 @@ void release_parent(void) {
   self->holds_parent = false;
 }
 
+long detach_from_server(void) {
+  release_parent();
+  self->is_detached = true;
+  self->parent = 0;
+  return do_setsid();
+}
+
+static bool is_server_alive(void) {
+  for (const Process* each = first; each < first + family.count; ++each) {
+    if (each->is_alive && !each->is_detached) return true;
+  }
+  return false;
+}
+
 int* parent_death_signal(void) { return &self->parent_death_signal; }
 
 void signal_children_of_thread(void) {
@@ -274,7 +290,8 @@ int end_process(int status) {
   detach_segments();
   release_parent();
   self->is_alive = false;
-  self->status = first->status = status;
+  self->status = status;
+  if (!self->is_detached) first->status = status;
   for (Process* each = first; each < first + family.count; ++each) {
     if (each->parent == guest_pid && each->parent_death_signal != 0)
       do_kill(each->id, each->parent_death_signal);
@@ -283,7 +300,7 @@ int end_process(int status) {
   }
   signal_process(self->parent, SIGCHLD, end_of(guest_pid, status));
   wake_watchers();
-  next_process() == NULL ? give_turn(first) : pass_turn(0);
+  is_server_alive() ? pass_turn(0) : give_turn(first);
   if (self != first) KERNEL(exit_group, 0);
   take_turn();
   return first->status;
@@ -324,6 +341,13 @@ long signal_group(int group, int signal) {
       result = do_kill(each->id, signal);
   }
   return self->group == group ? do_tgkill(guest_pid, 0, signal) : result;
+}
+
+long kill_session(int session) {
+  for (const Process* each = first; each < first + family.count; ++each) {
+    if (each->is_alive && each->session == session) do_kill(each->id, SIGKILL);
+  }
+  return 0;
 }
 
 // --- Waiting -------------------------------------------------------------------------------------

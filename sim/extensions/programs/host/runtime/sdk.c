@@ -40,13 +40,21 @@ long open_sdk_output(const char* path, int flags) {
   return file;
 }
 
+// Programs see a pipe, as the server's own output is one. No byte passes through it.
+long open_command_output(int number) {
+  const long pipe = adopt(KERNEL(fcntl, output_descriptor, F_DUPFD_CLOEXEC, 0), command_output);
+  if (pipe >= 0) descriptors[pipe].number = number;
+  return pipe;
+}
+
 bool is_sdk_output(int descriptor) {
-  return descriptor == sdk_descriptor || kind_of(descriptor) == sdk_output;
+  return descriptor == sdk_descriptor || kind_of(descriptor) == sdk_output ||
+         kind_of(descriptor) == command_output;
 }
 
 long write_sdk_output(int descriptor, const struct iovec* parts, int count) {
   const struct ControlQuestion question = {
-      .what = control_sdk_output,
+      .what = kind_of(descriptor) == command_output ? control_command_output : control_sdk_output,
       .number = descriptor == sdk_descriptor ? library_stream : descriptors[descriptor].number};
   for (const struct iovec* part = parts; part < parts + count; ++part) {
     for (size_t done = 0; done < part->iov_len; done += max_transfer) {

@@ -137,7 +137,13 @@ long do_set_tid_address(int* cleared_at_exit) {
 
 long do_prctl(int option, unsigned long argument) {
   char* const name = (char*)argument;
-  if (option == PR_SET_PDEATHSIG) {
+  if (option == runner_detach) return detach_from_server();
+  if (option == runner_open_stream) return open_command_output((int)argument);
+  if (option == runner_kill_session) return kill_session((int)argument);
+  if (option == runner_reseed) {
+    reseed_machine(argument);
+    reseed_scheduler(~argument);
+  } else if (option == PR_SET_PDEATHSIG) {
     if (argument >= NSIG) return -EINVAL;
     *parent_death_signal() = (int)argument;
   } else if (option == PR_GET_PDEATHSIG) {
