@@ -160,6 +160,7 @@ class TimeoutJudge {
 
   // `peers` are those of the workload's target.
   void judge_clients(const Peers& peers) {
+    if (scenario_.client_count() == 0) return;
     const Workload& workload = *scenario_.workload;
     MessagePath path =
         request_path(node_range(scenario_.server_count() + 1, scenario_.client_count()),

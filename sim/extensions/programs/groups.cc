@@ -18,6 +18,7 @@
 #include "sim/extensions/programs/servers/first_start.h"
 #include "sim/extensions/programs/servers/scenario.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/templates/scenario.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
 #include "sim/scenario/programs.h"
@@ -333,6 +334,9 @@ class ExternalPrograms final : public Programs {
                     const std::vector<Scenario>& swept) const override;
   bool fit_to_dialect(Scenario& scenario, Position checks, Reader& r) const override;
   std::vector<std::string_view> properties() const override;
+  bool fit_to_template(Scenario& scenario, Position at, Reader& r) const override {
+    return external::fit_to_template(scenario, at, r);
+  }
   std::optional<Duration> await_servers(Scenario& scenario, Reader& r) const override {
     return external::await_servers(scenario, r);
   }

@@ -11,6 +11,7 @@
 
 #include "sim/extensions/programs/channel.h"
 #include "sim/extensions/programs/known_failures.h"
+#include "sim/extensions/programs/templates/commands.h"
 #include "sim/protocol/register.h"
 
 namespace ballast::external {
@@ -48,7 +49,7 @@ struct Hello {
   bool non_voters_stand = false;
   std::string term_field{Traits{}.term_field};
   std::vector<GoalInfo> goals;           // Only a real server has these; see ServerSpec::coverage.
-  std::vector<std::string_view> events;  // Likewise; these are the names of ServerSpec::facts.
+  std::vector<std::string_view> events;  // ServerSpec::facts states these user events.
 };
 
 // An event and the program's answer.
@@ -129,6 +130,8 @@ struct Settings : AlgorithmConfig {
   Value options{Value::Kind::object};
   bool check_determinism = false;
   KnownFailures known_failures;
+  // If the workload is a template, this is set, and holds the commands that the node has.
+  std::optional<std::vector<TemplateCommand>> commands;
   std::string groups = "{}";         // JSON, for `boot`
   std::shared_ptr<const Site> site;  // null unless the program has a network
   Listener* listener = nullptr;

@@ -116,7 +116,7 @@ void check_version_values(const Scenario& scenario, const NodeGroup& group,
 std::vector<std::string> problems_of(Scenario& scenario, const NodeGroup& group) {
   std::vector<std::string> problems;
   const ServerSpec* spec = server_in(group.config);
-  const bool is_asked = scenario.workload && &group == target_of(scenario);
+  const bool is_asked = scenario.client_count() > 0 && &group == target_of(scenario);
   if (is_asked && (spec == nullptr || !spec->client))
     problems.emplace_back(
         R"( gets the workload, so it must be a server with a "client", such as "redis")");

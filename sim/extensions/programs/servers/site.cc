@@ -299,6 +299,7 @@ MachineSetup Site::setup_of(NodeId node, const Settings& settings, TemplateUse& 
   if (!launch.client_of.empty()) add_files_of_client(launch, setup);
   if (spec == nullptr) return setup;
   setup.file_system = spec->file_system;
+  setup.runs_commands = settings.commands && !settings.commands->empty();
   for (const auto& [path, lines, at] : spec->files.members)
     setup.files.push_back({guest_path(path), fill(lines.text), path});
   setup.real_files = spec->real_files.files;
