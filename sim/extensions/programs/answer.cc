@@ -489,7 +489,7 @@ Value apply_answer(std::string_view line, const AnsweringNode& node) {
     }
   }
   for (const char* key : {"log", "goals", "forbidden", "report", "ended", "stopped", "last_words",
-                          "refused", "real_change"}) {
+                          "refused", "real_change", "command_ends"}) {
     if (node.is_hosted) object.take(key);
   }
   object.finish();

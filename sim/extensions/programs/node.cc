@@ -10,6 +10,7 @@
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/sdk/messages.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/templates/command_runner.h"
 #include "sim/protocol/host/program_report.h"
 
 namespace ballast::external {
@@ -69,7 +70,10 @@ class ProgramNode final : public Process {
   std::unique_ptr<Process> clone() const override {
     return std::unique_ptr<Process>(new ProgramNode(*this));
   }
-  void attach(Pools& pools) override { message_type_ = pools.index_of<Item>(); }
+  void attach(Pools& pools) override {
+    message_type_ = pools.index_of<Item>();
+    if (settings_.commands) order_type_ = pools.index_of<CommandOrder>();
+  }
 
   void start(StepContext& context) override {
     booted_ = context.monotonic;
@@ -101,6 +105,8 @@ class ProgramNode final : public Process {
     if (settings_.site && SocketBridge::takes(pools, payload)) {
       JsonWriter w = begin_event("socket", context);
       ask(w, context, sockets_.input_of(from, payload, context));
+    } else if (payload.type == order_type_) {
+      obey(pools.typed<CommandOrder>(order_type_)[payload.slot], context);
     } else if (server() != nullptr && (from != context.self || payload.type != message_type_)) {
       context.effects->broken_rule = {.rule = scenario_is_wrong,
                                       .detail = ": a real server takes only bytes over its sockets",
@@ -176,6 +182,10 @@ class ProgramNode final : public Process {
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
     report.tallies.add(report_.tallies);
+    if (settings_.commands) {
+      for (const TemplateCommand& each : *settings_.commands)
+        report.tallies.add(CommandTally{each.name});
+    }
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
       report.read_files.insert(files->begin(), files->end());
   }
@@ -336,6 +346,16 @@ class ProgramNode final : public Process {
     finish_step(context);
   }
 
+  // A node that is about to end starts nothing, and the composer learns of that from its crash.
+  void obey(const CommandOrder& order, StepContext& context) {
+    if (failed_ || has_ended_ || is_stopping_) return;
+    JsonWriter w = begin_event("order", context);
+    write_order(w, order);
+    ask(w, context);
+    if (const auto* start = std::get_if<StartCommand>(&order))
+      state_start(*start, report_.tallies, *context.effects);
+  }
+
   BrokenRule rule_broken_by(const ProgramError& error) const {
     if (server() != nullptr && error.rule == wrong_effect) {  // The scenario's pattern has made it.
       return {.rule = scenario_is_wrong,
@@ -351,8 +371,8 @@ class ProgramNode final : public Process {
   // A program often ends right after a false assertion, which then says more than its end does.
   void finish_step(StepContext& context) {
     std::optional<BrokenRule>& broken = context.effects->broken_rule;
-    auto by_sdk = apply_sdk_messages(conversation_.take_sdk_messages(), context,
-                                     settings_.known_failures, report_.tallies);
+    auto by_sdk =
+        apply_sdk_messages(conversation_.take_sdk_messages(), context, settings_, report_.tallies);
     if (by_sdk && !(broken && by_sdk->is_wrong_setting)) broken = std::move(by_sdk);
     failed_ = broken.has_value();
     if (failed_) conversation_.abandon();
@@ -375,7 +395,7 @@ class ProgramNode final : public Process {
 
   // Counts the lines of this step for each pattern of `never_logs`, and reports the first that has
   // matched.
-  bool has_forbidden_line(const Value& answer, StepContext& context) {
+  void judge_log(const Value& answer, StepContext& context) {
     const Value& forbidden = get(answer, "forbidden");
     for (const auto& [name, pattern, at] : server()->never_logs.members) {
       const bool has_matched = forbidden.find(name) != nullptr;
@@ -392,7 +412,6 @@ class ProgramNode final : public Process {
           .promise = name,
           .known_as = failure.suggested_entry};
     }
-    return context.effects->broken_rule.has_value();
   }
 
   void obey_host(const Value& answer, StepContext& context) {
@@ -404,7 +423,12 @@ class ProgramNode final : public Process {
     context.effects->log = &log_;
     for (const Value& goal : get(answer, "goals").children)
       context.effects->reached |= std::uint64_t{1} << integer_of(goal).value_or(0);
-    if (server() != nullptr && has_forbidden_line(answer, context)) return;
+    if (server() != nullptr) judge_log(answer, context);
+    if (answer.find("command_ends") != nullptr) {
+      for (const CommandEnd& end : member_as<std::vector<CommandEnd>>(answer, "command_ends"))
+        state_end(end, settings_.known_failures, report_.tallies, *context.effects);
+    }
+    if (context.effects->broken_rule) return;
     if (const Value* why = answer.find("refused")) throw ProgramError{not_covered, why->text};
     if (const Value* why = answer.find("real_change"))
       throw ProgramError{changes_real_file, why->text};
@@ -438,6 +462,7 @@ class ProgramNode final : public Process {
   std::string attributes_ = "[]";               // of the files, as JSON
   std::optional<ProgramError> error_of_crash_;  // a crash is no step, so the next boot reports it
   std::uint32_t message_type_ = 0;
+  std::uint32_t order_type_ = Pools::no_type;
   Time booted_;  // on the monotonic clock
   std::string state_ = "{}";
   std::string event_;

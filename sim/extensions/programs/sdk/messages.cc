@@ -108,7 +108,21 @@ std::string with_quoted_non_numbers(std::string_view text) {
   return out.append(text);
 }
 
+bool steers_template(const Value& body) {
+  return body.key == stop_faults_event ||
+         (body.key == setup_event && get(body, "status").text == "complete");
+}
+
 }  // namespace
+
+std::optional<Duration> stopped_time(std::string_view seconds) {
+  static const Regex number(R"((\d{1,9})(?:\.(\d*))?)");
+  if (!number.matches(seconds)) return std::nullopt;
+  const std::vector<std::string_view> parts = *number.search(seconds);
+  std::string nanoseconds(parts[2]);
+  nanoseconds.resize(9, '0');
+  return Duration{std::stoll(std::string(parts[1]) + nanoseconds)};
+}
 
 std::optional<Value> parse_sdk_message(std::string_view text) {
   Value message;
@@ -119,7 +133,7 @@ std::optional<Value> parse_sdk_message(std::string_view text) {
 }
 
 std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> messages,
-                                             StepContext& context, const KnownFailures& known,
+                                             StepContext& context, const Settings& settings,
                                              ProgramTallies& tallies) {
   std::vector<Fact>& facts = context.effects->facts_ahead;
   std::size_t events_added = 0;
@@ -128,8 +142,11 @@ std::optional<BrokenRule> apply_sdk_messages(std::span<const SdkMessage> message
     if (!message) return unreadable_message("each line must be one JSON object", text);
     for (const Value& body : message->children) {
       if (body.key == "antithesis_assert") {
-        if (auto broken = apply_assertion(body, known, tallies)) return broken;
-      } else if (!body.key.starts_with("antithesis_")) {
+        if (auto broken = apply_assertion(body, settings.known_failures, tallies)) return broken;
+      } else if (body.key == stop_faults_event && !stopped_time(get(body, "seconds").text)) {
+        return unreadable_message("$ANTITHESIS_STOP_FAULTS takes a number of seconds", text);
+      } else if (!body.key.starts_with("antithesis_") ||
+                 (settings.commands && steers_template(body))) {
         // The facts of the log are missing if the step has failed.
         const std::size_t place = std::min(facts_before + events_added++, facts.size());
         facts.insert(facts.begin() + static_cast<std::ptrdiff_t>(place),

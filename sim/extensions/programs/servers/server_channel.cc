@@ -8,6 +8,7 @@
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/templates/command_runner.h"
 
 namespace ballast::external {
 namespace {
@@ -63,6 +64,7 @@ class ServerChannel final : public Channel {
     }
     if (kind == "boot") boot(event);
     if (kind == "stop") incarnation_->terminate();
+    if (kind == "order") commands_.obey(event, *incarnation_);
     incarnation_->absorbs(event);
     JsonWriter w(answer_);
     w.begin_object();
@@ -97,6 +99,8 @@ class ServerChannel final : public Channel {
     add_placeholder_values(launch, get(event, "options"));
     incarnation_.emplace(launch, event);
     seen_ = {};
+    seen_.is_ready = spec_.ready.is_at_once;
+    commands_ = {};
     seen_.new_version = get(get(event, "machine"), "new_version").text;
   } catch (ProgramError& error) {
     const std::string_view package = package_of(server_name(launch_));
@@ -107,22 +111,37 @@ class ServerChannel final : public Channel {
 
   void note_use(const std::string& words) { incarnation_->report().is_used[words] = true; }
 
-  // Returns the server's output, also if it ends or the host stops it.
+  // Returns the output of a step without the lines of a template's commands.
+  std::string servers_part_of(const std::string& output) const {
+    if (streams_of_lines_.empty()) return output;
+    std::string own;
+    for (std::string_view rest = output; !rest.empty();) {
+      const std::string_view line = take_line(rest);
+      if (!streams_of_lines_.contains(output.size() - rest.size())) own.append(line) += '\n';
+    }
+    return own;
+  }
+
+  // Returns the node's output, also if it ends or the host stops it.
   std::string run(JsonWriter& w) try {
     std::string output = incarnation_->run();
-    std::string& last = seen_.last_output += output;
+    streams_of_lines_ = incarnation_->take_streams_of_lines();
+    std::string& last = seen_.last_output += servers_part_of(output);
     if (last.size() > 64 * longest_log_line) last.erase(0, last.size() / 2);
     return output;
   } catch (const ProgramError& error) {
     if (error.rule == not_covered || error.rule == changes_real_file) {
       seen_.has_ended = true;
       w.member(error.rule == not_covered ? "refused" : "real_change", error.detail);
+      streams_of_lines_ = incarnation_->take_streams_of_lines();
       return incarnation_->take_output();
     }
     if (error.rule != program_ended) throw;
     seen_.has_ended = true;
     std::string output = incarnation_->take_output();
-    const std::string words = last_words(seen_.last_output + output, output.size());
+    streams_of_lines_ = incarnation_->take_streams_of_lines();
+    const std::string own = servers_part_of(output);
+    const std::string words = last_words(seen_.last_output + own, own.size());
     static const Regex file_of_kernel(R"((^|[\s'"(])/(proc|sys)/)");
     if (incarnation_->accept_as_stop(error)) {
       w.member("stopped", true);
@@ -160,18 +179,16 @@ class ServerChannel final : public Channel {
     for (std::string_view rest = whole_log; !rest.empty();) {
       std::string line = utf8(take_line(rest));
       const std::size_t line_end = output.size() - std::min(rest.size(), output.size());
-      std::ranges::replace(line, '\t', ' ');
       if (line.ends_with('\r')) line.pop_back();
-      if (line.empty()) continue;
-      // Patterns see the whole line, and the log keeps only its start.
-      lines.begin_array().value(visible(utf8(line.substr(0, longest_log_line))));
-      lines.value(read_line(line, line_end, w)).end_array();
+      if (!line.empty()) write_line(line, line_end, lines, w);
     }
     lines.end_array();
     incarnation_->write_effects(w);
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
     watch_port();
+    const std::vector<CommandEnd> ends = commands_.take_ends(*incarnation_);
     incarnation_->write_members(w.end_array().key("log").raw(log));
+    if (!ends.empty()) write_json(w.key("command_ends"), ends);
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));
     if (!forbidden_.empty()) {
       w.key("forbidden").begin_object();
@@ -189,8 +206,20 @@ class ServerChannel final : public Channel {
     w.end_object();
   }
 
+  // Patterns see the whole line, and the log keeps only its start.
+  void write_line(std::string line, std::size_t line_end, JsonWriter& log, JsonWriter& effects) {
+    std::ranges::replace(line, '\t', ' ');
+    std::string kept = utf8(line.substr(0, longest_log_line));
+    if (const auto stream = streams_of_lines_.find(line_end); stream != streams_of_lines_.end()) {
+      if (stream->second == runner_stream) return commands_.read_report(line);
+      kept.insert(0, commands_.read_output(stream->second, kept));
+    }
+    log.begin_array().value(visible(kept)).value(read_line(line, line_end, effects)).end_array();
+  }
+
   // A script may outlive the server that it has started. Only the port then shows the server's end.
   void watch_port() {
+    if (spec_.ready.is_at_once) return;
     if (incarnation_->sockets().listens_on(spec_.ready.port)) {
       seen_.has_listened = true;
     } else if (std::exchange(seen_.has_listened, false) && !seen_.has_ended &&
@@ -262,6 +291,8 @@ class ServerChannel final : public Channel {
   // For each fact of the last answer, this says where its line ends in the output of that step.
   std::vector<std::size_t> fact_line_ends_;
   std::string answer_;
+  CommandRunner commands_;
+  std::map<std::size_t, std::int64_t> streams_of_lines_;  // See Stepper::take_streams_of_lines().
 };
 
 }  // namespace

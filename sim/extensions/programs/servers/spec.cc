@@ -199,6 +199,18 @@ TypeInfo make_type_info(Type<RealFileList>, const Limits&) {
   return TypeInfo::one_of({type_info<std::vector<std::string>>(), type_info<Named<std::string>>()});
 }
 
+bool read(const Value& v, ReadySpec& out, Reader& r, const Limits&) {
+  out.is_at_once = v.is(Value::Kind::boolean) && v.truth;
+  if (out.is_at_once) return true;
+  ObjectReader object(v, r);
+  read_members(object, out);
+  return object.finish();
+}
+
+TypeInfo make_type_info(Type<ReadySpec>, const Limits&) {
+  return TypeInfo::one_of({type_info<bool>(), object_info(ReadySpec{}, ReadySpec::fields)});
+}
+
 std::string placeholder_text(const Value& value) {
   return value.is(Value::Kind::string) ? value.text : to_json(value);
 }

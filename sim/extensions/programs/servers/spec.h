@@ -145,6 +145,7 @@ struct ReadySpec {
   Regex log;
   Port port = 0;
   Duration within{60'000'000'000};
+  bool is_at_once = false;  // The JSON is `true` in place of an object.
   static constexpr std::string_view name = "ready";
   static constexpr auto fields =
       Fields{field("log", &ReadySpec::log, "A line of the log must match this."),
@@ -154,6 +155,8 @@ struct ReadySpec {
                    "The simulated time after which a server that is not ready is an error.")
                  .at_least(1)};
 };
+bool read(const Value& v, ReadySpec& out, Reader& r, const Limits& = {});
+TypeInfo make_type_info(Type<ReadySpec>, const Limits&);
 
 // The value of a placeholder. As in a group's `config`, a number or a truth value stands for its
 // JSON.
@@ -212,7 +215,8 @@ struct ServerSpec {
       field("hosts", &ServerSpec::hosts,
             "For a server: further names and addresses, each with the node or the group that has "
             "it: {\"db1\": \"n1\", \"127.0.0.1:8001\": \"n2\"}. All nodes know them."),
-      field("ready", &ServerSpec::ready, "For a server: the sign that it is ready."),
+      field("ready", &ServerSpec::ready,
+            "For a server: the sign that it is ready, or true if it is ready at once."),
       field("roles", &ServerSpec::roles,
             "For a server: the pattern of the log line with which it takes each role. A group "
             "named term gives the term."),

@@ -1,0 +1,150 @@
+#include "sim/extensions/programs/templates/command_runner.h"
+
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <cstring>
+#include <sstream>
+
+#include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/host/incarnation.h"
+#include "sim/extensions/programs/last_words.h"
+#include "sim/extensions/programs/line.h"
+
+namespace ballast::external {
+namespace {
+
+// The first limit leaves room for a stack trace. The second suits a sentence, and the log has all.
+constexpr std::size_t max_kept_lines = 200;
+constexpr std::ptrdiff_t max_quoted_lines = 5;
+
+std::int64_t number_of(const StartCommand& start) {
+  return static_cast<std::int64_t>(start.request.sequence);
+}
+
+BrokenRule rule_for_unstarted(const CommandEnd& end) {
+  const int error = static_cast<int>(-end.status);
+  return {.rule = scenario_is_wrong,
+          .detail =
+              formatted(": the command {} cannot start: {}", end.start.command,
+                        error == EAGAIN
+                            ? "its node has reached the limit of processes; lower workload.at_once"
+                            : formatted("{}; check its #! line", std::strerror(error))),
+          .is_wrong_setting = true};
+}
+
+BrokenRule rule_for_failure(const CommandEnd& end, const FailureName& name) {
+  const int status = static_cast<int>(end.status);
+  const std::string detail =
+      formatted(" {} {}{}", end.start.command,
+                WIFEXITED(status) ? formatted("failed with exit code {}", WEXITSTATUS(status))
+                                  : formatted("died of signal {}", WTERMSIG(status)),
+                end.last_lines.empty() ? ", without any output"
+                                       : "; its output ends with: " + end.last_lines);
+  if (!end.excuse.empty())
+    return {
+        .rule = not_covered,
+        .detail = formatted(": its node had asked in vain for {}, and then{}", end.excuse, detail),
+        .is_wrong_setting = true};
+  return {.rule = command_failed,
+          .detail = detail,
+          .promise = end.start.command,
+          .known_as = name.suggested_entry};
+}
+
+}  // namespace
+
+void write_order(JsonWriter& event, const CommandOrder& order) {
+  const auto* start = std::get_if<StartCommand>(&order);
+  if (start == nullptr) return;
+  write_json(event.key("start"), *start);
+  event.member("path", start->path).member("seed", start->seed).member("events", start->events);
+}
+
+void state_start(const StartCommand& start, ProgramTallies& tallies, Effects& effects) {
+  tallies.add(CommandTally{.command = start.command, .runs = 1});
+  // The step has run already, and all that it has stated follows the start.
+  std::vector<Fact>& facts = effects.facts_ahead;
+  append(facts,
+         Invoked{start.request, operation_named(start.command), start.key, number_of(start)});
+  std::rotate(facts.begin(), facts.end() - 1, facts.end());
+}
+
+void state_end(const CommandEnd& end, const KnownFailures& known, ProgramTallies& tallies,
+               Effects& effects) {
+  if (end.status < 0) {
+    if (!effects.broken_rule) effects.broken_rule = rule_for_unstarted(end);
+    return;
+  }
+  const int status = static_cast<int>(end.status);
+  const Completion outcome = end.was_killed ? Completion::info
+                             : status == 0  ? Completion::ok
+                                            : Completion::fail;
+  // The result is the exit status as a shell gives it.
+  append(effects.facts_ahead,
+         Returned{end.start.request, outcome,
+                  WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status)});
+  tallies.add(CommandTally{.command = end.start.command,
+                           .passes = outcome == Completion::ok,
+                           .failures = outcome == Completion::fail});
+  if (outcome != Completion::fail) return;
+  const FailureName name = FailureName::of_exit(end.start.command, end.last_words);
+  if (!known.set_aside(name, tallies) && !effects.broken_rule)
+    effects.broken_rule = rule_for_failure(end, name);
+}
+
+void CommandRunner::obey(const Value& event, HostedIncarnation& node) {
+  if (event.find("start") == nullptr) {
+    for (auto& [number, each] : running_) each.is_killed = true;
+    return node.queue_line("k");
+  }
+  for (std::string_view events = get(event, "events").text; !events.empty();)
+    node.queue_line(std::string("e").append(take_line(events)));
+  const auto start = member_as<StartCommand>(event, "start");
+  const std::int64_t number = number_of(start);
+  node.queue_line(formatted("s{} {} {}", number, get(event, "seed").text, get(event, "path").text));
+  running_[number] = {start};
+  prefixes_[number] = formatted("[{} {}] ", start.command, number);
+}
+
+const std::string& CommandRunner::read_output(std::int64_t stream, std::string_view line) {
+  if (const auto found = running_.find(stream); found != running_.end()) {
+    std::deque<std::string>& lines = found->second.last_lines;
+    lines.emplace_back(line);
+    if (lines.size() > max_kept_lines) lines.pop_front();
+  }
+  return prefixes_[stream];
+}
+
+void CommandRunner::read_report(std::string_view line) {
+  std::int64_t number = 0, status = 0;
+  std::istringstream(std::string(line)) >> number >> status;
+  const auto entry = running_.extract(number);
+  if (!entry) return;  // The process that could not start its command has now ended too.
+  const auto& [start, lines, is_killed] = entry.mapped();
+  CommandEnd& end = ends_.emplace_back();
+  end.start = start;
+  end.status = status;
+  end.was_killed = is_killed && status == SIGKILL;
+  if (status == 0) return;
+  end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
+  std::vector<std::string> quoted;
+  for (auto each = lines.end() - std::min(std::ssize(lines), max_quoted_lines); each != lines.end();
+       ++each)
+    quoted.push_back(excerpt(each->substr(std::min(each->find_first_not_of(" \t"), each->size()))));
+  end.last_lines = joined(quoted, " | ");
+}
+
+std::vector<CommandEnd> CommandRunner::take_ends(HostedIncarnation& node) {
+  for (const Note& each : node.report().warnings)
+    has_reached_process_limit_ |= each.code == "process_limit";
+  for (CommandEnd& end : ends_) {
+    std::vector denied(node.unknown_calls().begin(), node.unknown_calls().end());
+    if (has_reached_process_limit_) denied.emplace_back("another process");
+    end.excuse = joined(denied);
+    end.was_killed |= node.is_stopping();
+  }
+  return std::exchange(ends_, {});
+}
+
+}  // namespace ballast::external
