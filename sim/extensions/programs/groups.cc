@@ -18,6 +18,7 @@
 #include "sim/extensions/programs/servers/first_start.h"
 #include "sim/extensions/programs/servers/scenario.h"
 #include "sim/extensions/programs/servers/site.h"
+#include "sim/extensions/programs/templates/composer.h"
 #include "sim/extensions/programs/templates/scenario.h"
 #include "sim/run/run.h"
 #include "sim/scenario/json.h"
@@ -336,6 +337,9 @@ class ExternalPrograms final : public Programs {
   std::vector<std::string_view> properties() const override;
   bool fit_to_template(Scenario& scenario, Position at, Reader& r) const override {
     return external::fit_to_template(scenario, at, r);
+  }
+  std::unique_ptr<WorkloadDriver> make_driver(const Scenario& scenario) const override {
+    return std::make_unique<external::Composer>(scenario);
   }
   std::optional<Duration> await_servers(Scenario& scenario, Reader& r) const override {
     return external::await_servers(scenario, r);

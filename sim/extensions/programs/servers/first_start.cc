@@ -27,6 +27,9 @@ std::string awaited(const ServerSpec& spec) {
   return "a line must match ready.log" + (port == 0 ? "" : ", and " + listens);
 }
 
+constexpr const char* advice_for_template =
+    R"(, unless a node sends the message antithesis_setup; a group that only runs commands needs "ready": true)";
+
 // The log of a node that is starting.
 class StartLog {
  public:
@@ -56,29 +59,37 @@ class StartLog {
   std::vector<std::string> last_lines_;
 };
 
-// Runs the servers without requests and faults until all are ready.
+// Runs the servers without requests and faults until all are ready, or a template's setup has
+// ended.
 class FirstStart final : public Observer {
  public:
   FirstStart(const Scenario& scenario, Reader& r)
       : scenario_(scenario), r_(r), world_(build_world(scenario)) {}
 
   std::optional<Duration> run() try {
-    constexpr std::uint64_t max_events = 2'000'000;
     world_.observe(this);
     world_.boot();
     for (NodeId node{1}; good_ && node.value <= scenario_.server_count(); node = node.next()) {
       const ServerSpec* spec = server_in(group_of(node).config);
-      while (good_ && !has_broken_promise_ && spec != nullptr && is_starting(node)) {
-        if (world_.step(Time{} + spec->ready.within) && world_.counters().events < max_events)
-          continue;
-        report(node, formatted("it is not ready after {}; {}", spec->ready.within, awaited(*spec)));
+      while (is_awaited() && spec != nullptr && is_starting(node)) {
+        if (step(spec->ready.within)) continue;
+        report(node,
+               formatted("it is not ready after {}; {}", spec->ready.within,
+                         awaited(*spec) + (scenario_.has_template() ? advice_for_template : "")));
       }
     }
-    return good_ ? std::optional(world_.now() - Time{}) : std::nullopt;
+    const Time all_ready_at = world_.now();
+    // Only a trial shows whether a server that is ready still goes on to announce its setup.
+    are_all_ready_ = true;
+    while (may_await_setup() && is_awaited() && step(scenario_.duration)) continue;
+    return good_ ? std::optional(setup_at_.value_or(all_ready_at) - Time{}) : std::nullopt;
   } catch (const ProgramError& error) {
     report(booting_, error.text());
     return std::nullopt;
   }
+
+  bool has_setup_message() const { return setup_at_.has_value(); }
+  const std::string& violation() const { return violation_; }
 
   ProgramReport report_of(const std::string& group) const {
     ProgramReport all;
@@ -89,16 +100,29 @@ class FirstStart final : public Observer {
   }
 
  private:
+  bool is_awaited() const { return good_ && violation_.empty() && !setup_at_; }
+  bool may_await_setup() const {
+    return scenario_.has_template() &&
+           scenario_.workload->test_template->awaits_setup.value_or(true);
+  }
+  bool step(Duration limit) {
+    constexpr std::uint64_t max_events = 2'000'000;
+    return world_.step(Time{} + limit) && world_.counters().events < max_events;
+  }
+
   OccurrenceMask wants() const override {
-    return mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::logged) |
-           mask_of(OccurrenceKind::assertion_failed);
+    return mask_of(OccurrenceKind::stated) | mask_of(OccurrenceKind::booted) |
+           mask_of(OccurrenceKind::logged) | mask_of(OccurrenceKind::assertion_failed);
   }
   void see(const Occurrence& seen, const World&) override {
     if (seen.what == OccurrenceKind::booted) booting_ = seen.node.next();
     if (seen.what == OccurrenceKind::logged) logs_[seen.node].add(seen.at, seen.sentence);
+    if (seen.fact != nullptr && seen.fact->name() == setup_event && may_await_setup())
+      setup_at_ = seen.at;
     if (seen.what != OccurrenceKind::assertion_failed) return;
-    if (seen.broken_rule->promise.empty()) return report(seen.node, seen.broken_rule->text());
-    has_broken_promise_ = true;
+    if (seen.broken_rule->promise.empty() && !are_all_ready_)
+      return report(seen.node, seen.broken_rule->text());
+    violation_ = seen.sentence;
   }
 
   const NodeGroup& group_of(NodeId node) const {
@@ -135,7 +159,9 @@ class FirstStart final : public Observer {
   std::set<std::string> reported_;
   bool good_ = true;
   // A false assertion is a bug of the server and no mistake of the scenario, so the run reports it.
-  bool has_broken_promise_ = false;
+  std::string violation_;
+  bool are_all_ready_ = false;
+  std::optional<Time> setup_at_;
 };
 
 // A later version may need the data of an earlier one, so it gets no start of its own. This only
@@ -181,6 +207,13 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
   for (NodeGroup& group : scenario.groups)
     good = find_executables_of_versions(scenario, group, r) && good;
   if (!good) return std::nullopt;
+  if (scenario.has_template() && !scenario.workload->test_template->awaits_setup)
+    scenario.workload->test_template->awaits_setup = start.has_setup_message();
+  // Another seed may not repeat it.
+  if (!start.violation().empty())
+    scenario.notes.push_back(
+        {"trial_start_failed",
+         "in a trial start with seed 1 and no workload, " + start.violation()});
   for (NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
     const ProgramReport report = start.report_of(group.name);
