@@ -1,0 +1,144 @@
+// Ends the run of a test template: heals all faults, and runs one eventually_ or finally_ command.
+//
+// An eventually_ command kills the running commands. A finally_ command needs them all to end by
+// themselves; if they do not, an eventually_ command takes its place. The nodes report a command
+// that fails, so this check only says whether the run has shown enough.
+#include "sim/base/text.h"
+#include "sim/extensions/programs/templates/composer.h"
+#include "sim/run/liveness/core.h"
+#include "sim/run/run_check.h"
+
+namespace ballast::external {
+namespace {
+
+constexpr std::string_view template_property = "template";
+
+class FinalCheck final : public RunCheck {
+ public:
+  explicit FinalCheck(const RunView& run) : RunCheck(template_property, run) {}
+
+  void extend(RunExtension& extension) override {
+    if (composer_.started_drivers() == 0) return give_up(why_no_driver());
+    extension_ = &extension;
+    Composer& composer = static_cast<Composer&>(extension.driver());
+    World& world = extension.take_over();
+    heal_all_nodes(world);
+    // A connection that is backing off, or a slow link, still shows the faults for a while.
+    faults_over_at_ = backlog_delivered_at(NodeSet::first(world.node_count()).nodes(), world);
+    const Composer::Candidate* last =
+        composer.choose({CommandKind::eventually, CommandKind::finally});
+    if (last == nullptr || last->kind == CommandKind::finally) last = await_commands(last);
+    // A driver may be meant to run until an eventually_ command kills it.
+    has_working_driver_ = composer.successful_drivers() > 0 || composer.has_running_driver();
+    if (last != nullptr && !run_.status.is_stopped) run_final(*last, composer, world);
+  }
+
+  void finish() override {
+    if (run_.status.is_cut_short) give_up(cut_short_at());
+    if (!has_working_driver_) give_up({"no_driver_succeeded", "no driver succeeded"});
+    if (composer_.unplayed_starts() > 0 && !run_.status.is_cut_short)
+      report_.notes.push_back(
+          setting_note("starts_not_played", "workload.script",
+                       formatted("has {} that the template's rules or a fault never allowed",
+                                 counted(composer_.unplayed_starts(), "start"))));
+  }
+
+  void sum_up() override { tally(has_given_up_ ? 0 : composer_.successes()); }
+
+ private:
+  void give_up(const Note& why) {
+    has_given_up_ = true;
+    undecided(why);
+  }
+
+  Note why_no_driver() const {
+    if (composer_.stage() == Composer::Stage::setup)
+      return {"setup_never_ended", "the setup did not end within the duration"};
+    if (composer_.stage() == Composer::Stage::first)
+      return {"first_never_succeeded", formatted("{} did not succeed within the duration",
+                                                 composer_.choose({CommandKind::first})->name)};
+    return {"no_driver_started", "no driver was started"};
+  }
+
+  // Executes events until the condition holds. Returns false if the time is over, or the run stops.
+  bool run_until(const auto& condition, Duration patience) {
+    const Time limit = saturating_add(std::max(run_.world.now(), faults_over_at_), patience);
+    while (!run_.status.is_stopped) {
+      if (condition()) return true;
+      if (extension_->step(limit) != RunExtension::Result::idle) continue;
+      extension_->take_over().advance(limit);
+      break;
+    }
+    return false;
+  }
+
+  bool await_idle() {
+    return run_until([&] { return composer_.running_command().empty(); }, timeout_);
+  }
+
+  // The command may be slow, or the system may hang. Other runs of a sweep must not make up for
+  // that.
+  void report_timeout(std::string_view advice) {
+    if (run_.status.is_stopped) return;
+    has_given_up_ = true;
+    cannot_judge({"command_timed_out", formatted("{} did not end within {} without faults; if it "
+                                                 "does not hang, raise workload.timeout{}",
+                                                 composer_.running_command(), timeout_, advice)});
+  }
+
+  // Lets the running commands end. Returns the command that may follow them, or null.
+  const Composer::Candidate* await_commands(const Composer::Candidate* finally) {
+    const Composer::Candidate* eventually = composer_.choose({CommandKind::eventually});
+    if (!await_idle()) {
+      if (eventually == nullptr) report_timeout(", or add an eventually_ command, which kills it");
+      return eventually;
+    }
+    if (finally == nullptr || composer_.killed_command().empty()) return finally;
+    if (eventually == nullptr)
+      give_up(
+          {"command_killed",
+           formatted(
+               R"({} may not run, because {} ended with its node; run the commands on a group that is "spared", or add an eventually_ command)",
+               finally->name, composer_.killed_command())});
+    return eventually;
+  }
+
+  void run_final(const Composer::Candidate& command, Composer& composer, World& world) {
+    for (NodeId node{1}; node.value <= world.node_count(); node = node.next()) {
+      if (world.refuses_to_start(node) && !world.is_up(node))
+        return give_up({"node_cannot_start",
+                        formatted("{} has a damaged disk, so {} did not run", node, command.name)});
+    }
+    composer.kill_all(world);
+    if (!await_idle()) return report_timeout("");
+    run_until([&] { return composer.are_nodes_back(world); }, timeout_);
+    // The servers get time to notice that their peers are back.
+    run_until([] { return false; }, inactivity_timeout_of(run_.scenario));
+    if (run_.status.is_stopped) return;
+    const std::uint64_t earlier_successes = composer.successes();
+    composer.start_alone(command, world);
+    if (!await_idle()) return report_timeout("");
+    if (composer.successes() == earlier_successes)
+      give_up({"final_never_succeeded",
+               formatted("{} failed in a known way, or its node ended", command.name)});
+  }
+
+  const Composer& composer_ = static_cast<const Composer&>(*run_.driver);
+  const Duration timeout_ = run_.scenario.workload->timeout;
+  RunExtension* extension_ = nullptr;
+  Time faults_over_at_;
+  bool has_working_driver_ = false;
+  bool has_given_up_ = false;
+};
+
+std::unique_ptr<RunCheck> make_final_check(const RunView& run) {
+  return run.driver != nullptr ? std::make_unique<FinalCheck>(run) : nullptr;
+}
+
+// This comes before `eventually`, which must also await the events that the last commands have
+// caused.
+const RegisterRunCheck final_check({template_property, "The commands of a test template succeed.",
+                                    85, &make_final_check});
+
+}  // namespace
+}  // namespace ballast::external
