@@ -243,9 +243,23 @@ export function storyPanel(view) {
     story.left_out > 0 && element("p.muted", `Left out: ${counted(story.left_out, "event")}.`)];
 }
 
+function commandPanel(view, output) {
+  const { request, run, run: { trace } } = view;
+  const shown = output.slice(-200);
+  const ending = { ok: "succeeded", fail: "failed", info: "was killed", open: "still ran" };
+  return [element("h2", `${run.nameOf(request)} ${ending[request.outcome]} after `,
+    `${duration(request.to - request.from)} `,
+    button("", () => view.showRequest(request), "Zoom to it")),
+  shown.length > 0 && table("rows", ["time", "output"], shown.map(({ record, text }) =>
+    [button("link", () => view.moveTo(record), seconds(trace.time[record])), text])),
+  element("p.muted", `${trace.nameAt(request.record)}.log has all of the node's output.`)];
+}
+
 export function requestPanel(view) {
   const { request, path, run: { trace, slowest } } = view;
   if (!request) return [];
+  const output = view.run.outputOf(request);
+  if (output) return commandPanel(view, output);
   const total = request.to - request.from;
   const title = request === slowest ? "The slowest request on this page" : "The request";
   return [element("h2", `${title}: ${duration(total)}, ${request.outcome} `,

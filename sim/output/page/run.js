@@ -236,10 +236,17 @@ export class Run {
     const operations = this.byNode(() => []);
     const open = this.byNode(() => new Map());
     this.failureTimes = this.byNode(() => []);
-    for (const record of trace.facts("invoked", "returned")) {
+    for (const record of this.factsAndCrashes(["invoked", "returned"])) {
       const node = trace.node[record];
       const time = trace.time[record];
-      const { outcome } = trace.kindOf(record);
+      const { what, outcome } = trace.kindOf(record);
+      if (what === "crashed") {
+        for (const each of open[node].values()) {
+          if (each.end >= 0 || each.to < time) continue;
+          Object.assign(each, { to: time, end: record, outcome: "info" });
+        }
+        continue;
+      }
       if (!outcome) {
         const { to } = this.periodOf(record);
         operations[node].push({ from: time, to, record, end: -1, outcome: "open", track: 0 });
@@ -272,6 +279,20 @@ export class Run {
   // Returns the sending of the answer that ended the operation, or -1.
   answerTo({ end, outcome }) {
     return outcome === "ok" ? this.trace.sending[this.trace.causeOf(end)] ?? -1 : -1;
+  }
+
+  // Returns the lines that a template's command has written, as {record, text}, or null for any
+  // other operation. The node's log has them after the command's name and number.
+  outputOf({ record: start }) {
+    const { trace, summary } = this;
+    const { operation, value } = trace.fields(start);
+    if (!summary.commands?.some((each) => each.command === operation)) return null;
+    const prefix = `[${operation} ${value}] `;
+    return [...trace.select(({ what }) => what === "logged")]
+      .filter((record) => trace.node[record] === trace.node[start])
+      .map((record) => ({ record, text: trace.fields(record).line }))
+      .filter(({ text }) => text.startsWith(prefix))
+      .map(({ record, text }) => ({ record, text: text.slice(prefix.length) }));
   }
 
   // Returns the facts and messages that name the operation's request, until it returned.
