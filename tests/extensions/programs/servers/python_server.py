@@ -1,4 +1,5 @@
 """Small servers in Python, for the tests that need none of the real ones."""
+import json
 import os
 import shlex
 import sys
@@ -59,3 +60,21 @@ class ServerCase(simulator.Case):
                  for i, each in enumerate(groups)}
         self.play({"duration": "60s", "nodes": nodes}, code, **more)
         return self.log(1) if code in (1, 2) else ""
+
+
+def commands_group(commands, **keys):
+    """An idle group whose folder `tests` has these shell scripts, each given by name and text."""
+    files = {f"tests/{name}": ["#!/bin/sh", *text.splitlines()] for name, text in commands.items()}
+    return {"server": "sleep infinity", "ready": True, **keys,
+            "files": files | keys.get("files", {})}
+
+
+def template(commands, **workload):
+    """A scenario of one node that runs these commands."""
+    return {"duration": "5s", "nodes": {"tester": commands_group(commands)},
+            "workload": {"template": "tests", **workload}}
+
+
+def sends(message):
+    """A line of a shell script that sends this message as an SDK would."""
+    return f"echo {shlex.quote(json.dumps(message))} >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"
