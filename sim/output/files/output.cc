@@ -119,10 +119,11 @@ class PreparedFile {
     }
     struct stat before{};
     const bool exists = stat(place_.c_str(), &before) == 0;
+    const mode_t mode = file.text.starts_with("#!") ? 0777 : 0666;  // A script must be executable.
     int descriptor = -1;
     for (unsigned number = 1; descriptor < 0; ++number) {
       scratch_ = scratch_name(place_, number);
-      descriptor = open(scratch_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+      descriptor = open(scratch_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
       if (descriptor >= 0 || errno == EEXIST) continue;
       throw OutputError{ErrorCode::cannot_create, path_ + ": cannot create: " + reason(errno)};
     }
