@@ -223,7 +223,7 @@ std::vector<ResultLine> run_details(const Scenario& scenario, const RunOutcome& 
       {"happened", activity(outcome)},
       {"messages", messages(outcome.counters)},
       {"faults", faults(outcome, scenario.node_names())}};
-  add_requests(outcome, outcome.metrics.requests, lines);
+  if (!scenario.has_template()) add_requests(outcome, outcome.metrics.requests, lines);
   if (outcome.statistics) {
     for (const std::string& each : to_text(*outcome.statistics))
       lines.push_back({"statistics", each});

@@ -52,7 +52,8 @@ export function headPanel(view) {
   const { operations, latency_ns: latency } = summary;
   const counts = `${commas(operations.ok)} of ${counted(operations.invoked, "operation")} ok` +
     (operations.open > 0 ? `, ${commas(operations.open)} open at the end` : "") +
-    (latency?.count > 0 ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
+    (latency?.count > 0 && !summary.commands?.length
+      ? `; p50 ${duration(latency.p50)}, p99 ${duration(latency.p99)}` : "");
   const { hasBallots, description } = view.run;
   const finding = (wanted) => summary.findings.find(({ code }) => code === wanted);
   const lead = hasBallots ? finding("value_chosen")

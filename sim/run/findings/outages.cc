@@ -327,7 +327,8 @@ Note finding_on(const Scenario& scenario, const OutageReport& report, Time end_o
 // requests. A fault that repeats has tested something if any of its firings has met a request.
 std::vector<std::string> idle_faults_of(const RunView& run) {
   if (run.observer.history().invoked_count() == 0 || run.scenario.workload->script ||
-      !run.demands.stands_alone || !run.observer.violations().empty())
+      run.scenario.has_template() || !run.demands.stands_alone ||
+      !run.observer.violations().empty())
     return {};
   std::vector<const FaultRecord*> idle_firings;
   std::set<std::size_t> effective;  // These are indexes into the schedule.
@@ -356,7 +357,7 @@ std::vector<std::string> idle_faults_of(const RunView& run) {
 OutageFindings observe_outages(const MeasuredRun& run) {
   OutageFindings found;
   found.idle_faults = idle_faults_of(run).size();
-  if (!run.is_recorded()) return found;
+  if (!run.is_recorded() || run.scenario.has_template()) return found;
   const ClientMetrics& clients = run.observer.metrics();
   const Time now = run.world.now();
   std::vector<OutageReport>& reports = found.reports;
@@ -383,7 +384,7 @@ Report report_outages(const MeasuredRun& run, Time measured_until, const MetricV
   Report report;
   for (const OutageReport& each : outages.reports)
     report.findings.push_back(finding_on(run.scenario, each, measured_until));
-  if (run.is_recorded() && !outages.impact)
+  if (run.is_recorded() && !outages.impact && !run.scenario.has_template())
     outages.impact = largest_harm(run, outages.reports, metrics.of(availability_metric.name));
   if (const std::optional<Note> note = note_on_omitted_requests(run.scenario, outages.reports))
     report.notes.push_back(*note);
@@ -409,7 +410,7 @@ Report report_tcp_backoff(const RunView& run) {
 
 Report report_failing_clients(const MeasuredRun& run) {
   Report report;
-  if (!run.is_recorded()) return report;
+  if (!run.is_recorded() || run.scenario.has_template()) return report;
   if (const std::uint64_t abandoned = run.observer.operation_counts().abandoned; abandoned > 0)
     report.findings.push_back(
         Note("requests_abandoned", abandoned_text(abandoned)).with("count", abandoned));

@@ -44,6 +44,8 @@ ServiceReport service_report_of(const MeasuredRun& run) {
 
 Measurement::Measurement(const RunView& run, const HealingReport& healing)
     : run_(run), healing_(healing) {
+  // A command is no request. It may take the whole run, or succeed although the service was down.
+  if (run.scenario.has_template()) return;
   for (const ServiceMetric& each : service_metrics()) {
     const auto add = [&](Metric metric) {
       std::unique_ptr<RunMetric> instance = each.make(run, metric);

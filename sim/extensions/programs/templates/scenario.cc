@@ -86,8 +86,8 @@ class TemplateValidator {
       wrong(ErrorCode::conflict,
             formatted("{} is for clients, and a template has none; remove it", setting));
     };
-    constexpr std::string_view usable[] = {"target",        "arrivals", "script", "timeout",
-                                           "latency_limit", "start",    "stop"};
+    constexpr std::string_view usable[] = {"target",  "arrivals", "script",
+                                           "timeout", "start",    "stop"};
     for (const FieldSpec* field : changed_fields(workload_, Workload::for_template())) {
       if (std::ranges::count(usable, field->name) == 0)
         refuse(formatted("workload.{}", field->name));
@@ -98,6 +98,7 @@ class TemplateValidator {
     }
     if (workload_.jobs) refuse(workload_.jobs.path());
     if (scenario_.statistics) refuse(StatisticsSpec::name);
+    if (scenario_.expect && !scenario_.expect->bounds.empty()) refuse("a bound in expect");
     const CheckSpec& check = scenario_.check;
     if (check.linearizable) refuse(Linearizable::name);
     if (check.liveness) refuse(Liveness::name);
