@@ -10,6 +10,7 @@ namespace {
 // The user's assertions have names. Any other rule is known only by its sentence.
 std::string assertion_name(const Occurrence& failed) {
   const std::string& name = failed.broken_rule->promise;
+  if (failed.broken_rule->rule == command_failed) return name + " succeeds";
   return name.empty() ? std::string(failed.sentence) : visible(name);
 }
 

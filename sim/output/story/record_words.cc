@@ -69,6 +69,8 @@ const Invoked* RecordWords::invocation(RequestId request) const {
 
 // The words of Returned leave out a 0, which for a read is a result.
 std::string RecordWords::fact(const Fact& fact) const {
+  if (const auto* start = fact.get_if<Invoked>(); start != nullptr && scenario_.has_template())
+    return formatted("started {} as command {}", name_of(start->operation), start->value);
   const auto* ended = fact.get_if<Returned>();
   const bool is_zero = ended != nullptr && ended->outcome == Completion::ok && ended->value == 0;
   const Invoked* begun = is_zero ? invocation(ended->request) : nullptr;

@@ -25,6 +25,7 @@ constexpr std::array relevance_by_hop{Relevance::direct_cause, Relevance::cause_
 // summary that can be read at a glance.
 constexpr std::size_t max_crash_statements = 4;
 constexpr std::ptrdiff_t max_quotes = 5;
+constexpr std::size_t max_command_starts = 6;
 // Milestones, such as elections, fill the story up to this many statements that are no faults.
 constexpr std::size_t min_statements = 5;
 constexpr std::size_t max_earlier_violations = 3;
@@ -75,6 +76,7 @@ class StorySelector {
       if (!selection_.servers_are_opaque) add_step_candidates();
     }
     if (selection_.servers_are_opaque) select_log_lines();
+    if (scenario_.has_template()) select_command_starts();
     const Time story_start =
         candidate_rows_.empty() ? violation_.at : log_[candidate_rows_.begin()->first].at;
     select_node_faults(story_start);
@@ -299,6 +301,18 @@ class StorySelector {
       }
     }
     select_quotes(std::move(quotes));
+  }
+
+  // A shrunk run has so few starts that these are all of them.
+  void select_command_starts() {
+    std::size_t count = 0;
+    for (auto each = log_.all().rbegin(); each != log_.all().rend() && count < max_command_starts;
+         ++each) {
+      if (each->at > violation_.at || !each->fact || !each->fact->is<Invoked>()) continue;
+      add_candidate_row(&*each, Relevance::named_operation);
+      selection_.statements.push_back({&*each, Statement::Happened{/*trigger=*/nullptr}});
+      ++count;
+    }
   }
 
   // Prefers notable lines, and then later ones.
