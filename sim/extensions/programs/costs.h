@@ -17,6 +17,8 @@ constexpr std::uint64_t answer = 40;
 constexpr std::uint64_t system_call = 20;
 // A real server takes longer to load than a node does, and does more between two calls.
 constexpr std::uint64_t server_factor = 4;
+// A template's command starts. That lies between the costs of a shell and of Python with an SDK.
+constexpr std::uint64_t command = 50'000;
 // A program does not answer within its timeout.
 constexpr std::uint64_t silence(Duration timeout) {
   return static_cast<std::uint64_t>(timeout.ns / 1000);

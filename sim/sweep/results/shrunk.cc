@@ -97,9 +97,15 @@ std::string schedule_text(const ShrinkResult& shrunk) {
   constexpr std::size_t max_listed_requests = 12;
   const bool has_script = scenario.workload && scenario.workload->script;
   if (has_script && scenario.workload->script->size() > max_listed_requests) {
-    add(counted(scenario.workload->script->size(), "request"));
+    add(counted(scenario.workload->script->size(), scenario.has_template() ? "start" : "request"));
   } else if (has_script) {
     for (const ScriptedOperation& each : *scenario.workload->script) {
+      if (scenario.has_template()) {
+        add(formatted("start {}{} at {}", name_of(each.command().operation),
+                      each.server ? " on " + names.label(each.server) : "",
+                      to_brief_text(each.at)));
+        continue;
+      }
       const std::string options = std::visit(
           [&](const auto& action) { return members_text(to_json(action), names); }, each.action);
       add(formatted("c{} requests {} ({}){} at {}", each.client, name_of(each.action), options,

@@ -54,6 +54,10 @@ void script_healing(Search& search);
 // Delta debugging would need many runs to find that out.
 void drop_other_keys(Search& search);
 void drop_operations(Search& search);
+// Looks for the failure again with only one, two or three of a template's starts, under other
+// seeds. Removing one process changes how all others interleave, so drop_operations() alone often
+// fails.
+void retry_with_few_starts(Search& search);
 // Leaves the choice of the server to the client wherever the failure allows it.
 void drop_server_choices(Search& search);
 // Tries key 0, consecutive values and zero work in all operations.

@@ -58,6 +58,8 @@ constexpr auto preparing_passes = std::to_array<Pass>({
     {drop_fault_kinds, if_runs_are_expensive},
     {drop_faults, if_runs_are_expensive},
     {end_at_violation, if_runs_are_expensive},
+    {drop_operations, if_template},
+    {retry_with_few_starts, if_template},
     {cut_time_spans, if_random_faults_and_cheap_runs},
     {drop_faults, if_final_reads},
     // Only a script has operations that can be removed.

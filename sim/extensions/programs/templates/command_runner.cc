@@ -6,7 +6,9 @@
 #include <cstring>
 #include <sstream>
 
+#include "sim/base/work_meter.h"
 #include "sim/extensions/programs/cannot_start.h"
+#include "sim/extensions/programs/costs.h"
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
@@ -103,6 +105,7 @@ void CommandRunner::obey(const Value& event, HostedIncarnation& node) {
   const auto start = member_as<StartCommand>(event, "start");
   const std::int64_t number = number_of(start);
   node.queue_line(formatted("s{} {} {}", number, get(event, "seed").text, get(event, "path").text));
+  count_work(work_of::command);
   running_[number] = {start};
   prefixes_[number] = formatted("[{} {}] ", start.command, number);
 }
