@@ -46,7 +46,7 @@ Cause cause_of(const Scenario& scenario, const RunOutcome& outcome) {
   }
   cause.property = first.property;
   cause.code = first.code;
-  cause.quote = first.promise.empty() ? without_numbers(first.quote) : first.promise;
+  cause.quote = joined({first.promise, without_numbers(first.quote)});
   if (outcome.evidence.stall) cause.diagnosis = outcome.evidence.stall->diagnosis;
   return cause;
 }

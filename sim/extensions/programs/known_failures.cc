@@ -46,18 +46,24 @@ FailureName FailureName::of_assertion(std::string_view message) {
 
 FailureName FailureName::of_exit(std::string_view command, std::string_view last_words) {
   const std::string name = std::string(exit_kind).append(command);
-  return {(name + ": ").append(last_words), name};
+  if (last_words.empty()) return {name, name};
+  return {formatted("{}: {}", name, last_words),
+          formatted("{}: {}", name, with_wildcards_for_numbers(last_words)), name};
 }
 
 FailureName FailureName::of_server_end(std::string_view last_words) {
   const std::string kind(server_end_kind);
-  return {kind + std::string(last_words), kind + with_wildcards_for_numbers(last_words)};
+  // Wildcards alone would match the end of any server.
+  static const Regex plain_word(R"(\b[A-Za-z]+\b)");
+  const std::string exact = kind + std::string(last_words);
+  return {exact,
+          plain_word.search(last_words) ? kind + with_wildcards_for_numbers(last_words) : exact};
 }
 
 bool KnownFailures::set_aside(const FailureName& failure, ProgramTallies& tallies) const {
   const auto found = std::ranges::find_if(entries, [&](const std::string& entry) {
     return matches_wildcards(entry, failure.exact) ||
-           matches_wildcards(entry, failure.suggested_entry);
+           matches_wildcards(entry, failure.without_last_words);
   });
   if (found != entries.end()) tallies.add(KnownFailureTally{*found, 1});
   return found != entries.end();

@@ -23,7 +23,8 @@ struct FailureName {
   static FailureName of_server_end(std::string_view last_words);
 
   std::string exact;
-  std::string suggested_entry;  // This leaves out what differs from run to run.
+  std::string suggested_entry;          // This leaves out what differs from run to run.
+  std::string without_last_words = {};  // Only a command has this shorter name.
 };
 
 struct KnownFailures {

@@ -48,8 +48,11 @@ BrokenRule rule_for_failure(const CommandEnd& end, const FailureName& name) {
         .rule = not_covered,
         .detail = formatted(": its node had asked in vain for {}, and then{}", end.excuse, detail),
         .is_wrong_setting = true};
+  // One command may test several things, so its status and last words tell its failures apart. A
+  // cause ignores all numbers except those that have the form of a place in a file.
   return {.rule = command_failed,
           .detail = detail,
+          .quote = formatted("wait.status:{} {}", status, end.last_words),
           .promise = end.start.command,
           .known_as = name.suggested_entry};
 }

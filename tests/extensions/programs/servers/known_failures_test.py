@@ -31,17 +31,19 @@ class KnownFailures(ServerCase):
                    options="--profile none")
         counts = {each["failure"]: each["count"] for each in self.summary()["known_failures"]}
         self.assertEqual(counts, {
-            "exit of serial_driver_x": 3, 'assertion: a "b" [c]': 6, "assertion: warning": 6,
-            "assertion: race": 6, "last words: fatal: slot * at *": 6, "assertion: gone": 0})
+            "exit of serial_driver_x: oops": 3, 'assertion: a "b" [c]': 6, "assertion: gone": 0,
+            "assertion: warning": 6, "assertion: race": 6, "last words: fatal: slot * at *": 6})
 
     def test_an_entry_matches_the_whole_name(self):
-        for entry, code in (("exit of serial_*", 0), ("exit of *: Type*7", 0), ("exit of serial", 1),
+        for entry, code in (("exit of serial_driver_x", 0), ("exit of *: Type*7", 0),
+                            ("exit of serial", 1),
                             ("exit of serial_driver_x: KeyError*", 1), ("assertion: *", 1)):
             self.play(flaky("TypeError: 17"), code, known_failures=[entry])
         self.play_error(flaky(""), "wrong_value", "known_failures", known_failures=["oops"])
 
     def test_a_sweep_shows_the_entry(self):
-        self.sweep(flaky("oops"), 2, 1, '["exit of serial_driver_x"]', options="--profile none")
+        self.sweep({"nodes": {"s": shell("sleep 1; echo E12; exit 1")}}, 2, 1,
+                   '["last words: E12"]', options="--profile none")
 
     def test_known_failures_alone_are_no_evidence(self):
         for failing in "first_x", "serial_driver_x", "finally_x":

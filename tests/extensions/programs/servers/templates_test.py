@@ -176,3 +176,9 @@ class Sweeps(TemplateCase):
             self.play(scenario, 0, options=f"--profile default --seed {seed}")
             counts.add(self.rows()["parallel_driver_x"][0])
         self.assertTrue(len(counts) >= 3 and max(counts) <= 8, counts)
+
+    def test_one_command_can_fail_in_several_ways(self):
+        check = ("case $(($(od -An -N1 -tu1 /dev/urandom) % 3)) in 0) echo lost $$; exit 1;;\n"
+                 "1) echo refused; exit 1;; 2) echo refused; exit 2;; esac")
+        self.sweep(template({"anytime_x": check}), 40, 1, options="--profile none")
+        self.assertEqual(len(self.summary()["failures"]), 3)
