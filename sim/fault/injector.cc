@@ -169,10 +169,8 @@ bool FaultInjector::is_client(NodeId node) const {
   });
 }
 
-// The fault ends a nanosecond after the event. Faults act before the events of their instant, so
-// only this duration lets a replay end the fault at the same point.
 void FaultInjector::end_after_event(std::size_t applied_index, Time event) {
-  const Time end = saturating_add(event, 1_ns);
+  const Time end = saturating_add(event, end_delay);
   FaultRecord& record = history_[origins_[applied_index].history_index];
   Fault& recorded = record.fault;
   recorded.lasts = std::min(recorded.lasts.value_or(Duration::max()), end - recorded.at);
@@ -219,6 +217,11 @@ void FaultInjector::act(World& world) {
     std::pop_heap(due_steps_.begin(), due_steps_.end(), is_due_later);
     const DueStep due = due_steps_.back();
     due_steps_.pop_back();
+    if (is_suspended_ && due.step == Step::begin) {
+      const std::optional<When>& trigger = schedule_[due.index].when;
+      if (!trigger || !trigger->repeated) held_steps_.push_back(due);
+      continue;
+    }
     ++stream_version_;
     switch (due.step) {
       case Step::begin:
@@ -291,23 +294,54 @@ void FaultInjector::cancel(std::size_t schedule_index) {
 // A rollout only pauses, whereas its current stop ends like any other fault. A fault without a
 // duration, such as a series of early timers, cannot record one. A replay ends it by suspending at
 // the same point.
-void FaultInjector::suspend(Time now) {
+void FaultInjector::suspend(const World& world) {
   is_suspended_ = true;
+  const auto is_stopping = [&](NodeId node) { return world.machine(node).is_stopping(); };
   for (const std::size_t index : active_) {
     const FaultAction& action = applied_[index].action;
-    if (action.is<RollingRestart>()) continue;
-    const bool may_record_end = has_duration(action) && !own_duration(action);
-    may_record_end ? end_after_event(index, now) : schedule_step(now + 1_ns, Step::end, index);
+    if (action.is<RollingRestart>() ||
+        std::ranges::any_of(applied_[index].nodes_held_down, is_stopping))
+      continue;
+    if (has_duration(action) && !own_duration(action)) {
+      end_after_event(index, world.now());
+    } else {
+      schedule_step(world.now() + end_delay, Step::end, index);
+    }
   }
 }
 
+// In a replay, no recorded fault is due before the suspension ends, and so none moves.
 void FaultInjector::resume(Time now) {
   is_suspended_ = false;
   ++stream_version_;
   for (WaitingFiring& each : waiting_firings_) each.since = now;
+  if (held_steps_.empty()) return;
+  const Duration lateness = now - held_steps_.front().at;
+  std::ranges::move(std::exchange(due_steps_, {}), std::back_inserter(held_steps_));
+  for (DueStep& each : std::exchange(held_steps_, {})) {
+    if (each.step == Step::begin) {
+      each.at = saturating_add(each.at, lateness);
+      each.lateness += lateness;
+    }
+    due_steps_.push_back(each);
+    std::push_heap(due_steps_.begin(), due_steps_.end(), is_due_later);
+  }
+}
+
+// Records the faults that have never fired because suspensions have delayed them beyond the end.
+void FaultInjector::record_held_back() {
+  std::ranges::copy_if(due_steps_, std::back_inserter(held_steps_),
+                       [](const DueStep& each) { return each.lateness > Duration{}; });
+  std::ranges::stable_sort(held_steps_, {}, &DueStep::tie_breaker);
+  for (const DueStep& each : std::exchange(held_steps_, {})) {
+    if (fire_count_[each.index] > 0) continue;
+    record_unfired({{each.index, each.trigger_node}, each.at - each.lateness});
+    history_.back().was_held_back = true;
+  }
 }
 
 void FaultInjector::freeze() {
+  record_held_back();
   for (const WaitingFiring& waiting : waiting_firings_) record_unfired(waiting);
   waiting_firings_.clear();
   due_steps_.clear();
@@ -341,6 +375,7 @@ void FaultInjector::replace_trigger_by_time(Fault& fault, Time at, std::size_t i
 }
 
 void FaultInjector::finish() {
+  record_held_back();
   for (const WaitingFiring& waiting : waiting_firings_) record_unfired(waiting);
   waiting_firings_.clear();
   // Record the faults that were never triggered. A fault with `every` is not required to fire.
@@ -383,7 +418,7 @@ void FaultInjector::begin(const Firing& firing, World& world) {
   const Fault& fault = schedule_[firing.schedule_index];
   if (fault.every) schedule_repetition(firing, world.now());
   WaitingFiring waiting{firing, world.now()};
-  if (is_suspended_ ? fault.every.has_value() : try_begin(waiting, world)) return;
+  if (try_begin(waiting, world)) return;
   // A repeated trigger will fire again; any other fault waits for a target.
   if (fault.when && fault.when->repeated) return;
   waiting_firings_.push_back(std::move(waiting));

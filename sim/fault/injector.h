@@ -28,7 +28,7 @@ struct FaultRecord {
   bool awaits_until = false;       // The event that its `until` names has not happened yet.
   std::size_t schedule_index = 0;  // This is set only if the fault has fired.
   std::size_t leader_group = 0;    // This was RoleTracker::leader_group() at that time.
-  bool was_held_back = false;      // It has not fired, and faults were suspended at the end.
+  bool was_held_back = false;      // FaultInjector::suspend() has kept it from firing.
 };
 
 // The progress of one firing of a rolling restart.
@@ -58,6 +58,9 @@ class FaultInjector {
   // How long a fault waits for a node in the selected role before it counts as not fired. A longer
   // wait would outlast slower elections, but move the fault further from its scheduled time.
   static constexpr Duration target_timeout = 5_s;
+  // A fault that an event ends lasts this much longer. Faults act before the events of their
+  // instant, so only that lets a replay end the fault at the same point.
+  static constexpr Duration end_delay = 1_ns;
 
   // `groups` are the scenario's groups. selector.h says to which of them a role refers.
   FaultInjector(std::vector<Fault> schedule, std::vector<Group> groups, std::uint64_t seed);
@@ -95,9 +98,13 @@ class FaultInjector {
   // Keeps an entry of the schedule from firing from now on. The other entries draw as they would
   // have, and those that follow this one never fire.
   void cancel(std::size_t schedule_index);
-  // Ends all active faults a nanosecond from now, and lets none begin until resume(). A fault that
-  // becomes due meanwhile waits for that, unless it repeats anyway.
-  void suspend(Time now);
+  // Ends all active faults after `end_delay`, and lets none begin until resume(). A graceful stop
+  // is left to finish, because ending it would kill its process; call this again when that has
+  // ended.
+  void suspend(const World& world);
+  // If faults have become due meanwhile, the first begins now, and the whole rest of the schedule
+  // is late by as much. So crashes at 1 s and 2 s that resume at 4 s come at 4 s and 5 s, and never
+  // together.
   void resume(Time now);
   // Stops the schedule: no fault begins, ends or changes any more. Active faults stay until the
   // caller heals them.
@@ -131,8 +138,9 @@ class FaultInjector {
     Time at;
     std::uint64_t tie_breaker = 0;  // Breaks ties between equal steps of one instant.
     Step step = Step::begin;
-    std::size_t index = 0;  // Points into schedule_ for Step::begin, and otherwise into applied_.
-    NodeId trigger_node;    // Only Step::begin uses this; see Firing.
+    std::size_t index = 0;   // Points into schedule_ for Step::begin, and otherwise into applied_.
+    NodeId trigger_node;     // Only Step::begin uses this; see Firing.
+    Duration lateness = {};  // Suspensions have added this to `at`.
   };
   // A fault that is about to fire, and the node of the event that triggered it, if any. With
   // `per_node`, it is the node whose turn has come.
@@ -180,6 +188,7 @@ class FaultInjector {
   void apply(const Fault& fault, const Firing& firing, World& world);
   void end_after_event(std::size_t applied_index, Time event);
   void record_unfired(const WaitingFiring& waiting);
+  void record_held_back();
   void replace_trigger_by_time(Fault& fault, Time at, std::size_t index) const;
   std::vector<NodeId> repeating_nodes(std::size_t index);
   Stream& timing_stream(const Firing& firing);
@@ -236,6 +245,7 @@ class FaultInjector {
   bool awaits_started_node_ = false;
   bool has_left_fault_model_ = false;
   bool is_suspended_ = false;
+  std::vector<DueStep> held_steps_;  // These have become due during the suspension, in this order.
 };
 
 }  // namespace ballast

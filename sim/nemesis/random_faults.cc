@@ -420,6 +420,12 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   const std::size_t own_faults = scenario.faults.size();
   style == RunStyle::dense ? draw_dense_run(scenario, profile, baseline, random)
                            : draw_wide_run(scenario, profile, baseline, style, random);
+  // One fault during a template's setup would delay all others; see FaultInjector::resume().
+  for (std::size_t i = own_faults; i < scenario.faults.size() && scenario.has_template(); ++i) {
+    Fault& fault = scenario.faults[i];
+    if (!fault.after)
+      fault.at = std::max(fault.at, Time{} + std::min(scenario.workload->start, scenario.duration));
+  }
   spare_groups(scenario, own_faults, random);
   return scenario;
 }

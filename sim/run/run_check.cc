@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sim/base/text.h"
+#include "sim/run/liveness/core.h"
 #include "sim/run/liveness/excuses.h"
 
 namespace ballast {
@@ -34,6 +35,27 @@ void RunCheck::undecided(const Note& reason, bool optional) {
   if (why_undecided_) return;
   why_undecided_ = reason;
   if (!optional) report_.mark_too_little_work(reason_of_check(property_, reason));
+}
+
+Time RunCheck::heal_everything(RunExtension& extension) {
+  World& world = extension.take_over();
+  for (const NodeId node : heal_without_killing(world)) {
+    // The end of the grace period bounds this wait.
+    while (world.machine(node).is_stopping()) {
+      if (extension.step(Time::max()) != RunExtension::Result::executed) return world.now();
+    }
+    world.restart(node);
+  }
+  return backlog_delivered_at(NodeSet::first(world.node_count()).nodes(), world);
+}
+
+std::optional<Note> RunCheck::why_not_healed() const {
+  for (NodeId node{1}; node.value <= run_.world.node_count(); node = node.next()) {
+    if (run_.world.refuses_to_start(node) && !run_.world.is_up(node))
+      return Note("node_cannot_start",
+                  formatted("{} has a damaged disk, so the healing could not start it", node));
+  }
+  return std::nullopt;
 }
 
 Note RunCheck::cut_short_at() const {

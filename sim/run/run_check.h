@@ -89,6 +89,11 @@ class RunCheck {
   // check is optional, but a sweep can still hold through its other runs. Only the first reason is
   // kept.
   void undecided(const Note& reason, bool optional = false);
+  // Takes over the run, ends all faults and starts all nodes. Returns the time until which the
+  // faults still show, as in a connection that is backing off. The run may have stopped meanwhile.
+  Time heal_everything(RunExtension& extension);
+  // Returns a reason if a node has stayed down after that.
+  std::optional<Note> why_not_healed() const;
   // Returns the reason to pass to undecided() if the run was cut short.
   Note cut_short_at() const;
   // Records how many operations or deadlines the check has verified. With 0, it has proved nothing.

@@ -30,13 +30,17 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
     const std::string_view kind = name_of(fault.fault.action);
     const bool is_suppressed = !fault.why_suppressed.empty();
     const char* const why_unfired = fault.was_held_back
-                                        ? "the workload kept faults stopped until the end"
+                                        ? "the template held it back beyond the duration"
                                         : "its trigger or selector never matched";
     Note reason("fault_never_fired",
                 formatted("the fault \"{}\" due at {} never fired: {}", kind, fault.fault.at,
                           is_suppressed ? fault.why_suppressed : why_unfired));
     reason.with("fault", kind).with("at", fault.fault.at).with("suppressed", is_suppressed);
-    mark_inconclusive(demands, std::move(reason), report);
+    if (fault.was_held_back && any_fired) {
+      report.notes.push_back(std::move(reason));
+    } else {
+      mark_inconclusive(demands, std::move(reason), report);
+    }
   }
   Time end = Time{} + scenario.length();
   if (demands.stands_alone) end = std::min(end, run.status.duration_ended_at.value_or(end));

@@ -226,6 +226,22 @@ void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_unhea
   }
 }
 
+std::vector<NodeId> heal_without_killing(World& world) {
+  const std::vector<NodeId> all = NodeSet::first(world.node_count()).nodes();
+  heal_routes(all, world);
+  std::vector<NodeId> stopping;
+  for (const NodeId node : all) {
+    world.heal_all(node);
+    while (world.is_paused(node)) world.resume(node);
+    if (world.machine(node).is_stopping()) {
+      stopping.push_back(node);
+    } else {
+      world.restart(node);
+    }
+  }
+  return stopping;
+}
+
 Time backlog_delivered_at(const std::vector<NodeId>& core, const World& world) {
   return std::max({world.now(), world.network().last_arrival(core), world.tcp().resumes_at(core)});
 }

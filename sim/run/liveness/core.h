@@ -66,6 +66,10 @@ std::vector<NodeId> with_reserves(const Core& core);
 // cut off from `core`. Nodes 1 to `servers` are servers.
 void heal(const std::vector<NodeId>& core, std::uint32_t servers, bool may_unhealed_disrupt,
           World& world);
+// Heals all links and nodes, but lets each process that is stopping gracefully finish: restarting
+// it would be a kill, which the scenario may never ask for. Returns the nodes of those processes.
+// The caller must restart each when it is down.
+std::vector<NodeId> heal_without_killing(World& world);
 // Heals the links between all servers and all clients.
 void connect_clients(std::uint32_t servers, World& world);
 

@@ -40,11 +40,9 @@ class EventuallyCheck final : public EventRunCheck {
             choose_core(run_.scenario, run_.world, run_.observer.voters()).why_no_quorum)
       return undecided(*why);
     World& world = extension.take_over();
-    const std::vector<NodeId> all = NodeSet::first(world.node_count()).nodes();
     healed_at_ = world.now();
-    heal(all, run_.scenario.server_count(), /*may_unhealed_disrupt=*/true, world);
-    // A connection that is backing off, or a slow link, still shows the faults for a while.
-    wait_begins_ = backlog_delivered_at(all, world);
+    wait_begins_ = heal_everything(extension);
+    if (run_.status.is_stopped) return;
     while (const Entry* entry = next_due()) {
       const RunExtension::Result result = extension.step(deadline_of(*entry));
       if (result == RunExtension::Result::stopped || has_stopped_) return;
@@ -110,13 +108,9 @@ class EventuallyCheck final : public EventRunCheck {
 
   void judge_missed_deadline(const Entry& entry) {
     const World& world = run_.world;
-    for (NodeId node{1}; node.value <= world.node_count(); node = node.next()) {
-      if (world.refuses_to_start(node))
-        return undecided(
-            {"node_cannot_start",
-             formatted("{} has a damaged disk, so the healing could not start it", node)});
-    }
-    if (run_.scenario.workload && is_excused({.run = run_, .is_all_healed = true})) return;
+    if (const std::optional<Note> why = why_not_healed()) return undecided(*why);
+    if (run_.scenario.client_count() > 0 && is_excused({.run = run_, .is_all_healed = true}))
+      return;
     const Eventually& spec = entry.spec;
     const auto& [key, opened] = *std::ranges::min_element(
         entry.open, {}, [](const auto& each) { return each.second.event; });

@@ -57,10 +57,6 @@ std::string event_line(const StatedFact& heard) {
 
 }  // namespace
 
-void heal_all_nodes(World& world) {
-  heal(all_nodes(world), world.node_count(), /*may_unhealed_disrupt=*/true, world);
-}
-
 Composer::Composer(const Scenario& scenario)
     : scenario_(scenario),
       workload_(*scenario.workload),
@@ -87,7 +83,8 @@ void Composer::hear(const StatedFact& heard) {
   } else if (heard.fact->name() == stop_faults_event) {
     // Requests that overlap merge. Even one for 0 seconds lasts until the faults have ended.
     for (const EventField& each : user_event_of(*heard.fact)->fields) {
-      const Duration length = std::max(stopped_time(each.plain_value()).value_or(0_ns), 2_ns);
+      const Duration length =
+          std::max(stopped_time(each.plain_value()).value_or(0_ns), FaultInjector::end_delay * 2);
       faults_stopped_until_ = std::max(faults_stopped_until_, saturating_add(heard.at, length));
     }
   } else if (!heard.fact->is<Invoked>()) {
@@ -142,13 +139,16 @@ void Composer::advance_stage(World& world) {
 void Composer::steer_faults(World& world, FaultInjector& injector) {
   if (heal_at_ <= now_) {
     heal_at_ = Time::max();
-    heal_all_nodes(world);
+    stopping_ = heal_without_killing(world);
   }
+  const bool has_stop_ended =
+      0 < std::erase_if(stopping_, [&](NodeId node) { return !world.machine(node).is_stopping(); });
   const bool must_suspend = stage_ != Stage::drivers || now_ < faults_stopped_until_;
-  if (must_suspend == std::exchange(are_faults_suspended_, must_suspend)) return;
-  if (!must_suspend) return injector.resume(now_);
-  injector.suspend(now_);
-  if (stage_ == Stage::drivers) heal_at_ = now_ + 1_ns;
+  const bool was_suspended = std::exchange(are_faults_suspended_, must_suspend);
+  if (was_suspended && !must_suspend) injector.resume(now_);
+  if (!must_suspend || (was_suspended && !has_stop_ended)) return;
+  injector.suspend(world);
+  if (stage_ == Stage::drivers) heal_at_ = now_ + FaultInjector::end_delay;
 }
 
 // --- The rules -----------------------------------------------------------------------------------

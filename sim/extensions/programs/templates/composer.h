@@ -24,9 +24,6 @@
 
 namespace ballast::external {
 
-// Ends all faults, and starts the nodes that are down.
-void heal_all_nodes(World& world);
-
 class Composer final : public WorkloadDriver {
  public:
   struct Candidate : TemplateCommand {
@@ -111,7 +108,8 @@ class Composer final : public WorkloadDriver {
   bool are_faults_suspended_ = false;
   Time faults_stopped_until_;
   Time heal_at_ = Time::max();
-  std::string events_;  // This is the file of events so far.
+  std::vector<NodeId> stopping_;  // The last healing has let these finish their graceful stops.
+  std::string events_;            // This is the file of events so far.
 };
 
 }  // namespace ballast::external

@@ -5,7 +5,6 @@
 // that fails, so this check only says whether the run has shown enough.
 #include "sim/base/text.h"
 #include "sim/extensions/programs/templates/composer.h"
-#include "sim/run/liveness/core.h"
 #include "sim/run/run_check.h"
 
 namespace ballast::external {
@@ -22,9 +21,7 @@ class FinalCheck final : public RunCheck {
     extension_ = &extension;
     Composer& composer = static_cast<Composer&>(extension.driver());
     World& world = extension.take_over();
-    heal_all_nodes(world);
-    // A connection that is backing off, or a slow link, still shows the faults for a while.
-    faults_over_at_ = backlog_delivered_at(NodeSet::first(world.node_count()).nodes(), world);
+    faults_over_at_ = heal_everything(extension);
     const Composer::Candidate* last =
         composer.choose({CommandKind::eventually, CommandKind::finally});
     if (last == nullptr || last->kind == CommandKind::finally) last = await_commands(last);
@@ -104,11 +101,7 @@ class FinalCheck final : public RunCheck {
   }
 
   void run_final(const Composer::Candidate& command, Composer& composer, World& world) {
-    for (NodeId node{1}; node.value <= world.node_count(); node = node.next()) {
-      if (world.refuses_to_start(node) && !world.is_up(node))
-        return give_up({"node_cannot_start",
-                        formatted("{} has a damaged disk, so {} did not run", node, command.name)});
-    }
+    if (const std::optional<Note> why = why_not_healed()) return give_up(*why);
     composer.kill_all(world);
     if (!await_idle()) return report_timeout("");
     run_until([&] { return composer.are_nodes_back(world); }, timeout_);

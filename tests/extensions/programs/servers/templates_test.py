@@ -132,6 +132,26 @@ class SetupAndFaults(TemplateCase):
         self.assertEqual(self.seconds_of("started", 2), [0, 1, 4.3])
         self.command("replay out --allow-programs", 0)
 
+    def test_faults_that_are_held_back_keep_their_distances(self):
+        scenario = template({**IDLE, "first_x": "sleep 3"})
+        scenario["nodes"]["db"] = shell()
+        self.play(scenario, 0, faults=[{"at": at, "crash": "db", "for": "200ms"}
+                                       for at in ("1s", "2s", "4s")])
+        self.assertEqual(self.seconds_of("started", 2), [0, 3.2, 4.2])
+        simulator.require_entry(self.summary()["notes"], "message", code="fault_never_fired")
+        self.command("replay out --allow-programs", 0)
+
+    def test_healing_lets_a_graceful_stop_finish(self):
+        slow = shell("trap 'sleep 1; echo clean; exit' TERM", "sleep 999 & wait")
+        for driver, at in ("", 4.5), ('sleep 1; "$ANTITHESIS_STOP_FAULTS" 3', 0.5):
+            scenario = template({"singleton_driver_x": driver, "finally_y": ""})
+            scenario["nodes"]["db"] = slow
+            for kind in "stop", "rolling_restart":
+                self.play(scenario, (0, 2), faults=[{"at": f"{at}s", kind: "db"}])
+                self.assertEqual(self.seconds_of("clean", 2), [at + 1])
+                self.assertEqual(self.seconds_of("started", 2), [0, at + 1])
+                self.command("replay out --allow-programs", (0, 2))
+
     def test_stopped_random_faults_replay(self):
         scenario = template({"serial_driver_x": '"$ANTITHESIS_STOP_FAULTS" 0.3', "eventually_y": ""})
         scenario["nodes"] = {"db": shell(count=3, max_timeout="200ms"), **scenario["nodes"]}
@@ -152,7 +172,8 @@ class SetupAndFaults(TemplateCase):
             self.assertEqual(self.reason(slow, faults=[{"at": "1s", fault: 1}]), "command_killed")
         self.assertEqual(self.reason(slow, until="6s"), "cut_short")
         quiet = template({"anytime_x": '"$ANTITHESIS_STOP_FAULTS" 99'})
-        self.assertEqual(self.reason(quiet, faults=[{"at": "1s", "crash": 1}]), "fault_never_fired")
+        for fault in {"at": "1s", "crash": 1}, {"every": "1s", "crash": 1, "for": "1ms"}:
+            self.assertEqual(self.reason(quiet, faults=[fault]), "fault_never_fired")
         quiet["nodes"]["tester"] = commands_group({}, files={"tests/anytime_x": ["#!/no/such"]})
         self.assertEqual(self.reason(quiet), "wrong_setting")
 
