@@ -9,6 +9,8 @@
 
 namespace ballast {
 
+struct ProgramTallies;
+
 class WorkloadDriver {
  public:
   virtual ~WorkloadDriver() = default;
@@ -23,6 +25,9 @@ class WorkloadDriver {
   virtual void act(World& world, FaultInjector& injector) = 0;
   // Returns a time after that of the last act(), or Time::max().
   virtual Time next_at() const = 0;
+
+  // Adds what no node has counted.
+  virtual void add_to(ProgramTallies& tallies) const = 0;
 };
 
 }  // namespace ballast

@@ -33,12 +33,16 @@ std::vector<ResultLine> assertion_lines(std::vector<AssertionTally> assertions,
 }
 
 std::string counts_text(const CommandTally& tally) {
-  if (tally.runs == 0) return "never started";
+  const std::string skipped =
+      tally.skipped == 0
+          ? ""
+          : formatted("skipped {} because a command was killed", counted(tally.skipped, "time"));
+  if (tally.runs == 0) return joined({"never started", skipped});
   const std::uint64_t unfinished = tally.runs - tally.passes - tally.failures;
   return joined({counted(tally.runs, "run"),
                  tally.passes == 0 ? "never succeeded" : with_commas(tally.passes) + " succeeded",
                  with_commas(tally.failures) + " failed",
-                 unfinished == 0 ? "" : with_commas(unfinished) + " did not finish"});
+                 unfinished == 0 ? "" : with_commas(unfinished) + " did not finish", skipped});
 }
 
 }  // namespace

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "sim/base/escape.h"
+#include "sim/base/text.h"
+
 namespace ballast {
 
 SweepResult::SweepResult(const SweepPart& part) : part_(part), sum_(part.totals.sum()) {
@@ -19,11 +22,21 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
   return FileVerdict::inconclusive;
 }
 
+std::string SweepResult::unfinished_commands() const {
+  if (sum_.violated > 0) return {};  // A violation ends the commands of its run.
+  std::vector<std::string> names;
+  for (const CommandTally& each : sum_.tallies.commands) {
+    if (each.never_finishes()) names.push_back(visible(each.command));
+  }
+  return names.empty() ? "" : first_few(names) + " never finished";
+}
+
 Verdict SweepResult::verdict() const {
   Verdict verdict = Verdict::held;
   const auto has_no_run = [](const CellTotals& cell) { return cell.runs() == 0; };
   if (inconclusive_example() || std::ranges::any_of(totals().cells, has_no_run) ||
-      sum_.conclusive_runs() == 0 || has_too_few_runs() || misses_required_goals()) {
+      sum_.conclusive_runs() == 0 || has_too_few_runs() || misses_required_goals() ||
+      !unfinished_commands().empty()) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {

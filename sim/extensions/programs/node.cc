@@ -182,10 +182,6 @@ class ProgramNode final : public Process {
     report.executed.insert(report_.executed.begin(), report_.executed.end());
     report.uses_udp |= report_.uses_udp;
     report.tallies.add(report_.tallies);
-    if (settings_.commands) {
-      for (const TemplateCommand& each : *settings_.commands)
-        report.tallies.add(CommandTally{each.name});
-    }
     for (const auto* files : {&conversation_.read_files(), &settings_.program->files()})
       report.read_files.insert(files->begin(), files->end());
   }

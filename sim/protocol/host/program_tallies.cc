@@ -32,6 +32,7 @@ void ProgramTallies::add(const AssertionTally& more) {
 void ProgramTallies::add(const CommandTally& more) {
   CommandTally& sum = row_like({more.command}, commands, &CommandTally::command);
   sum.runs += more.runs;
+  sum.skipped += more.skipped;
   sum.passes += more.passes;
   sum.failures += more.failures;
 }

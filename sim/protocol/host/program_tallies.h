@@ -48,7 +48,11 @@ struct CommandTally {
   std::uint64_t runs = 0;
   std::uint64_t passes = 0;
   std::uint64_t failures = 0;
-  BALLAST_DESCRIBE(CommandTally, command, runs, passes, failures);
+  std::uint64_t skipped = 0;  // This counts how often a finally_ command was due, but not allowed.
+  BALLAST_DESCRIBE(CommandTally, command, runs, passes, failures, skipped);
+
+  // Whether the command has had its turn, and yet has never reached its end.
+  bool never_finishes() const { return runs + skipped > 0 && passes + failures == 0; }
 };
 
 // Counts the failures that one entry of a scenario's `known_failures` has set aside.

@@ -16,6 +16,7 @@ ProgramRemarks program_remarks(const RunView& run) {
   }
   for (const std::string& entry : scenario.known_failures)
     remarks.tallies.add(KnownFailureTally{entry});
+  if (run.driver != nullptr) run.driver->add_to(remarks.tallies);
   std::set<std::string> files;
   const auto report_nodes = [&](std::uint32_t first, std::uint32_t count, const std::string& path) {
     ProgramReport report;

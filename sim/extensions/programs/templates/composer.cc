@@ -100,6 +100,11 @@ void Composer::crashed(NodeId node) {
   });
 }
 
+void Composer::add_to(ProgramTallies& tallies) const {
+  for (const Candidate& each : commands_)
+    tallies.add(CommandTally{.command = each.name, .skipped = each.name == skipped_command_});
+}
+
 // --- Stages and faults ---------------------------------------------------------------------------
 
 void Composer::act(World& world, FaultInjector& injector) {

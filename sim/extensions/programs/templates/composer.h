@@ -41,6 +41,7 @@ class Composer final : public WorkloadDriver {
   void crashed(NodeId node) override;
   void act(World& world, FaultInjector& injector) override;
   Time next_at() const override;
+  void add_to(ProgramTallies& tallies) const override;
 
   Stage stage() const { return stage_; }
   // These two count drivers or, in a template without any, anytime_ commands.
@@ -51,7 +52,6 @@ class Composer final : public WorkloadDriver {
   // These return the name of one such command, or an empty text.
   std::string running_command() const;
   const std::string& killed_command() const { return killed_command_; }
-  bool has_running_driver() const;
   // Whether all nodes run, and those that were ready before the faults are ready again.
   bool are_nodes_back(const World& world) const;
 
@@ -60,6 +60,7 @@ class Composer final : public WorkloadDriver {
   const Candidate* choose(std::initializer_list<CommandKind> kinds) const;
   // Starts a first or a final command. Returns false if none of its nodes runs.
   bool start_alone(const Candidate& command, World& world);
+  void skip(const Candidate& command) { skipped_command_ = command.name; }
   void kill_all(World& world) const;
 
  private:
@@ -76,6 +77,7 @@ class Composer final : public WorkloadDriver {
   void draw_next_arrival();
   bool counts_as_driver(CommandKind kind) const;
   std::size_t running_count(CommandKind kind) const;
+  bool has_running_driver() const;
   bool may_start(CommandKind kind) const;
   bool is_available(NodeId node, const World& world) const;
   // Returns one of the command's available nodes, or none.
@@ -104,6 +106,7 @@ class Composer final : public WorkloadDriver {
   std::uint64_t successes_ = 0;
   bool has_started_singleton_ = false;
   std::string killed_command_;
+  std::string skipped_command_;
 
   bool are_faults_suspended_ = false;
   Time faults_stopped_until_;

@@ -19,20 +19,18 @@ class FinalCheck final : public RunCheck {
   void extend(RunExtension& extension) override {
     if (composer_.started_drivers() == 0) return give_up(why_no_driver());
     extension_ = &extension;
-    Composer& composer = static_cast<Composer&>(extension.driver());
-    World& world = extension.take_over();
     faults_over_at_ = heal_everything(extension);
     const Composer::Candidate* last =
-        composer.choose({CommandKind::eventually, CommandKind::finally});
+        composer_.choose({CommandKind::eventually, CommandKind::finally});
     if (last == nullptr || last->kind == CommandKind::finally) last = await_commands(last);
-    // A driver may be meant to run until an eventually_ command kills it.
-    has_working_driver_ = composer.successful_drivers() > 0 || composer.has_running_driver();
-    if (last != nullptr && !run_.status.is_stopped) run_final(*last, composer, world);
+    if (last != nullptr && !run_.status.is_stopped) run_final(*last);
   }
 
   void finish() override {
     if (run_.status.is_cut_short) give_up(cut_short_at());
-    if (!has_working_driver_) give_up({"no_driver_succeeded", "no driver succeeded"});
+    if (composer_.successful_drivers() == 0)
+      give_up(
+          {"no_driver_succeeded", "no driver succeeded; if they need longer, raise the duration"});
     if (composer_.unplayed_starts() > 0 && !run_.status.is_cut_short)
       report_.notes.push_back(
           setting_note("starts_not_played", "workload.script",
@@ -43,6 +41,9 @@ class FinalCheck final : public RunCheck {
   void sum_up() override { tally(has_given_up_ ? 0 : composer_.successes()); }
 
  private:
+  // Returns composer_ for changes, which a check may make only within extend().
+  Composer& steering() { return static_cast<Composer&>(extension_->driver()); }
+
   void give_up(const Note& why) {
     has_given_up_ = true;
     undecided(why);
@@ -73,45 +74,44 @@ class FinalCheck final : public RunCheck {
     return run_until([&] { return composer_.running_command().empty(); }, timeout_);
   }
 
-  // The command may be slow, or the system may hang. Other runs of a sweep must not make up for
-  // that.
-  void report_timeout(std::string_view advice) {
+  // The command may be slow, or the system may hang. No other run can make up for that.
+  void report_timeout() {
     if (run_.status.is_stopped) return;
     has_given_up_ = true;
     cannot_judge({"command_timed_out", formatted("{} did not end within {} without faults; if it "
-                                                 "does not hang, raise workload.timeout{}",
-                                                 composer_.running_command(), timeout_, advice)});
+                                                 "does not hang, raise workload.timeout",
+                                                 composer_.running_command(), timeout_)});
   }
 
   // Lets the running commands end. Returns the command that may follow them, or null.
   const Composer::Candidate* await_commands(const Composer::Candidate* finally) {
     const Composer::Candidate* eventually = composer_.choose({CommandKind::eventually});
     if (!await_idle()) {
-      if (eventually == nullptr) report_timeout(", or add an eventually_ command, which kills it");
+      report_timeout();
       return eventually;
     }
     if (finally == nullptr || composer_.killed_command().empty()) return finally;
+    steering().skip(*finally);
     if (eventually == nullptr)
-      give_up(
-          {"command_killed",
-           formatted(
-               R"({} may not run, because {} ended with its node; run the commands on a group that is "spared", or add an eventually_ command)",
-               finally->name, composer_.killed_command())});
+      give_up({"command_killed",
+               formatted("{} may not run, because {} ended with its node; run the commands on a "
+                         "group that is \"spared\", or add an eventually_ command",
+                         finally->name, composer_.killed_command())});
     return eventually;
   }
 
-  void run_final(const Composer::Candidate& command, Composer& composer, World& world) {
+  void run_final(const Composer::Candidate& command) {
+    World& world = extension_->take_over();
     if (const std::optional<Note> why = why_not_healed()) return give_up(*why);
-    composer.kill_all(world);
-    if (!await_idle()) return report_timeout("");
-    run_until([&] { return composer.are_nodes_back(world); }, timeout_);
+    steering().kill_all(world);
+    if (!await_idle()) return report_timeout();
+    run_until([&] { return composer_.are_nodes_back(world); }, timeout_);
     // The servers get time to notice that their peers are back.
     run_until([] { return false; }, inactivity_timeout_of(run_.scenario));
     if (run_.status.is_stopped) return;
-    const std::uint64_t earlier_successes = composer.successes();
-    composer.start_alone(command, world);
-    if (!await_idle()) return report_timeout("");
-    if (composer.successes() == earlier_successes)
+    const std::uint64_t earlier_successes = composer_.successes();
+    if (steering().start_alone(command, world) && !await_idle()) return report_timeout();
+    if (composer_.successes() == earlier_successes)
       give_up({"final_never_succeeded",
                formatted("{} failed in a known way, or its node ended", command.name)});
   }
@@ -120,7 +120,6 @@ class FinalCheck final : public RunCheck {
   const Duration timeout_ = run_.scenario.workload->timeout;
   RunExtension* extension_ = nullptr;
   Time faults_over_at_;
-  bool has_working_driver_ = false;
   bool has_given_up_ = false;
 };
 
@@ -128,8 +127,7 @@ std::unique_ptr<RunCheck> make_final_check(const RunView& run) {
   return run.driver != nullptr ? std::make_unique<FinalCheck>(run) : nullptr;
 }
 
-// This comes before `eventually`, which must also await the events that the last commands have
-// caused.
+// This comes before `eventually`, which must also await the events of the last commands.
 const RegisterRunCheck final_check({template_property, "The commands of a test template succeed.",
                                     85, &make_final_check});
 

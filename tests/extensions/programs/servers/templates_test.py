@@ -69,8 +69,9 @@ class Commands(TemplateCase):
 
     def test_eventually_kills_drivers_with_their_children(self):
         self.play(template({"singleton_driver_x": "flock held timeout 999 sleep 999",
-                            "eventually_free": "flock -n held true"}), 0)
-        self.assertEqual(self.rows()["singleton_driver_x"], (1, 0, 0))
+                            "eventually_free": "flock -n held true"}), 2)
+        self.assertEqual(self.rows(), {"singleton_driver_x": (1, 0, 0),
+                                       "eventually_free": (1, 1, 0)})
 
     def test_the_final_command_reads_the_events_of_all_nodes(self):
         scenario = template({"singleton_driver_x": sends({"long": {"text": "x" * 9000}}),
@@ -194,7 +195,7 @@ class Sweeps(TemplateCase):
         scenario["nodes"] = {"db": shell(), "tester": scenario["nodes"]["tester"] | {"spared": True}}
         counts = set()
         for seed in range(1, 13):
-            self.play(scenario, 0, options=f"--profile default --seed {seed}")
+            self.play(scenario, 2, options=f"--profile default --seed {seed}")
             counts.add(self.rows()["parallel_driver_x"][0])
         self.assertTrue(len(counts) >= 3 and max(counts) <= 8, counts)
 
@@ -203,3 +204,10 @@ class Sweeps(TemplateCase):
                  "1) echo refused; exit 1;; 2) echo refused; exit 2;; esac")
         self.sweep(template({"anytime_x": check}), 40, 1, options="--profile none")
         self.assertEqual(len(self.summary()["failures"]), 3)
+
+    def test_no_sweep_holds_with_a_command_that_never_finishes(self):
+        hanging = template({**IDLE, "anytime_x": "sleep 999", "eventually_y": ""})
+        self.sweep(hanging, 4, 2, options="--profile none")
+        killed = template({"serial_driver_x": "sleep 1", "eventually_y": "", "finally_z": "exit 1"})
+        self.sweep(killed, 12, 2, options="--profile none",
+                   faults=[{"at": "500ms", "crash": 1, "for": "1ms"}])
