@@ -28,7 +28,8 @@ std::string awaited(const ServerSpec& spec) {
 }
 
 constexpr const char* advice_for_template =
-    R"(, unless a node sends the message antithesis_setup; a group that only runs commands needs "ready": true)";
+    ", unless a node sends the message antithesis_setup; a group that only runs commands needs "
+    "\"ready\": true";
 
 // The log of a node that is starting.
 class StartLog {
@@ -79,9 +80,8 @@ class FirstStart final : public Observer {
       }
     }
     const Time all_ready_at = world_.now();
-    // Only a trial shows whether a server that is ready still goes on to announce its setup.
-    are_all_ready_ = true;
-    while (may_await_setup() && is_awaited() && step(scenario_.duration)) continue;
+    keep_reports();
+    if (may_await_setup()) look_for_setup_message();
     return good_ ? std::optional(setup_at_.value_or(all_ready_at) - Time{}) : std::nullopt;
   } catch (const ProgramError& error) {
     report(booting_, error.text());
@@ -90,7 +90,12 @@ class FirstStart final : public Observer {
 
   bool has_setup_message() const { return setup_at_.has_value(); }
   const std::string& violation() const { return violation_; }
+  // Returns what the group had done when it was ready, however long the trial went on after that.
+  const ProgramReport& ready_report_of(const std::string& group) const {
+    return ready_reports_.at(group);
+  }
 
+ private:
   ProgramReport report_of(const std::string& group) const {
     ProgramReport all;
     for (NodeId node{1}; node.value <= scenario_.server_count(); node = node.next()) {
@@ -99,7 +104,23 @@ class FirstStart final : public Observer {
     return all;
   }
 
- private:
+  void keep_reports() {
+    for (const NodeGroup& each : scenario_.groups) ready_reports_[each.name] = report_of(each.name);
+  }
+
+  // A server that is ready may still go on to announce its setup. A message after the duration
+  // shows that the duration is too short, so the trial goes on beyond it while that is cheap.
+  void look_for_setup_message() {
+    constexpr std::uint64_t max_further_events = 2000;
+    are_all_ready_ = true;
+    while (is_awaited() && step(scenario_.duration)) continue;
+    const std::uint64_t last_event = world_.counters().events + max_further_events;
+    while (is_awaited() && world_.counters().events < last_event && step(ReadySpec{}.within))
+      continue;
+    if (setup_at_) keep_reports();
+    if (world_.now() > Time{} + scenario_.duration) violation_.clear();
+  }
+
   bool is_awaited() const { return good_ && violation_.empty() && !setup_at_; }
   bool may_await_setup() const {
     return scenario_.has_template() &&
@@ -162,6 +183,7 @@ class FirstStart final : public Observer {
   std::string violation_;
   bool are_all_ready_ = false;
   std::optional<Time> setup_at_;
+  std::map<std::string, ProgramReport> ready_reports_;
 };
 
 // A later version may need the data of an earlier one, so it gets no start of its own. This only
@@ -216,7 +238,7 @@ std::optional<Duration> await_servers(Scenario& scenario, Reader& r) {
          "in a trial start with seed 1 and no workload, " + start.violation()});
   for (NodeGroup& group : scenario.groups) {
     if (!group.program) continue;
-    const ProgramReport report = start.report_of(group.name);
+    const ProgramReport& report = start.ready_report_of(group.name);
     group.program->digest += digest_of_files(report.executed);
     if (report.uses_udp) group.abilities.add(Ability::datagrams);
   }

@@ -124,6 +124,14 @@ class SetupAndFaults(TemplateCase):
             self.assertEqual(self.seconds_of("begun"), [begun])
             self.assertEqual(self.seconds_of("started", 2), [0, begun + 1.5])
 
+    def test_the_trial_start_notices_a_late_setup_and_leaves_the_program_the_same(self):
+        scenario = template(IDLE)
+        scenario["nodes"]["db"] = shell("sleep 6", SETUP)
+        self.play_error(scenario, "conflict", "duration")
+        scenario["nodes"]["db"] = shell("sleep 1", "date")
+        self.play(scenario, 0)
+        self.assertTrue(self.command_json("replay out --allow-programs", 0)["same_program"])
+
     def test_a_command_stops_the_faults_for_a_while(self):
         scenario = template({"singleton_driver_x": "\n".join(
             f'sleep 1; "$ANTITHESIS_STOP_FAULTS" {seconds}' for seconds in (1.5, 2, 0))}, start="0s")
