@@ -50,7 +50,7 @@ class HostedIncarnation {
   std::map<std::size_t, std::int64_t> take_streams_of_lines() {
     return program_.take_streams_of_lines();
   }
-  const std::set<std::string>& unknown_calls() const { return program_.unknown_calls(); }
+  std::set<std::string> take_denied() { return program_.take_denied(); }
   SocketTable& sockets() { return sockets_; }
   std::string take_output() { return program_.take_output(); }
   std::optional<Duration> sleep() const { return program_.sleep(); }

@@ -318,6 +318,7 @@ void Stepper::await_wait() try {
       continue;
     }
     serve_files(question);
+    if (question.what == control_unknown_call) recently_denied_.insert(text_of(question));
     if (question.what == control_unknown_call && unknown_calls_.insert(text_of(question)).second) {
       real_files_.warn(
           {"unknown_system_call",

@@ -45,6 +45,8 @@ class Stepper {
   }
   // What the program has asked for and the host lacks, such as "the system call acct".
   const std::set<std::string>& unknown_calls() const { return unknown_calls_; }
+  // Returns those of them that it has asked for since the last call.
+  std::set<std::string> take_denied() { return std::exchange(recently_denied_, {}); }
 
   // Each sync that writes something gets the next ticket, and its thread waits for one of these
   // two.
@@ -97,6 +99,7 @@ class Stepper {
   std::string directory_;      // The host runs in this real folder.
   std::vector<std::string> read_files_;
   std::set<std::string> unknown_calls_;
+  std::set<std::string> recently_denied_;
   std::deque<std::string> input_;  // Each element is a line with its newline, or the rest of one.
   std::string output_;
   std::map<std::size_t, std::int64_t> streams_of_lines_;

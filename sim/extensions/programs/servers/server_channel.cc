@@ -175,6 +175,7 @@ class ServerChannel final : public Channel {
     }
     w.key("effects").begin_array();
     fact_line_ends_.clear();
+    commands_.begin_step(*incarnation_);
     const std::string whole_log = incarnation_->take_log().append(output);
     for (std::string_view rest = whole_log; !rest.empty();) {
       std::string line = utf8(take_line(rest));
@@ -186,7 +187,7 @@ class ServerChannel final : public Channel {
     incarnation_->write_effects(w);
     for (const std::string& file : incarnation_->take_opened_files()) note_use(unopened(file));
     watch_port();
-    const std::vector<CommandEnd> ends = commands_.take_ends(*incarnation_);
+    const std::vector<CommandEnd> ends = commands_.take_ends();
     incarnation_->write_members(w.end_array().key("log").raw(log));
     if (!ends.empty()) write_json(w.key("command_ends"), ends);
     if (!reached_goals_.empty()) write_json(w.key("goals"), std::exchange(reached_goals_, {}));

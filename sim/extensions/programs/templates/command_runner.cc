@@ -127,11 +127,12 @@ void CommandRunner::read_report(std::string_view line) {
   std::istringstream(std::string(line)) >> number >> status;
   const auto entry = running_.extract(number);
   if (!entry) return;  // The process that could not start its command has now ended too.
-  const auto& [start, lines, is_killed] = entry.mapped();
+  const auto& [start, lines, is_killed, denied] = entry.mapped();
   CommandEnd& end = ends_.emplace_back();
   end.start = start;
   end.status = status;
-  end.was_killed = is_killed && status == SIGKILL;
+  end.was_killed = is_node_stopping_ || (is_killed && status == SIGKILL);
+  end.excuse = joined(std::vector(denied.begin(), denied.end()));
   if (status == 0) return;
   end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
   std::vector<std::string> quoted;
@@ -141,16 +142,14 @@ void CommandRunner::read_report(std::string_view line) {
   end.last_lines = joined(quoted, " | ");
 }
 
-std::vector<CommandEnd> CommandRunner::take_ends(HostedIncarnation& node) {
-  for (const Note& each : node.report().warnings)
-    has_reached_process_limit_ |= each.code == "process_limit";
-  for (CommandEnd& end : ends_) {
-    std::vector denied(node.unknown_calls().begin(), node.unknown_calls().end());
-    if (has_reached_process_limit_) denied.emplace_back("another process");
-    end.excuse = joined(denied);
-    end.was_killed |= node.is_stopping();
+// The host does not say which process has asked, so this excuses all commands that run.
+void CommandRunner::begin_step(HostedIncarnation& node) {
+  std::set<std::string> denied = node.take_denied();
+  for (const Note& each : node.report().warnings) {
+    if (each.code == "process_limit") denied.insert("another process");
   }
-  return std::exchange(ends_, {});
+  for (auto& [number, each] : running_) each.denied.insert(denied.begin(), denied.end());
+  is_node_stopping_ = node.is_stopping();
 }
 
 }  // namespace ballast::external

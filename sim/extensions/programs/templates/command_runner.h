@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -66,26 +67,29 @@ class CommandRunner {
  public:
   // Takes the event `order`.
   void obey(const Value& event, HostedIncarnation& node);
+  // Call this when the node has run, and before its lines are read.
+  void begin_step(HostedIncarnation& node);
   // Takes a line of a command's stream. Returns its prefix in the node's log, as in "[first_x.sh 1]
   // ".
   const std::string& read_output(std::int64_t stream, std::string_view line);
   // Takes a line of runner_stream.
   void read_report(std::string_view line);
-  // Returns the commands that have ended in this step. Call this at the end of every step.
-  std::vector<CommandEnd> take_ends(HostedIncarnation& node);
+  // Returns the commands that have ended in this step.
+  std::vector<CommandEnd> take_ends() { return std::exchange(ends_, {}); }
 
  private:
   struct Running {
     StartCommand start;
     std::deque<std::string> last_lines = {};
     bool is_killed = false;
+    std::set<std::string> denied = {};  // See CommandEnd::excuse.
   };
 
   std::map<std::int64_t, Running> running_;
   // A process in the background may still write after its command has ended.
   std::map<std::int64_t, std::string> prefixes_;
   std::vector<CommandEnd> ends_;
-  bool has_reached_process_limit_ = false;
+  bool is_node_stopping_ = false;
 };
 
 }  // namespace ballast::external

@@ -51,6 +51,10 @@ class Commands(TemplateCase):
                                    promise=f"{kind}_x")
         self.play(template({"serial_driver_x": "kill -KILL $$"}), 1)
 
+    def test_what_the_host_denied_an_earlier_command_excuses_no_later_one(self):
+        crowd = "(for i in $(seq 200); do sleep 1 & done); sleep 2"
+        self.play(template({"first_x": crowd, "anytime_y": "exit 1"}), 1)
+
     def test_the_lines_of_commands_never_mix_and_patterns_see_them(self):
         scenario = template({"parallel_driver_x": "printf 'job '\nsleep 1\necho $$ >/dev/stdout"},
                             arrivals={"periodic": "3/s"})
