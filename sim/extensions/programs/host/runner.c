@@ -7,6 +7,7 @@
 // each line:
 //
 //   sNUMBER SEED PATH   starts a command
+//   SNUMBER SEED PATH   does the same, and syncs all files when the command has ended
 //   k                   kills all running commands, with the processes that they have started
 //   eTEXT               appends a line to BALLAST_EVENTS_FILE
 //
@@ -40,9 +41,11 @@ static long reports;
 typedef struct {
   long process;  // This is 0 in a free slot.
   long number;
+  bool syncs;
 } Command;
 static Command commands[max_processes];
 
+// REQUIRES 0 or a child. The runner adopts no orphans, so each child is a command.
 static Command* command_with(long process) {
   Command* each = commands;
   while (each->process != process) ++each;
@@ -96,6 +99,7 @@ static long become_command(long number, long seed, char* path) {
 // Under the host, the child of vfork has its own memory. The runner waits until that child has its
 // session, so that a kill cannot miss it.
 static void start_command(char* order) {
+  const bool syncs = *order++ == 'S';
   const long number = take_number(&order);
   const long seed = take_number(&order);
   const long child = system_call(SYS_vfork, 0, 0, 0);
@@ -104,7 +108,7 @@ static void start_command(char* order) {
     report(number, become_command(number, seed, order));
     system_call(SYS_exit_group, cannot_execute, 0, 0);
   }
-  *command_with(0) = (Command){child, number};
+  *command_with(0) = (Command){child, number, syncs};
 }
 
 static void kill_commands(void) {
@@ -121,6 +125,7 @@ static void report_ended_commands(void) {
     const long output = ask_host(runner_open_stream, ended->number);
     system_call(SYS_write, output, (long)"\n", 1);
     system_call(SYS_close, output, 0, 0);
+    if (ended->syncs) system_call(SYS_sync, 0, 0, 0);
     report(ended->number, status);
     ended->process = 0;
   }
@@ -144,9 +149,9 @@ static void obey_order(void) {
     const int skipped = is_within_event ? 0 : 1;
     append_to_events(piece + skipped, size - skipped);
     is_within_event = piece[size - 1] != '\n';
-  } else if (piece[0] == 's') {
+  } else if (piece[0] == 's' || piece[0] == 'S') {
     piece[size - 1] = 0;
-    start_command(piece + 1);
+    start_command(piece);
   } else {
     kill_commands();
   }

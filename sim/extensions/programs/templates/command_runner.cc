@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <sstream>
 
 #include "sim/base/work_meter.h"
 #include "sim/extensions/programs/cannot_start.h"
@@ -107,7 +106,9 @@ void CommandRunner::obey(const Value& event, HostedIncarnation& node) {
     node.queue_line(std::string("e").append(take_line(events)));
   const auto start = member_as<StartCommand>(event, "start");
   const std::int64_t number = number_of(start);
-  node.queue_line(formatted("s{} {} {}", number, get(event, "seed").text, get(event, "path").text));
+  // No setup script expects a power loss to undo its work.
+  node.queue_line(formatted("{}{} {} {}", start.key == 0 ? "S" : "s", number,
+                            get(event, "seed").text, get(event, "path").text));
   count_work(work_of::command);
   running_[number] = {start};
   prefixes_[number] = formatted("[{} {}] ", start.command, number);
@@ -123,8 +124,8 @@ const std::string& CommandRunner::read_output(std::int64_t stream, std::string_v
 }
 
 void CommandRunner::read_report(std::string_view line) {
-  std::int64_t number = 0, status = 0;
-  std::istringstream(std::string(line)) >> number >> status;
+  const std::int64_t number = std::stoll(std::string(line));
+  const std::int64_t status = std::stoll(std::string(line.substr(line.find(' '))));
   const auto entry = running_.extract(number);
   if (!entry) return;  // The process that could not start its command has now ended too.
   const auto& [start, lines, is_killed, denied] = entry.mapped();

@@ -225,7 +225,7 @@ void Composer::play_script(World& world) {
       ++each;
       continue;
     }
-    start(command, node, wanted.key, world);
+    start(command, node, std::max<std::uint64_t>(wanted.key, 1), world);
     each = script_.erase(each);
   }
 }

@@ -134,7 +134,12 @@ class SetupAndFaults(TemplateCase):
         self.play_error(scenario, "conflict", "duration")
         scenario["nodes"]["db"] = shell("sleep 1", "date")
         self.play(scenario, 0)
-        self.assertTrue(self.command_json("replay out --allow-programs", 0)["same_program"])
+        self.assertNotIn("same_program", self.command("replay out --allow-programs --json", 0))
+
+    def test_a_power_loss_keeps_what_the_first_command_has_written(self):
+        scenario = template({"first_x": "echo 1 >a; echo 1 >b", "anytime_y": "grep 1 a && grep 1 b"})
+        self.sweep(scenario, 5, 0, options="--profile none", disk={"flush": "1ms"},
+                   faults=[{"at": "50ms", "crash": 1, "for": "1ms"}])
 
     def test_a_command_stops_the_faults_for_a_while(self):
         scenario = template({"singleton_driver_x": "\n".join(
