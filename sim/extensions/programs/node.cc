@@ -313,6 +313,7 @@ class ProgramNode final : public Process {
   void ask(JsonWriter& event, StepContext& context, std::optional<SocketInput> input = {}) {
     Step<StepTypes> step(context, message_type_, journal_);
     if (has_ended_) step.exit();
+    // Without `restart`, the end was a known failure. Its peers then get time to notice it.
     if (has_ended_ && !is_stopping_)
       step.restart(server()->restart.value_or(server()->max_timeout));
     if (failed_ || has_ended_) return;

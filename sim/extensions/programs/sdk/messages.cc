@@ -116,8 +116,8 @@ bool steers_template(const Value& body) {
 }  // namespace
 
 std::optional<Duration> stopped_time(std::string_view seconds) {
-  static const Regex number(R"((\d{1,9})(?:\.(\d*))?)");
-  if (!number.matches(seconds)) return std::nullopt;
+  static const Regex number(R"((\d{0,9})(?:\.(\d*))?)");
+  if (seconds.empty() || !number.matches(seconds)) return std::nullopt;
   const std::vector<std::string_view> parts = *number.search(seconds);
   std::string nanoseconds(parts[2]);
   nanoseconds.resize(9, '0');

@@ -122,11 +122,11 @@ class TemplateValidator {
       };
       if (std::ranges::any_of(scenario_.groups, has_folder)) return folder;
     }
-    wrong(
-        ErrorCode::unknown_name,
-        formatted(
-            R"(workload.template is {}, but no server has files in that folder, or in one of that name in {}; add "real_files": [{}] to the group that should run the commands)",
-            in_quotes(given), folder_of_templates, in_quotes(given)));
+    wrong(ErrorCode::unknown_name,
+          formatted(
+              "workload.template is {}, but no server has files in that folder, or in one of that "
+              "name in {}; add \"real_files\": [{}] to the group that should run the commands",
+              in_quotes(given), folder_of_templates, in_quotes(given)));
     return std::nullopt;
   }
 
@@ -197,6 +197,10 @@ class TemplateValidator {
         wrong(ErrorCode::conflict,
               formatted("workload.script starts {} on {}, which does not have it", in_quotes(name),
                         each.server));
+      } else if (each.client != 1 || each.command().value != 0 || each.command().expected != 0) {
+        wrong(ErrorCode::conflict, formatted("workload.script starts {} with a client or a value; "
+                                             "a start has only a time, a server and a key",
+                                             in_quotes(name)));
       } else if (each.at > Time{} + scenario_.duration) {
         wrong(ErrorCode::conflict,
               formatted("workload.script starts {} at {}, after the end of the run",
