@@ -225,7 +225,13 @@ bool read_excepted(const Value& v, CheckSpec& check, Reader& r) {
   if (!v.is(Value::Kind::string)) return r.wrong(v, "the name of a check");
   const std::vector<std::string_view> names = check_names();
   if (std::find(names.begin(), names.end(), v.text) == names.end()) {
-    return r.unknown(v.at, v.text, names);
+    const bool is_misspelt =
+        v.text.find(' ') == std::string::npos && !closest(v.text, names).empty();
+    if (is_misspelt || !needs_absent_part(v.text).empty()) return r.unknown(v.at, v.text, names);
+    return r.error(ErrorCode::unknown_name, v.at,
+                   formatted("no check is called {}; `ballast list checks` has them all, and the "
+                             "top-level list \"known_failures\" takes the failures of a program",
+                             in_quotes(v.text)));
   }
   if (!check.excepts(v.text)) check.except.push_back(v.text);
   return true;
@@ -438,7 +444,11 @@ bool read_faults(const Value& v, std::vector<Fault>& faults, Reader& r) {
   return good;
 }
 
-void read_known_failures(ObjectReader& object, Scenario& s, Reader& r) {
+void read_checks_and_known_failures(ObjectReader& object, Scenario& s, Reader& r) {
+  if (const Value* check = object.take("check")) {
+    const Reader::Level level = r.enter("check");
+    if (!read_checks(*check, s.check, r)) object.fail();
+  }
   const Value* given = object.take("known_failures");
   if (given == nullptr) return;
   const Reader::Level level = r.enter("known_failures");
@@ -519,11 +529,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     if (!read_faults(*faults, s.faults, r)) object.fail();
   }
   object.may_have("has_random_faults", s.has_random_faults);
-  if (const Value* check = object.take("check")) {
-    const Reader::Level level = r.enter("check");
-    if (!read_checks(*check, s.check, r)) object.fail();
-  }
-  read_known_failures(object, s, r);
+  read_checks_and_known_failures(object, s, r);
   const Value* expect = object.take("expect");
   if (expect != nullptr && !expect->is(Value::Kind::null) &&
       !read_expect(*expect, nodes_known, s, r))
