@@ -15,6 +15,11 @@ namespace {
 
 constexpr std::size_t longest_log_line = 2000;
 
+std::string without_tabs(std::string line) {
+  std::ranges::replace(line, '\t', ' ');
+  return line;
+}
+
 // Returns the first text that a group of this name has matched.
 std::string_view named_group(const Regex& regex, std::span<const std::string_view> groups,
                              std::string_view name) {
@@ -208,9 +213,9 @@ class ServerChannel final : public Channel {
   }
 
   // Patterns see the whole line, and the log keeps only its start.
-  void write_line(std::string line, std::size_t line_end, JsonWriter& log, JsonWriter& effects) {
-    std::ranges::replace(line, '\t', ' ');
-    std::string kept = utf8(line.substr(0, longest_log_line));
+  void write_line(const std::string& line, std::size_t line_end, JsonWriter& log,
+                  JsonWriter& effects) {
+    std::string kept = without_tabs(utf8(line.substr(0, longest_log_line)));
     if (const auto stream = streams_of_lines_.find(line_end); stream != streams_of_lines_.end()) {
       if (stream->second == runner_stream) return commands_.read_report(line);
       kept.insert(0, commands_.read_output(stream->second, kept));
@@ -235,28 +240,34 @@ class ServerChannel final : public Channel {
 
   // Returns whether the line is notable.
   bool read_line(std::string_view line, std::size_t line_end, JsonWriter& effects) {
-    bool is_notable = spec_.highlight.search(line).has_value();
+    // A pattern may have been written for the server's own output, or for the log of a result.
+    const std::string as_logged = without_tabs(std::string(line));
+    const auto search = [&](const Regex& pattern) {
+      const auto found = pattern.search(as_logged);
+      return found || as_logged == line ? found : pattern.search(line);
+    };
+    bool is_notable = search(spec_.highlight).has_value();
     if (is_notable) note_use(unmatched("highlight"));
-    seen_.has_ready_line = seen_.has_ready_line || spec_.ready.log.search(line);
+    seen_.has_ready_line = seen_.has_ready_line || search(spec_.ready.log);
     for (std::uint32_t goal = 0; goal < spec_.coverage.members.size(); ++goal) {
-      if (!spec_.coverage.members[goal].value.search(line)) continue;
+      if (!search(spec_.coverage.members[goal].value)) continue;
       reached_goals_.push_back(goal);
       is_notable = true;
     }
     for (const auto& [name, regex, at] : spec_.never_logs.members) {
-      if (!regex.search(line)) continue;
-      forbidden_.try_emplace(name, excerpt(line));
+      if (!search(regex)) continue;
+      forbidden_.try_emplace(name, excerpt(as_logged));
       is_notable = true;
     }
     for (const auto& [role, regex, at] : spec_.roles.members) {
-      const auto groups = regex.search(line);
+      const auto groups = search(regex);
       if (!groups) continue;
       note_use(unmatched("roles." + role));
       is_notable |= std::exchange(seen_.role, role) != role;
       seen_.term = named_group(regex, *groups, "term");
     }
     for (const auto& [fact, regex, at] : spec_.facts.members) {
-      const auto groups = regex.search(line);
+      const auto groups = search(regex);
       if (!groups) continue;
       note_use(unmatched("facts." + fact));
       const std::vector<std::string> fields = fields_of(regex);

@@ -185,3 +185,9 @@ class Hints(ApplicationCase):
             (self.folder / "s.json").write_text(json.dumps({"nodes": {"app": group}}))
             errors = self.command_json("validate s.json", 65)["files"][0]["errors"]
             self.assertIn("server", [each.get("suggestion", "").split(".")[-1] for each in errors])
+
+
+class Tabs(ServerCase):
+    def test_a_pattern_may_have_a_tab_or_the_space_that_the_log_shows(self):
+        for pattern in r"a\tb", "a b":
+            self.play({"nodes": {"s": shell(r"printf 'a\tb\n'", never_logs={"x": pattern})}}, 1)
