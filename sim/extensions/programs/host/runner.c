@@ -21,6 +21,7 @@
 #include <stdint.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
+#include <time.h>
 
 #include "sim/extensions/programs/host/bare_call.c"
 #include "sim/extensions/programs/host/control.h"
@@ -83,6 +84,18 @@ static void report(long number, long status) {
   system_call(SYS_write, reports, (long)start, line + sizeof line - start);
 }
 
+// Orders come one by one, and a system call takes only nanoseconds. The first command of a batch
+// would keep its lead, and never race. So all wait for the same millisecond, which lies beyond any
+// sleep that the host serves by itself.
+static void await_rest_of_batch(void) {
+  enum { millisecond = 1000000, second = 1000 * millisecond };
+  struct timespec time = {0};
+  system_call(SYS_clock_gettime, CLOCK_MONOTONIC, (long)&time, 0);
+  const long due = (time.tv_nsec / millisecond + 2) * millisecond;
+  time = (struct timespec){time.tv_sec + due / second, due % second};
+  system_call(SYS_clock_nanosleep, CLOCK_MONOTONIC, TIMER_ABSTIME, (long)&time);
+}
+
 // Runs in the child of a fork, and returns only an error.
 static long become_command(long number, long seed, char* path) {
   system_call(SYS_setsid, 0, 0, 0);
@@ -91,18 +104,17 @@ static long become_command(long number, long seed, char* path) {
   const long output = ask_host(runner_open_stream, number);
   system_call(SYS_dup2, output, 1, 0);
   system_call(SYS_dup2, output, 2, 0);
+  await_rest_of_batch();
   ask_host(runner_reseed, seed);
   char* const arguments[] = {path, 0};
   return system_call(SYS_execve, (long)path, (long)arguments, (long)environment);
 }
 
-// Under the host, the child of vfork has its own memory. The runner waits until that child has its
-// session, so that a kill cannot miss it.
 static void start_command(char* order) {
   const bool syncs = *order++ == 'S';
   const long number = take_number(&order);
   const long seed = take_number(&order);
-  const long child = system_call(SYS_vfork, 0, 0, 0);
+  const long child = system_call(SYS_fork, 0, 0, 0);
   if (child < 0) return report(number, child);
   if (child == 0) {
     report(number, become_command(number, seed, order));
@@ -113,7 +125,9 @@ static void start_command(char* order) {
 
 static void kill_commands(void) {
   for (const Command* each = commands; each < commands + max_processes; ++each) {
-    if (each->process != 0) ask_host(runner_kill_session, each->process);
+    if (each->process == 0) continue;
+    system_call(SYS_kill, each->process, SIGKILL, 0);  // It may not have its session yet.
+    ask_host(runner_kill_session, each->process);
   }
 }
 

@@ -2,8 +2,12 @@
 import json
 import re
 
+import pytest
+
 import simulator
 from python_server import ServerCase, commands_group, sends, shell, template
+
+pytestmark = pytest.mark.area
 
 SETUP = sends({"antithesis_setup": {"status": "complete"}})
 IDLE = {"parallel_driver_idle": "true"}
@@ -66,7 +70,8 @@ class Commands(TemplateCase):
         def drawn(*keys):
             script = [{"at": f"{i}s", "custom": {"operation": "serial_driver_x", "key": key}}
                       for i, key in enumerate(keys)]
-            self.play(template({"serial_driver_x": "od -An -N8 -tx8 /dev/urandom"}, script=script), 0)
+            self.play(template({"serial_driver_x": "od -An -N8 -tx8 /dev/random"},
+                               script=script), 0)
             return re.findall(r"\w{16}$", self.log(1), re.MULTILINE)
         three = drawn(1, 2, 2)
         self.assertEqual((len(set(three)), drawn(2)), (3, [three[1]]))
@@ -116,7 +121,8 @@ class Commands(TemplateCase):
         self.play_error(raft, "conflict", "at_once", workload={"at_once": 2})
         self.play_error(raft, "unknown_name", workload={"template": "tests"})
         self.play(template({**IDLE, "finaly_x": "exit 1"}), 0)
-        simulator.require_entry(self.summary()["notes"], "message", "finaly_x", code="not_a_command")
+        simulator.require_entry(self.summary()["notes"], "message", "finaly_x",
+                                code="not_a_command")
 
 
 class SetupAndFaults(TemplateCase):
@@ -137,13 +143,14 @@ class SetupAndFaults(TemplateCase):
         self.assertNotIn("same_program", self.command("replay out --allow-programs --json", 0))
 
     def test_a_power_loss_keeps_what_the_first_command_has_written(self):
-        scenario = template({"first_x": "echo 1 >a; echo 1 >b", "anytime_y": "grep 1 a && grep 1 b"})
+        scenario = template({"first_x": "echo 1 >a; echo 1 >b", "anytime_y": "test -s a -a -s b"})
         self.sweep(scenario, 5, 0, options="--profile none", disk={"flush": "1ms"},
                    faults=[{"at": "50ms", "crash": 1, "for": "1ms"}])
 
     def test_a_command_stops_the_faults_for_a_while(self):
         scenario = template({"singleton_driver_x": "\n".join(
-            f'sleep 1; "$ANTITHESIS_STOP_FAULTS" {seconds}' for seconds in (1.5, 2, 0))}, start="0s")
+            f'sleep 1; "$ANTITHESIS_STOP_FAULTS" {seconds}' for seconds in (1.5, 2, 0))},
+            start="0s")
         scenario["nodes"]["db"] = shell()
         self.play(scenario, 0, faults=[{"at": "500ms", "crash": "db"},
                                        {"at": "1200ms", "crash": "db", "for": "300ms"}])
@@ -171,7 +178,7 @@ class SetupAndFaults(TemplateCase):
                 self.command("replay out --allow-programs", (0, 2))
 
     def test_stopped_random_faults_replay(self):
-        scenario = template({"serial_driver_x": '"$ANTITHESIS_STOP_FAULTS" 0.3', "eventually_y": ""})
+        scenario = template({"serial_driver_x": '"$ANTITHESIS_STOP_FAULTS" .3', "eventually_y": ""})
         scenario["nodes"] = {"db": shell(count=3, max_timeout="200ms"), **scenario["nodes"]}
         for seed in range(1, 9):
             self.play(scenario, (0, 2), options=f"--profile heavy --seed {seed}")
@@ -185,6 +192,7 @@ class SetupAndFaults(TemplateCase):
                 ("wrong_setting", {"anytime_x": '"$ANTITHESIS_STOP_FAULTS" soon'}),
                 ("wrong_setting", {"anytime_x": "for i in $(seq 200); do sleep 9 & done"})):
             self.assertEqual(self.reason(template(commands)), code)
+        self.assertEqual(self.reason(template(IDLE, awaits_setup=True)), "setup_never_ended")
         slow = template({"singleton_driver_x": "sleep 4", "finally_y": "exit 1"})
         for fault in "crash", "stop":
             self.assertEqual(self.reason(slow, faults=[{"at": "1s", fault: 1}]), "command_killed")
@@ -206,10 +214,17 @@ class Sweeps(TemplateCase):
         self.sweep(counter("exec 9>lock; flock 9"), 10, 0, options="--profile none")
         self.assertEqual(self.rows()["finally_compare"], (10, 10, 0))
 
+    def test_two_starts_of_one_instant_often_race(self):
+        scenario = counter("")
+        scenario["workload"]["script"] = [{"at": "1s", "custom": "parallel_driver_add"}] * 2
+        self.sweep(scenario, 40, 1, options="--profile none")
+        self.assertGreater(self.rows()["finally_compare"][2], 10)
+
     def test_a_sweep_varies_how_many_run_at_once(self):
         scenario = template({"parallel_driver_x": "sleep 999", "eventually_y": ""}, at_once=8,
                             arrivals={"periodic": "50/s"})
-        scenario["nodes"] = {"db": shell(), "tester": scenario["nodes"]["tester"] | {"spared": True}}
+        scenario["nodes"] = {"db": shell(), **scenario["nodes"]}
+        scenario["nodes"]["tester"]["spared"] = True
         counts = set()
         for seed in range(1, 13):
             self.play(scenario, 2, options=f"--profile default --seed {seed}")
