@@ -196,7 +196,7 @@ const section = (title, heads, rows) =>
 
 // Takes the summary of a run or a sweep. That of an older version lacks these lists.
 export const tallyTables = ({ commands = [], assertions = [], known_failures: known = [] }) => [
-  section("Commands", ["command", "runs", "succeeded", "failed"], commands.map((each) =>
+  section("Test commands", ["command", "runs", "succeeded", "failed"], commands.map((each) =>
     [each.command, ...[each.runs, each.passes, each.failures].map((count) => commas(count))])),
   section("Assertions", ["assertion", "kind", "passes", "failures"], assertions.map((each) =>
     [each.message, each.kind, commas(each.passes), commas(each.failures)])),
@@ -244,7 +244,7 @@ export function storyPanel(view) {
     story.left_out > 0 && element("p.muted", `Left out: ${counted(story.left_out, "event")}.`)];
 }
 
-function commandPanel(view, output) {
+function outputPanel(view, output) {
   const { request, run, run: { trace } } = view;
   const shown = output.slice(-200);
   const ending = { ok: "succeeded", fail: "failed", info: "was killed", open: "still ran" };
@@ -260,7 +260,7 @@ export function requestPanel(view) {
   const { request, path, run: { trace, slowest } } = view;
   if (!request) return [];
   const output = view.run.outputOf(request);
-  if (output) return commandPanel(view, output);
+  if (output) return outputPanel(view, output);
   const total = request.to - request.from;
   const title = request === slowest ? "The slowest request on this page" : "The request";
   return [element("h2", `${title}: ${duration(total)}, ${request.outcome} `,

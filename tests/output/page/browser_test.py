@@ -107,6 +107,19 @@ class Pages(PageCase):
         self.assertEqual([self.js("views[0].playhead"), self.texts(".action span")[0]],
                          [paused, play])
 
+    @pytest.mark.needs("host", "programs")
+    def test_a_click_on_a_command_shows_its_output(self):
+        files = {"t/serial_driver_x": ["#!/bin/sh", "date +'<b>at %S'", "sleep 1.5"]}
+        (self.folder / "s.json").write_text(json.dumps({
+            "duration": "4s", "faults": [{"at": "3s", "crash": 1}],
+            "nodes": {"a": {"server": "sleep infinity", "ready": True, "files": files}},
+            "workload": {"template": "t", "arrivals": {"periodic": "1/s"}}}))
+        self.show("s.json", "--allow-programs")
+        self.assertEqual(self.js("views[0].run.operations[1].items.map(each => each.outcome)"),
+                         ["ok", "info"])
+        self.browser.click(*self.place("invoked"))
+        self.assertEqual([text for text in self.texts("td") if "<b>" in text], ["<b>at 02"])
+
     def test_no_text_is_cut_or_overlaps(self):
         uneven = [SCENARIOS / "guide/uneven.json", "--vary", "policy=random,least_loaded"]
         kinds = [["run", SCENARIOS / f"{name}.json"] for name in """
