@@ -11,6 +11,7 @@
 #include "sim/extensions/programs/host/incarnation.h"
 #include "sim/extensions/programs/last_words.h"
 #include "sim/extensions/programs/line.h"
+#include "sim/extensions/programs/regex.h"
 
 namespace ballast::external {
 namespace {
@@ -23,6 +24,25 @@ std::int64_t number_of(const StartCommand& start) {
   return static_cast<std::int64_t>(start.request.sequence);
 }
 
+// The last line of a test framework only counts the failures. So this reads the lines with which
+// pytest, unittest, go test, cargo test and TAP name each of them.
+std::optional<std::string> failed_test_in(std::string_view line) {
+  static const Regex failure(R"(^(?:(?:FAILED|ERROR) \S+\.py\S*|(?:FAIL|ERROR): \w+ \([\w.]+\))"
+                             R"(|--- FAIL: \S+|test \S+ \.\.\. FAILED|not ok \d+.*))");
+  const auto found = failure.search(line);
+  return found ? std::optional(excerpt((*found)[0])) : std::nullopt;
+}
+
+std::vector<FailureName> failures_of(const CommandEnd& end) {
+  std::vector<FailureName> names;
+  for (const std::string& test : end.failed_tests) {
+    FailureName& name = names.emplace_back(FailureName::of_exit(end.start.command, test));
+    name.suggested_entry = name.exact;  // The numbers in a test's name tell it from other tests.
+  }
+  if (names.empty()) names.push_back(FailureName::of_exit(end.start.command, end.last_words));
+  return names;
+}
+
 BrokenRule rule_for_unstarted(const CommandEnd& end) {
   const int error = static_cast<int>(-end.status);
   return {.rule = scenario_is_wrong,
@@ -30,7 +50,8 @@ BrokenRule rule_for_unstarted(const CommandEnd& end) {
               formatted(": the command {} cannot start: {}", end.start.command,
                         error == EAGAIN
                             ? "its node has reached the limit of processes; lower workload.at_once"
-                            : formatted("{}; check its #! line", std::strerror(error))),
+                            : formatted("{}; check its #! line, also for a carriage return",
+                                        std::strerror(error))),
           .is_wrong_setting = true};
 }
 
@@ -51,7 +72,7 @@ BrokenRule rule_for_failure(const CommandEnd& end, const FailureName& name) {
   // cause ignores all numbers except those that have the form of a place in a file.
   return {.rule = command_failed,
           .detail = detail,
-          .quote = formatted("wait.status:{} {}", status, end.last_words),
+          .quote = formatted("wait.status:{} {}", status, name.exact),
           .promise = end.start.command,
           .known_as = name.suggested_entry};
 }
@@ -92,9 +113,10 @@ void state_end(const CommandEnd& end, const KnownFailures& known, ProgramTallies
                            .passes = outcome == Completion::ok,
                            .failures = outcome == Completion::fail});
   if (outcome != Completion::fail) return;
-  const FailureName name = FailureName::of_exit(end.start.command, end.last_words);
-  if (!known.set_aside(name, tallies) && !effects.broken_rule)
-    effects.broken_rule = rule_for_failure(end, name);
+  for (const FailureName& name : failures_of(end)) {
+    if (!known.set_aside(name, tallies) && !effects.broken_rule)
+      effects.broken_rule = rule_for_failure(end, name);
+  }
 }
 
 void CommandRunner::obey(const Value& event, HostedIncarnation& node) {
@@ -118,6 +140,7 @@ const std::string& CommandRunner::read_output(std::int64_t stream, std::string_v
   if (const auto found = running_.find(stream); found != running_.end()) {
     std::deque<std::string>& lines = found->second.last_lines;
     lines.emplace_back(line);
+    if (const auto test = failed_test_in(line)) found->second.failed_tests.insert(*test);
     if (lines.size() > max_kept_lines) lines.pop_front();
   }
   return prefixes_[stream];
@@ -128,13 +151,14 @@ void CommandRunner::read_report(std::string_view line) {
   const std::int64_t status = std::stoll(std::string(line.substr(line.find(' '))));
   const auto entry = running_.extract(number);
   if (!entry) return;  // The process that could not start its command has now ended too.
-  const auto& [start, lines, is_killed, denied] = entry.mapped();
+  const auto& [start, lines, failed_tests, is_killed, denied] = entry.mapped();
   CommandEnd& end = ends_.emplace_back();
   end.start = start;
   end.status = status;
   end.was_killed = is_node_stopping_ || (is_killed && status == SIGKILL);
   end.excuse = joined(std::vector(denied.begin(), denied.end()));
   if (status == 0) return;
+  end.failed_tests.assign(failed_tests.begin(), failed_tests.end());
   end.last_words = last_words(joined(std::vector(lines.begin(), lines.end()), "\n") + '\n');
   std::vector<std::string> quoted;
   for (auto each = lines.end() - std::min(std::ssize(lines), max_quoted_lines); each != lines.end();

@@ -46,17 +46,18 @@ struct CommandEnd {
   std::int64_t status = 0;  // This is as wait() gives it, or a negative errno if nothing has run.
   bool was_killed = false;  // The composer or a stop of the node has sent a signal.
   std::string last_words;
+  std::vector<std::string> failed_tests;  // A test framework has named these in the output.
   std::string last_lines;
   std::string excuse;  // This names what Ballast has denied the node, and so may explain a failure.
-  BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, last_lines, excuse);
+  BALLAST_DESCRIBE(CommandEnd, start, status, was_killed, last_words, failed_tests, last_lines,
+                   excuse);
 };
 
 // --- The node's side -----------------------------------------------------------------------------
 
 // Writes the members of the event `order`.
 void write_order(JsonWriter& event, const CommandOrder& order);
-// These state a command as an operation, and count it. A failure that is not `known` breaks the
-// step.
+// These state a command as an operation, and count it. A failure that is not known ends the run.
 void state_start(const StartCommand& start, ProgramTallies& tallies, Effects& effects);
 void state_end(const CommandEnd& end, const KnownFailures& known, ProgramTallies& tallies,
                Effects& effects);
@@ -69,8 +70,7 @@ class CommandRunner {
   void obey(const Value& event, HostedIncarnation& node);
   // Call this when the node has run, and before its lines are read.
   void begin_step(HostedIncarnation& node);
-  // Takes a line of a command's stream. Returns its prefix in the node's log, as in "[first_x.sh 1]
-  // ".
+  // Takes a line of a command's stream. Returns its prefix in the log: "[first_x.sh 1] ".
   const std::string& read_output(std::int64_t stream, std::string_view line);
   // Takes a line of runner_stream.
   void read_report(std::string_view line);
@@ -81,6 +81,7 @@ class CommandRunner {
   struct Running {
     StartCommand start;
     std::deque<std::string> last_lines = {};
+    std::set<std::string> failed_tests = {};
     bool is_killed = false;
     std::set<std::string> denied = {};  // See CommandEnd::excuse.
   };

@@ -41,6 +41,15 @@ class KnownFailures(ServerCase):
             self.play(flaky("TypeError: 17"), code, known_failures=[entry])
         self.play_error(flaky(""), "wrong_value", "known_failures", known_failures=["oops"])
 
+    def test_one_failed_test_hides_no_other(self):
+        for line in ("FAILED t.py::test_{} - assert 0", "FAIL: test_{} (t.Case)", "not ok {} - x",
+                     "--- FAIL: Test{} (0.00s)", "test t::a{} ... FAILED"):
+            scenario, known = flaky(f"{line.format(1)}\n{line.format(2)}\n2 failed"), []
+            for _ in range(2):
+                self.play(scenario, 1, known_failures=known)
+                known.append(self.require_violation("assertion")["known_as"])
+            self.play(scenario, 0, known_failures=known)
+
     def test_a_sweep_shows_the_entry(self):
         self.sweep({"nodes": {"s": shell("sleep 1; echo E12; exit 1")}}, 2, 1,
                    '["last words: E12"]', options="--profile none")
