@@ -33,6 +33,7 @@ __asm__(
     "  call start_runner\n");
 
 static const uint64_t child_signal = (uint64_t)1 << (SIGCHLD - 1);
+enum { millisecond = 1000000, second = 1000 * millisecond };
 enum { cannot_execute = 127 };  // A shell exits with this code too.
 
 static char** environment;
@@ -88,7 +89,6 @@ static void report(long number, long status) {
 // would keep its lead, and never race. So all wait for the same millisecond, which lies beyond any
 // sleep that the host serves by itself.
 static void await_rest_of_batch(void) {
-  enum { millisecond = 1000000, second = 1000 * millisecond };
   struct timespec time = {0};
   system_call(SYS_clock_gettime, CLOCK_MONOTONIC, (long)&time, 0);
   const long due = (time.tv_nsec / millisecond + 2) * millisecond;
@@ -131,10 +131,20 @@ static void kill_commands(void) {
   }
 }
 
+// A script that logs through tee ends before tee has written its last lines. The wait is short,
+// because a command may also leave a daemon behind.
+static void await_process_group(long group) {
+  enum { max_pauses = 50 };
+  const struct timespec pause = {0, millisecond};
+  for (int i = 0; i < max_pauses && system_call(SYS_kill, -group, 0, 0) == 0; ++i)
+    system_call(SYS_nanosleep, (long)&pause, 0, 0);
+}
+
 static void report_ended_commands(void) {
   int status = 0;
   for (long child; (child = system_call(SYS_wait4, -1, (long)&status, WNOHANG)) > 0;) {
     Command* const ended = command_with(child);
+    await_process_group(child);
     // The last line of its output may lack a newline, and must come before the report.
     const long output = ask_host(runner_open_stream, ended->number);
     system_call(SYS_write, output, (long)"\n", 1);

@@ -59,6 +59,11 @@ class Commands(TemplateCase):
         crowd = "(for i in $(seq 200); do sleep 1 & done); sleep 2"
         self.play(template({"first_x": crowd, "anytime_y": "exit 1"}), 1)
 
+    def test_output_may_take_a_detour(self):
+        self.play(template({"anytime_x": "echo apple >f; cp f /dev/stdout\n"
+                                         "bash -c 'exec > >(tee log); printf pear; exit 1'"}), 1)
+        self.require_violation("assertion", "apple", "pear")
+
     def test_the_lines_of_commands_never_mix_and_patterns_see_them(self):
         scenario = template({"parallel_driver_x": "printf 'job '\nsleep 1\necho $$ >/dev/stdout"},
                             arrivals={"periodic": "3/s"})

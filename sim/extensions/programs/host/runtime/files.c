@@ -117,6 +117,7 @@ long do_openat(int directory_descriptor, const char* name, int flags, int mode) 
   if (error != 0) return error;
   if ((flags & O_TMPFILE) == O_TMPFILE) return -EOPNOTSUPP;
   const int named = descriptor_named(&path);
+  if (named >= 0 && (flags & O_DIRECTORY)) return -ENOTDIR;
   if (named >= 0) return do_fcntl(named, flags & O_CLOEXEC ? F_DUPFD_CLOEXEC : F_DUPFD, 0);
   const long sdk_file = open_sdk_output(path.guest.chars, flags);
   if (sdk_file != -ENOENT) return sdk_file;
