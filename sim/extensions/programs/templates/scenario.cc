@@ -52,11 +52,12 @@ std::vector<std::string> prefixes() {
   return all;
 }
 
+// An editor's backup of a command is no command.
 std::optional<CommandKind> kind_of_file(const std::string& name) {
   const std::vector<std::string> all = prefixes();
   const auto found = std::ranges::find_if(
       all, [&](const std::string& prefix) { return name.starts_with(prefix); });
-  if (found == all.end()) return std::nullopt;
+  if (found == all.end() || name.ends_with('~')) return std::nullopt;
   return static_cast<CommandKind>(found - all.begin());
 }
 
@@ -131,6 +132,10 @@ class TemplateValidator {
   }
 
   void give_commands(const std::string& folder, NodeGroup& group) {
+    if (group.traits().answers_http)
+      wrong(ErrorCode::unsupported, formatted("nodes.{} takes jobs only from Ballast's clients, "
+                                              "and a template has none; make it a \"server\"",
+                                              group.name));
     if (!group.program) return;
     std::vector<TemplateCommand> commands;
     for (const auto& [name, is_executable] : files_in(folder, group)) {

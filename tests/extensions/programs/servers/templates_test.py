@@ -122,6 +122,9 @@ class Commands(TemplateCase):
         self.play_error(template(IDLE), "conflict", "liveness", check=["liveness"])
         self.play_error(template(IDLE, arrivals={"closed": {}}), "wrong_value", "arrivals")
         self.play_error(template(IDLE, script=[{"at": "1s", "read": 0}]), "unknown_name", "read")
+        with_endpoint = template(IDLE)
+        with_endpoint["nodes"]["app"] = {"algorithm": "endpoint"}
+        self.play_error(with_endpoint, "unsupported", "nodes.app")
         raft = {"nodes": {"r": {"algorithm": "raft"}}}
         self.play_error(raft, "conflict", "at_once", workload={"at_once": 2})
         self.play_error(raft, "unknown_name", workload={"template": "tests"})
