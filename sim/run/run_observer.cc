@@ -29,8 +29,9 @@ constexpr OccurrenceMask trigger_only_occurrences = mask_of(OccurrenceKind::fire
 // timeout (Profile::waiting), a request counts only the time that it has waited.
 Duration min_failure_latency(const Scenario& scenario) {
   constexpr Duration day = 86'400_s;  // A timeout of this length counts as disabled.
-  return scenario.workload && scenario.workload->timeout < day ? scenario.workload->timeout
-                                                               : Duration{};
+  return scenario.client_count() > 0 && scenario.workload->timeout < day
+             ? scenario.workload->timeout
+             : Duration{};
 }
 
 // Whether the run must keep all client operations. The consistency check needs them, and so does

@@ -64,8 +64,10 @@ class StorySelector {
     if (!subjects_.entries.empty()) selection_.disputed_entry = *subjects_.entries.begin();
     select_earlier_violations();
     for (const TraceRecord* witness : witnesses_) {
-      selection_.statements.push_back(
-          {witness, Statement::Happened{follow_causes(*witness)}, /*is_witness=*/true});
+      const TraceRecord* trigger = follow_causes(*witness);
+      // What has woken the node need not concern the command that has ended.
+      if (violation_.code == command_failed.code) trigger = nullptr;
+      selection_.statements.push_back({witness, Statement::Happened{trigger}, /*is_witness=*/true});
     }
     if (outcome_.evidence.stall) {
       add_stall();

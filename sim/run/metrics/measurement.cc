@@ -30,6 +30,7 @@ std::uint32_t spared_leader_group_size(const RunView& run, const Service& servic
 ServiceReport service_report_of(const MeasuredRun& run) {
   ServiceReport report;
   report.measured_until = run.world.now();
+  if (run.scenario.has_template()) return report;
   report.open_requests = run.aftermath.open_requests;
   report.longest_outage = run.observer.metrics().outages().longest(run.world.now());
   report.ends_in_outage = run.aftermath.all_requests.is_down;
@@ -132,6 +133,7 @@ Report Measurement::end_run(MetricValues of_meters) {
 }
 
 RunMetrics Measurement::run_metrics(MetricValues values) const {
+  if (run_.scenario.has_template()) return {{}, std::move(values), spared_leader_group_size_};
   return {{aftermath_.latencies, aftermath_.failure_latencies, throughput_},
           std::move(values),
           spared_leader_group_size_};

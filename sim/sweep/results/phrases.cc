@@ -347,13 +347,17 @@ std::string extremes_sentence(const SweepResult& result) {
 
 std::string exercised_text(const CellTotals& totals) {
   const Requests& requests = totals.metrics.requests;
-  return formatted("{} events, {} operations ok ({} failed{}), {}, {} {}, {}, {} fired",
-                   with_commas(totals.events), with_commas(totals.ok_operations),
-                   share_text(requests.failed.count(), requests.count()),
-                   totals.open_operations == 0
-                       ? ""
-                       : formatted(", {} open at the end",
-                                   share_text(totals.open_operations, totals.invoked_operations)),
+  const std::string open =
+      totals.open_operations == 0
+          ? ""
+          : formatted(", {} open at the end",
+                      share_text(totals.open_operations, totals.invoked_operations));
+  const std::string work =
+      totals.tallies.commands.empty()
+          ? formatted("{} operations ok ({} failed{})", with_commas(totals.ok_operations),
+                      share_text(requests.failed.count(), requests.count()), open)
+          : counted(totals.invoked_operations, "command");
+  return formatted("{} events, {}, {}, {} {}, {}, {} fired", with_commas(totals.events), work,
                    counted(totals.elections, "election"), with_commas(totals.crashes),
                    totals.crashes == 1 ? "crash" : "crashes",
                    counted(totals.dropped_messages, "drop"),
