@@ -20,7 +20,8 @@ Scenario as_it_happened(const Scenario& scenario, const RunOutcome& outcome) {
   for (const FaultRecord& each : outcome.faults) {
     if (each.was_held_back && any_fired) continue;
     // Keep an unfired fault only if it affects the verdict. Any other might fire in the replay.
-    if (!each.fired && !each.fault.optional && each.why_suppressed.empty()) {
+    if (!each.fired && (!each.fault.optional || each.was_held_back) &&
+        each.why_suppressed.empty()) {
       happened.faults.push_back(each.fault);
     }
   }

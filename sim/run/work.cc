@@ -24,9 +24,10 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
   const bool any_fired = std::any_of(outcome.faults.begin(), outcome.faults.end(),
                                      [](const FaultRecord& fault) { return fault.fired; });
   for (const FaultRecord& fault : outcome.faults) {
+    // A template that holds back even all random faults has not been tested under any.
+    const bool is_optional = fault.fault.optional && (any_fired || !fault.was_held_back);
     // A fault may be skipped to limit disk damage to a minority. That is fine if another one fired.
-    if (fault.fired || fault.fault.optional || (any_fired && !fault.why_suppressed.empty()))
-      continue;
+    if (fault.fired || is_optional || (any_fired && !fault.why_suppressed.empty())) continue;
     const std::string_view kind = name_of(fault.fault.action);
     const bool is_suppressed = !fault.why_suppressed.empty();
     const char* const why_unfired = fault.was_held_back
@@ -40,6 +41,7 @@ void require_faults_fired(const RunView& run, const RunOutcome& outcome, Report&
       report.notes.push_back(std::move(reason));
     } else {
       mark_inconclusive(demands, std::move(reason), report);
+      if (fault.was_held_back) break;  // All others were held back too.
     }
   }
   Time end = Time{} + scenario.length();

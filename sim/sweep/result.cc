@@ -22,8 +22,10 @@ SweepResult::FileVerdict SweepResult::verdict_of(const SweepCell& cell) const {
   return FileVerdict::inconclusive;
 }
 
-std::string SweepResult::unfinished_commands() const {
-  if (sum_.violated > 0) return {};  // A violation ends the commands of its run.
+std::string SweepResult::why_template_is_untested() const {
+  // A violation ends the commands of its run.
+  if (sum_.violated > 0 || sum_.tallies.commands.empty()) return {};
+  if (plan().has_random_faults() && sum_.fired_fault_count == 0) return "no fault fired";
   std::vector<std::string> names;
   for (const CommandTally& each : sum_.tallies.commands) {
     if (each.never_finishes()) names.push_back(visible(each.command));
@@ -36,7 +38,7 @@ Verdict SweepResult::verdict() const {
   const auto has_no_run = [](const CellTotals& cell) { return cell.runs() == 0; };
   if (inconclusive_example() || std::ranges::any_of(totals().cells, has_no_run) ||
       sum_.conclusive_runs() == 0 || has_too_few_runs() || misses_required_goals() ||
-      !unfinished_commands().empty()) {
+      !why_template_is_untested().empty()) {
     verdict = Verdict::inconclusive;
   }
   for (const CorpusCase& each : part_.corpus) {

@@ -32,9 +32,9 @@ class SweepResult {
   std::size_t missed_goal_count() const;
   // Missed goals are advice, unless the user has asked for them with --until-covered.
   bool misses_required_goals() const { return plan().until_covered && missed_goal_count() > 0; }
-  // Returns "NAME never finished" if a template's command was killed or skipped in each run in
-  // which it had its turn, and else an empty text. What that command checks is then untested.
-  std::string unfinished_commands() const;
+  // Returns a reason if a template's command was killed or skipped in each run in which it had its
+  // turn, or if no random fault has fired. Otherwise the text is empty.
+  std::string why_template_is_untested() const;
   bool has_too_few_runs() const { return sum_.runs() < plan().min_runs; }
 
   // Compares all cells of a file with the expectation: --expect violation, else the scenario's

@@ -93,7 +93,7 @@ std::vector<ResultLine> sweep_details(const SweepResult& result, const std::stri
 
 std::string sweep_headline(const SweepResult& result) {
   return joined({formatted("{}  {}", verdict_word(result), headline_claim(result)),
-                 standing_of(result), result.unfinished_commands(),
+                 standing_of(result), result.why_template_is_untested(),
                  result.has_too_few_runs()
                      ? "TOO FEW: --min-runs asks for " + with_commas(result.plan().min_runs)
                      : "",

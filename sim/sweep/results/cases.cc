@@ -70,7 +70,7 @@ void add_missed_demands(const SweepResult& result, std::vector<SweepCase>& cases
   if (result.misses_required_goals())
     cases.push_back({"sweep", "coverage", ExitCode::inconclusive,
                      counted(result.missed_goal_count(), "coverage goal") + " never reached"});
-  if (const std::string why = result.unfinished_commands(); !why.empty())
+  if (const std::string why = result.why_template_is_untested(); !why.empty())
     cases.push_back({"sweep", "commands", ExitCode::inconclusive, why});
   if (totals.diverged > 0)
     cases.push_back({"sweep", "deterministic", ExitCode::diverged,

@@ -47,7 +47,8 @@ std::string failure_probability_claim(const SweepResult& result) {
   const std::string bound = percent(interval.high, Bound::upper);
   const std::string runs = counted(totals.conclusive_runs(), "run");
   // Such runs differ only in their timing, so they say nothing about other faults.
-  if (totals.violated == 0 && !result.plan().has_random_faults()) {
+  if (totals.violated == 0 &&
+      (!result.plan().has_random_faults() || totals.fired_fault_count == 0)) {
     return formatted(
         "0 violations in {} {}", runs,
         totals.fired_fault_count == 0 ? "without faults" : "with only the scenario's own faults");

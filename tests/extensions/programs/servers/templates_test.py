@@ -251,3 +251,6 @@ class Sweeps(TemplateCase):
         killed = template({"serial_driver_x": "sleep 1", "eventually_y": "", "finally_z": "exit 1"})
         self.sweep(killed, 12, 2, options="--profile none",
                    faults=[{"at": "500ms", "crash": 1, "for": "1ms"}])
+
+    def test_no_sweep_holds_if_the_template_stops_all_faults(self):
+        self.sweep(template({**IDLE, "first_x": '"$ANTITHESIS_STOP_FAULTS" 1000'}), 6, 2)
