@@ -54,10 +54,12 @@ void script_healing(Search& search);
 // Delta debugging would need many runs to find that out.
 void drop_other_keys(Search& search);
 void drop_operations(Search& search);
-// Looks for the failure again with only one, two or three of a template's starts, under other
-// seeds. Removing one process changes how all others interleave, so drop_operations() alone often
-// fails.
+// These three are for a template, in starts.cc. The first finds the shortest beginning of the
+// script after which the final command still fails, which leaves the earlier events as they were.
+// The others look for the failure again: with at most three starts, and with ever fewer.
+void bisect_starts(Search& search);
 void retry_with_few_starts(Search& search);
+void retry_with_fewest_starts(Search& search);
 // Leaves the choice of the server to the client wherever the failure allows it.
 void drop_server_choices(Search& search);
 // Tries key 0, consecutive values and zero work in all operations.

@@ -50,6 +50,8 @@ constexpr auto preparing_passes = std::to_array<Pass>({
     {drop_random_faults_flag},
     // The starts of a template cost far more than anything else, and are drawn for one duration.
     {script_operations, if_template},
+    {bisect_starts, if_template},
+    {retry_with_few_starts, if_template},
     {end_at_violation},
     {split_swizzles},
     // Final reads and closed loops adapt to a change of the faults, and a script does not. So these
@@ -59,7 +61,7 @@ constexpr auto preparing_passes = std::to_array<Pass>({
     {drop_faults, if_runs_are_expensive},
     {end_at_violation, if_runs_are_expensive},
     {drop_operations, if_template},
-    {retry_with_few_starts, if_template},
+    {retry_with_fewest_starts, if_template},
     {cut_time_spans, if_random_faults_and_cheap_runs},
     {drop_faults, if_final_reads},
     // Only a script has operations that can be removed.

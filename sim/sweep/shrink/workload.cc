@@ -55,28 +55,6 @@ void minimize_script(Search& search, std::optional<std::uint64_t> shuffle_seed) 
   });
 }
 
-// Keeps `count` random starts. Fewer processes get to the same point at another time, so each fault
-// gets a new distance from the last of these starts before it. The seed also decides the commands'
-// data, which the failure may need, so half of the attempts keep it.
-Scenario with_random_starts(Scenario scenario, std::size_t count, std::uint64_t attempt) {
-  constexpr std::uint64_t max_factor = 4;
-  Stream random(scenario.seed, Purpose::choice, attempt);
-  if (random.below(2) == 0) scenario.seed += attempt;
-  std::vector<ScriptedOperation>& script = *scenario.workload->script;
-  while (script.size() > count)
-    script.erase(script.begin() + static_cast<std::ptrdiff_t>(random.below(script.size())));
-  for (Fault& fault : scenario.faults) {
-    const auto start = std::find_if(script.rbegin(), script.rend(),
-                                    [&](const auto& each) { return each.at < fault.at; });
-    if (start == script.rend()) continue;
-    const auto distance = static_cast<std::uint64_t>((fault.at - start->at).ns);
-    fault.at = start->at + Duration{static_cast<std::int64_t>(log_uniform(
-                               random, distance / max_factor + 1, distance * max_factor))};
-    scenario.duration = std::max(scenario.duration, fault.at - Time{});
-  }
-  return scenario;
-}
-
 }  // namespace
 
 void script_operations(Search& search) {
@@ -141,19 +119,6 @@ void drop_operations(Search& search) {
     minimize_script(search, retry.shuffle_seed);
     end_at_violation(search);
     if (search.item_count() >= items_before) search.adopt(std::move(before));
-  }
-}
-
-void retry_with_few_starts(Search& search) {
-  // With so many attempts, a failure that one in twenty shows is found with a probability of 96 %.
-  constexpr std::size_t attempts = 64;
-  constexpr std::size_t max_starts = 3;
-  while (has_script(search.scenario()) && search.scenario().workload->script->size() > 1) {
-    const std::size_t most = std::min(max_starts, search.scenario().workload->script->size() - 1);
-    const auto candidate = [&](std::size_t i) {
-      return std::optional(with_random_starts(search.scenario(), 1 + i % most, i));
-    };
-    if (!search.try_each(attempts, candidate)) return;
   }
 }
 
