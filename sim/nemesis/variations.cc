@@ -139,7 +139,12 @@ void vary_network(Scenario& scenario, Stream& random) {
                                       ? 0
                                       : NetworkOdds::duplicates_per_mille.draw(random);
   const bool fifo = NetworkOdds::fifo.happens(random.next());
-  if (scenario.network.latency == defaults.latency) {
+  if (scenario.network.latency == defaults.latency && scenario.has_template()) {
+    // A template's setup and final command expect a healthy network, so the delay must be a fault.
+    LinkDelay delay;
+    delay.add = Distribution::uniform(lower_limit, upper_limit);
+    if (!scenario.is_pinned("network.latency")) scenario.faults.emplace_back().action = delay;
+  } else if (scenario.network.latency == defaults.latency) {
     set_unless_pinned(scenario, "network.latency", scenario.network.latency,
                       Distribution::uniform(lower_limit, upper_limit));
   }

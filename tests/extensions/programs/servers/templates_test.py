@@ -233,10 +233,13 @@ class Sweeps(TemplateCase):
                             arrivals={"periodic": "50/s"})
         scenario["nodes"] = {"db": shell(), **scenario["nodes"]}
         scenario["nodes"]["tester"]["spared"] = True
-        counts = set()
+        counts, networks = set(), set()
         for seed in range(1, 13):
             self.play(scenario, 2, options=f"--profile default --seed {seed}")
             counts.add(self.rows()["parallel_driver_x"][0])
+            recorded = json.loads((self.folder / "out/scenario.resolved.json").read_text())
+            networks.add(str(recorded["network"]["latency"]))
+        self.assertEqual(len(networks), 1)  # Healing would not undo another latency.
         self.assertTrue(len(counts) >= 3 and max(counts) <= 8, counts)
 
     def test_one_command_can_fail_in_several_ways(self):
