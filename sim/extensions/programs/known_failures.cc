@@ -51,6 +51,11 @@ FailureName FailureName::of_exit(std::string_view command, std::string_view last
           formatted("{}: {}", name, with_wildcards_for_numbers(last_words)), name};
 }
 
+FailureName FailureName::of_hang(std::string_view command) {
+  const std::string name = formatted("{}{}: (never ends)", exit_kind, command);
+  return {name, name};
+}
+
 FailureName FailureName::of_server_end(std::string_view last_words) {
   const std::string kind(server_end_kind);
   // Wildcards alone would match the end of any server.

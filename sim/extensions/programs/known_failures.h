@@ -21,6 +21,8 @@ struct FailureName {
   static FailureName of_assertion(std::string_view message);
   static FailureName of_exit(std::string_view command, std::string_view last_words);
   static FailureName of_server_end(std::string_view last_words);
+  // The command's name alone does not match this, because a hang is another bug than an exit code.
+  static FailureName of_hang(std::string_view command);
 
   std::string exact;
   std::string suggested_entry;          // This leaves out what differs from run to run.

@@ -101,8 +101,17 @@ void Composer::crashed(NodeId node) {
 }
 
 void Composer::add_to(ProgramTallies& tallies) const {
-  for (const Candidate& each : commands_)
-    tallies.add(CommandTally{.command = each.name, .skipped = each.name == skipped_command_});
+  for (const Candidate& each : commands_) tallies.add(CommandTally{each.name});
+  tallies.add(tallies_);
+}
+
+std::string Composer::set_hangs_aside() {
+  const KnownFailures known{scenario_.known_failures};
+  for (const auto& [session, each] : running_by_session_) {
+    const std::string& name = commands_[each.command].name;
+    if (!known.set_aside(FailureName::of_hang(name), tallies_)) return name;
+  }
+  return {};
 }
 
 // --- Stages and faults ---------------------------------------------------------------------------

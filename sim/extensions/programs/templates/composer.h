@@ -20,6 +20,7 @@
 #include "sim/extensions/programs/templates/commands.h"
 #include "sim/fault/workload_driver.h"
 #include "sim/load/arrival_schedule.h"
+#include "sim/protocol/host/program_tallies.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast::external {
@@ -60,7 +61,12 @@ class Composer final : public WorkloadDriver {
   const Candidate* choose(std::initializer_list<CommandKind> kinds) const;
   // Starts a first or a final command. Returns false if none of its nodes runs.
   bool start_alone(const Candidate& command, World& world);
-  void skip(const Candidate& command) { skipped_command_ = command.name; }
+  void skip(const Candidate& command) {
+    tallies_.add(CommandTally{.command = command.name, .skipped = 1});
+  }
+  // Counts the running commands that are known to hang. Returns another running one, or an empty
+  // text.
+  std::string set_hangs_aside();
   void kill_all(World& world) const;
 
  private:
@@ -106,7 +112,7 @@ class Composer final : public WorkloadDriver {
   std::uint64_t successes_ = 0;
   bool has_started_singleton_ = false;
   std::string killed_command_;
-  std::string skipped_command_;
+  ProgramTallies tallies_;
 
   bool are_faults_suspended_ = false;
   Time faults_stopped_until_;

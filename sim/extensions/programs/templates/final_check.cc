@@ -4,7 +4,9 @@
 // themselves; if they do not, an eventually_ command takes its place. The nodes report a command
 // that fails, so this check only says whether the run has shown enough.
 #include "sim/base/text.h"
+#include "sim/extensions/programs/known_failures.h"
 #include "sim/extensions/programs/templates/composer.h"
+#include "sim/output/tallies.h"
 #include "sim/run/run_check.h"
 
 namespace ballast::external {
@@ -77,26 +79,30 @@ class FinalCheck final : public RunCheck {
   // The command may be slow, or the system may hang. No other run can make up for that.
   void report_timeout() {
     if (run_.status.is_stopped) return;
+    const std::string command = steering().set_hangs_aside();
+    if (command.empty()) return;
     has_given_up_ = true;
-    cannot_judge({"command_timed_out", formatted("{} did not end within {} without faults; if it "
-                                                 "does not hang, raise workload.timeout",
-                                                 composer_.running_command(), timeout_)});
+    cannot_judge(
+        {"command_timed_out",
+         formatted("{} did not end within {} without faults; if it is only slow, raise "
+                   "workload.timeout; {}",
+                   command, timeout_, set_aside_advice(FailureName::of_hang(command).exact))});
   }
 
   // Lets the running commands end. Returns the command that may follow them, or null.
   const Composer::Candidate* await_commands(const Composer::Candidate* finally) {
     const Composer::Candidate* eventually = composer_.choose({CommandKind::eventually});
-    if (!await_idle()) {
-      report_timeout();
-      return eventually;
-    }
-    if (finally == nullptr || composer_.killed_command().empty()) return finally;
+    if (!await_idle()) report_timeout();
+    if (run_.status.is_stopped) return nullptr;
+    const std::string unended = composer_.killed_command().empty() ? composer_.running_command()
+                                                                   : composer_.killed_command();
+    if (finally == nullptr || unended.empty()) return finally;
     steering().skip(*finally);
-    if (eventually == nullptr)
+    if (eventually == nullptr && !has_given_up_)
       give_up({"command_killed",
-               formatted("{} may not run, because {} ended with its node; run the commands on a "
+               formatted("{} may not run, because {} did not end by itself; run the commands on a "
                          "group that is \"spared\", or add an eventually_ command",
-                         finally->name, composer_.killed_command())});
+                         finally->name, unended)});
     return eventually;
   }
 
@@ -104,14 +110,16 @@ class FinalCheck final : public RunCheck {
     World& world = extension_->take_over();
     if (const std::optional<Note> why = why_not_healed()) return give_up(*why);
     steering().kill_all(world);
-    if (!await_idle()) return report_timeout();
+    if (!await_idle() && !run_.status.is_stopped)
+      return give_up(
+          {"final_never_succeeded", composer_.running_command() + " could not be killed"});
     run_until([&] { return composer_.are_nodes_back(world); }, timeout_);
     // The servers get time to notice that their peers are back.
     run_until([] { return false; }, inactivity_timeout_of(run_.scenario));
     if (run_.status.is_stopped) return;
     const std::uint64_t earlier_successes = composer_.successes();
-    if (steering().start_alone(command, world) && !await_idle()) return report_timeout();
-    if (composer_.successes() == earlier_successes)
+    if (steering().start_alone(command, world) && !await_idle()) report_timeout();
+    if (composer_.successes() == earlier_successes && !has_given_up_ && !run_.status.is_stopped)
       give_up({"final_never_succeeded",
                formatted("{} failed in a known way, or its node ended", command.name)});
   }

@@ -50,6 +50,16 @@ class KnownFailures(ServerCase):
                 known.append(self.require_violation("assertion")["known_as"])
             self.play(scenario, 0, known_failures=known)
 
+    def test_a_hang_needs_an_entry_of_its_own(self):
+        driver = {"parallel_driver_x": "if mkdir once; then sleep 999; fi"}
+        entry = "exit of parallel_driver_x: (never ends)"
+        self.play(template(driver), 2, entry, known_failures=["exit of parallel_driver_x"])
+        for final, code in ({}, 0), ({"finally_y": ""}, 2):
+            self.play(template(driver | final), code, known_failures=[entry])
+            self.assertEqual(self.summary()["known_failures"], [{"failure": entry, "count": 1}])
+        self.play(template({"anytime_x": "", "finally_y": "sleep 999"}), 2,
+                  known_failures=["exit of *"])
+
     def test_a_sweep_shows_the_entry(self):
         self.sweep({"nodes": {"s": shell("sleep 1; echo E12; exit 1")}}, 2, 1,
                    '["last words: E12"]', options="--profile none")
