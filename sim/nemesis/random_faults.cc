@@ -409,6 +409,9 @@ Scenario draw_run(Scenario scenario, const Profile& profile, const Baseline& bas
   Stream random = swarm_stream(seed, SwarmStream::run_kind);
   scenario.seed = seed;
   scenario.has_random_faults = true;
+  scenario.has_fixed_keys |= scenario.check.linearizable && (profile.write_once_share.is_zero() ||
+                                                             !pins_allow_fresh_keys(scenario) ||
+                                                             !baseline.why_no_fresh_keys.empty());
   const std::size_t own_faults = scenario.faults.size();
   style == RunStyle::dense ? draw_dense_run(scenario, profile, baseline, random)
                            : draw_wide_run(scenario, profile, baseline, style, random);

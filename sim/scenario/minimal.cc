@@ -378,6 +378,7 @@ std::string minimal_json(const Scenario& scenario, const std::vector<std::string
     page.list("faults", faults);
   }
   page.member_unless_usual("has_random_faults", s.has_random_faults, usual.has_random_faults);
+  page.member_unless_usual("has_fixed_keys", s.has_fixed_keys, usual.has_fixed_keys);
   add_checks(page, s);
   page.member_unless_usual("known_failures", s.known_failures, usual.known_failures);
   if (s.expect) {

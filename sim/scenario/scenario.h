@@ -457,6 +457,9 @@ struct Scenario {
   std::optional<Workload> workload;
   std::vector<Fault> faults;
   bool has_random_faults = false;  // a profile has added to `faults`
+  // The profile or the command line has kept the run to the keys of its workload. A recorded run
+  // must say so itself, because `ballast shrink` knows neither of them.
+  bool has_fixed_keys = false;
   CheckSpec check;
   std::vector<std::string> known_failures;  // Programs go on after the failures with these names.
   std::optional<ExpectSpec> expect;

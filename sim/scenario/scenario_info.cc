@@ -161,6 +161,9 @@ TypeInfo scenario_info() {
        field_info("has_random_faults", usual.has_random_faults,
                   "Marks a scenario to which a profile has added faults. Objectives for the "
                   "scenario's own faults are then not checked. This key adds no faults."),
+       field_info("has_fixed_keys", usual.has_fixed_keys,
+                  "Marks a run that its sweep has kept to the workload's keys. Shrinking then "
+                  "tries no further keys."),
        FieldInfo::optional(
            "check", TypeInfo::list_of(check_info()),
            "The properties to check. If no safety check is named, all of them run. The entry "

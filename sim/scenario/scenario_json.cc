@@ -529,6 +529,7 @@ std::optional<Scenario> read_scenario(const Value& value, Problems& problems,
     if (!read_faults(*faults, s.faults, r)) object.fail();
   }
   object.may_have("has_random_faults", s.has_random_faults);
+  object.may_have("has_fixed_keys", s.has_fixed_keys);
   read_checks_and_known_failures(object, s, r);
   const Value* expect = object.take("expect");
   if (expect != nullptr && !expect->is(Value::Kind::null) &&
@@ -660,6 +661,7 @@ std::string resolved_json(const Scenario& scenario) {
   if (s.workload) write_member(w, "workload", *s.workload);
   write_member(w, "faults", s.faults);
   if (s.has_random_faults) w.member("has_random_faults", true);
+  if (s.has_fixed_keys) w.member("has_fixed_keys", true);
   write_checks(w, s.check);
   if (!s.known_failures.empty()) write_member(w, "known_failures", s.known_failures);
   if (s.expect) write_member(w, "expect", *s.expect);

@@ -16,7 +16,7 @@ namespace ballast {
 namespace {
 
 // The keys of a scenario. A test compares this list with scenario_info(), which is slow to build.
-constexpr std::array<std::string_view, 24> top_level_keys{"$schema",
+constexpr std::array<std::string_view, 25> top_level_keys{"$schema",
                                                           "name",
                                                           "description",
                                                           "caveats",
@@ -35,6 +35,7 @@ constexpr std::array<std::string_view, 24> top_level_keys{"$schema",
                                                           "workload",
                                                           "faults",
                                                           "has_random_faults",
+                                                          "has_fixed_keys",
                                                           "known_failures",
                                                           "check",
                                                           "expect",

@@ -59,11 +59,8 @@ bool shrink_failure(FailureKind& kind, const LoadedPlan& loaded, const Scenario&
                     const RecordedRun& recorded, const SweepRecordOptions& options,
                     WorkerPool& pool, const ResultDirectory& directory) {
   RunCounter counter("shrinking " + kind.property);
-  const std::optional<Profile>& profile = loaded.profiles[kind.cell];
-  ShrinkOptions shrinking{
-      .budget = shrink_budget(failing, options),
-      .user_scenario = &loaded.scenarios[kind.cell],
-      .profile_writes_keys_once = profile && !profile->write_once_share.is_zero()};
+  ShrinkOptions shrinking{.budget = shrink_budget(failing, options),
+                          .user_scenario = &loaded.scenarios[kind.cell]};
   if (options.engine.display != nullptr) shrinking.progress = [&] { counter.count(); };
   const ShrinkResult shrunk = shrink(failing, recorded.outcome, shrinking, pool);
   if (!shrunk.reproduced && shrunk.is_complete()) return true;

@@ -56,7 +56,7 @@ OriginalFailure original_failure_of(const Scenario& failing, const RunOutcome& o
           .spacing = Spacing(as_it_happened(failing, outcome),
                              {.faults = !has_drawn_faults, .script = has_script(user_scenario)}),
           .may_use_fresh_keys =
-              has_fresh_keys || (failing.has_random_faults && options.profile_writes_keys_once)};
+              has_fresh_keys || (failing.has_random_faults && !failing.has_fixed_keys)};
 }
 
 Evaluation::Kind kind_of(const Scenario& candidate, const RunOutcome& found, const Cause& wanted) {

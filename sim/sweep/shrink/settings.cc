@@ -64,7 +64,8 @@ void drop_until(Search& search) {
 
 void drop_random_faults_flag(Search& search) {
   if (!search.scenario().has_random_faults) return;
-  search.try_change([](Scenario& candidate) { candidate.has_random_faults = false; });
+  search.try_change(
+      [](Scenario& candidate) { candidate.has_random_faults = candidate.has_fixed_keys = false; });
 }
 
 void reset_environment(Search& search) {

@@ -49,8 +49,6 @@ struct ShrinkOptions {
   bool explain = true;
   // Points to the scenario before a profile varied it. If null, every setting may be the user's.
   const Scenario* user_scenario = nullptr;
-  // False if the profile of the random faults keeps to the workload's keys (`write_once_share`).
-  bool profile_writes_keys_once = true;
   // If this is set, it is called after each run that counts, by one thread at a time.
   std::function<void()> progress = {};
 };

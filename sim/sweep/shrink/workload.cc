@@ -7,7 +7,7 @@
 #include "sim/base/sort.h"
 #include "sim/nemesis/odds.h"
 #include "sim/nemesis/random_faults.h"
-#include "sim/run/round_trip.h"
+#include "sim/scenario/network.h"
 #include "sim/sweep/shrink/passes.h"
 #include "sim/sweep/shrink/recorded_items.h"
 
