@@ -64,7 +64,7 @@ struct Headline {
   ObjectAnomaly anomaly = ObjectAnomaly::unnamed;
   // "c2 read 0 from n3, 243 ms after n1 had acknowledged write 1"
   std::string text;
-  std::vector<std::uint32_t> operations;  // that prove the anomaly
+  std::vector<std::uint32_t> operations;  // These operations prove the anomaly.
 };
 
 // `all` lists the operations of one object, and no order explains the operation `stuck` among them.

@@ -39,7 +39,7 @@ Sentence wait_phrase(const StallSelection::WaitReason& wait) {
       return {"the resulting {} from {} to {} {}", record->name, record->node, record->peer,
               undelivered_phrase(wait.drop)};
     case Kind::no_message:
-      return "that step sent no message";
+      return "that step sent no message to a server";
     case Kind::endless_exchange:
       return "the servers kept exchanging messages";
     case Kind::ended_exchange:

@@ -52,7 +52,7 @@ struct Statement {
   // For a step: its write, the facts and the messages that have left the node, and the messages'
   // drops.
   std::vector<const TraceRecord*> effects = {};
-  // These are the sendings among the effects that were neither received nor dropped in the end.
+  // These are the sendings among the effects that were still under way at the violation.
   std::vector<const TraceRecord*> in_flight = {};
   // A timer that only counts has one statement for a series of steps. These begin the later ones.
   std::vector<const TraceRecord*> ticks = {};

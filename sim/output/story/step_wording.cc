@@ -271,7 +271,7 @@ std::string StatementWriter::changes(const Statement& step) const {
 }
 
 // Unless all messages are wanted, this tells those that were lost at random, and those that were
-// long under way when the run ended.
+// long under way at the violation. Of a series of ticks, it tells only those of the first.
 std::string StatementWriter::messages(const Statement& step, Verbosity verbosity) const {
   std::vector<std::string> parts;
   const TraceRecord* previous = nullptr;
@@ -286,7 +286,7 @@ std::string StatementWriter::messages(const Statement& step, Verbosity verbosity
     if (verbosity != Verbosity::complete && !is_overdue && !(is_dropped && is_random_loss(**drop)))
       continue;
     const std::string fate = is_dropped   ? formatted(" (dropped: {})", (*drop)->reason)
-                             : is_overdue ? " (not received by the end)"
+                             : is_overdue ? " (not received before the violation)"
                                           : "";
     const bool is_copy =
         previous != nullptr && previous->name == sent->name && previous->json == sent->json;
@@ -297,7 +297,8 @@ std::string StatementWriter::messages(const Statement& step, Verbosity verbosity
         formatted("{}to {}{}", is_copy ? "" : message + " ", names_.label(sent->peer), fate));
     previous = sent;
   }
-  return parts.empty() ? "" : "sent " + with_and(parts);
+  if (parts.empty()) return {};
+  return (step.ticks.empty() ? "sent " : "the first time, sent ") + with_and(parts);
 }
 
 }  // namespace ballast
