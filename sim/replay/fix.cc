@@ -13,18 +13,25 @@ namespace {
 constexpr std::uint64_t max_other_seeds = 20;
 constexpr std::uint64_t max_other_events = 200'000;
 
+Duration recovery_time(const Scenario& scenario) {
+  return std::max(inactivity_timeout_of(scenario) * 5, 2_s);
+}
+
 // A shrunk run may read no key that it writes, and no run holds before such an answer is judged.
-// In that case this reads each written key at `at`, if the nodes serve reads.
-void add_missing_reads(Scenario& scenario, Time at) {
-  if (!scenario.check.linearizable || scenario.has_template()) return;
+// In that case this reads each written key at the end, if the nodes serve reads. REQUIRES the
+// result of continued().
+std::optional<Scenario> with_missing_reads(Scenario scenario) {
+  if (!scenario.check.linearizable || scenario.has_template() || !scenario.workload->script)
+    return std::nullopt;
   std::set<std::uint64_t> read, written;
   for (const ScriptedOperation& each : *scenario.workload->script)
     (each.command().operation == Operation::read ? read : written).insert(each.command().key);
-  if (std::ranges::any_of(written, [&](std::uint64_t key) { return read.contains(key); })) return;
-  Scenario reading = scenario;
+  if (std::ranges::any_of(written, [&](std::uint64_t key) { return read.contains(key); }))
+    return std::nullopt;
+  const Time at = Time{} + scenario.duration - recovery_time(scenario) / 2;
   for (const std::uint64_t key : written)
-    reading.workload->script->push_back(ScriptedOperation::of(at, 1, {Operation::read, key}));
-  if (is_valid(reading)) scenario = std::move(reading);
+    scenario.workload->script->push_back(ScriptedOperation::of(at, 1, {Operation::read, key}));
+  return is_valid(scenario) ? std::optional(std::move(scenario)) : std::nullopt;
 }
 
 // Correct code often leaves the fatal request unanswered, and a shrunk run ends right there. This
@@ -36,8 +43,7 @@ Scenario continued(Scenario scenario) {
     const Duration left = std::max(Time{} + end - fault.at, Duration{}) + Duration{1'000'000};
     fault.lasts = std::min(fault.lasts.value_or(left), left);
   }
-  const Duration recovery{
-      std::max<std::int64_t>(5 * inactivity_timeout_of(scenario).ns, 2'000'000'000)};
+  const Duration recovery = recovery_time(scenario);
   scenario.duration = end + recovery + end + recovery;
   if (scenario.workload && scenario.workload->script) {
     std::vector<ScriptedOperation>& script = *scenario.workload->script;
@@ -45,7 +51,6 @@ Scenario continued(Scenario scenario) {
       each.at += end + recovery;
       script.push_back(std::move(each));
     }
-    add_missing_reads(scenario, Time{} + scenario.duration - recovery / 2);
   }
   return scenario;
 }
@@ -101,7 +106,14 @@ FixTrial try_record(const Repro& record, const FixRunner& run_one) {
   trial.is_exact = attempt(record.scenario) == CorpusResult::regression;
   if (trial.is_exact) return trial;
   trial.continued = attempt(without_event_numbers(record.scenario)) == CorpusResult::inconclusive;
-  if (trial.continued) attempt(continued(trial.scenario));
+  if (!trial.continued) return trial;
+  const Scenario longer = continued(trial.scenario);
+  const std::optional<Scenario> reading = with_missing_reads(longer);
+  // The user's scenario may never read. So the added reads can confirm any fix, but can refute only
+  // that of a wrong answer.
+  if (!reading ||
+      (attempt(*reading) == CorpusResult::regression && record.property != Linearizable::name))
+    attempt(longer);
   return trial;
 }
 
@@ -114,19 +126,21 @@ Repro failing_schedule(Repro record) {
 }
 
 FixTrial try_fix(const std::vector<Repro>& records, const FixRunner& run_one) {
-  FixTrial best;
+  FixTrial deciding;
   std::vector<std::size_t> held_records;
   for (std::size_t i = 0; i < records.size(); ++i) {
     FixTrial trial = try_record(records[i], run_one);
     trial.record = i;
     if (trial.result == CorpusResult::held)
       trial = with_other_seeds(std::move(trial), records[i].property, run_one);
-    if (trial.result == CorpusResult::regression) return trial;
     if (trial.result == CorpusResult::held) held_records.push_back(i);
-    if (best.result != CorpusResult::held) best = std::move(trial);
+    const bool is_first_violated =
+        trial.result == CorpusResult::regression && deciding.result != CorpusResult::regression;
+    if (is_first_violated || deciding.result == CorpusResult::inconclusive)
+      deciding = std::move(trial);
   }
-  best.held_records = std::move(held_records);
-  return best;
+  deciding.held_records = std::move(held_records);
+  return deciding;
 }
 
 }  // namespace ballast

@@ -19,7 +19,8 @@ struct FixTrial {
   bool is_exact = false;          // its faults follow the recorded events, and not only the times
   bool continued = false;         // it goes on after the recorded end, without the faults
   std::uint64_t other_seeds = 0;  // with which it was repeated
-  std::vector<std::size_t> held_records;  // the indexes of all records that hold
+  // These records hold, whatever the others do. Each number is an index.
+  std::vector<std::size_t> held_records;
 };
 
 // The record without its expectation, and without the faults that had not fired when it failed.

@@ -65,7 +65,12 @@ class Folder(Case):
         before = {each: each.read_bytes() for each in failure.glob("*.*")}
         self.command(f"shrink {failure} --allow-programs", 0)
         self.assertEqual({each: each.read_bytes() for each in failure.glob("*.*")}, before)
-        self.assertTrue((failure / "original/shrunk.repro.json").exists())
+        # A fix must pass that run too, wherever the path points into the folder.
+        store(saves="True")
+        again = failure / "original/shrunk.repro.json"
+        again.write_text(json.dumps(json.loads(again.read_text()) | {"fingerprint": "0" * 16}))
+        for path in failure, f"{failure}/original/", again:
+            self.assertEqual(self.fix(path)["runs"], 3)
 
     def test_a_shrunk_run_that_does_not_repeat_itself_never_replaces_the_original(self):
         """The node works just while Ballast records the shrunk run into its draft folder."""
@@ -89,6 +94,24 @@ class Folder(Case):
         self.assertEqual(self.fix(failure)["runs"], 2)
         self.assertEqual(len(list(self.folder.glob("kept/*"))), 2)
 
+    def test_if_only_the_shrunk_run_is_violated_a_printed_command_keeps_the_original(self):
+        """The corrected node relies on the script's first write, which shrinking has removed."""
+        nodes = small_node("""
+            if boots: data = {}
+            if writes and (e["key"] == 0 or not has_bug and 0 in data): data[e["key"]] = e["value"]
+            if reads or writes: reply(data.get(e["key"], 0))
+            """)
+        script = [{"at": "0s", "write": 1}, {"at": "100ms", "write": {"key": 1, "value": 2}},
+                  {"at": "200ms", "read": 1}]
+        failure = self.find(nodes, workload={"script": script, "keys": 2},
+                            network={"latency": "1ms"})
+        self.assertNotIn("confirm_original", self.fix(failure, 1))
+        (self.folder / "bug").unlink()
+        command = self.fix(failure, 1)["confirm_original"]
+        self.assertFalse((self.folder / "kept").exists())
+        self.command(command.split(" ", 1)[1], 0)
+        self.assertEqual(len(list(self.folder.glob("kept/*"))), 1)
+
     def test_a_run_that_reads_only_an_unwritten_key_holds_once_it_is_fixed(self):
         script = [{"at": "0s", "write": 1}, {"at": "100ms", "read": 1}]
         failure = self.find(store("True", keys=1), workload={"script": script})
@@ -102,6 +125,15 @@ class Folder(Case):
         self.fix(failure)
         self.assertEqual(len(list(self.folder.glob("kept/*"))), 2)
 
+    def test_a_read_that_the_scenario_never_sends_refutes_no_fix(self):
+        nodes = small_node("""
+            if reads or writes and has_bug: do("fail", sentence="unexpected")
+            elif writes: reply()
+            """)
+        failure = self.find(nodes, workload={"script": [{"at": "1s", "write": 1}]})
+        (self.folder / "bug").unlink()
+        self.assertEqual(self.fix(failure, 2)["verdict"], "inconclusive")
+
 
 @pytest.mark.long
 class Assumptions(Case):
@@ -113,6 +145,7 @@ class Assumptions(Case):
         self.assertTrue((failure / "original").exists())
         (self.folder / "bug").unlink()
         self.fix(failure)
+        return failure
 
     def test_a_register_that_ignores_the_key(self):
         self.require_only_the_bug(store("saved < 8", keys=1), "--seeds 1..30")
@@ -131,7 +164,11 @@ class Assumptions(Case):
             """)
         (self.folder / "p.json").write_text(json.dumps(
             {"name": "p", "families": ["crash"], "family_probability": 1, "write_once_share": 0}))
-        self.require_only_the_bug(nodes, "--seeds 1..30 --profile p.json")
+        failure = self.require_only_the_bug(nodes, "--seeds 1..30 --profile p.json")
+        (self.folder / "bug").touch()
+        self.command(f"shrink {failure} --allow-programs", 0)
+        (self.folder / "bug").unlink()
+        self.fix(failure / "original")
         self.require_only_the_bug(nodes, faults=[REPEATING_CRASH])
 
     def test_a_node_that_is_crashed_for_good(self):

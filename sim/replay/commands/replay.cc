@@ -179,34 +179,57 @@ struct FailureRuns {
   std::vector<std::string> files;
 };
 
-// The folder of a failure may hold a shrunk run and the original one. Naming the folder, or one of
-// its two usual files, means all of them. The smallest comes first.
+// The folder of a failure may hold shrunk runs and the run that was found, some of them in its
+// folder `original`. Naming either folder, or a shrunk run, means all of them, and the run that was
+// found comes last. Naming the file of that run means it alone.
 FailureRuns runs_of_failure(const Repro& given, const std::string& path,
                             const Arguments& arguments) {
   namespace fs = std::filesystem;
   std::error_code ignored;
   const fs::path name = fs::path(path).filename();
   const bool is_folder = fs::is_directory(path, ignored);
-  FailureRuns runs{{failing_schedule(given)}, {path}};
-  if (!is_folder && name != "repro.json" && name != "shrunk.repro.json") return runs;
-  const fs::path folder = is_folder ? fs::path(path) : fs::path(path).parent_path();
-  const auto add = [&](const fs::path& file, std::ptrdiff_t place) {
-    if (file == path || !fs::exists(file, ignored)) return;
-    for (const fs::path& each : {folder / original_folder, file}) {
+  // The folder's name is the last part of the path even if the user has ended that with a slash.
+  fs::path folder = (is_folder ? fs::path(path) / "" : fs::path(path)).parent_path();
+  const bool is_shrunk = name == "shrunk.repro.json" ||
+                         (name == "repro.json" && fs::exists(folder / original_folder, ignored));
+  if (!is_folder && !is_shrunk) return {{failing_schedule(given)}, {path}};
+  if (folder.filename() == original_folder) folder = folder.parent_path();
+  const fs::path original = folder / original_folder;
+  FailureRuns runs;
+  const auto add = [&](const Repro& run, const fs::path& file) {
+    if (std::ranges::count(runs.records, run.fingerprint, &Repro::fingerprint) > 0) return;
+    runs.records.push_back(failing_schedule(run));
+    runs.files.push_back(file);
+  };
+  for (const fs::path& file : {folder / "shrunk.repro.json", original / "shrunk.repro.json",
+                               folder / "repro.json", original / "repro.json"}) {
+    if (!fs::exists(file, ignored)) continue;
+    for (const fs::path& each : {original, file}) {
       if (const std::string link = link_error(each); !link.empty())
         throw input_error(ErrorCode::cannot_read, link, ExitCode::no_input, "ballast replay");
     }
     const std::optional<Repro> other = find_run(file, arguments).repro;
-    if (!other || other->property != given.property ||
-        std::ranges::count(runs.records, other->fingerprint, &Repro::fingerprint) > 0)
-      return;
-    runs.records.insert(runs.records.begin() + place, failing_schedule(*other));
-    runs.files.insert(runs.files.begin() + place, file);
-  };
-  add(folder / "shrunk.repro.json", 0);
-  if (!is_folder) add(folder / "repro.json", std::ssize(runs.files));
-  add(folder / original_folder / "repro.json", std::ssize(runs.files));
+    if (other && other->property == given.property) add(*other, file);
+  }
+  add(given, path);
   return runs;
+}
+
+// Shrinking cannot know all that correct code relies on, such as the first write of a script. If
+// only a shrunk run is still violated, the user has to decide whether it is a fair one.
+void note_that_original_holds(const std::string& original, const Arguments& arguments,
+                              Result& result) {
+  result.notes.push_back(
+      {"only_shrunk_run_violated",
+       "the run that was found now holds, and only its shrunk run is violated. Either the fix is "
+       "incomplete, or shrinking has removed something that your code may rely on"});
+  const std::string corpus = arguments.text("--keep");
+  std::string command = fixed_command(original, corpus.empty() ? usual_corpus : corpus);
+  if (arguments.has("--servers"))
+    command += " --servers " + shell_quoted(arguments.text("--servers"));
+  command += consent_arguments(arguments);
+  result.data.emplace_back("confirm_original", command);
+  result.next.push_back({"if unfair", command});
 }
 
 // `replay --fixed`.
@@ -240,6 +263,9 @@ ExitCode confirm_fix(const Repro& given, const std::string& path, const Argument
         {"run_inconclusive", visible(files[i]) + " is not violated, but inconclusive, so it does "
                                                  "not confirm the fix and makes no test"});
   }
+  if (trial.result == CorpusResult::regression &&
+      std::ranges::count(trial.held_records, files.size() - 1) > 0)
+    note_that_original_holds(files.back(), arguments, result);
   const std::string corpus = arguments.text("--keep");
   if (trial.result == CorpusResult::held && !corpus.empty()) {
     for (const std::size_t index : trial.held_records) {
