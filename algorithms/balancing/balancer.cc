@@ -1,6 +1,7 @@
 #include "algorithms/balancing/balancer.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "sim/base/assert.h"
@@ -17,6 +18,17 @@ using balancing::ProbeReply;
 using balancing::RetryOn;
 
 namespace {
+
+const FailureCause max_in_flight_reached{FailureReason::limit, "max_in_flight"};
+const FailureCause limiter_reached{FailureReason::limit, "limiter"};
+const FailureCause rate_limit_reached{FailureReason::limit, "rate_limit"};
+const FailureCause throttled{FailureReason::limit, "throttle"};
+const FailureCause breaker_open{FailureReason::limit, "breaker"};
+const FailureCause request_timed_out{FailureReason::timeout, "timeout"};
+const FailureCause attempt_timed_out{FailureReason::timeout, "per_try_timeout"};
+const FailureCause connect_timed_out{FailureReason::timeout, "connect_timeout"};
+const FailureCause queue_timed_out{FailureReason::timeout, "queue_timeout"};
+
 // Returns the index of a failure in the arrays of Balancer::AttemptCounts.
 std::size_t failure_counter_index(RetryOn failure) {
   return static_cast<std::size_t>(failure > RetryOn::status ? RetryOn::connect : failure);
@@ -78,8 +90,10 @@ void Balancer::on_connection_error(const ConnectionError& error, Step<Balancer>&
                        error.connection, step);
   } else if (attempt != nullptr) {
     const bool is_refused = error.failure == ConnectionFailure::refused;
+    RequestFailure reason = error.request_failure(step.self());
+    if (!is_refused && config_.connect_timeout > Duration{}) reason.cause = connect_timed_out;
     fail_attempt(*pending, *attempt, is_refused ? RetryOn::refused : RetryOn::connect_timeout,
-                 step);
+                 reason, step);
   }
   if (!error.request.client) health_.connection_failed(endpoint, error.connection, step);
   finish_step(step);
@@ -170,9 +184,12 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   }
   const bool all_down = candidates_.empty();
   if (all_down) step.reach(Goal::nobody_up);
-  if ((all_down && !has_usable_connection(pending)) || !passes_admission(step)) {
+  const FailureCause refusal = all_down && !has_usable_connection(pending)
+                                   ? FailureCause::of(FailureReason::no_healthy_server)
+                                   : refusing_limit(step);
+  if (refusal) {
     pending.is_rejected_on_arrival = true;
-    end_request(pending, Ending::rejected, step);
+    reject(pending, refusal, step);
   } else if (is_direct || !request.id.client) {
     // A request without a client comes from the operator, who waits for no answer.
     forward_directly(pending, step);
@@ -184,16 +201,16 @@ void Balancer::on_request(const Request& request, Step<Balancer>& step) {
   set_timeout_timer(step);
 }
 
-bool Balancer::passes_admission(Step<Balancer>& step) {
-  if (config_.max_in_flight > 0 && in_flight_ > config_.max_in_flight) return false;
-  if (concurrency_limiter_ && in_flight_ > concurrency_limiter_->limit()) return false;
-  if (rate_limit_ && !rate_limit_->take(now_)) return false;
+FailureCause Balancer::refusing_limit(Step<Balancer>& step) {
+  if (config_.max_in_flight > 0 && in_flight_ > config_.max_in_flight) return max_in_flight_reached;
+  if (concurrency_limiter_ && in_flight_ > concurrency_limiter_->limit()) return limiter_reached;
+  if (rate_limit_ && !rate_limit_->take(now_)) return rate_limit_reached;
   if (throttle_) {
     constexpr std::uint64_t range = std::uint64_t{1} << 32;
     const std::uint64_t threshold = throttle_->rejection_threshold(range, now_);
-    if (threshold > 0 && step.choose(range) < threshold) return false;
+    if (threshold > 0 && step.choose(range) < threshold) return throttled;
   }
-  return !breaker_ || breaker_->admit(now_);
+  return !breaker_ || breaker_->admit(now_) ? FailureCause{} : breaker_open;
 }
 
 // A server may have passed the request on within its group, so an answer from a node that was never
@@ -230,10 +247,11 @@ void Balancer::on_answer(NodeId from, const Answer& answer, Step<Balancer>& step
     pending->response = response;
     end_request(*pending, Ending::completed, step);
   } else if (response.outcome == Outcome::redirect) {
+    pending->header.failure = answer.failure(from);
     follow_redirect(*pending, *attempt, from, response.leader, step);
   } else {
     pending->response.outcome = response.outcome;
-    fail_attempt(*pending, *attempt, RetryOn::status, step);
+    fail_attempt(*pending, *attempt, RetryOn::status, answer.failure(from), step);
   }
   finish_step(step);
 }
@@ -300,9 +318,16 @@ void Balancer::expire_requests(Step<Balancer>& step) {
   is_timeout_timer_set_ = false;
   for (std::size_t i = 0; i < pending_.size() && now_ - pending_[i].arrived_at >= config_.timeout;
        ++i) {
-    if (pending_[i].ended) continue;
+    PendingRequest& pending = pending_[i];
+    if (pending.ended) continue;
     step.reach(Goal::request_timed_out);
-    end_request(pending_[i], Ending::timed_out, step);
+    // A request that waits for its retry keeps the reason of its last attempt.
+    const Attempt* awaited = find_attempt(pending, std::mem_fn(&Attempt::is_outstanding));
+    if (awaited != nullptr || !pending.header.failure) {
+      pending.header.failure = {request_timed_out, step.self(),
+                                awaited != nullptr ? members_[awaited->endpoint].node : NodeId{}};
+    }
+    end_request(pending, Ending::timed_out, step);
   }
   pop_ended_requests();
   set_timeout_timer(step);
@@ -335,8 +360,16 @@ void Balancer::end_request(PendingRequest& pending, Ending ending, Step<Balancer
   release_request(pending, step);
   step.observe(Ended{pending.ticket, pending.request.id, ending});
   if (ending == Ending::forwarded || ending == Ending::cancelled) return;
+  SIM_ASSERT(good || pending.header.failure, "a request fails for a reason");
+  pending.header.held = now_ - pending.arrived_at;
+  if (good) pending.header.failure = {};
   step.reply(pending.request.id, good ? pending.response : failure_response(pending, ending),
-             pending.path);
+             pending.path, pending.header);
+}
+
+void Balancer::reject(PendingRequest& pending, FailureCause cause, Step<Balancer>& step) {
+  pending.header.failure = {cause, step.self()};
+  end_request(pending, Ending::rejected, step);
 }
 
 // Returns what the client is told about a request that did not succeed. A job simply fails. For a
@@ -420,6 +453,8 @@ void Balancer::send_attempt(PendingRequest& pending, const Request& request, std
                             NodeId server, Step<Balancer>& step) {
   if (!config_.connections) ++load_of(endpoint);
   ++outstanding_attempts_;
+  pending.header.failure = {};
+  if (pending.last_attempt_slot == no_attempt) pending.header.queued = now_ - pending.arrived_at;
   members_[endpoint].queue_at_last_attempt = {members_[endpoint].queued, now_};
   const std::uint32_t slot = attempts_.acquire();
   Attempt& attempt =
@@ -446,7 +481,8 @@ void Balancer::expire_attempt(Attempt& attempt, Step<Balancer>& step) {
   if (config_.cancel) {
     step.send(members_[attempt.endpoint].node, Cancel{pending.ticket, pending.request.id});
   }
-  fail_attempt(pending, attempt, RetryOn::timeout, step);
+  fail_attempt(pending, attempt, RetryOn::timeout,
+               {attempt_timed_out, step.self(), members_[attempt.endpoint].node}, step);
 }
 
 bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
@@ -459,7 +495,8 @@ bool Balancer::send_hedge(PendingRequest& pending, Step<Balancer>& step) {
 }
 
 void Balancer::fail_attempt(PendingRequest& pending, Attempt& attempt, RetryOn failure,
-                            Step<Balancer>& step) {
+                            const RequestFailure& reason, Step<Balancer>& step) {
+  pending.header.failure = reason;
   const bool is_status = failure == RetryOn::status;
   // nginx counts an error status towards max_fails only if it then tries the next endpoint.
   attempt.counts_for_max_fails =
@@ -521,7 +558,8 @@ void Balancer::resume_waiting_request(PendingRequest& pending, Step<Balancer>& s
     if (bound_endpoint != no_endpoint)
       ++members_[bound_endpoint].counts.failed_attempts[failure_counter_index(RetryOn::connect)];
     pending.response.outcome = Outcome::unknown;
-    end_request(pending, Ending::rejected, step);
+    reject(pending,
+           was_queued ? queue_timed_out : FailureCause::of(FailureReason::no_healthy_server), step);
   } else if (bound_endpoint == no_endpoint) {
     route(pending, step);
   } else if (is_full(bound_endpoint)) {

@@ -234,6 +234,9 @@ class Balancer : public WithMutants<Balancer> {
     ReturnPath path;
     // Holds the successful response, or else the outcome of the latest failed attempt.
     Response response{Outcome::failed, 0, {}};
+    // The header of the answer is collected here. Its failure is that of the latest attempt, and is
+    // empty while the request waits in the queue or for a new attempt's answer.
+    AnswerHeader header;
     std::uint32_t last_attempt_slot = no_attempt;
     std::uint32_t redirects = 0;
     // A request that waits in the queue, or for a retry, is meant for this endpoint. With
@@ -268,7 +271,8 @@ class Balancer : public WithMutants<Balancer> {
   // --- Requests (balancer.cc) ---
   // A front balancer is another balancer that has this one as an endpoint.
   void answer_front_balancer(NodeId from, const Message& message, Step<Balancer>& step);
-  bool passes_admission(Step<Balancer>& step);
+  // Returns the limit that refuses a new request, if any.
+  FailureCause refusing_limit(Step<Balancer>& step);
   // Says where a redirected request goes next. `server` receives it, and it counts as load at
   // `endpoint`. They differ if the endpoint is itself a balancer, and the server is behind it.
   struct RedirectTarget {
@@ -284,6 +288,8 @@ class Balancer : public WithMutants<Balancer> {
   void expire_requests(Step<Balancer>& step);
   PendingRequest* find_pending(Ticket ticket, RequestId request);
   void end_request(PendingRequest& pending, Ending ending, Step<Balancer>& step);
+  // Ends a request that the balancer itself will not send on.
+  void reject(PendingRequest& pending, FailureCause cause, Step<Balancer>& step);
   static Response failure_response(const PendingRequest& pending, Ending ending);
   void release_request(PendingRequest& pending, Step<Balancer>& step);
   void pop_ended_requests();
@@ -300,7 +306,7 @@ class Balancer : public WithMutants<Balancer> {
   void expire_attempt(Attempt& attempt, Step<Balancer>& step);
   bool send_hedge(PendingRequest& pending, Step<Balancer>& step);
   void fail_attempt(PendingRequest& pending, Attempt& attempt, balancing::RetryOn failure,
-                    Step<Balancer>& step);
+                    const RequestFailure& reason, Step<Balancer>& step);
   void retry_or_end(PendingRequest& pending, Ending ending,
                     std::optional<balancing::RetryOn> failure, Step<Balancer>& step);
   void resume_waiting_request(PendingRequest& pending, Step<Balancer>& step);

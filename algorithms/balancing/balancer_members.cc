@@ -140,6 +140,8 @@ void Balancer::lose_attempts_of_all_requests(std::uint32_t killed_endpoint, Step
 void Balancer::lose_attempts_of(PendingRequest& pending, std::uint32_t killed_endpoint,
                                 ConnectionId connection, Step<Balancer>& step) {
   using balancing::RetryTo;
+  static const FailureCause marked_down{FailureReason::connection_reset, "on_marked_down"};
+  // Such a request waits for its retry, and keeps the reason of its last attempt.
   if (killed_endpoint == no_endpoint && pending.counts_as_load &&
       health_.is_down(pending.bound_endpoint))
     return end_request(pending, Ending::lost, step);
@@ -151,6 +153,10 @@ void Balancer::lose_attempts_of(PendingRequest& pending, std::uint32_t killed_en
                                                                   attempt.connection == connection;
     if (!attempt.is_outstanding() || !is_affected) return;
     ++member.counts.failed_attempts[static_cast<std::size_t>(balancing::RetryOn::reset)];
+    pending.header.failure = {killed_endpoint == no_endpoint
+                                  ? marked_down
+                                  : FailureCause::of(FailureReason::connection_reset),
+                              step.self(), member.node};
     finish_attempt(attempt, AttemptEnd::failed, step);
     if (config_.observe && killed_endpoint != no_endpoint)
       health_.count_for_observe(killed_endpoint, balancing::RetryOn::reset, step);

@@ -14,6 +14,12 @@ namespace {
 // further picks, the balancer takes the first allowed candidate. nginx's hash policies also give up
 // after 20 tries.
 constexpr std::size_t max_repicks = 20;
+
+const FailureCause max_connections_reached{FailureReason::limit, "max_connections"};
+const FailureCause total_connections_reached{FailureReason::limit, "total_connections"};
+const FailureCause max_pending_reached{FailureReason::queue_full, "max_pending"};
+const FailureCause max_queue_reached{FailureReason::queue_full, "max_queue"};
+
 }  // namespace
 
 // Sends a first attempt, a retry or a hedged copy, or lets the request wait. As in HAProxy, a
@@ -25,7 +31,7 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   if (has_limits || config_.falls_back_to_backups() ||
       (pending.picks > 0 && config_.retry_to != RetryTo::any)) {
     if (!compute_exclusions(pending, FullEndpoints::allowed))
-      return end_request(pending, Ending::rejected, step);
+      return reject(pending, FailureCause::of(FailureReason::no_healthy_server), step);
     const bool waits_for_hashed_endpoint = policy_->hashes() && config_.queue_timeout != Duration{};
     if (has_limits && !waits_for_hashed_endpoint &&
         !compute_exclusions(pending, FullEndpoints::excluded)) {
@@ -174,10 +180,16 @@ std::uint32_t Balancer::shortest_queue() const {
 
 void Balancer::enqueue(PendingRequest& pending, std::uint32_t endpoint, Step<Balancer>& step) {
   const bool has_endpoint = endpoint != no_endpoint;
-  if (config_.queue_timeout == Duration{} ||
-      (config_.max_pending && queued_requests_ >= *config_.max_pending) ||
-      (has_endpoint && config_.max_queue > 0 && members_[endpoint].queued >= config_.max_queue))
-    return end_request(pending, Ending::rejected, step);
+  if (config_.queue_timeout == Duration{}) {
+    const bool is_total =
+        config_.total_connections > 0 && outstanding_attempts_ >= config_.total_connections;
+    return reject(pending, is_total ? total_connections_reached : max_connections_reached, step);
+  }
+  if (config_.max_pending && queued_requests_ >= *config_.max_pending)
+    return reject(pending, max_pending_reached, step);
+  if (has_endpoint && config_.max_queue > 0 && members_[endpoint].queued >= config_.max_queue)
+    return reject(pending, max_queue_reached, step);
+  pending.header.failure = {};
   ++queued_requests_;
   if (has_endpoint) ++members_[endpoint].queued;
   pending.is_queued = true;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "algorithms/balancing/endpoint.h"
+#include "sim/base/sentence.h"
 
 namespace ballast::balancing {
 namespace {
@@ -24,12 +25,19 @@ Step<Endpoint>::KeyedTimer timer_of_call(std::uint32_t slot) {
 
 }  // namespace
 
-Caller::Dependency::Dependency(const CallOptions& given)
-    : options(std::make_shared<const CallOptions>(given)), retries(options), leader(given.servers) {
+Caller::Dependency::Dependency(const CallOptions& given, std::size_t index)
+    : options(std::make_shared<const CallOptions>(given)),
+      retries(options),
+      leader(given.servers),
+      call_timed_out(FailureReason::timeout, formatted("calls.{}.timeout", index)),
+      attempt_timed_out(FailureReason::timeout, formatted("calls.{}.per_try_timeout", index)),
+      breaker_open(FailureReason::limit, formatted("calls.{}.breaker", index)) {
   if (given.breaker) breaker.emplace(*given.breaker);
 }
 
-Caller::Caller(const std::vector<CallOptions>& calls) : dependencies_(calls.begin(), calls.end()) {}
+Caller::Caller(const std::vector<CallOptions>& calls) {
+  for (const CallOptions& each : calls) dependencies_.emplace_back(each, dependencies_.size());
+}
 
 // --- Jobs ----------------------------------------------------------------------------------------
 
@@ -44,7 +52,7 @@ std::uint32_t Caller::begin(const RequestId& request, std::uint64_t key, Time de
 
 std::optional<Caller::Result> Caller::take_result() {
   if (ended_jobs_.empty()) return std::nullopt;
-  const Result result{ended_jobs_.front(), !jobs_[ended_jobs_.front()].has_failed};
+  const Result result{ended_jobs_.front(), jobs_[ended_jobs_.front()].failure};
   ended_jobs_.pop();
   jobs_.release(result.job);
   return result;
@@ -53,7 +61,7 @@ std::optional<Caller::Result> Caller::take_result() {
 // Ends the job if no call is left to make. REQUIRES that it has no open call.
 void Caller::begin_next_stage(std::uint32_t job_number, Step<Endpoint>& step) {
   JobProgress& job = jobs_[job_number];
-  while (!job.has_failed && job.dependency < dependencies_.size()) {
+  while (job.needs_calls() && job.dependency < dependencies_.size()) {
     const CallOptions& options = *dependencies_[job.dependency].options;
     if (job.open_calls > 0 && !options.parallel) break;
     if (job.calls_begun == 0) {
@@ -80,10 +88,12 @@ void Caller::begin_call(std::uint32_t job_number, Step<Endpoint>& step) {
   JobProgress& job = jobs_[job_number];
   Dependency& dependency = dependencies_[job.dependency];
   const Time now = step.monotonic();
-  if (now >= job.deadline || (dependency.breaker && !dependency.breaker->admit(now))) {
-    job.has_failed = true;
-    return;
+  if (now >= job.deadline) {
+    job.failure = {FailureCause::of(FailureReason::timeout), step.self()};
+  } else if (dependency.breaker && !dependency.breaker->admit(now)) {
+    job.failure = {dependency.breaker_open, step.self()};
   }
+  if (job.failure) return;
   ++job.open_calls;
   ++dependency.open_calls;
   dependency.retries.budget().record_request(now);
@@ -104,8 +114,16 @@ void Caller::begin_call(std::uint32_t job_number, Step<Endpoint>& step) {
   begin_attempt(call, step);
 }
 
+// A deadline that came with the job is the setting of some caller further up.
+FailureCause Caller::expired_timeout(const Call& call, Time now) const {
+  const Dependency& dependency = dependencies_[call.dependency];
+  if (now < call.deadline) return dependency.attempt_timed_out;
+  return call.deadline == jobs_[call.job].deadline ? FailureCause::of(FailureReason::timeout)
+                                                   : dependency.call_timed_out;
+}
+
 bool Caller::is_still_needed(const Call& call, Time now) const {
-  return now < call.deadline && !jobs_[call.job].has_failed;
+  return now < call.deadline && jobs_[call.job].needs_calls();
 }
 
 void Caller::end_call(Call& call, bool succeeded, Step<Endpoint>& step) {
@@ -116,7 +134,7 @@ void Caller::end_call(Call& call, bool succeeded, Step<Endpoint>& step) {
   step.cancel_timer(timer_of_call(call.slot));
   calls_.release(call.slot);
   JobProgress& job = jobs_[call.job];
-  job.has_failed |= !succeeded;
+  if (!succeeded && !job.failure) job.failure = call.failure;
   if (--job.open_calls == 0) begin_next_stage(call.job, step);
 }
 
@@ -160,7 +178,9 @@ void Caller::hang_up(Call& call, bool keeps_connection, Step<Endpoint>& step) {
   }
 }
 
-void Caller::fail_attempt(Call& call, RetryOn failure, Step<Endpoint>& step) {
+void Caller::fail_attempt(Call& call, RetryOn failure, const RequestFailure& reason,
+                          Step<Endpoint>& step) {
+  call.failure = reason;
   Dependency& dependency = dependencies_[call.dependency];
   const Time now = step.monotonic();
   dependency.leader.avoid(call.attempt->server);
@@ -196,7 +216,8 @@ void Caller::on_answer(NodeId from, const Answer& answer, Step<Endpoint>& step) 
     dependency.leader.prefer(response.leader);
     return send(*call, response.leader, step);
   }
-  if (response.outcome != Outcome::ok) return fail_attempt(*call, RetryOn::status, step);
+  if (response.outcome != Outcome::ok)
+    return fail_attempt(*call, RetryOn::status, answer.failure(from), step);
   if (dependency.follows_leader) dependency.leader.prefer(from);
   hang_up(*call, /*keeps_connection=*/true, step);
   step.observe(AttemptEnded{call->request.id, /*succeeded=*/true});
@@ -209,7 +230,8 @@ void Caller::on_connection_error(const ConnectionError& error, Step<Endpoint>& s
   if (error.failure != ConnectionFailure::reset) {
     const bool is_refused = error.failure == ConnectionFailure::refused;
     if (Call* call = find_call(error.ticket, error.request))
-      fail_attempt(*call, is_refused ? RetryOn::refused : RetryOn::connect_timeout, step);
+      fail_attempt(*call, is_refused ? RetryOn::refused : RetryOn::connect_timeout,
+                   error.request_failure(step.self()), step);
     return;
   }
   // Without TCP all connections have the empty id, so a reset ends every attempt at the peer.
@@ -219,12 +241,16 @@ void Caller::on_connection_error(const ConnectionError& error, Step<Endpoint>& s
     if (attempt.server == error.peer && attempt.connection == error.connection)
       lost.push_back(slot);
   }
-  for (const std::uint32_t slot : lost) fail_attempt(calls_[slot], RetryOn::reset, step);
+  for (const std::uint32_t slot : lost)
+    fail_attempt(calls_[slot], RetryOn::reset, error.request_failure(step.self()), step);
 }
 
 void Caller::on_timer(Step<Endpoint>& step) {
   Call& call = calls_[static_cast<std::uint32_t>(step.timer_key() - 1)];
-  if (call.attempt) return fail_attempt(call, RetryOn::timeout, step);
+  if (call.attempt) {
+    const FailureCause cause = expired_timeout(call, step.monotonic());
+    return fail_attempt(call, RetryOn::timeout, {cause, step.self(), call.attempt->server}, step);
+  }
   if (!is_still_needed(call, step.monotonic())) return end_call(call, /*succeeded=*/false, step);
   begin_attempt(call, step);
 }

@@ -37,7 +37,7 @@ class Caller {
  public:
   struct Result {
     std::uint32_t job = 0;
-    bool succeeded = false;
+    RequestFailure failure;  // This is the first failure of a call, or empty if all succeeded.
   };
 
   // REQUIRES that the options are connected.
@@ -48,7 +48,7 @@ class Caller {
   std::uint32_t begin(const RequestId& request, std::uint64_t key, Time deadline,
                       Step<Endpoint>& step);
   // The job sends no further attempt.
-  void cancel(std::uint32_t job) { jobs_[job].has_failed = true; }
+  void cancel(std::uint32_t job) { jobs_[job].is_cancelled = true; }
   // Returns a job whose calls have ended. Any of the other functions may end some.
   std::optional<Result> take_result();
 
@@ -59,7 +59,8 @@ class Caller {
  private:
   // The state that all calls of one entry of the option `calls` share.
   struct Dependency {
-    explicit Dependency(const CallOptions& given);
+    // `index` is the entry's place in `calls`.
+    Dependency(const CallOptions& given, std::size_t index);
 
     std::shared_ptr<const CallOptions> options;
     Retries retries;
@@ -68,6 +69,9 @@ class Caller {
     bool follows_leader = false;
     Contact leader;
     std::uint64_t open_calls = 0;
+    FailureCause call_timed_out;
+    FailureCause attempt_timed_out;
+    FailureCause breaker_open;
   };
   struct JobProgress {
     RequestId request;
@@ -77,7 +81,10 @@ class Caller {
     std::uint32_t calls_begun = 0;  // It has begun this many of the present one.
     std::size_t next_server = 0;
     std::uint32_t open_calls = 0;
-    bool has_failed = false;
+    RequestFailure failure = {};
+    bool is_cancelled = false;
+
+    bool needs_calls() const { return !failure && !is_cancelled; }
   };
   struct Attempt {
     Ticket ticket;
@@ -96,6 +103,7 @@ class Caller {
     Time deadline;
     std::uint32_t redirects = 0;
     std::optional<Attempt> attempt;  // There is none during a backoff.
+    RequestFailure failure;          // The latest attempt that has failed did so for this reason.
   };
 
   void begin_next_stage(std::uint32_t job_number, Step<Endpoint>& step);
@@ -103,8 +111,10 @@ class Caller {
   void begin_attempt(Call& call, Step<Endpoint>& step);
   void send(Call& call, NodeId server, Step<Endpoint>& step);
   void hang_up(Call& call, bool keeps_connection, Step<Endpoint>& step);
-  void fail_attempt(Call& call, RetryOn failure, Step<Endpoint>& step);
+  void fail_attempt(Call& call, RetryOn failure, const RequestFailure& reason,
+                    Step<Endpoint>& step);
   void end_call(Call& call, bool succeeded, Step<Endpoint>& step);
+  FailureCause expired_timeout(const Call& call, Time now) const;
   bool is_still_needed(const Call& call, Time now) const;
   Call* find_call(Ticket ticket, const RequestId& request);
 

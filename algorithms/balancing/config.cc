@@ -199,6 +199,8 @@ Traits BalancerConfig::traits() const {
   if (per_try_timeout > Duration{}) traits.longest_round_trip = std::min(timeout, per_try_timeout);
   traits.uses_tcp = product || probe_type == ProbeType::connect || connect_timeout > Duration{} ||
                     probe_connect_timeout || connections || keepalive > 0;
+  if (max_connections.empty() != (total_connections == 0))
+    traits.queueing_option = total_connections > 0 ? "total_connections" : "max_connections";
   // A high threshold means panic even while most members are up.
   traits.ignores_health = probe_type == ProbeType::connect || probe_interval == Duration{} ||
                           Ratio{1, 2} < panic_threshold;
@@ -411,6 +413,7 @@ void ReportOptions::notes(Notes notes) const {
 
 Traits EndpointConfig::traits() const {
   Traits traits{.independent_nodes = true, .answers_http = true};
+  if (!shared_resource) traits.queueing_option = "concurrency";
   for (const CallOptions& call : calls) {
     traits.inactivity_timeout = std::max(traits.inactivity_timeout, call.timeout);
     traits.longest_round_trip = std::min(traits.longest_round_trip, call.attempt_timeout());

@@ -31,6 +31,9 @@ bool is_during(Time now, Duration from, Duration lasts) {
   return begins <= now && now < saturating_add(begins, lasts);
 }
 
+const FailureCause queue_limit_reached{FailureReason::queue_full, "queue_limit"};
+const FailureCause max_wait_reached{FailureReason::timeout, "max_wait"};
+
 // Virtual time counts in 1/16 ns. More bits would reduce rounding errors, but overflow sooner.
 constexpr int virtual_time_fraction_bits = 4;
 
@@ -160,8 +163,8 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     Job job = running_tasks_.back().job;
     running_tasks_.pop_back();
     if (begin_next_stage(job)) continue;
-    if (config_.calls.empty() || job.is_probe || job.is_skipped) {
-      finish_job(job, !job.is_skipped, step);
+    if (config_.calls.empty() || job.is_probe || job.skipped_for) {
+      finish_job(job, {job.skipped_for, step.self()}, step);
     } else {
       calling_jobs_[caller_.begin(job.request, job.key, job.deadline, step)] = job;
       if (!config_.async) continue;
@@ -177,7 +180,7 @@ void Endpoint::finish_calls(Step<Endpoint>& step) {
   while (const auto result = caller_.take_result()) {
     std::optional<Job> job = calling_jobs_.take(result->job);
     if (!job) continue;  // It was cancelled.
-    finish_job(*job, result->succeeded, step);
+    finish_job(*job, result->failure, step);
     if (!config_.async) begin_next_job(step);
   }
   set_done_timer(step);
@@ -207,13 +210,14 @@ void Endpoint::exit_if_drained(Step<Endpoint>& step) const {
 
 void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
   step.reach(Goal::job_arrived);
-  if (is_stopping_) return refuse(job, step);
+  job.arrived = now_;
+  if (is_stopping_) return refuse(job, FailureCause::of(FailureReason::shutting_down), step);
   if (is_load_metered_) {
-    job.arrived = now_;
     job.in_flight_at_arrival = static_cast<std::uint32_t>(in_flight() + 1);
     if (job.path.proxy) remember_balancer(job.path.proxy);
   }
-  if (fails_without_work(job, step)) return report_and_reply(job, /*succeeded=*/false, step);
+  if (const FailureCause cause = failure_without_work(job, step))
+    return report_and_reply(job, {cause, step.self()}, step);
   const bool has_free_server = jobs_in_service() < config_.concurrency;
   if (has_free_server || (is_processor_sharing() &&
                           running_tasks_.size() < config_.concurrency + config_.queue_limit)) {
@@ -222,7 +226,7 @@ void Endpoint::accept_job(Job& job, Step<Endpoint>& step) {
   } else if (!is_processor_sharing() && waiting_count() < config_.queue_limit) {
     enqueue(job, step);
   } else {
-    refuse(job, step);
+    refuse(job, queue_limit_reached, step);
   }
 }
 
@@ -259,8 +263,11 @@ bool Endpoint::is_hit_by_errors(Job& job, Step<Endpoint>& step) const {
   return errors_.share.happens(std::uint64_t{*job.error_draw} << 32);
 }
 
-bool Endpoint::fails_without_work(Job& job, Step<Endpoint>& step) const {
-  return now_ >= job.deadline || (!errors_.after_work && is_hit_by_errors(job, step));
+// The deadline is that of some caller further up, so no option of the endpoint has decided it.
+FailureCause Endpoint::failure_without_work(Job& job, Step<Endpoint>& step) const {
+  if (now_ >= job.deadline) return FailureCause::of(FailureReason::timeout);
+  const bool fails = !errors_.after_work && is_hit_by_errors(job, step);
+  return fails ? FailureCause::of(FailureReason::error) : FailureCause{};
 }
 
 void Endpoint::push_to_queue(const Job& job) {
@@ -308,7 +315,7 @@ void Endpoint::expire_queued_jobs(Step<Endpoint>& step) {
     if (fifo_queue_.front().cancelled) {
       --cancelled_in_queue_;
     } else {
-      refuse(fifo_queue_.front(), step);
+      refuse(fifo_queue_.front(), max_wait_reached, step);
     }
     fifo_queue_.pop();
   }
@@ -316,7 +323,7 @@ void Endpoint::expire_queued_jobs(Step<Endpoint>& step) {
   for (RankedJob& each : ranked_heap_) {
     if (each.job.cancelled) continue;
     if (each.job.expires_at <= now_) {
-      refuse(each.job, step);
+      refuse(each.job, max_wait_reached, step);
       each.job.cancelled = true;
       ++cancelled_in_queue_;
     } else {
@@ -327,8 +334,8 @@ void Endpoint::expire_queued_jobs(Step<Endpoint>& step) {
   if (is_expire_timer_set_) step.set_timer(Timer::expire, next_expiry - now_);
 }
 
-void Endpoint::refuse(const Job& job, Step<Endpoint>& step) {
-  if (!job.is_probe) reply(job, /*succeeded=*/false, step);
+void Endpoint::refuse(const Job& job, FailureCause cause, Step<Endpoint>& step) {
+  if (!job.is_probe) reply(job, {cause, step.self()}, step);
 }
 
 // A queued job is only marked, and skipped later. A job in service frees its server at once.
@@ -387,8 +394,9 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
 }
 
 void Endpoint::begin_job(Job& job, Step<Endpoint>& step) {
-  job.is_skipped = !job.is_probe && fails_without_work(job, step);
-  if (job.is_probe || job.is_skipped) return begin_task(job, {});
+  job.queued = now_ - job.arrived;
+  if (!job.is_probe) job.skipped_for = failure_without_work(job, step);
+  if (job.is_probe || job.skipped_for) return begin_task(job, {});
   const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed);
   if (!config_.shared_resource) return begin_task(job, service);
   Job half = job;
@@ -411,6 +419,7 @@ void Endpoint::begin_task(const Job& job, Duration service) {
 // Moves a job on after one of its stages has ended. Returns false after the last stage.
 bool Endpoint::begin_next_stage(Job job) {
   if (job.stage == Stage::first_half) {
+    job.resource_wanted_at = now_;
     if (resource_holders_ < config_.shared_resource->concurrency) {
       enter_shared_resource(job);
     } else {
@@ -429,6 +438,7 @@ bool Endpoint::begin_next_stage(Job job) {
 // The holding time is a property of the request, independent of its service time.
 void Endpoint::enter_shared_resource(Job job) {
   ++resource_holders_;
+  job.queued += now_ - job.resource_wanted_at;
   job.stage = Stage::shared_resource;
   begin_task(job, std::min(config_.shared_resource->hold_time.at(mix(job.work)), max_service_time));
 }
@@ -447,15 +457,18 @@ void Endpoint::meter_busy_servers() {
     meter_.set_busy_servers(std::min<std::size_t>(jobs_in_service(), config_.concurrency), now_);
 }
 
-void Endpoint::finish_job(Job& job, bool succeeded, Step<Endpoint>& step) {
+void Endpoint::finish_job(Job& job, RequestFailure failure, Step<Endpoint>& step) {
   meter_busy_servers();
   if (job.is_probe) return answer_probe(job, step);
-  report_and_reply(job, succeeded && !is_hit_by_errors(job, step), step);
+  if (!failure && is_hit_by_errors(job, step))
+    failure = {FailureCause::of(FailureReason::error), step.self()};
+  report_and_reply(job, failure, step);
 }
 
-void Endpoint::report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
+void Endpoint::report_and_reply(const Job& job, const RequestFailure& failure,
+                                Step<Endpoint>& step) {
   if (job.in_flight_at_arrival > 0)
-    meter_.record_outcome(succeeded, now_ - job.arrived, job.in_flight_at_arrival, now_);
+    meter_.record_outcome(!failure, now_ - job.arrived, job.in_flight_at_arrival, now_);
   if (config_.reports) {
     const ReportWhen when = config_.reports->when;
     if (when == ReportWhen::with_answers && job.path.proxy) report_to(job.path.proxy, step);
@@ -463,11 +476,12 @@ void Endpoint::report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& 
       report_to(balancers_[step.choose(balancers_.size())], step);
     }
   }
-  reply(job, succeeded, step);
+  reply(job, failure, step);
 }
 
-void Endpoint::reply(const Job& job, bool succeeded, Step<Endpoint>& step) {
-  step.reply(job.request, {succeeded ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
+void Endpoint::reply(const Job& job, const RequestFailure& failure, Step<Endpoint>& step) {
+  step.reply(job.request, {failure ? Outcome::failed : Outcome::ok, 0, {}}, job.path,
+             {failure, job.queued, now_ - job.arrived});
   release_connection(job, step);
 }
 

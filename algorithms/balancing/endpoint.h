@@ -247,14 +247,17 @@ class Endpoint : public Algorithm {
     // The size of a request is a quantile of the service times, as a fraction of 2^64.
     std::uint64_t work = 0;
     std::uint64_t key = 0;
-    // These two are set only while the load is metered. The count includes this job.
     Time arrived;
+    // The job has waited for this long, for a server and for the shared resource.
+    Duration queued;
+    Time resource_wanted_at;
+    // This is set only while the load is metered. The count includes this job.
     std::uint32_t in_flight_at_arrival = 0;
     // This random word decides whether `fail_requests` hits the job. It is drawn only once, because
     // a job is tested up to three times, and would otherwise fail more often than the fault says.
     std::optional<std::uint32_t> error_draw;
     // The job has met that fault or its deadline in the queue, and fails without any work.
-    bool is_skipped = false;
+    FailureCause skipped_for;
     // A probe that came as a message keeps its round in `work`. A read request is a probe too.
     bool is_probe = false;
     ConnectionId connection;
@@ -293,10 +296,10 @@ class Endpoint : public Algorithm {
   void accept_probe(Job& probe, Step<Endpoint>& step);
   void answer_probe(Job probe, Step<Endpoint>& step) const;
   void enqueue(Job& job, Step<Endpoint>& step);
-  void refuse(const Job& job, Step<Endpoint>& step);
+  void refuse(const Job& job, FailureCause cause, Step<Endpoint>& step);
   void cancel(NodeId balancer, const balancing::Cancel& message, Step<Endpoint>& step);
   bool is_hit_by_errors(Job& job, Step<Endpoint>& step) const;
-  bool fails_without_work(Job& job, Step<Endpoint>& step) const;
+  FailureCause failure_without_work(Job& job, Step<Endpoint>& step) const;
   void push_to_queue(const Job& job);
   void begin_next_job(Step<Endpoint>& step);
   void begin_job(Job& job, Step<Endpoint>& step);
@@ -307,9 +310,10 @@ class Endpoint : public Algorithm {
   void expire_queued_jobs(Step<Endpoint>& step);
   void finish_calls(Step<Endpoint>& step);
   void meter_busy_servers();
-  void finish_job(Job& job, bool succeeded, Step<Endpoint>& step);
-  void report_and_reply(const Job& job, bool succeeded, Step<Endpoint>& step);
-  void reply(const Job& job, bool succeeded, Step<Endpoint>& step);
+  // In the next three functions, the failure is empty for a job that has succeeded.
+  void finish_job(Job& job, RequestFailure failure, Step<Endpoint>& step);
+  void report_and_reply(const Job& job, const RequestFailure& failure, Step<Endpoint>& step);
+  void reply(const Job& job, const RequestFailure& failure, Step<Endpoint>& step);
   void release_connection(const Job& job, Step<Endpoint>& step);
   void report_to(NodeId balancer, Step<Endpoint>& step);
   void set_done_timer(Step<Endpoint>& step);

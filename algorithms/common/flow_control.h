@@ -32,8 +32,9 @@ struct AdmissionControl {
     max_pending = std::clamp<std::uint64_t>(static_cast<std::uint64_t>(served), 16, 1024);
   }
 
+  static constexpr std::string_view admission_option = "max_pending";
   static constexpr auto admission_fields = Fields{
-      field("max_pending", &AdmissionControl::max_pending,
+      field(admission_option, &AdmissionControl::max_pending,
             "Admission control: a node refuses new requests while this many are unfinished or "
             "wait for its CPU; null for no limit. On a slow CPU the default is lower: about "
             "125 ms of work, and at least 16.")

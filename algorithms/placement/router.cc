@@ -29,18 +29,20 @@ void Router::on_answer(NodeId from, const Answer& answer, Step<Router>& step) {
   const Response& response = answer.response;
   if (response.outcome == Outcome::redirect) {
     if (!contact.prefer(response.leader)) contact.avoid(entry->second.asked);
-    return try_again(entry, step);
+    return try_again(entry, answer.failure(from), step);
   }
   if (response.outcome == Outcome::ok) contact.prefer(from);
   // A deposed leader may refuse every request, because its backlog never shrinks.
   if (response.outcome != Outcome::ok) contact.avoid(entry->second.asked);
-  finish(entry, {response.outcome, response.value, {}}, step);
+  finish(entry, {response.outcome, response.value, {}},
+         response.outcome == Outcome::ok ? RequestFailure{} : answer.failure(from), step);
 }
 
 void Router::on_connection_error(const ConnectionError& error, Step<Router>& step) {
   for (Contact& contact : contacts_) contact.avoid(error.peer);
   const auto entry = find(error.ticket, error.request);
-  if (entry != pending_.end() && entry->second.asked == error.peer) try_again(entry, step);
+  if (entry != pending_.end() && entry->second.asked == error.peer)
+    try_again(entry, error.request_failure(step.self()), step);
 }
 
 void Router::on_timer(Timer timer, Step<Router>& step) {
@@ -48,7 +50,9 @@ void Router::on_timer(Timer timer, Step<Router>& step) {
   ensure(entry != pending_.end(), "only a pending request has timers");
   step.reach(Goal::silent_node_left);
   on_silence(entry->second);
-  if (timer == Timer::timeout) finish(entry, {Outcome::unknown, 0, {}}, step);
+  static const FailureCause timed_out{FailureReason::timeout, "timeout"};
+  if (timer == Timer::timeout)
+    finish(entry, {Outcome::unknown, 0, {}}, {timed_out, step.self(), entry->second.asked}, step);
 }
 
 // Tickets repeat after a crash.
@@ -66,20 +70,21 @@ void Router::send(Table::iterator entry, Step<Router>& step) {
 }
 
 // During an election no node serves. A redirect without a leader tells the client to try later.
-void Router::try_again(Table::iterator entry, Step<Router>& step) {
+void Router::try_again(Table::iterator entry, const RequestFailure& failure, Step<Router>& step) {
   const Pending& pending = entry->second;
   if (pending.attempts > contacts_[pending.shard].size())
-    return finish(entry, {Outcome::redirect, 0, {}}, step);
+    return finish(entry, {Outcome::redirect, 0, {}}, failure, step);
   step.hang_up(pending.call);
   send(entry, step);
 }
 
-void Router::finish(Table::iterator entry, Response response, Step<Router>& step) {
+void Router::finish(Table::iterator entry, Response response, const RequestFailure& failure,
+                    Step<Router>& step) {
   const auto& [ticket, pending] = *entry;
   step.hang_up(pending.call);
   step.cancel_timer({Timer::suspect, ticket.value});
   step.cancel_timer({Timer::timeout, ticket.value});
-  step.reply(pending.request.id, response, pending.path);
+  step.reply(pending.request.id, response, pending.path, {failure});
   pending_.erase(entry);
 }
 

@@ -74,8 +74,9 @@ class Router : public WithMutants<Router> {
 
   Table::iterator find(Ticket ticket, const RequestId& request);
   void send(Table::iterator entry, Step<Router>& step);
-  void try_again(Table::iterator entry, Step<Router>& step);
-  void finish(Table::iterator entry, Response response, Step<Router>& step);
+  void try_again(Table::iterator entry, const RequestFailure& failure, Step<Router>& step);
+  void finish(Table::iterator entry, Response response, const RequestFailure& failure,
+              Step<Router>& step);
 
   Config config_;
   Table pending_;

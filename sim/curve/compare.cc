@@ -21,6 +21,7 @@ struct ComparedRun {
   bool has_idle_faults = false;
   std::vector<std::uint64_t> jobs;
   bool is_closed_loop = false;
+  std::vector<FailureRow> failures;
 };
 
 namespace {
@@ -75,7 +76,8 @@ ComparedRun compared_run(const Scenario& scenario) {
           outcome.service.failovers.count() > 0 || outcome.service.ends_in_failover,
           outcome.outages.idle_faults > 0,
           jobs.digests(),
-          scenario.workload && scenario.workload->is_closed_loop()};
+          scenario.workload && scenario.workload->is_closed_loop(),
+          outcome.service.failures};
 }
 
 // Returns a percentile or the maximum in 1024ths. It interpolates, because a difference is often
@@ -267,6 +269,7 @@ PairedComparison VariantRuns::compare(const std::vector<std::size_t>& variants,
     for (const auto& [name, value] : each.metrics.others.all()) {
       if (!value.is_exact() && !value.why.empty()) totals.inexact.try_emplace(name, value);
     }
+    for (const FailureRow& row : each.failures) totals.failures[row.label] += row.count;
     totals.verdicts.push_back(each.end);
     if (each.metrics.requests.failed.count() > 0) result.test_confidence = for_all(confidence, 2);
     // The clients of a closed loop react to answers, even if the digests end before they do.

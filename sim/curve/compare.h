@@ -10,6 +10,7 @@
 
 #include "sim/measure/metric.h"
 #include "sim/measure/paired.h"
+#include "sim/run/metrics/failure_table.h"
 #include "sim/scenario/scenario.h"
 #include "sim/trials/seeds.h"
 #include "sim/trials/worker_pool.h"
@@ -34,6 +35,7 @@ struct VariantTotals : MetricTotals {
   std::uint64_t with_failover = 0;     // This many runs had a failover.
   std::uint64_t with_idle_faults = 0;  // This many runs had OutageFindings::idle_faults.
   std::vector<RunVerdict> verdicts;    // There is one for each seed.
+  std::map<FailureLabel, std::uint64_t> failures;
   // Holds the first value of each metric that is not exact and says why.
   std::map<std::string, MetricValue> inexact;
 

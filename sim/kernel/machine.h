@@ -133,11 +133,14 @@ class Machine {
 
   // --- Events that wait for a core ---
   bool has_cpu_queue() const { return (flags_ & cpu_queue_flag) != 0; }
-  // Whether admission control turns away a request that arrives now.
-  bool refuses_request(Time now, std::uint64_t tcp_backlog) const {
-    return !cpu.has_room(Cpu::Work::request) || nic.is_backlogged(now, tcp_backlog) ||
-           process->is_overloaded(cpu.waiting_requests());
+  // Why admission control turns away a request that arrives now; empty if it does not.
+  FailureCause refusal(Time now, std::uint64_t tcp_backlog) const {
+    if (!cpu.has_room(Cpu::Work::request)) return cpu_queue_full;
+    if (nic.is_backlogged(now, tcp_backlog)) return nic_backlogged;
+    return process->overload(cpu.waiting_requests());
   }
+  static inline const FailureCause cpu_queue_full{FailureReason::queue_full, "cpu.queue"};
+  static inline const FailureCause nic_backlogged{FailureReason::queue_full, "nic.backlog"};
   bool can_begin_step(Time now) const {
     return !cpu.has_waiting() && !conditions.holds<condition::SlowSteps>() &&
            cpu.has_free_core(now);

@@ -180,8 +180,7 @@ bool World::step(Time limit) try {
   if (!can_refuse && !node.has_cpu_queue()) return Arrival::handled;
   if (!node.is_up() || node.is_paused() || event.from == event.node) return Arrival::handled;
   if (can_refuse) {
-    const std::uint64_t backlog = node.nic.has_limit() ? messaging_.tcp().backlog(event.node) : 0;
-    return node.refuses_request(now(), backlog) ? Arrival::refused : Arrival::handled;
+    return refusal(node, event.node) ? Arrival::refused : Arrival::handled;
   }
   // TCP keeps a message until the process reads it.
   return event.connection || node.cpu.has_room(work_of(event)) ? Arrival::handled

@@ -275,6 +275,9 @@ class World {
   bool defer_if_busy(Machine& node, std::uint32_t entry);
   void queue_dispatch(Machine& node, NodeId id);
   void set_overloaded(NodeId id, bool is_overloaded);
+  FailureCause refusal(const Machine& node, NodeId id) {
+    return node.refusal(now(), node.nic.has_limit() ? messaging_.tcp().backlog(id) : 0);
+  }
   void charge_message(Machine& node, Activity activity, PayloadRef payload, Cpu::Work work);
   void refuse(Machine& node, NodeId id, const Event& event, StepContext& context);
   bool occupy_cpu(Machine& node, NodeId id, EventId step);

@@ -55,7 +55,7 @@ void World::charge_message(Machine& node, Activity activity, PayloadRef payload,
 }
 
 void World::refuse(Machine& node, NodeId id, const Event& event, StepContext& context) {
-  node.process->refuse(event.payload, context);
+  node.process->refuse(event.payload, refusal(node, id), context);
   handler_watch_.leave();
   pools_[event.payload].release(event.payload.slot);
   ++node.usage.refused;

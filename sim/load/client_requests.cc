@@ -16,6 +16,8 @@ constexpr std::uint32_t max_immediate_resends = 4;
 // longer pause would save more events, but the client would notice a recovery later.
 constexpr Duration reconnect_pause = 100_ms;
 
+const FailureCause client_timed_out{FailureReason::timeout, "timeout"};
+
 // A refused read or job has changed no data, so it has simply failed. The outcome of a refused
 // update is unknown, because the network may have delivered a duplicate of it.
 Completion outcome_of_refusal(Operation operation) {
@@ -82,6 +84,7 @@ void Client::begin_request(std::uint32_t session_index, const Command& requested
 // Sends each unanswered part of the request to the current server of its route.
 void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
   ClientSession& session = sessions_[session_index];
+  session.failure = {};
   for (std::uint32_t part = 0; part < session.parts.count(); ++part) {
     if (!session.parts.needs_answer(part)) continue;
     Command command = session.command;
@@ -152,6 +155,12 @@ void Client::deliver(NodeId from, PayloadRef payload, StepContext& context) {
   const bool switches_server = switches_server_on_error_ && outcome != Outcome::ok;
   const Duration min_think_time = switches_server ? reconnect_pause : Duration{};
   if (switches_server) server_chooser_.note_failure(session.route);
+  if (outcome != Outcome::ok) {
+    // A program on the client's own node passes on the answer of the server that was chosen.
+    const bool is_from_server = from && from != context.self;
+    session.failure =
+        answer.failure(is_from_server ? from : server_chooser_.destination(session.route));
+  }
   switch (outcome) {
     case Outcome::ok:
       last_success_ = context.local_now;
@@ -206,6 +215,7 @@ void Client::handle_connection_error(const ConnectionError& error, StepContext& 
     if (!session.is_busy || server_chooser_.destination(session.route) != error.peer) continue;
     if (concerns_one_request && !session.awaits(error.request)) continue;
     server_chooser_.note_failure(session.route);
+    session.failure = error.request_failure(context.self);
     const Operation operation = session.command.operation;
     if (!session.is_retriable || workload_.retry_after >= workload_.timeout) {
       session.abandoned_sequence = session.sequence;
@@ -251,6 +261,9 @@ void Client::handle_deadlines(StepContext& context) {
     ClientSession& session = sessions_[due.session];
     server_chooser_.note_failure(session.route);
     session.abandoned_sequence = due.sequence;
+    if (!session.failure)
+      session.failure = {client_timed_out, context.self,
+                         server_chooser_.destination(session.route)};
     end_request(due.session, Completion::info, 0, context);
   }
   while (!retry_deadlines_.empty() &&
@@ -308,7 +321,8 @@ void Client::end_request(std::uint32_t session_index, Completion outcome, std::i
     if (is_partly_open_loop()) arm_deadline_timer(std::max(jobs_->next_ready(), now), context);
   }
   append(context.effects->facts,
-         Returned{sessions_.request_id(context.self, session_index), outcome, value});
+         Returned{sessions_.request_id(context.self, session_index), outcome, value,
+                  outcome == Completion::ok ? RequestFailure{} : session.failure});
   if (session_index < sessions_.reserved_count()) {
     const Duration think_time = std::max(arrivals_.think_time(load_faults_.pace), min_think_time);
     set_timer(first_think_timer + session_index, think_time, context);

@@ -64,7 +64,14 @@ HistoryLine HistoryRecorder::hear(const StatedFact& heard, NodeId sender) {
   }
   if (returned.outcome == Completion::ok) session.current.server = sender;
   end_operation(session, returned.outcome, returned.value, heard.at);
-  return {.invocation = false, .operation = &session.current, .event = heard.event};
+  HistoryLine line{.invocation = false, .operation = &session.current, .event = heard.event};
+  if (returned.outcome == Completion::ok) return line;
+  // The driver of a template, or the client of another protocol, may give no reason.
+  line.failure = returned.failure
+                     ? returned.failure
+                     : RequestFailure{FailureCause::of(FailureReason::error), heard.node};
+  ++failures_[line.failure];
+  return line;
 }
 
 void HistoryRecorder::note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from,
@@ -102,6 +109,7 @@ std::vector<ClientOperation> HistoryRecorder::crashed(NodeId client, Time at) {
   for (Session& session : sessions_by_client_[client.value]) {
     if (!session.open) continue;
     end_operation(session, Completion::info, 0, at);
+    ++failures_[crash_of(client)];
     cut_short.push_back(session.current);
   }
   return cut_short;
@@ -209,7 +217,7 @@ void write_operation(JsonWriter& w, const HistoryLine& line) {
 }  // namespace
 
 void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
-                std::string_view client, std::string_view operation) {
+                std::string_view client, std::string_view operation, std::string_view error) {
   const ClientOperation& op = *line.operation;
   w.begin_object();
   w.member("index", index);
@@ -224,6 +232,7 @@ void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
   w.member("client", client);
   w.member("session", op.request.session);
   w.member("event", line.event.value);
+  if (!error.empty()) w.key("error").raw(error);
   w.end_object();
 }
 

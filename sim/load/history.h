@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,12 +16,15 @@
 
 namespace ballast {
 
+using FailureCounts = std::map<RequestFailure, std::uint64_t>;
+
 // Each operation has two lines in the history: its invocation and its return.
 struct HistoryLine {
   bool invocation = false;
   const ClientOperation* operation = nullptr;
   EventId event;
-  bool is_abandoned = false;  // The operation ends because its own client has crashed.
+  bool is_abandoned = false;    // The operation ends because its own client has crashed.
+  RequestFailure failure = {};  // This is set on the second line, unless the operation succeeded.
 
   Time at() const { return invocation ? operation->invoked : operation->returned; }
   RequestEvent what() const {
@@ -43,8 +47,12 @@ class HistoryRecorder {
   // Notes that `proxy` has received a successful answer from `from`. If that answer reaches the
   // client, the history names the server behind the proxy as the one that answered.
   void note_relayed_answer(const RequestId& request, std::int64_t value, NodeId from, NodeId proxy);
-  // Ends the open operations of a crashed client as unknown, and returns them.
+  // Ends the open operations of a crashed client as unknown, and returns them. They have failed
+  // with crash_of(client).
   std::vector<ClientOperation> crashed(NodeId client, Time at);
+  static RequestFailure crash_of(NodeId client) {
+    return {FailureCause::of(FailureReason::client_crashed), client};
+  }
 
   // Returns a copy that has the open operations and the counts, and stores no operations.
   HistoryRecorder without_kept_operations() const;
@@ -59,6 +67,8 @@ class HistoryRecorder {
   const Histogram& latencies() const { return latencies_; }
   // Returns the latencies charged to failed operations; see measure/latency.h.
   const Histogram& failure_latencies() const { return failure_latencies_; }
+  // Returns why those operations have failed.
+  const FailureCounts& failures() const { return failures_; }
   // Calls `visit` with each open operation.
   void for_each_open(const auto& visit) const {
     for (const auto& sessions : sessions_by_client_) {
@@ -117,6 +127,7 @@ class HistoryRecorder {
   std::deque<ClientOperation> kept_operations_;
   Histogram latencies_;
   Histogram failure_latencies_;
+  FailureCounts failures_;
   Time last_success_at_;
   std::uint64_t invoked_count_ = 0;
   std::uint64_t open_count_ = 0;
@@ -127,8 +138,9 @@ class HistoryRecorder {
 //   {"index":0,"process":3,"type":"invoke","f":"write","key":7,"value":5,"time":1204000000,
 //    "client":"c1","session":0,"event":9}
 // `client` is the name of the client's node. The JSON members in `operation`, if any, replace those
-// that describe the operation.
+// that describe the operation. `error` is a JSON value that says why it has failed, or empty.
 void write_json(JsonWriter& w, const HistoryLine& line, std::uint64_t index,
-                std::string_view client, std::string_view operation = {});
+                std::string_view client, std::string_view operation = {},
+                std::string_view error = {});
 
 }  // namespace ballast

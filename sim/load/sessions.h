@@ -63,6 +63,12 @@ class RequestParts {
   std::uint32_t count() const { return count_; }
   // REQUIRES that the request is still outstanding.
   bool needs_answer(std::uint32_t part) const { return count_ == 1 || !is_answered_[part]; }
+  // REQUIRES that the request is still outstanding.
+  std::uint32_t first_unanswered() const {
+    std::uint32_t part = 0;
+    while (!needs_answer(part)) ++part;
+    return part;
+  }
   // Returns whether all parts are answered now. A duplicate answer counts once.
   bool mark_answered(std::uint64_t part) {
     if (count_ == 1) return true;
@@ -103,6 +109,9 @@ struct ClientSession {
   // which server works.
   std::uint64_t abandoned_sequence = 0;
   SessionConnections connections;
+  // The latest attempt has failed for this reason, and the request waits for a retry. If the
+  // timeout comes first, the request has failed for the same reason.
+  RequestFailure failure;
 
   bool awaits(const RequestId& id) const {
     return is_busy && id.sequence - sequence < parts.count();

@@ -33,7 +33,8 @@
 //
 //   ReportedState account() const             the state that its facts must add up to
 //   bool is_overloaded(uint64_t queued) const whether to refuse a new request, given that this many
-//                                             wait for the CPU already
+//                                             wait for the CPU already. The reports name the
+//                                             option in Config::admission_option as the cause.
 //   bool wants_connection_errors() const      whether its options need on_connection_error()
 //   bool remembers() const                    without a disk: whether it has recovered its state
 //   bool has_declared_failed(NodeId) const    makes it a failure detector (host/sidecar.h)

@@ -95,6 +95,9 @@ struct Traits {
   // Whether `quorums` holds for a group that takes commands, until a node states other voters.
   // Otherwise the quorum is a guess, unless the nodes state Reconfigured at their start.
   bool states_voters = false;
+  // Requests wait in the nodes' queues once the limit of this option is reached. It is empty if no
+  // single option decides that.
+  std::string_view queueing_option = {};
   // The job model that the workload must have (job_model.h); empty for plain requests.
   std::string_view job_model = {};
   // The member of state() that never falls while a node runs, and of which each value has at most

@@ -308,7 +308,11 @@ struct Returned {
   RequestId request;
   Completion outcome = Completion::ok;
   std::int64_t value = 0;
-  BALLAST_DESCRIBE_AS("returned", Returned, request, outcome, value);
+  RequestFailure failure = {};  // Only the reports have this; see failure.h.
+  static constexpr std::string_view name = "returned";
+  static constexpr auto fields =
+      Fields{field("request", &Returned::request), field("outcome", &Returned::outcome),
+             field("value", &Returned::value)};
 };
 
 // --- Locks --------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@
 #include "sim/base/describe.h"
 #include "sim/base/sentence.h"
 #include "sim/base/time.h"
+#include "sim/protocol/failure.h"
 
 namespace ballast {
 
@@ -168,11 +169,28 @@ struct ReturnPath {
   friend constexpr bool operator==(const ReturnPath&, const ReturnPath&) = default;
 };
 
+// What a server may tell the reports about an answer. It is no part of the message; see failure.h.
+struct AnswerHeader {
+  RequestFailure failure = {};
+  // The request has waited for this long in the server's queues.
+  Duration queued = {};
+  // The server has had this copy of the request for this long. That tells it from other copies. By
+  // default, an answer is taken for that to the oldest copy.
+  Duration held = Duration::max();
+};
+
 // A response on its way back to the client.
 struct Answer {
   RequestId request;
   Response response;
-  BALLAST_DESCRIBE_AS("Response", Answer, request, response);
+  AnswerHeader header = {};
+
+  // Returns why the request has failed. Without a reason in the header, the outcome gives one, and
+  // the place is the sender. REQUIRES an outcome other than ok.
+  RequestFailure failure(NodeId sender) const;
+  static constexpr std::string_view name = "Response";
+  static constexpr auto fields =
+      Fields{field("request", &Answer::request), field("response", &Answer::response)};
 };
 
 // Identifies a TCP connection at both its ends. A world uses no number twice.
@@ -195,6 +213,9 @@ struct ConnectionError {
   Ticket ticket;                 // of a request that a proxy has passed on
   ConnectionId connection = {};  // empty over datagrams
   BALLAST_DESCRIBE(ConnectionError, failure, peer, request, ticket, connection);
+
+  // Returns the reason of a request that this error fails at the node `self`.
+  RequestFailure request_failure(NodeId self) const;
 };
 
 // The message of Step::begin_reply().

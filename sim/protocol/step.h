@@ -265,8 +265,10 @@ class Step {
   // Answers a client, through the proxies that wait for the request, if any. Answering is optional;
   // without an answer the outcome is unknown. An ok to the operator becomes CommandAccepted.
   // A server that executes each copy of a request passes the return_path() of the copy it answers.
-  void reply(RequestId request, Response response, ReturnPath path = {}) {
-    context_.reply({request, response}, path, context_.effects->sends);
+  // The header may say why the request has failed, as in {{queue_full, step.self()}}.
+  void reply(RequestId request, Response response, ReturnPath path = {},
+             const AnswerHeader& header = {}) {
+    context_.reply({request, response, header}, path, context_.effects->sends);
   }
 
   // Tells a client of the workload that a streamed answer has begun (job_model.h).
@@ -274,8 +276,8 @@ class Step {
 
   // Answers at once, without waiting for a flush. The answer must rely only on other nodes' durable
   // records; see send_ahead().
-  void reply_ahead(RequestId request, Response response) {
-    context_.reply({request, response}, {}, context_.effects->ahead);
+  void reply_ahead(RequestId request, Response response, const AnswerHeader& header = {}) {
+    context_.reply({request, response, header}, {}, context_.effects->ahead);
   }
 
   // States a fact, for checkers, traces and metrics. State a fact about a record after its

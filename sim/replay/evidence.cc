@@ -76,8 +76,14 @@ std::string_view before_last_words(std::string_view line) {
   return at == std::string_view::npos ? line : line.substr(0, at + opening.size());
 }
 
+// Returns a line of a history as it was written before failures had reasons.
+std::string without_error(const std::string& line) {
+  const std::size_t at = line.rfind(R"(,"error":{"reason":)");
+  return at == std::string::npos ? line : line.substr(0, at) + "}";
+}
+
 // Returns the number of the first line that differs, or 0.
-std::uint64_t first_difference(const std::string& one, const std::string& other) {
+std::uint64_t first_difference(const std::string& one, const std::string& other, bool has_errors) {
   std::ifstream a(one, std::ios::binary);
   std::ifstream b(other, std::ios::binary);
   std::string line_of_a;
@@ -86,6 +92,7 @@ std::uint64_t first_difference(const std::string& one, const std::string& other)
     const bool more = static_cast<bool>(std::getline(a, line_of_a));
     if (more != static_cast<bool>(std::getline(b, line_of_b))) return line;
     if (!more) return 0;
+    if (!has_errors) line_of_b = without_error(line_of_b);
     // The files may differ only in the final newline.
     if (before_last_words(line_of_a) != before_last_words(line_of_b) || a.eof() != b.eof())
       return line;
@@ -114,13 +121,15 @@ std::vector<Altered> find_altered(const std::string& directory) {
   const fs::path place = fs::temp_directory_path(ignored) / "ballast-replay";
   const ResultDirectory again(place.string());  // never committed, so it is deleted
   record_run(*scenario, {recording_of(there("trace.jsonl"))}, again);
+  const std::optional<Value> summary = document_in(there("summary.json"));
+  const bool has_errors = !summary || summary->find("failures") != nullptr;
   for (const std::string_view file : evidence_files) {
     if (!fs::is_regular_file(there(file), ignored)) continue;
     if (file == "trace.jsonl" && has_older_format(there(file))) {
       altered.push_back({std::string(file), 0});
       continue;
     }
-    const std::uint64_t line = first_difference(there(file), again.place(file));
+    const std::uint64_t line = first_difference(there(file), again.place(file), has_errors);
     if (line > 0) altered.push_back({std::string(file), line});
   }
   return altered;

@@ -333,6 +333,8 @@ class Runner final : public RunExtension {
                   [](RunCheck* each) { return each->watches() != RunCheck::Watch::all_phases; });
     std::vector<TierReport> tiers;
     if (auto meter = std::exchange(observer_.tier_meter(), {})) tiers = meter->finish(world_);
+    if (auto meter = std::exchange(observer_.slow_request_meter(), {}))
+      slowest_ = meter->finish(scenario_);
     const auto measure = [&] { report_.add(measurement_.end_duration(tiers)); };
     if (!run_phase(measure)) measure();  // A run that has stopped is measured without reruns.
     outages_ = observe_outages(measurement_.measured_run());
@@ -435,6 +437,7 @@ class Runner final : public RunExtension {
     RunOutcome outcome = counts_of(view());
     outcome.metrics = measurement_.run_metrics(std::move(all.metrics));
     outcome.service = measurement_.service_report();
+    outcome.service.slowest = std::move(slowest_);
     outcome.outages = std::move(outages_);
     outcome.prefixes = prefix_hasher_.take();
     if (SteadyState* statistics = observer_.metrics().steady_state())
@@ -454,6 +457,7 @@ class Runner final : public RunExtension {
   Report report_;  // This is the sum of what all parts have reported so far.
   Measurement measurement_{view(), report_.healing};
   OutageFindings outages_;
+  SlowRequests slowest_;
   Sampler sampler_;
   PrefixHasher prefix_hasher_;
   std::vector<std::unique_ptr<RunCheck>> checks_;

@@ -43,6 +43,7 @@ struct Sample {
   std::uint64_t dropped = 0;
   std::uint64_t elections = 0;
   std::uint32_t nodes_up = 0;  // Clients are not counted.
+  FailureCounts failures;      // They add up to `fail` and `info`.
 };
 
 // An observer that also receives the history and the samples. A recorder cannot affect the run.
@@ -51,8 +52,8 @@ class Recorder : public Observer {
   virtual void begin(const Scenario& /*scenario*/, const World& /*world*/) {}
   virtual void line(const HistoryLine& /*line*/) {}
   virtual void sample(const Sample& /*sample*/) {}
-  // Whether the run should measure ServiceReport::tiers, which takes time and memory for each
-  // request.
+  // Whether the run should measure ServiceReport::tiers and ServiceReport::slowest, which takes
+  // time and memory for each request.
   virtual bool wants_tiers() const { return false; }
 };
 

@@ -86,6 +86,8 @@ RunObserver::RunObserver(const Scenario& scenario, const RunDemands& demands,
       recorder_ != nullptr && recorder_->wants_tiers() && has_tiers(scenario);
   if (scenario.workload && (records_tiers || needs_for_metrics(scenario, MetricNeeds::tiers)))
     tier_meter_.emplace(scenario);
+  if (recorder_ != nullptr && recorder_->wants_tiers() && SlowRequestMeter::suits(scenario))
+    slow_request_meter_.emplace();
   group_of_.push_back(0);  // Nodes are numbered from 1.
   for (std::size_t g = 0; g < scenario.groups.size(); ++g) {
     group_of_.insert(group_of_.end(), scenario.groups[g].count, g);
@@ -136,7 +138,7 @@ OccurrenceMask RunObserver::wants() const {
       (watches_links_ ? connectivity_occurrences : 0) |
       (wants_messages_ ? mask_of(OccurrenceKind::received) : 0);
   return own | (recorder_ != nullptr ? recorder_->wants() : 0) |
-         (tier_meter_ ? TierMeter::wants : 0);
+         (tier_meter_ ? TierMeter::wants : 0) | (slow_request_meter_ ? SlowRequestMeter::wants : 0);
 }
 
 // Queues the node, so that its state is compared with its reports after this event. Consecutive
@@ -209,6 +211,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     recorder_->see(seen, world);
   if (seen.what == OccurrenceKind::handled) return;
   if (tier_meter_) tier_meter_->see(seen, world);
+  if (slow_request_meter_) slow_request_meter_->see(seen, world);
   if (seen.what == OccurrenceKind::stated) {
     hear(seen, world);
   } else if ((trigger_only_occurrences & mask_of(seen.what)) == 0 &&
@@ -313,7 +316,11 @@ void RunObserver::crashed(const Occurrence& seen) {
   }
   for (const ClientOperation& op : history_.crashed(seen.node, seen.at)) {
     ++abandoned_requests_;
-    record({.invocation = false, .operation = &op, .event = seen.event, .is_abandoned = true});
+    record({.invocation = false,
+            .operation = &op,
+            .event = seen.event,
+            .is_abandoned = true,
+            .failure = HistoryRecorder::crash_of(seen.node)});
   }
 }
 

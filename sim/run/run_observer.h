@@ -14,6 +14,7 @@
 #include "sim/run/leader_feed.h"
 #include "sim/run/metrics/catch_up_tracker.h"
 #include "sim/run/metrics/client_metrics.h"
+#include "sim/run/metrics/slow_request_meter.h"
 #include "sim/run/metrics/tier_meter.h"
 #include "sim/run/run.h"
 #include "sim/run/safety/decided_log.h"
@@ -93,8 +94,9 @@ class RunObserver final : public Observer {
   ServerActivity activity() const;
   const std::set<Note>& host_warnings() const { return host_warnings_; }
 
-  // The runner drops this meter at the end of the duration.
+  // The runner drops these two meters at the end of the duration.
   std::optional<TierMeter>& tier_meter() { return tier_meter_; }
+  std::optional<SlowRequestMeter>& slow_request_meter() { return slow_request_meter_; }
   Checks& checks() { return checks_; }
   const Checks& checks() const { return checks_; }
   Violations& violations() { return checks_.violations(); }
@@ -152,6 +154,7 @@ class RunObserver final : public Observer {
   const Scenario& scenario_;
   Recorder* recorder_ = nullptr;
   std::optional<TierMeter> tier_meter_;
+  std::optional<SlowRequestMeter> slow_request_meter_;
   bool judges_objectives_ = false;
   FaultInjector& injector_;
   Checks checks_;

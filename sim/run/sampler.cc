@@ -41,6 +41,7 @@ void Sampler::take() {
     sample.nodes_up += run_.world.is_up({node});
   }
   latencies.clear();
+  sample.failures = observer_.metrics().take_interval_failures();
   if (auto& tiers = observer_.tier_meter()) tiers->end_interval(run_.world);
   recorder_->sample(sample);
   last_totals_ = now;

@@ -72,7 +72,7 @@ void InferenceServer::begin_step(Time at, Io& io) {
   if (!prefilling_.empty()) prefill(jobs_[prefilling_.back()], batch);
   // A step that has preempted admits no request, unless it would be empty.
   bool admits = !preempted || running() == 0;
-  while (admits) admits = admit(batch);
+  while (admits) admits = admit(batch, at);
   scheduled_ += batch.tokens - decoding_.size();
   std::uint64_t context = context_;
   for (const JobId id : prefilling_) context += jobs_[id].tokens.position;
@@ -113,7 +113,7 @@ void InferenceServer::end_step(Io& io) {
 // --- Prompts -------------------------------------------------------------------------------------
 
 // Admits the oldest waiting request, if the batch and the cache have room for its first chunk.
-bool InferenceServer::admit(Batch& batch) {
+bool InferenceServer::admit(Batch& batch, Time at) {
   const std::uint32_t budget = config_.token_budget - batch.tokens;
   if (waiting_.empty() || running() == config_.max_batch || budget == 0) return false;
   Job& job = jobs_[waiting_.front()];
@@ -129,7 +129,10 @@ bool InferenceServer::admit(Batch& batch) {
 
   cache_.extend(job.hold, job.text, match.blocks);
   cache_.allocate(cache_.blocks_for(known) - match.blocks);
-  if (tokens.admission == 0) tokens.hit = known;
+  if (tokens.admission == 0) {
+    tokens.hit = known;
+    job.admitted = at;
+  }
   tokens.admission = ++admissions_;
   tokens.position = known;
   tokens.reused += known;

@@ -42,12 +42,13 @@ void InferenceServer::on_request(const Request& request, Io& io) {
   proceed(io);
 }
 
-void InferenceServer::on_answer(NodeId, const Answer& answer, Io& io) {
+void InferenceServer::on_answer(NodeId from, const Answer& answer, Io& io) {
   advance(io.monotonic(), io);
   for (auto at = handed_over_.begin(); at != handed_over_.end(); ++at) {
     if (answer.request != RequestId{io.self(), call_session_, jobs_[*at].tokens.admission})
       continue;
-    respond(*at, answer.response.outcome == Outcome::ok, io);
+    respond(*at, answer.response.outcome == Outcome::ok ? RequestFailure{} : answer.failure(from),
+            io);
     handed_over_.erase(at);
     break;
   }
@@ -107,9 +108,12 @@ void InferenceServer::take(const Request& request, Io& io) {
   const std::uint32_t generated = prompt.prefilled ? 1 : 0;
   const bool is_valid = config_.prompts && prompt.tokens > 0 && prompt.answer > generated &&
                         std::max(prompt.tokens, prompt.answer) <= Prompt::max_tokens;
-  if (!is_valid || cache_.blocks_for(prompt.tokens + prompt.answer - 1) > cache_.capacity() ||
-      arriving_.size() + waiting_.size() >= config_.queue_limit) {
+  if (!is_valid || cache_.blocks_for(prompt.tokens + prompt.answer - 1) > cache_.capacity())
     return io.reply(request.id, {Outcome::failed, 0, {}}, io.return_path());
+  if (arriving_.size() + waiting_.size() >= config_.queue_limit) {
+    static const FailureCause queue_full{FailureReason::queue_full, "queue_limit"};
+    return io.reply(request.id, {Outcome::failed, 0, {}}, io.return_path(),
+                    {{queue_full, io.self()}});
   }
   const JobId id = jobs_.acquire();
   Job& job = jobs_[id];
@@ -162,7 +166,7 @@ void InferenceServer::last_token(JobId id, Io& io) {
   if (!hands_over(job)) {
     io.observe(Streamed{job.request, step_end_ - tokens.first_at, tokens.longest_gap});
     free_blocks(job);
-    return respond(id, true, io);
+    return respond(id, {}, io);
   }
   const Time link_free =
       transferring_.empty() ? step_end_ : jobs_[transferring_.back()].transferred;
@@ -185,17 +189,18 @@ void InferenceServer::end_transfer(Io& io) {
   io.call(to, {call, prompt.command()});
 }
 
-void InferenceServer::respond(JobId id, bool good, Io& io) {
+void InferenceServer::respond(JobId id, const RequestFailure& failure, Io& io) {
   const Job& job = jobs_[id];
   jobs_.release(id);  // the job keeps its value
-  meter_.record_outcome(good, now_ - job.arrived, job.in_flight, now_);
+  meter_.record_outcome(!failure, now_ - job.arrived, job.in_flight, now_);
   if (config_.reports && job.path.proxy) {
     const ReportWhen when = config_.reports->when;
     if (when == ReportWhen::with_answers) report_to(job.path.proxy, io);
     if (when == ReportWhen::idle && jobs_.in_use() == 0 && !balancers_.empty())
       report_to(balancers_[io.choose(balancers_.size())], io);
   }
-  io.reply(job.request, {good ? Outcome::ok : Outcome::failed, 0, {}}, job.path);
+  io.reply(job.request, {failure ? Outcome::failed : Outcome::ok, 0, {}}, job.path,
+           {failure, job.admitted - queued_at(id), now_ - job.arrived});
 }
 
 void InferenceServer::report_to(NodeId balancer, Io& io) {

@@ -76,6 +76,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
     PromptText text;
     BlockCache::Hold hold;
     Time transferred;
+    Time admitted;  // for the first time
 
     // The tokens that need a KV cache before the next token can be generated.
     std::uint32_t length() const { return prompt.tokens + tokens.generated; }
@@ -108,7 +109,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
   void first_token(const Job& job, Io& io);
   void last_token(JobId id, Io& io);
   void end_transfer(Io& io);
-  void respond(JobId id, bool good, Io& io);
+  void respond(JobId id, const RequestFailure& failure, Io& io);
   void advance(Time now, Io& io);
   void proceed(Io& io);
   void report_to(NodeId balancer, Io& io);
@@ -123,7 +124,7 @@ class InferenceServer : public WithMutants<InferenceServer> {
   void begin_step(Time at, Io& io);
   void end_step(Io& io);
   bool make_room(Io& io);
-  bool admit(Batch& batch);
+  bool admit(Batch& batch, Time at);
   void prefill(Job& job, Batch& batch);
   void decode(std::uint64_t steps);
   void start_decoding(JobId id);

@@ -19,8 +19,11 @@ using raft::OpenRequest;
 // A session has one request at a time, so a new one shows that its client has given up the last.
 void Raft::open_request(const Request& request, Step<Raft>& step) {
   if (answered_again(machine_, request, Goal::retry_answered_from_session, step)) return;
-  if (stopping_ != Stopping::no || !gets_entries(step))
-    return step.reply_ahead(request.id, Response{Outcome::unknown, 0, {}});
+  if (stopping_ != Stopping::no || !gets_entries(step)) {
+    const FailureCause cause = FailureCause::of(
+        stopping_ != Stopping::no ? FailureReason::shutting_down : FailureReason::no_leader);
+    return step.reply_ahead(request.id, Response{Outcome::unknown, 0, {}}, {{cause, step.self()}});
+  }
   const SessionKey session = session_of(request.id);
   OpenRequest& open = open_requests_[session];
   if (open.request.id.sequence > request.id.sequence) return;
@@ -66,7 +69,9 @@ void Raft::give_up(RequestId id, Step<Raft>& step) {
   failed_proposals_ += !bypasses_log(open_requests_.at(session_of(id)).request);
   close_request(id);
   // The answer promises nothing, so it need not wait for a disk that may be the cause.
-  step.reply_ahead(id, Response{Outcome::unknown, 0, {}});
+  const FailureReason reason = known_leader(step) ? FailureReason::error : FailureReason::no_leader;
+  step.reply_ahead(id, Response{Outcome::unknown, 0, {}},
+                   {{FailureCause::of(reason), step.self()}});
 }
 
 // A former leader passes the request on. That cannot go in a circle, because each hop leads to the

@@ -33,7 +33,10 @@ class ChoiceReport {
     for (std::size_t a = 0; a < grid_.axes.size(); ++a)
       axes.push_back({{"path", grid_.axes[a].path}, {"name", grid_.names[a]}});
     const bool is_clear = tied_count() == 0 && !fails_more();
-    return {.tables = {values(), for_people()},
+    std::vector<ComparedFailures> failures;
+    for (std::size_t v = 0; v < labels_.size(); ++v)
+      failures.push_back({labels_[v], {}, &choice_.settings[v].first.variants[0]});
+    return {.tables = {values(), for_people(), failures_by_variant(failures, /*is_shown=*/false)},
             .headline = choice_.chosen ? chosen_sentence() : no_choice_sentence(),
             .ends_with_answer = true,
             .data = {{"choice", label_of(choice_.chosen)},
@@ -104,6 +107,22 @@ class ChoiceReport {
                  runs.count(Verdict::inconclusive) < runs.misses() ? "missed" : "inconclusive");
   }
 
+  // A grid has too many settings for a row each, so this names the largest reason of each only
+  // once.
+  void add_largest_reasons(ResultTable& table) const {
+    std::map<FailureLabel, std::vector<std::string>> settings_by_reason;
+    for (std::size_t v = 0; v < labels_.size(); ++v) {
+      const auto& failures = choice_.settings[v].first.variants[0].failures;
+      const auto largest =
+          std::ranges::max_element(failures, {}, [](const auto& each) { return each.second; });
+      if (largest != failures.end()) settings_by_reason[largest->first].push_back(in_words(v));
+    }
+    for (const auto& [reason, settings] : settings_by_reason) {
+      table.footnotes.push_back(formatted("the largest reason of failures under {}: {}",
+                                          first_few(settings, 2), reason.text()));
+    }
+  }
+
   ResultTable for_people() const {
     GridTable grid{grid_.names, shown_metrics()};
     for (const VariantGrid::Cell& cell : grid_.cells) {
@@ -116,6 +135,7 @@ class ChoiceReport {
     ResultTable table = grid.for_terminal("--json");
     if (has_failures() && std::ranges::any_of(grid.metrics, &Metric::is_latency))
       table.footnotes.emplace_back(failures_count);
+    add_largest_reasons(table);
     const auto invalid =
         std::ranges::find_if(grid_.cells, [](const auto& cell) { return !cell.variant; });
     if (invalid != grid_.cells.end()) {

@@ -1,12 +1,14 @@
 #include "sim/curve/results/compare.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/command/present.h"
 #include "sim/measure/latency.h"
 #include "sim/output/grid_table.h"
+#include "sim/output/requests.h"
 
 namespace ballast {
 namespace {
@@ -298,6 +300,28 @@ std::vector<std::string> VariantGrid::labels() const {
   return all;
 }
 
+ResultTable failures_by_variant(const std::vector<ComparedFailures>& variants, bool is_shown) {
+  ResultTable table{"failures"};
+  for (const auto& [name, short_name, totals] : variants) {
+    std::vector<std::pair<FailureLabel, std::uint64_t>> rows(totals->failures.begin(),
+                                                             totals->failures.end());
+    std::ranges::stable_sort(rows, std::greater(), [](const auto& each) { return each.second; });
+    for (const auto& [label, count] : rows) {
+      ResultRow row = failure_label_cells(label);
+      const ResultCell share = share_cell(count, totals->requests.count());
+      row.insert(row.begin(), {"of", name});
+      row.insert(row.end(), {{"count", count}, {"failed", share}});
+      if (is_shown) {
+        row.insert(row.end(), {{"", "under", label == rows[0].first ? short_name : ""},
+                               {"", "failed", share},
+                               {"", "why", label.text()}});
+      }
+      table.rows.push_back(std::move(row));
+    }
+  }
+  return table;
+}
+
 ResultRow variant_columns(const PairedComparison& compared, std::size_t variant) {
   const VariantTotals& totals = compared.variants[variant];
   ResultRow row{{"invoked", totals.invoked}, {"open", totals.open}};
@@ -315,7 +339,11 @@ Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
     if (report.shows(each) && !each.metric.is_share_of_failures())
       shown.push_back(each.metric.name);
   }
-  return {.tables = {report.values(), report.pairs(), report.for_people()},
+  std::vector<ComparedFailures> failures;
+  for (std::size_t v = 0; v < compared.variants.size(); ++v)
+    failures.push_back({axis.values[v], short_name(axis, v), &compared.variants[v]});
+  return {.tables = {report.values(), report.pairs(), report.for_people(),
+                     failures_by_variant(failures, /*is_shown=*/true)},
           .headline = headline + report.caveat(),
           .warnings = warnings,
           .data = {{"winner", winner},

@@ -38,6 +38,15 @@ Result comparison_result(const GridAxis& axis, const PairedComparison& compared,
 // Shows the grid in one table, and names the choice in one sentence.
 Result choice_result(const VariantGrid& grid, const ChoiceQuestion& question, const Choice& choice);
 
+struct ComparedFailures {
+  std::string name;        // Files have this name of the variant.
+  std::string short_name;  // People see this one.
+  const VariantTotals* totals = nullptr;
+};
+// Lists for each variant which share of its requests has failed for each reason. Unless the table
+// `is_shown`, only files have it.
+ResultTable failures_by_variant(const std::vector<ComparedFailures>& variants, bool is_shown);
+
 // Returns a variant's row of compare.csv, from the column `invoked` on.
 ResultRow variant_columns(const PairedComparison& compared, std::size_t variant);
 

@@ -9,6 +9,7 @@
 #include "sim/output/files/program_files.h"
 #include "sim/output/files/statistics.h"
 #include "sim/output/files/version.h"
+#include "sim/output/requests.h"
 #include "sim/output/result.h"
 #include "sim/output/text/names.h"
 #include "sim/output/tiers.h"
@@ -160,6 +161,19 @@ void write_outages(JsonWriter& w, const Scenario& scenario, const RunOutcome& ou
   w.end_array();
 }
 
+void write_request_tables(JsonWriter& w, const Scenario& scenario, const RunOutcome& outcome) {
+  const ServiceReport& service = outcome.service;
+  if (!service.tiers.empty())
+    w.key("tiers").raw(
+        list_cell(tier_table(service.tiers, outcome.metrics.requests.throughput).rows).json);
+  const NodeNames names = scenario.node_names();
+  w.key("failures").raw(list_cell(failure_table(service.failures, names).rows).json);
+  if (service.slowest.count == 0) return;
+  w.key("slowest").begin_object().member("count", service.slowest.count);
+  w.member("mean_ns", service.slowest.mean_latency.ns);
+  w.key("parts").raw(list_cell(slow_request_table(service.slowest, names).rows).json).end_object();
+}
+
 void write_goals_and_checks(JsonWriter& w, const RunOutcome& outcome) {
   w.key("coverage").begin_object();
   for (const GoalTally& goal : outcome.goals) {
@@ -184,8 +198,11 @@ bool leads_with_missed_bound(const RunOutcome& outcome) {
 }
 
 std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
-  if (leads_with_missed_bound(outcome))
-    return formatted("{}  {}", missed_word, outcome.expectation.missed.front().message);
+  const std::string failures = largest_failure_text(outcome.service.failures);
+  if (leads_with_missed_bound(outcome)) {
+    return formatted("{}  {}", missed_word,
+                     joined({outcome.expectation.missed.front().message, failures}, "; "));
+  }
   const std::string word = upper(name_of(outcome.verdict));
   if (!outcome.violations.empty()) {
     const Violation& first = outcome.violations.front();
@@ -200,7 +217,8 @@ std::string run_headline(const Scenario& scenario, const RunOutcome& outcome) {
       : outcome.outages.impact                 ? "safe, but " + outcome.outages.impact->message
       : are_all_idle                           ? "safe, but no fault met a request"
                                                : "";
-  return joined({word + expectation(scenario, outcome), reservation}, ": ");
+  return joined({word + expectation(scenario, outcome), joined({reservation, failures}, "; ")},
+                ": ");
 }
 
 void write_prefixes(JsonWriter& w, PrefixHashes prefixes, std::size_t most) {
@@ -263,10 +281,7 @@ std::string summary_json(const Scenario& scenario, const RunOutcome& outcome,
   w.key("notes");
   write_json(w, outcome.notes);
   write_json(w.key("findings"), outcome.findings);
-  if (!outcome.service.tiers.empty())
-    w.key("tiers").raw(
-        list_cell(tier_table(outcome.service.tiers, outcome.metrics.requests.throughput).rows)
-            .json);
+  write_request_tables(w, scenario, outcome);
   w.key("recovery_ns");
   outcome.healing.recovery_time ? w.value(outcome.healing.recovery_time->ns) : w.null();
   w.key("leader_change");

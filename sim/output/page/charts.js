@@ -1,5 +1,5 @@
-// The strips above the lanes, on the same time axis: latency, throughput, and the load and health
-// of endpoints.
+// The strips above the lanes, on the same time axis: latency, throughput, the load and health
+// of endpoints, and the reasons of failures.
 // A strip is {height, draw(pen, top), captions(top), describe(time, y)}.
 import { commas, duration } from "./text.js";
 
@@ -135,9 +135,22 @@ function tierStrips({ tierIntervals }, height) {
   });
 }
 
+// Each of the largest reasons has a chart of the requests that failed for it.
+function failureStrips({ summary, metrics, failureIntervals, story }, height) {
+  const shownReasons = story ? 0 : 4;
+  return (summary.failures ?? []).slice(0, shownReasons).map(({ text }) => {
+    const counts = new Map(failureIntervals.filter((row) => row.text === text)
+      .map((row) => [Number(row.to_ns), Number(row.count)]));
+    const failed = (row) => perSecond(counts.get(Number(row.to_ns)) ?? 0, row);
+    return chartStrip({ name: text, format: (value) => `${rounded(value)}/s`, series: { failed } },
+      [{ metrics }], height);
+  });
+}
+
 // Without the lanes below them, the charts have more room.
 export const stripsOf = (runs, followed, areAlone) => [
   ...CHARTS.map((chart) => chartStrip(chart, runs, areAlone ? 130 : followed.story ? 42 : 60)),
+  ...failureStrips(followed, areAlone ? 60 : 42),
   ...tierStrips(followed, areAlone ? 80 : 50),
   followed.queues.length > 0 && loadStrip(followed),
 ].filter(Boolean);

@@ -93,6 +93,7 @@ PageRun page_run(const Scenario& scenario, const RunOutcome& outcome, const Stor
   w.end_array().member("metrics", recording.metrics_csv());
   if (!outcome.service.tiers.empty())
     w.key("tiers").raw(list_cell(tier_intervals(outcome.service.tiers).rows).json);
+  w.key("failures").raw(list_cell(recording.failures_over_time()).json);
   w.member("meant_to_fail", is_meant_to_fail(scenario));
   w.key("faults").begin_array();
   for (const FaultRecord& each : outcome.faults) {

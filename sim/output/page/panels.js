@@ -63,7 +63,9 @@ export function headPanel(view) {
     (summary.verdict === "held" && summary.impact ? `Safe, but ${summary.impact.message}`
       : lead?.message ?? (operations.invoked > 0 ? counts
         : `${counted(summary.messages.sent, "message")} sent`));
-  return [about(view.run), element("h1", shortened(`${sentence}.`, 400)),
+  const reason = summary.violations.length === 0 && summary.failures?.[0];
+  const why = reason ? ` The largest reason of failures: ${reason.text}.` : "";
+  return [about(view.run), element("h1", shortened(`${sentence}.${why}`, 400)),
     story?.explanation && element("details.muted", element("summary", "In detail"),
       `${story.explanation}.`),
     story && element("p", "The property ", element("b", story.property), `: ${story.summary} `,
@@ -72,11 +74,24 @@ export function headPanel(view) {
     notes];
 }
 
+// Lists the reasons of failures, or the parts of a latency. `amount` words the size of a row.
+function partsTable(title, heading, rows, amount) {
+  const percent = (share) => `${Number((100 * share).toPrecision(3))} %`;
+  return rows.length > 0 && [element("h2", title),
+    table("parts", ["", heading, "share", "top server"], rows.map((row) => [row.text, amount(row),
+      [bar(row.share), ` ${percent(row.share)}`],
+      row.top_server && `${row.top_server}: ${percent(row.top_share)}`]))];
+}
+
 export function findingsPanel({ run, divergence }) {
-  const items = run.summary.findings.map(({ message }) => element("li", `${message}.`));
-  if (run.story || divergence || items.length === 0) return [];
+  if (run.story || divergence) return [];
+  const { findings, failures = [], slowest } = run.summary;
+  const items = findings.map(({ message }) => element("li", `${message}.`));
   const rest = items.splice(SHOWN_FINDINGS);
-  return [element("h2", "Findings"), element("ul", items),
+  return [partsTable("Why requests failed", "count", failures, (row) => commas(row.count)),
+    partsTable("Where the slowest 1 % of the successes spent their time", "mean",
+      slowest?.parts ?? [], (row) => duration(Number(row.mean_ns))),
+    items.length > 0 && [element("h2", "Findings"), element("ul", items)],
     rest.length > 0 && element("details", element("summary", `${rest.length} more`),
       element("ul", rest))];
 }

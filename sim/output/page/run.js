@@ -53,6 +53,7 @@ export class Run {
     this.contents = run.trace;
     this.metrics = parseCsv(run.metrics);
     this.tierIntervals = run.tiers ?? [];
+    this.failureIntervals = run.failures ?? [];
     this.end = Number(run.summary.time);
     const trace = (this.trace = new Trace(run.trace, records));
     this.nodes = trace.nodes.slice(1);

@@ -45,6 +45,7 @@ void Recording::begin(const Scenario& scenario, const World& world) {
   packed_.begin(world);
   spread_.begin(scenario);
   world_ = &world;
+  scenario_ = &scenario;
   dialect_ = scenario.dialect();
 }
 
@@ -83,10 +84,25 @@ void Recording::line(const HistoryLine& line) {
   write_json(w, line, next_line_++, world_->name(op.client),
              dialect_ == nullptr ? ""
                                  : dialect_->history_members(*world_, op.request,
-                                                             !line.invocation && op.succeeded()));
+                                                             !line.invocation && op.succeeded()),
+             error_json(line.failure));
   lines_ += '\n';
   history_bytes_ += lines_.size() - begin;
   if (lines_.size() >= buffer_bytes) finish();
+}
+
+// The commands of a template are no requests, and their exit codes tell why they have failed.
+std::string Recording::error_json(const RequestFailure& failure) const {
+  std::string json;
+  if (!failure || scenario_->has_template()) return json;
+  const FailureLabel label = label_of(failure, *scenario_);
+  JsonWriter w(json);
+  w.begin_object().member("reason", name_of(label.reason));
+  w.member("place", world_->name(failure.place));
+  if (failure.peer) w.member("peer", world_->name(failure.peer));
+  if (!label.setting.empty()) w.member("setting", label.setting);
+  w.end_object();
+  return json;
 }
 
 void Recording::keep_log_line(const Occurrence& seen, const World& world) {
@@ -123,6 +139,9 @@ void Recording::sample(const Sample& s) {
     metrics_ += ',' + std::to_string(count);
   }
   metrics_ += '\n';
+  for (const FailureRow& row : failure_rows(s.failures, *scenario_))
+    failures_over_time_.push_back(
+        {{"to_ns", s.to - Time{}}, {"text", row.label.text()}, {"count", row.count}});
   if (!request_times_.empty()) request_times_ += ',';
   request_times_ += spread_.request_times_json(s.to);
 }

@@ -11,6 +11,7 @@
 #include "sim/output/page/packed_trace.h"
 #include "sim/output/record/series.h"
 #include "sim/output/record/trace.h"
+#include "sim/output/result.h"
 #include "sim/run/run.h"
 
 namespace ballast {
@@ -52,6 +53,8 @@ class Recording final : public Recorder {
   const PackedTrace& packed() const { return packed_; }
   // A header line, and one line for each sample.
   const std::string& metrics_csv() const { return metrics_; }
+  // Has a row for each sample and each label of the requests that failed in it, for the page.
+  const std::vector<ResultRow>& failures_over_time() const { return failures_over_time_; }
   const EndpointLoad& spread() const { return spread_; }
   // EndpointLoad::request_times_json() at the end of each sample, as a JSON array.
   std::string request_times_json() const { return "[" + request_times_ + "]"; }
@@ -67,6 +70,7 @@ class Recording final : public Recorder {
     std::size_t events_to_skip = 0;
   };
 
+  std::string error_json(const RequestFailure& failure) const;
   void keep_log_line(const Occurrence& seen, const World& world);
 
   std::uint64_t trace_cap_;
@@ -78,13 +82,15 @@ class Recording final : public Recorder {
   PackedTrace packed_;
   OccurrenceMask packed_occurrences_ = 0;
   std::ostream* history_;
-  const World* world_ = nullptr;  // during the run
+  const World* world_ = nullptr;        // during the run
+  const Scenario* scenario_ = nullptr;  // likewise
   const ClientDialect* dialect_ = nullptr;
   std::string lines_;
   std::uint64_t next_line_ = 0;
   std::uint64_t history_bytes_ = 0;
   std::string metrics_;
   std::string request_times_;
+  std::vector<ResultRow> failures_over_time_;
   EndpointLoad spread_;
 };
 

@@ -132,9 +132,16 @@ class Hosted final : public Process {
     *place(onto) = *place(from);
   }
 
-  bool is_overloaded([[maybe_unused]] std::uint64_t queued) const override {
-    if constexpr (requires { &P::is_overloaded; }) return node_->is_overloaded(queued);
-    return false;
+  FailureCause overload([[maybe_unused]] std::uint64_t queued) const override {
+    if constexpr (requires { &P::is_overloaded; }) {
+      if (!node_->is_overloaded(queued)) return {};
+      if constexpr (requires { P::Config::admission_option; }) {
+        static const FailureCause named(FailureReason::limit, P::Config::admission_option);
+        return named;
+      }
+      return FailureCause::of(FailureReason::limit);
+    }
+    return {};
   }
 
   bool remembers() const override {

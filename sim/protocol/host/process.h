@@ -78,13 +78,15 @@ class Process {
   virtual void write_failed(std::uint64_t /*records*/, StepContext&) {}
   // Whether deliver() takes a ConnectionError.
   virtual bool handles_connection_errors() const { return false; }
-  // Admission control: whether to refuse a new request, with this many in the CPU's queue.
-  virtual bool is_overloaded(std::uint64_t /*queued*/) const { return false; }
+  // Admission control: why to refuse a new request, with this many in the CPU's queue. The result
+  // is empty if the request is welcome.
+  virtual FailureCause overload(std::uint64_t /*queued*/) const { return {}; }
   // Answers a request with Outcome::overloaded, at once and without the algorithm.
-  virtual void refuse(PayloadRef request, StepContext& context) {
+  virtual void refuse(PayloadRef request, FailureCause cause, StepContext& context) {
     const Pool<Request>& requests = context.pools->requests();
-    context.reply({requests[request.slot].id, {Outcome::overloaded, 0, {}}},
-                  requests.path(request.slot), context.effects->ahead);
+    context.reply(
+        {requests[request.slot].id, {Outcome::overloaded, 0, {}}, {{cause, context.self}}},
+        requests.path(request.slot), context.effects->ahead);
   }
   // For a client: whether it still waits for the answer to this request of its own.
   virtual bool awaits_answer(const RequestId&) const { return true; }

@@ -48,8 +48,8 @@ class WithSidecar final : public ProcessWrapper {
     if (detects_) context.detector = sidecar_.get();
     inner_->write_failed(records, context);
   }
-  void refuse(PayloadRef request, StepContext& context) override {
-    step_main(context, request, [&] { inner_->refuse(request, context); });
+  void refuse(PayloadRef request, FailureCause cause, StepContext& context) override {
+    step_main(context, request, [&] { inner_->refuse(request, cause, context); });
   }
   void thaw() override {
     inner_->thaw();

@@ -26,9 +26,9 @@ class ProcessWrapper : public Process {
     inner_->write_failed(records, context);
   }
   bool handles_connection_errors() const override { return inner_->handles_connection_errors(); }
-  bool is_overloaded(std::uint64_t queued) const override { return inner_->is_overloaded(queued); }
-  void refuse(PayloadRef request, StepContext& context) override {
-    inner_->refuse(request, context);
+  FailureCause overload(std::uint64_t queued) const override { return inner_->overload(queued); }
+  void refuse(PayloadRef request, FailureCause cause, StepContext& context) override {
+    inner_->refuse(request, cause, context);
   }
   bool awaits_answer(const RequestId& request) const override {
     return inner_->awaits_answer(request);

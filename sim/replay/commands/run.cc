@@ -11,6 +11,7 @@
 #include "sim/output/files/manifest.h"
 #include "sim/output/files/repro.h"
 #include "sim/output/files/results.h"
+#include "sim/output/requests.h"
 #include "sim/output/tiers.h"
 #include "sim/replay/commands/commands.h"
 #include "sim/run/cause.h"
@@ -60,6 +61,24 @@ class RunProgressLine final : public RunProgress {
   Time end_;
 };
 
+// After a violation, slow and failed requests would only distract from the story.
+std::vector<ResultTable> request_tables(const Scenario& scenario, const RunOutcome& outcome) {
+  const ServiceReport& service = outcome.service;
+  std::vector<ResultTable> tables{tier_table(service.tiers, outcome.metrics.requests.throughput)};
+  if (!outcome.violations.empty()) return tables;
+  ResultTable slowest = slow_request_table(service.slowest, scenario.node_names());
+  // A service of four tiers has a dozen rows, most of them tiny.
+  constexpr std::size_t max_slow_rows = 4;
+  if (slowest.rows.size() > max_slow_rows) {
+    slowest.footnotes.push_back(formatted(
+        "summary.json has {}", counted(slowest.rows.size() - max_slow_rows, "smaller part")));
+    slowest.rows.resize(max_slow_rows);
+  }
+  tables.push_back(std::move(slowest));
+  tables.push_back(failure_table(service.failures, scenario.node_names()));
+  return tables;
+}
+
 Result run_result(const Arguments& arguments, const Scenario& scenario, const RecordedRun& recorded,
                   const std::string& results) {
   const Story* story = recorded.story ? &*recorded.story : nullptr;
@@ -68,9 +87,7 @@ Result run_result(const Arguments& arguments, const Scenario& scenario, const Re
     result.title = scenario.name;
     result.method = formatted("{}, seed {}", arguments.text("FILE"), scenario.seed);
     result.details = run_details(scenario, recorded.outcome, scenario.asked_metrics);
-    if (!recorded.outcome.service.tiers.empty())
-      result.tables.push_back(
-          tier_table(recorded.outcome.service.tiers, recorded.outcome.metrics.requests.throughput));
+    result.tables = request_tables(scenario, recorded.outcome);
   }
   const std::string consent = consent_arguments(arguments);
   result.next = {

@@ -27,11 +27,18 @@ Aftermath without_open_requests(const RunView& run) {
   Aftermath aftermath;
   aftermath.latencies = run.observer.history().latencies();
   aftermath.failure_latencies = run.observer.history().failure_latencies();
+  aftermath.failures = run.observer.history().failures();
   aftermath.open_requests.availability = empty_availability(run.scenario);
   return aftermath;
 }
 
-void add_open_failure(const RunView& run, NodeId client, Duration waited, Aftermath& aftermath) {
+RequestFailure unfinished(const ClientOperation& op) {
+  return {FailureCause::of(FailureReason::unfinished), op.client};
+}
+
+void add_open_failure(const RunView& run, NodeId client, Duration waited,
+                      const RequestFailure& failure, Aftermath& aftermath) {
+  ++aftermath.failures[failure];
   aftermath.failure_latencies.record(
       run.observer.history().charged_latency(Completion::info, waited));
   aftermath.open_requests.failing_clients.insert(client);
@@ -96,7 +103,7 @@ Aftermath estimate_aftermath(const RunView& run) {
       availability.add(false, waited);
     // A request that a violation or a budget cut short does not count as failed.
     if (waited > slowest_success && !run.status.is_stopped)
-      add_open_failure(run, op.client, waited, estimate);
+      add_open_failure(run, op.client, waited, unfinished(op), estimate);
   });
   const auto at_end = [&](OutageOf which) {
     const ClientMetrics& clients = run.observer.metrics();
@@ -181,9 +188,12 @@ bool Continuation::was_open(const ClientOperation& op) const {
   return op.number < run_.observer.history().invoked_count();
 }
 
-void Continuation::on_operation(const HistoryLine& line) { record(*line.operation, line.what()); }
+void Continuation::on_operation(const HistoryLine& line) {
+  record(*line.operation, line.what(), line.failure);
+}
 
-void Continuation::record(const ClientOperation& op, RequestEvent event) {
+void Continuation::record(const ClientOperation& op, RequestEvent event,
+                          const RequestFailure& failure) {
   outage_.record(event, op.invoked, now());
   if (is_write(op.operation)) write_outage_.record(event, op.invoked, now());
   if (!was_open(op)) return;
@@ -192,7 +202,7 @@ void Continuation::record(const ClientOperation& op, RequestEvent event) {
   if (event == RequestEvent::succeeded) {
     aftermath_.latencies.record(waited);
   } else {
-    add_open_failure(run_, op.client, waited, aftermath_);
+    add_open_failure(run_, op.client, waited, failure, aftermath_);
   }
   if (event == RequestEvent::abandoned) return;
   AvailabilityTally& availability = aftermath_.open_requests.availability;
@@ -210,7 +220,7 @@ void Continuation::give_up_on_requests() {
     if (!was_open(op)) return;
     const Duration waited = now() - op.invoked;
     if (has_metric_bounds(run_.scenario) || waited > aftermath_.latencies.max()) {
-      record(op, RequestEvent::failed);
+      record(op, RequestEvent::failed, unfinished(op));
     } else if (waited > availability.latency_limit) {
       availability.add(false, run_.world.now() - op.invoked);
     }

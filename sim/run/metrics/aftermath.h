@@ -27,6 +27,7 @@ struct Aftermath {
   // least the client's timeout.
   Histogram latencies;
   Histogram failure_latencies;
+  FailureCounts failures;
   OpenRequests open_requests;
   ServiceAtEnd all_requests;
   ServiceAtEnd writes;
@@ -93,7 +94,7 @@ class Continuation final : private OperationListener {
 
   bool step();
   void on_operation(const HistoryLine& line) override;
-  void record(const ClientOperation& op, RequestEvent event);
+  void record(const ClientOperation& op, RequestEvent event, const RequestFailure& failure);
   bool was_open(const ClientOperation& op) const;
   void give_up_on_requests();
 

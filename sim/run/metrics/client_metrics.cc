@@ -47,7 +47,9 @@ void ClientMetrics::record(const HistoryLine& line) {
   if (is_write(op.operation)) latest_write_.add(op.invoked, op.succeeded());
   const Duration waited = op.returned - op.invoked;
   occupancy_.leave(op.returned, waited);
-  if (takes_samples_) interval_latencies_.record(history_.charged_latency(op.outcome, waited));
+  if (!takes_samples_) return;
+  interval_latencies_.record(history_.charged_latency(op.outcome, waited));
+  if (line.failure) ++interval_failures_[line.failure];
 }
 
 void ClientMetrics::note_idle_period(const HistoryLine& line) {

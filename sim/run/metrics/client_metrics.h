@@ -4,6 +4,7 @@
 
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "sim/base/assert.h"
 #include "sim/load/history.h"
@@ -57,6 +58,7 @@ class ClientMetrics {
   // Null unless the scenario asks for statistics.
   SteadyState* steady_state() { return steady_state_ ? &*steady_state_ : nullptr; }
   Histogram& interval_latencies() { return interval_latencies_; }
+  FailureCounts take_interval_failures() { return std::exchange(interval_failures_, {}); }
   // Checks the bookkeeping: every operation has ended or is open, and Little's law holds.
   bool is_consistent(Time at) const;
 
@@ -85,6 +87,7 @@ class ClientMetrics {
   Occupancy occupancy_;
   std::optional<SteadyState> steady_state_;
   Histogram interval_latencies_;
+  FailureCounts interval_failures_;
   bool takes_samples_;
   bool collects_statistics_ = true;
 };

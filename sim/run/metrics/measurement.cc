@@ -32,6 +32,7 @@ ServiceReport service_report_of(const MeasuredRun& run) {
   report.measured_until = run.world.now();
   if (run.scenario.has_template()) return report;
   report.open_requests = run.aftermath.open_requests;
+  report.failures = failure_rows(run.aftermath.failures, run.scenario);
   report.longest_outage = run.observer.metrics().outages().longest(run.world.now());
   report.ends_in_outage = run.aftermath.all_requests.is_down;
   for (const Failover& each : run.service.failovers()) {

@@ -9,6 +9,8 @@
 #include "sim/measure/availability.h"
 #include "sim/measure/histogram.h"
 #include "sim/measure/outages.h"
+#include "sim/run/metrics/failure_table.h"
+#include "sim/run/metrics/slow_requests.h"
 #include "sim/run/metrics/tier_report.h"
 
 namespace ballast {
@@ -31,6 +33,10 @@ struct ServiceReport {
   bool ends_in_failover = false;
   // This is empty unless a metric needs it, or some group calls another and the recorder wants it.
   std::vector<TierReport> tiers;
+  // The rows add up to the failed requests, including those that were open at the end.
+  std::vector<FailureRow> failures;
+  SlowRequests
+      slowest;  // This is empty unless the recorder wants it; see SlowRequestMeter::suits().
 };
 
 }  // namespace ballast

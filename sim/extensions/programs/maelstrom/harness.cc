@@ -196,7 +196,7 @@ class MaelstromClient final : public Wrapper {
     if (const std::string form = missed_form(workload_, call); !form.empty()) {
       return object(from, call.reply, form, context);
     }
-    const Returned returned{call.id, outcome_of(workload_, call), summary_of(call)};
+    Returned returned{call.id, outcome_of(workload_, call), summary_of(call)};
     if (call.is_final) return append(context.effects->facts, returned);
 
     // An Answer cannot say that the outcome is unknown, so the client's fact is replaced.
@@ -206,6 +206,7 @@ class MaelstromClient final : public Wrapper {
     inner_->deliver({}, {Pools::answer_type, slot}, context);
     answers.release(slot);
     if (context.effects->facts.empty()) return;  // the client has given up
+    returned.failure = context.effects->facts.back().get<Returned>().failure;
     context.effects->facts.back() = returned;
     learn_from(call);
   }

@@ -77,6 +77,7 @@ class WireClient final : public DivertedClient {
     const auto* segment = payload_as<StreamSegment>(*context.pools, payload);
     const SegmentKind kind = segment == nullptr ? SegmentKind::Reset : segment->kind;
     if (kind == SegmentKind::Data) connection.end.receive(context, segment->bytes);
+    connection.has_timed_out = event != nullptr && event->change == SocketChange::timed_out;
     connection.has_ended = kind == SegmentKind::Close || kind == SegmentKind::Reset;
     if (kind != SegmentKind::Window) read_answer(connection, kind, context);
     divert(context);
@@ -93,6 +94,7 @@ class WireClient final : public DivertedClient {
     bool is_busy = true;
     bool has_written = false;
     bool has_ended = false;
+    bool has_timed_out = false;
     std::size_t replies_to_skip = 0;
   };
   // The text of HTTP is the status, a space and the body.
@@ -272,7 +274,14 @@ class WireClient final : public DivertedClient {
                          reply->text.empty() ? "with null" : excerpt(reply->text))}};
       context.effects->log = &log_;
     }
-    hand_in(*inner_, done.end.peer, Answer{request.id, response}, {}, context);
+    Answer answer{request.id, response};
+    if (!reply) {
+      const FailureReason reason = done.has_timed_out ? FailureReason::timeout
+                                   : done.has_written ? FailureReason::connection_reset
+                                                      : FailureReason::connection_refused;
+      answer.header.failure = {FailureCause::of(reason), context.self, done.end.peer};
+    }
+    hand_in(*inner_, done.end.peer, answer, {}, context);
   }
 
   Response judge(const Command& command, const std::optional<Reply>& reply) const {

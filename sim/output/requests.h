@@ -1,0 +1,23 @@
+// The tables that say why requests failed, and why the slowest were slow.
+// scenarios/guide/how-to/services.md defines them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/output/result.h"
+#include "sim/run/metrics/slow_requests.h"
+
+namespace ballast {
+
+// Returns the cells that files have for a label: reason, place, peer, setting and text.
+ResultRow failure_label_cells(const FailureLabel& label);
+ResultTable failure_table(const std::vector<FailureRow>& rows, const NodeNames& names);
+// Returns a phrase such as "812 of 830 failures: limit at lb (nodes.lb.config.rate_limit)", or an
+// empty string if no request has failed.
+std::string largest_failure_text(const std::vector<FailureRow>& rows);
+
+ResultTable slow_request_table(const SlowRequests& slowest, const NodeNames& names);
+
+}  // namespace ballast
