@@ -528,7 +528,8 @@ void Balancer::retry_or_end(PendingRequest& pending, Ending ending, std::optiona
       failure && retries_.keeps_endpoint(pending, {.is_up = members_[last.endpoint].up,
                                                    .is_only_candidate = candidates_.size() == 1,
                                                    .is_hashed = policy_->hashes()});
-  const bool cannot_retry = (candidates_.empty() && !keeps_endpoint) ||
+  // An endpoint may come back during a backoff.
+  const bool cannot_retry = (candidates_.empty() && !keeps_endpoint && !config_.backoff) ||
                             !retries_.allows(pending.request, pending, failure, now_) ||
                             (config_.retry_to == balancing::RetryTo::untried &&
                              !compute_exclusions(pending, FullEndpoints::allowed));

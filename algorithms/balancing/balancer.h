@@ -341,6 +341,7 @@ class Balancer : public WithMutants<Balancer> {
   virtual std::uint32_t ask_policy(const balancing::Pick& pick);
   std::uint32_t pick_endpoint(PendingRequest& pending, const Request& request,
                               Step<Balancer>& step);
+  std::uint32_t reselect(const PendingRequest& pending, balancing::Pick pick);
   bool is_full(std::uint32_t endpoint);
   bool has_tried(const PendingRequest& pending, std::uint32_t endpoint);
   enum class FullEndpoints : std::uint8_t { allowed, excluded };

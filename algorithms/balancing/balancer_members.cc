@@ -38,8 +38,8 @@ void Balancer::on_start(Step<Balancer>& step) {
   const bool is_rule_unverifiable =
       config_.hedge || config_.slow_start || config_.limits_connections() || config_.connections ||
       config_.max_fails > 0 || config_.falls_back_to_backups() ||
-      (config_.retries > 0 && (config_.reselections > 0 || config_.backoff ||
-                               config_.retry_to != balancing::RetryTo::any));
+      (config_.retries > 0 &&
+       (config_.reselections > 0 || config_.backoff || !config_.picks_retries_freely()));
   step.observe(PolicySet{is_rule_unverifiable ? PickRule::nothing : policy_->rule()});
   health_.start(nodes, step);
   for (Member& member : members_)

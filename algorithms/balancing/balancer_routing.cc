@@ -29,7 +29,7 @@ void Balancer::route(PendingRequest& pending, Step<Balancer>& step) {
   const bool has_limits = config_.limits_connections();
   excluded_.clear();
   if (has_limits || config_.falls_back_to_backups() ||
-      (pending.picks > 0 && config_.retry_to != RetryTo::any)) {
+      (pending.picks > 0 && !config_.picks_retries_freely())) {
     if (!compute_exclusions(pending, FullEndpoints::allowed))
       return reject(pending, FailureCause::of(FailureReason::no_healthy_server), step);
     const bool waits_for_hashed_endpoint = policy_->hashes() && config_.queue_timeout != Duration{};
@@ -82,23 +82,15 @@ std::uint32_t Balancer::pick_endpoint(PendingRequest& pending, const Request& re
       config_.hashed_bytes(has_name ? &(*names)[pick.key] : nullptr, pick.key, key_text_);
   pick.excluded = excluded_;
   pick.work = request.command.work;
-  pick.attempt = pending.picks++;
+  pick.attempt = config_.retry_to == RetryTo::anew ? 0 : pending.picks;
+  ++pending.picks;
   if (config_.prompts) {
     inference_.prompt = balancing::Prompt::of(request.command);
     config_.prompts->read(inference_.prompt, inference_.text);
     pick.inference = &inference_;
   }
   std::uint32_t picked = ask_policy(pick);
-  if (config_.reselections > 0 && excluded_.empty() && has_tried(pending, picked)) {
-    std::vector<std::uint8_t> tried(members_.size());
-    each_attempt(pending, [&](const Attempt& each) { tried[each.endpoint] = 1; });
-    const auto is_new = [&](const balancing::Candidate& each) { return !tried[each.endpoint]; };
-    balancing::Pick again = pick;
-    if (std::ranges::any_of(candidates_, is_new)) again.excluded = tried;
-    for (std::uint32_t i = 0; i < config_.reselections && has_tried(pending, picked); ++i) {
-      picked = ask_policy(again);
-    }
-  }
+  if (config_.reselections > 0 && has_tried(pending, picked)) picked = reselect(pending, pick);
   // Not every policy knows of exclusions.
   for (std::size_t i = 0; picked < excluded_.size() && excluded_[picked]; ++i) {
     ++pick.attempt;
@@ -107,6 +99,25 @@ std::uint32_t Balancer::pick_endpoint(PendingRequest& pending, const Request& re
   ensure(picked < members_.size() && members_[picked].up, "a policy picks one of the candidates");
   if (config_.prompts) ++inference_.engines[picked].sent_since;
   return picked;
+}
+
+// Picks again until the endpoint is new to the request, and takes the last pick if none is.
+//
+// Under `anew`, as in Envoy, the policy does not know which endpoints to avoid. A ring moves on by
+// one point for each pick, and starts over for each retry. With one reselection and the points n2,
+// n2, n3, every retry thus goes to n2 again.
+std::uint32_t Balancer::reselect(const PendingRequest& pending, balancing::Pick pick) {
+  std::vector<std::uint8_t> avoided = excluded_;
+  avoided.resize(members_.size());
+  each_attempt(pending, [&](const Attempt& each) { avoided[each.endpoint] = 1; });
+  const auto is_left = [&](const balancing::Candidate& each) { return !avoided[each.endpoint]; };
+  if (config_.retry_to != RetryTo::anew && std::ranges::any_of(candidates_, is_left))
+    pick.excluded = avoided;
+  for (std::uint32_t left = config_.reselections;; --left) {
+    ++pick.attempt;
+    const std::uint32_t picked = ask_policy(pick);
+    if (left == 1 || !has_tried(pending, picked)) return picked;
+  }
 }
 
 bool Balancer::is_full(std::uint32_t endpoint) {

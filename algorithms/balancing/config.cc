@@ -141,6 +141,19 @@ void note_inputs(const BalancerConfig& config, const Notes& notes) {
   }
 }
 
+// The defaults of one key and one client would send all requests to one endpoint.
+void note_hashed_values(const BalancerConfig& config, const Peers& peers, const Notes& notes) {
+  if (make_policy(config.policy)->input() != PolicyInput::keys || !peers.own().gets_workload)
+    return;
+  if (config.hash_on == HashOn::key && peers.has_one_key) {
+    notes.add("one_hashed_value", "policy",
+              "hashes the key, and workload.keys is 1, so one server gets all requests");
+  } else if (config.hash_on == HashOn::client && peers.clients == 1) {
+    notes.add("one_hashed_value", "hash_on",
+              "is client, and workload.clients is 1, so one server gets all requests");
+  }
+}
+
 // Returns the members of the group's first balancer, without that balancer itself.
 std::vector<NodeId> endpoints_of(const Peers& peers) {
   std::vector<NodeId> endpoints = peers.members();
@@ -208,7 +221,7 @@ Traits BalancerConfig::traits() const {
   traits.ignores_health |= connections && on_marked_down == OnMarkedDown::leave_requests;
   // HAProxy and nginx have no timeout for a whole request, so `timeout` may be hours. Random faults
   // and the wait for progress scale with the inactivity timeout, so it needs a cap.
-  if (retry_to != RetryTo::any && !autoscale) {
+  if (!picks_retries_freely() && !autoscale) {
     traits.inactivity_timeout = std::min(traits.longest_round_trip, max_product_inactivity_timeout);
     traits.holds_places =
         traits.longest_round_trip > traits.inactivity_timeout &&
@@ -243,9 +256,9 @@ std::string BalancerConfig::problem() const {
   if (connections && limits_connections())
     return std::string(total_connections > 0 ? "total" : "max") +
            "_connections cannot be combined with connections";
-  if (hedge && (connections || limits_connections() || retry_to != RetryTo::any)) {
+  if (hedge && (connections || limits_connections() || !picks_retries_freely())) {
     return "hedge needs a free choice for each copy: no connections, no max_connections, and "
-           "retry_to any";
+           "retry_to any or anew";
   }
   return {};
 }
@@ -391,6 +404,15 @@ void BalancerConfig::notes(const Peers& peers, Notes notes) const {
     notes.unused({"max_queue"}, "under this policy, requests wait for any endpoint");
   note_inputs(*this, notes);
   note_short_timeout(*this, peers, notes);
+  if (endpoints_of(peers).size() > 1) note_hashed_values(*this, peers, notes);
+  const auto is_member = [](const PeerGroup& each) { return each.is_member; };
+  if (hedge && hedge->delay == HedgeOptions{}.delay &&
+      fastest_service(peers, is_member) >= hedge->delay) {
+    notes.add(
+        "short_hedge_delay", "hedge.delay",
+        formatted("is {}, no more than the mean service time, so many requests are sent twice",
+                  hedge->delay));
+  }
   if (outlier) note_outlier(*outlier, notes.within("outlier", *outlier));
   if (sidecar_members.size() == endpoints_of(peers).size()) {
     notes.unused({"cancel"},

@@ -192,8 +192,9 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
             "The client's own deadline is passed on in any case.")
           .under("Retries"),
       field("independent_attempts", &BalancerConfig::independent_attempts,
-            "Whether each retry or hedge draws a new service time, as when endpoints are slow at "
-            "random. Otherwise all attempts of a request need the same work.")
+            "Whether each retry or hedge draws a new service time. Otherwise all attempts of a "
+            "request need the same work. Its kind, and a size from a script or a recording, stay "
+            "with a job in any case.")
           .under("Retries"),
       field("reselections", &BalancerConfig::reselections,
             "How often the policy may pick again if a retry or hedge would go to an endpoint that "
@@ -324,7 +325,9 @@ struct BalancerConfig : AlgorithmConfig, RetryOptions {
             "status: an error, such as 503.")
           .under("Retries"),
       field("retry_to", &BalancerConfig::retry_to,
-            "any: the policy picks again. same: the same endpoint (HAProxy). redispatch: another "
+            "any: the policy picks again, and a hash moves on. anew: it picks as for a new "
+            "request, so a hash keeps to its endpoint unless reselections moves it (Envoy). same: "
+            "the same endpoint (HAProxy). redispatch: another "
             "one than the last, under a hash only at the last retry (HAProxy's option). untried: "
             "never the same endpoint twice (nginx).")
           .under("Retries"),

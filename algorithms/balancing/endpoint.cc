@@ -71,15 +71,18 @@ std::uint64_t balancing::EndpointConfig::capacity() const {
                   milli_jobs_per_second(shared_resource->concurrency, mean_hold_time));
 }
 
-// `work` selects the kind of the request first, and then a quantile within that kind.
-Duration balancing::EndpointConfig::service_time_of(std::uint64_t work) const {
-  if (kinds.empty()) return service.at(work);
+// `work` selects the kind of the request first, and then a quantile within that kind. The kind is a
+// property of the job, so only the quantile is drawn again.
+Duration balancing::EndpointConfig::service_time_of(std::uint64_t work,
+                                                    std::optional<std::uint64_t> redrawn) const {
+  if (kinds.empty()) return service.at(redrawn.value_or(work));
   std::uint64_t shares = 0;
   for (const RequestKindOptions& kind : kinds) shares += kind.share;
   Wide place = static_cast<Wide>(work) * shares;
   for (const RequestKindOptions& kind : kinds) {
     const Wide width = Wide{kind.share} << 64;
-    if (place < width) return kind.service.at(static_cast<std::uint64_t>(place / kind.share));
+    if (place < width)
+      return kind.service.at(redrawn.value_or(static_cast<std::uint64_t>(place / kind.share)));
     place -= width;
   }
   return kinds.back().service.at(work);
@@ -124,6 +127,8 @@ void Endpoint::on_request(const Request& request, Step<Endpoint>& step) {
   job.request = request.id;
   job.key = request.command.key;
   job.work = request.command.work;
+  if (request.command.is_repeated_job())
+    job.redrawn = mix(job.work + static_cast<std::uint64_t>(request.command.value));
   if (const auto left = request.command.time_left()) job.deadline = saturating_add(now_, *left);
   job.connection = step.connection();
   if (config_.keepalive_timeout && job.connection && request.command.operation == Operation::work &&
@@ -163,6 +168,7 @@ void Endpoint::on_timer(Timer timer, Step<Endpoint>& step) {
     Job job = running_tasks_.back().job;
     running_tasks_.pop_back();
     if (begin_next_stage(job)) continue;
+    if (is_processor_sharing()) job.queued = time_lost_to_sharing(job);
     if (config_.calls.empty() || job.is_probe || job.skipped_for) {
       finish_job(job, {job.skipped_for, step.self()}, step);
     } else {
@@ -395,13 +401,28 @@ void Endpoint::cancel(NodeId balancer, const Cancel& message, Step<Endpoint>& st
 
 void Endpoint::begin_job(Job& job, Step<Endpoint>& step) {
   job.queued = now_ - job.arrived;
+  if (is_processor_sharing()) job.work_clock_at_begin = work_clock_.reading_at(now_);
   if (!job.is_probe) job.skipped_for = failure_without_work(job, step);
   if (job.is_probe || job.skipped_for) return begin_task(job, {});
-  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed);
+  const Duration service = service_time_of(job);
   if (!config_.shared_resource) return begin_task(job, service);
   Job half = job;
   half.stage = Stage::first_half;
   begin_task(half, service / 2);
+}
+
+Duration Endpoint::service_time_of(const Job& job) const {
+  return service_time_at_speed(config_.service_time_of(job.work, job.redrawn), config_.speed);
+}
+
+// The work clock tells that from the time which a slow_node fault has cost.
+Duration Endpoint::time_lost_to_sharing(const Job& job) const {
+  const Duration offered = work_clock_.reading_at(now_) - job.work_clock_at_begin;
+  const Duration to_others = offered - service_time_of(job);
+  if (to_others <= Duration{}) return {};
+  return {static_cast<std::int64_t>(static_cast<Wide>((now_ - job.arrived).ns) *
+                                    static_cast<Wide>(to_others.ns) /
+                                    static_cast<Wide>(offered.ns))};
 }
 
 void Endpoint::begin_task(const Job& job, Duration service) {
@@ -430,17 +451,19 @@ bool Endpoint::begin_next_stage(Job job) {
   if (job.stage != Stage::shared_resource) return false;
   leave_shared_resource();
   job.stage = Stage::second_half;
-  const Duration service = service_time_at_speed(config_.service_time_of(job.work), config_.speed);
+  const Duration service = service_time_of(job);
   begin_task(job, service - service / 2);
   return true;
 }
 
-// The holding time is a property of the request, independent of its service time.
+// The holding time is independent of the service time.
 void Endpoint::enter_shared_resource(Job job) {
   ++resource_holders_;
   job.queued += now_ - job.resource_wanted_at;
   job.stage = Stage::shared_resource;
-  begin_task(job, std::min(config_.shared_resource->hold_time.at(mix(job.work)), max_service_time));
+  begin_task(job,
+             std::min(config_.shared_resource->hold_time.at(mix(job.redrawn.value_or(job.work))),
+                      max_service_time));
 }
 
 void Endpoint::leave_shared_resource() {

@@ -3,7 +3,8 @@
 //
 // Each request carries its size as a quantile of the service-time distribution; a faster endpoint
 // needs proportionally less time. Requests are therefore equally hard under every policy, and two
-// runs that differ only in the policy can be compared request by request.
+// runs that differ only in the policy can be compared request by request. A retry or a hedged copy
+// draws a time of its own; see Command::count_attempt().
 //
 // After its own work, a request may call other groups; see caller.h.
 //
@@ -121,8 +122,9 @@ struct EndpointConfig : AlgorithmConfig {
   // Returns the highest throughput of the endpoint, in thousandths of a job per second.
   // This leaves out the time for which workers wait for calls.
   std::uint64_t capacity() const override;
-  // Returns the service time at speed 1 of a request with this Command::work.
-  Duration service_time_of(std::uint64_t work) const;
+  // Returns the service time at speed 1 of a request with this Command::work. `redrawn` is the
+  // quantile that a later attempt has drawn for itself.
+  Duration service_time_of(std::uint64_t work, std::optional<std::uint64_t> redrawn = {}) const;
   void notes(const Peers& peers, Notes notes) const override;
 
   static constexpr std::string_view name = "endpoint";
@@ -246,11 +248,14 @@ class Endpoint : public Algorithm {
     RequestId request;
     // The size of a request is a quantile of the service times, as a fraction of 2^64.
     std::uint64_t work = 0;
+    std::optional<std::uint64_t> redrawn;  // See EndpointConfig::service_time_of().
     std::uint64_t key = 0;
     Time arrived;
-    // The job has waited for this long, for a server and for the shared resource.
+    // The job has waited for this long, for a server and for the shared resource. Under processor
+    // sharing, it waits for the share of the time in which the servers work on other jobs.
     Duration queued;
     Time resource_wanted_at;
+    Time work_clock_at_begin;
     // This is set only while the load is metered. The count includes this job.
     std::uint32_t in_flight_at_arrival = 0;
     // This random word decides whether `fail_requests` hits the job. It is drawn only once, because
@@ -303,6 +308,8 @@ class Endpoint : public Algorithm {
   void push_to_queue(const Job& job);
   void begin_next_job(Step<Endpoint>& step);
   void begin_job(Job& job, Step<Endpoint>& step);
+  Duration service_time_of(const Job& job) const;
+  Duration time_lost_to_sharing(const Job& job) const;
   void begin_task(const Job& job, Duration service);
   bool begin_next_stage(Job job);
   void enter_shared_resource(Job job);

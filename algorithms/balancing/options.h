@@ -52,8 +52,9 @@ constexpr bool may_have_reached_endpoint(RetryOn failure) {
   return failure >= RetryOn::reset && failure <= RetryOn::status;
 }
 // A retry goes to any endpoint, to the same one, usually to another than the last (redispatch), or
-// to one that the request has not tried.
-BALLAST_ENUM(RetryTo, any, same, redispatch, untried);
+// to one that the request has not tried. With `any`, a hash moves on by one point for each retry.
+// With `anew`, the policy does not learn that it picks for a retry.
+BALLAST_ENUM(RetryTo, any, same, redispatch, untried, anew);
 
 // The rules for the attempts of a request. A balancer and an endpoint's call share them, and each
 // documents those that it offers.
@@ -69,10 +70,14 @@ struct RetryOptions {
   std::optional<Duration> retry_timeout;
   Ratio non_idempotent;
   // Whether each attempt of a request draws a service time of its own.
-  bool independent_attempts = false;
+  bool independent_attempts = true;
   bool propagate_deadline = false;
 
   bool retries_on(RetryOn failure) const;
+  // Whether the policy may pick any endpoint for a retry.
+  bool picks_retries_freely() const {
+    return retry_to == RetryTo::any || retry_to == RetryTo::anew;
+  }
   // Notes the options that the others leave without an effect.
   void note_unused_retry_options(const Notes& notes) const;
 };

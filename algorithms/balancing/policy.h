@@ -90,7 +90,8 @@ struct Pick : RandomSource {
   std::string_view key_text;
   // Gives the size of the request; see Command::work.
   std::uint64_t work = 0;
-  // Counts how often the request was sent before, plus the picks of excluded endpoints just now.
+  // Counts the picks that were rejected just now, plus the earlier attempts of the request unless
+  // the option retry_to is `anew`.
   std::uint32_t attempt = 0;
   // A nonzero entry marks an endpoint to avoid, for example because it is full or has had this
   // request. The span may be empty, and always allows at least one candidate. A policy may ignore

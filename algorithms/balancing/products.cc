@@ -39,6 +39,7 @@ void apply_product_defaults(Product product, BalancerConfig& config) {
     case Product::envoy:
       config.policy = {"edf_weighted_round_robin"};
       config.timeout = 15_s;
+      config.retry_to = RetryTo::anew;
       config.connect_timeout = 5_s;
       config.panic_threshold = {1, 2};
       config.max_in_flight = config.keepalive = 1'024;
@@ -64,6 +65,8 @@ void derive_defaults(Product product, const Value& given, BalancerConfig& config
                                              is_unset("probe_connect_timeout");
   if (product == Product::envoy) {
     if (config.retries > 0 && is_unset("backoff")) config.backoff.emplace();
+    if (config.backoff && !is_unset("backoff") && given.find("backoff")->find("max") == nullptr)
+      config.backoff->max = std::min(config.backoff->base, Duration::max() / 10) * 10;
     if (derives_probe_connect_timeout)
       config.probe_connect_timeout = std::min(config.connect_timeout, *config.probe_timeout);
     return;
@@ -111,8 +114,9 @@ template <class Visit>
 void each_unused_product_option(const BalancerConfig& config, Visit visit) {
   using C = BalancerConfig;
   if (config.retries == 0 && config.max_fails == 0) visit("retry_on", &C::retry_on, "retries is 0");
-  if (config.retries == 0 && config.backups == 0) visit("retry_to", &C::retry_to, "retries is 0");
-  if (config.retries == 0 || config.retry_to == RetryTo::any || config.retry_to == RetryTo::untried)
+  if (config.retries == 0 && config.backups == 0 && !config.hedge)
+    visit("retry_to", &C::retry_to, "retries is 0");
+  if (config.retries == 0 || config.picks_retries_freely() || config.retry_to == RetryTo::untried)
     visit("turnaround", &C::turnaround, "no retry goes to the same endpoint; see retry_to");
   if (!config.limits_connections())
     visit("queue_timeout", &C::queue_timeout, "no request waits without max_connections");
@@ -140,7 +144,7 @@ void note_unused_product_options(const BalancerConfig& config, const Notes& note
   });
   if (config.product == Product::envoy)
     notes.add("product_not_validated", "like",
-              "follows Envoy's manual and source; no real Envoy has been run beside it");
+              "follows Envoy's manual, source and tests; no real Envoy has been run beside it");
 }
 
 // The fields are read twice: first to find `like`, and then to override its defaults with the

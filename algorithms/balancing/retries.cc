@@ -40,7 +40,8 @@ bool Retries::is_idempotent(const Request& request) const {
 }
 
 bool Retries::charge_budget(const AttemptHistory& history, Time now, std::uint64_t in_flight) {
-  if (!budget_.try_spend(now, in_flight, repeated_requests_)) return false;
+  // As in Envoy, a request does not compete with its own earlier retry.
+  if (!budget_.try_spend(now, in_flight, repeated_requests_ - history.is_repeated())) return false;
   repeated_requests_ += !history.is_repeated();
   return true;
 }
@@ -56,7 +57,7 @@ bool Retries::keeps_endpoint(const AttemptHistory& history, LastEndpoint last) c
 Request Retries::next_attempt(Request request, const AttemptHistory& history, Time now) const {
   Command& job = request.command;
   if (job.operation != Operation::work) return request;
-  if (config_->independent_attempts && history.picks > 0) job.work = mix(job.work + history.picks);
+  if (config_->independent_attempts) job.count_attempt(history.picks);
   const Duration age = now - history.arrived_at;
   if (const std::optional<Duration> left = job.time_left()) job.limit_time(*left - age);
   if (!config_->propagate_deadline) return request;

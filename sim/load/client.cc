@@ -36,7 +36,9 @@ Client::Client(ClientSettings settings)
     : workload_(effective_workload(std::move(settings.workload))),
       client_index_(settings.number),
       switches_server_on_error_(settings.switches_server_on_error),
-      server_chooser_(workload_, client_index_, std::move(settings.targets), settings.servers),
+      has_interchangeable_servers_(settings.has_interchangeable_servers),
+      server_chooser_(workload_, client_index_, std::move(settings.targets), settings.servers,
+                      has_interchangeable_servers_),
       arrivals_(workload_, client_index_),
       command_generator_(workload_, client_index_),
       jobs_(std::move(settings.jobs)),
@@ -46,6 +48,7 @@ Client::Client(ClientSettings settings)
   reseed(settings.seed);
   if (workload_.script) {
     request_source_ = RequestSource::script;
+    gives_job_sizes_ = true;
     script_ = ScriptPlayer(*workload_.script, client_index_);
     workload_.script->clear();  // A clone need not copy the operations of all other clients.
   } else if (const auto* closed_loop = std::get_if<Closed>(&workload_.arrivals)) {
@@ -54,6 +57,7 @@ Client::Client(ClientSettings settings)
   } else if (const auto* replay = std::get_if<Replay>(&workload_.arrivals)) {
     request_source_ = RequestSource::recording;
     if (!settings.service_times) settings.service_times = replay->service_times();
+    gives_job_sizes_ = !settings.service_times->empty();
     recording_ = RecordingPlayer(client_index_, *settings.service_times);
   }
 }
@@ -61,6 +65,7 @@ Client::Client(ClientSettings settings)
 void Client::reseed(std::uint64_t seed) {
   arrivals_.reseed(seed);
   command_generator_.reseed(seed);
+  server_chooser_.reseed(seed);
   duplicate_stream_ = Stream(seed, Purpose::submit, client_index_);
 }
 

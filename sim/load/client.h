@@ -34,6 +34,9 @@ struct ClientSettings {
   // Makes the client turn to the next server after any answer but a success. Real servers
   // and their models need this, because their errors name no leader.
   bool switches_server_on_error = false;
+  // Any target does a job as well as any other. The client then spreads its jobs, unless it is
+  // sticky, and each attempt draws its own service time.
+  bool has_interchangeable_servers = false;
 };
 
 // Reports Invoked to the history when an operation begins, and Returned when it is over. An
@@ -105,6 +108,7 @@ class Client final : public Process {
   void send_attempt(std::uint32_t session_index, StepContext& context);
   void retry_within_budget(std::uint32_t session_index, StepContext& context);
   void handle_start_of_streamed_reply(PayloadRef payload, StepContext& context);
+  bool waits_for(const ClientSession& session, NodeId server) const;
   void handle_connection_error(const ConnectionError& error, StepContext& context);
   void handle_overload(std::uint32_t session_index, StepContext& context);
   void retry_unanswered(std::uint32_t session_index, StepContext& context);
@@ -124,10 +128,12 @@ class Client final : public Process {
   Workload workload_;
   std::uint32_t client_index_;
   bool switches_server_on_error_;
+  bool has_interchangeable_servers_;
   Load load_faults_;
   ServerChooser server_chooser_;
 
   RequestSource request_source_ = RequestSource::open_loop;
+  bool gives_job_sizes_ = false;  // A script or a recording says how large each job is.
   ArrivalSchedule arrivals_;
   CommandGenerator command_generator_;
   ScriptPlayer script_;

@@ -88,14 +88,19 @@ void Client::send_attempt(std::uint32_t session_index, StepContext& context) {
   for (std::uint32_t part = 0; part < session.parts.count(); ++part) {
     if (!session.parts.needs_answer(part)) continue;
     Command command = session.command;
-    // The size of a part derives from that of the job, so a retry repeats the same size.
     if (part > 0) command.work = draw(session.command.work, part);
-    if (workload_.propagate_deadline && command.operation == Operation::work && !jobs_)
-      command.limit_time(session.times_out_at - context.local_now);
+    if (command.operation == Operation::work && !jobs_) {
+      if (has_interchangeable_servers_) {
+        if (gives_job_sizes_) command.value = Command::fixed_size;
+        command.count_attempt(session.attempts - 1);
+      }
+      if (workload_.propagate_deadline)
+        command.limit_time(session.times_out_at - context.local_now);
+    }
     const RequestId id = sessions_.request_id(context.self, session_index, part);
     const PayloadRef payload{Pools::request_type,
                              context.pools->requests().put(Request{id, command}, 1)};
-    session.connections.send(server_chooser_.destination(session.route), payload, context);
+    session.connections.send(server_chooser_.destination(session.route, part), payload, context);
     if (!load_faults_.twice.is_zero() && load_faults_.twice.happens(duplicate_stream_.next())) {
       context.pools->requests().retain(payload.slot, 1);
       const NodeId server =
@@ -198,6 +203,15 @@ void Client::handle_start_of_streamed_reply(PayloadRef payload, StepContext& con
   if (jobs_) jobs_->reply_begun(request, context);
 }
 
+bool Client::waits_for(const ClientSession& session, NodeId server) const {
+  for (std::uint32_t part = 0; part < session.parts.count(); ++part) {
+    if (session.parts.needs_answer(part) &&
+        server_chooser_.destination(session.route, part) == server)
+      return true;
+  }
+  return false;
+}
+
 // A request whose server was killed goes to the next server at once, or ends if the client does not
 // retry. A job waits for its retry deadline, where its attempts are counted.
 void Client::handle_connection_error(const ConnectionError& error, StepContext& context) {
@@ -212,7 +226,7 @@ void Client::handle_connection_error(const ConnectionError& error, StepContext& 
   for (std::uint32_t session_index = first_index; session_index < end_index; ++session_index) {
     ClientSession& session = sessions_[session_index];
     if (error.connection && !session.connections.remove(error.connection)) continue;
-    if (!session.is_busy || server_chooser_.destination(session.route) != error.peer) continue;
+    if (!session.is_busy || !waits_for(session, error.peer)) continue;
     if (concerns_one_request && !session.awaits(error.request)) continue;
     server_chooser_.note_failure(session.route);
     session.failure = error.request_failure(context.self);
@@ -262,8 +276,9 @@ void Client::handle_deadlines(StepContext& context) {
     server_chooser_.note_failure(session.route);
     session.abandoned_sequence = due.sequence;
     if (!session.failure)
-      session.failure = {client_timed_out, context.self,
-                         server_chooser_.destination(session.route)};
+      session.failure = {
+          client_timed_out, context.self,
+          server_chooser_.destination(session.route, session.parts.first_unanswered())};
     end_request(due.session, Completion::info, 0, context);
   }
   while (!retry_deadlines_.empty() &&

@@ -8,12 +8,14 @@
 namespace ballast {
 
 ServerChooser::ServerChooser(const Workload& workload, std::uint32_t client,
-                             std::vector<NodeId> targets, std::uint32_t server_count)
+                             std::vector<NodeId> targets, std::uint32_t server_count,
+                             bool has_interchangeable_servers)
     : targets_(std::move(targets)),
       client_index_(client),
       server_count_(server_count),
       is_sticky_(workload.sticky),
-      spreads_reads_(workload.spread_reads) {
+      spreads_reads_(workload.spread_reads),
+      spreads_jobs_(has_interchangeable_servers && !is_sticky_ && targets_.size() > 1) {
   SIM_ASSERT(!targets_.empty(), "a client has at least one target");
   preferred_target_ = client % target_count();
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "sim/base/random.h"
 #include "sim/load/workload.h"
 
 namespace ballast {
@@ -22,16 +23,25 @@ struct RequestRoute {
   // A script, spread_reads or a PlannedRead has forced the first target. Neither the timely
   // success nor the failure of such a request changes the preferred target.
   bool has_forced_target = false;
+  // The first target of a job was drawn, which also counts as forced. Each further part of the job
+  // goes to the next target.
+  bool is_spread = false;
 };
 
 // New requests go to the preferred target, which is normally the server that answered last. A
 // sticky client changes its preference only after a failure, or when that server redirects it.
+//
+// If the servers are interchangeable, each job goes to a random target, unless the client is
+// sticky. Each target of a Poisson stream then gets a Poisson stream, however many clients there
+// are.
 class ServerChooser {
  public:
   // `client` counts from 0, and spreads the clients' first preferences over the targets. The nodes
   // 1 to `server_count` are servers. REQUIRES at least one target.
   ServerChooser(const Workload& workload, std::uint32_t client, std::vector<NodeId> targets,
-                std::uint32_t server_count);
+                std::uint32_t server_count, bool has_interchangeable_servers);
+
+  void reseed(std::uint64_t seed) { random_ = Stream(seed, Purpose::retry, client_index_); }
 
   std::uint32_t target_count() const { return static_cast<std::uint32_t>(targets_.size()); }
   // Returns nothing for a node that is not a target.
@@ -40,7 +50,9 @@ class ServerChooser {
   // Routes a new request, to `forced_target` if there is one. With spread_reads, consecutive
   // values of `round_robin_index` send reads to consecutive targets.
   RequestRoute first_route(Operation operation, std::uint32_t round_robin_index,
-                           std::optional<std::uint32_t> forced_target) const {
+                           std::optional<std::uint32_t> forced_target) {
+    const bool is_spread = !forced_target && operation == Operation::work && spreads_jobs_;
+    if (is_spread) forced_target = static_cast<std::uint32_t>(random_.below(target_count()));
     if (!forced_target && spreads_reads_ && operation == Operation::read) {
       forced_target = (round_robin_index + client_index_) % target_count();
     }
@@ -48,10 +60,13 @@ class ServerChooser {
     return {.first_target = target,
             .current_target = target,
             .chosen_target = target,
-            .has_forced_target = forced_target.has_value()};
+            .has_forced_target = forced_target.has_value(),
+            .is_spread = is_spread};
   }
-  NodeId destination(const RequestRoute& route) const {
-    return route.node_behind_proxy ? route.node_behind_proxy : targets_[route.current_target];
+  NodeId destination(const RequestRoute& route, std::uint32_t part = 0) const {
+    if (route.node_behind_proxy) return route.node_behind_proxy;
+    return targets_[route.is_spread ? (route.current_target + part) % target_count()
+                                    : route.current_target];
   }
   // Returns the server that gets the second copy of a request that a fault submits twice.
   NodeId duplicate_destination(const RequestRoute& route, bool to_next_server) const {
@@ -109,7 +124,9 @@ class ServerChooser {
   std::uint32_t server_count_;
   bool is_sticky_;
   bool spreads_reads_;
+  bool spreads_jobs_;
   std::uint32_t preferred_target_ = 0;
+  Stream random_;
 };
 
 }  // namespace ballast

@@ -257,8 +257,9 @@ struct Workload {
             "last. For algorithms with follower reads."),
       field("sticky", &Workload::sticky,
             "Whether a client stays with its server until that server redirects it, or a request "
-            "times out. Retries still "
-            "go to other servers. This exposes a deposed leader that goes on answering."),
+            "times out. Retries still go to other servers. This exposes a deposed leader that goes "
+            "on answering. Without it, each job for endpoints, balancers or programs goes to a "
+            "random one."),
       field("read_back", &Workload::read_back,
             "Whether a client that has changed a key, or has read a new value, at once reads the "
             "key from every server, or from five of a larger group. These reads add to the load."),

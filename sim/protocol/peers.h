@@ -78,8 +78,10 @@ struct Peers {
   Duration duration = Duration::max();      // of the scenario
   std::string_view job_model = {};          // of the workload; empty for none
   std::vector<Operation> never_asked = {};  // no client or group asks the own group for these
-  bool gets_retried_updates = false;        // from the clients
-  bool has_slow_disk = false;               // a flush of the own group takes longer than a message
+  std::uint32_t clients = 0;
+  bool has_one_key = false;           // All requests that the workload draws have the same key.
+  bool gets_retried_updates = false;  // from the clients
+  bool has_slow_disk = false;         // a flush of the own group takes longer than a message
   // Each value of the workload has this many bytes, and occupies the own group's NIC for this long.
   std::uint64_t value_size = 0;
   Duration value_sending_time = {};

@@ -99,7 +99,7 @@ Sentence to_sentence(const RequestId& request);
 struct Command {
   Operation operation = Operation::read;
   std::uint64_t key = 0;      // administer: an Administration
-  std::int64_t value = 0;     // the value to write, propose, add, enqueue or append
+  std::int64_t value = 0;     // the value to write, add or append; work: see count_attempt()
   std::int64_t expected = 0;  // cas: the expected current value; work: see time_left()
   std::uint64_t work = 0;     // the job's size, as a quantile of the service time
   friend constexpr auto operator<=>(const Command&, const Command&) = default;
@@ -114,6 +114,20 @@ struct Command {
   constexpr void limit_time(Duration left) {
     if (expected <= 0 || left.ns < expected) expected = left.ns > 0 ? left.ns : 1;
   }
+
+  // A server that was slow by chance need not be slow again, so each attempt of a plain job draws
+  // its own service time. Every sender that may repeat the job calls this with the number of its
+  // earlier attempts. `value` then tells apart all attempts, also those of several senders in a
+  // row.
+  constexpr void count_attempt(std::uint32_t earlier) {
+    constexpr std::uint64_t max_attempts = 2048, positive_bits = ~std::uint64_t{0} >> 1;
+    if (value == fixed_size) return;
+    value = static_cast<std::int64_t>((static_cast<std::uint64_t>(value) * max_attempts + earlier) &
+                                      positive_bits);
+  }
+  // A job with this `value` has its size from a script or a recording, and keeps it.
+  static constexpr std::int64_t fixed_size = -1;
+  constexpr bool is_repeated_job() const { return value > 0; }
 
   // Whether the command has the workload's value_size in every message and record that holds it.
   constexpr bool carries_value() const {

@@ -10,6 +10,7 @@
 #include "sim/run/run.h"
 #include "sim/scenario/network.h"
 #include "sim/scenario/programs.h"
+#include "sim/scenario/tiers.h"
 
 namespace ballast {
 namespace {
@@ -108,6 +109,7 @@ void add_clients(const Scenario& scenario, const std::vector<Group>& groups, con
     ClientSettings client{*scenario.workload, scenario.seed, i, target->nodes,
                           scenario.server_count()};
     client.service_times = service_times;
+    client.has_interchangeable_servers = has_interchangeable_servers(scenario);
     client.switches_server_on_error = target_traits.reports_errors_without_redirect;
     if (jobs != nullptr) client.jobs = jobs->clone();
     world.add_node(std::move(settings), scenario.dialect() != nullptr

@@ -6,6 +6,7 @@
 #include "sim/base/assert.h"
 #include "sim/base/cancellation.h"
 #include "sim/base/text.h"
+#include "sim/run/findings/deciding_defaults.h"
 #include "sim/run/findings/elections.h"
 #include "sim/run/findings/outage_causes.h"
 #include "sim/run/findings/outages.h"
@@ -50,6 +51,7 @@ class Runner final : public RunExtension {
         cutoff_time_(scenario.until ? Time{} + *scenario.until : Time::max()),
         reseed_event_(options.reseed ? options.reseed->after_event : never) {
     for (OperationListener* metric : measurement_.listeners()) observer_.listen(*metric);
+    if (deciding_defaults_.is_wanted()) observer_.listen(deciding_defaults_);
     if (demands.checks) checks_ = make_run_checks(view());
     for (const auto& check : checks_) {
       if (check->watches() != RunCheck::Watch::nothing) per_event_checks_.push_back(check.get());
@@ -402,6 +404,7 @@ class Runner final : public RunExtension {
   }
 
   Report tell_of_clients() { return report_failing_clients(measurement_.measured_run()); }
+  Report tell_of_defaults() { return deciding_defaults_.report(); }
   Report tell_of_tcp() { return report_tcp_backoff(view()); }
   Report tell_of_faults() { return report_unmet_end_trigger(view()); }
   Report tell_of_restarts() { return planned_restarts_.report(); }
@@ -427,8 +430,8 @@ class Runner final : public RunExtension {
     for (const auto part :
          {&Runner::measure_later_phases, &Runner::tell_of_leaders, &Runner::finish_checks,
           &Runner::remark_on_programs, &Runner::sum_up_checks, &Runner::tell_of_clients,
-          &Runner::tell_of_tcp, &Runner::tell_of_faults, &Runner::tell_of_restarts,
-          &Runner::log_waiting_threads})
+          &Runner::tell_of_defaults, &Runner::tell_of_tcp, &Runner::tell_of_faults,
+          &Runner::tell_of_restarts, &Runner::log_waiting_threads})
       report_.add((this->*part)());
     // The findings on outages come first, because they concern the clients.
     Report all = explain_outages();
@@ -463,6 +466,7 @@ class Runner final : public RunExtension {
   std::vector<std::unique_ptr<RunCheck>> checks_;
   std::vector<RunCheck*> per_event_checks_;
   PlannedRestarts planned_restarts_{view()};
+  DecidingDefaults deciding_defaults_{view()};
   // Scenario::until cuts the run short at this time. Without it, this is Time::max().
   const Time cutoff_time_;
   std::uint64_t next_periodic_work_event_ = 0;

@@ -231,7 +231,7 @@ void RunObserver::see(const Occurrence& seen, const World& world) {
     if (history_.keeps_operations()) deliveries_.see(seen, world);
     if (history_.keeps_operations() && seen.payload.type == Pools::answer_type &&
         group_of_[seen.node.value] != client_group_) {
-      const auto& [request, response] = world.pools().answers()[seen.payload.slot];
+      const auto& [request, response, header] = world.pools().answers()[seen.payload.slot];
       if (response.outcome == Outcome::ok)
         history_.note_relayed_answer(request, response.value, seen.peer, seen.node);
     }

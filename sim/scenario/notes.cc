@@ -47,6 +47,9 @@ const Peers& peers_for_notes(const Scenario& s, const NodeGroup& group, bool is_
   peers.never_asked.clear();
   peers.duration = s.duration;
   if (s.workload) peers.job_model = s.workload->jobs.name();
+  peers.clients = s.client_count();
+  peers.has_one_key = s.workload && s.workload->keys == 1 && !s.workload->script &&
+                      !s.workload->jobs && !s.workload->has_fresh_keys();
   peers.value_size = s.workload ? s.workload->value_size : 0;
   peers.value_sending_time = value_sending_time(s, group);
   peers.gets_retried_updates =
@@ -275,6 +278,14 @@ void note_workload(const Scenario& s, const Notes& scenario_notes) {
               "is below the number of nodes: a client keeps to one node, so some nodes may get no "
               "requests; set workload.clients to " +
                   std::to_string(s.server_count()) + " or more");
+  }
+  if (const NodeGroup& target = s.workload_target();
+      workload.operations.work > 0 && !workload.script && !workload.sticky &&
+      workload.clients < target.count && !has_interchangeable_servers(s)) {
+    notes.add("few_clients", "clients",
+              formatted("is below the number of nodes of {}: a client gives all its jobs to one of "
+                        "them, so some may get none",
+                        in_quotes(target.name)));
   }
   if (const ChosenJobModel& jobs = workload.jobs) {
     const ConfigSpec& spec = jobs.info->config;

@@ -39,6 +39,12 @@ bool is_called(const Scenario& scenario, const NodeGroup& group) {
                              [&](const NodeGroup& each) { return calls_group(each, group); });
 }
 
+bool has_interchangeable_servers(const Scenario& scenario) {
+  const NodeGroup& target = scenario.workload_target();
+  return target.forwards() || target.traits().independent_nodes ||
+         !target.abilities.has(Ability::declared_types);
+}
+
 std::vector<const NodeGroup*> tiers_from(const Scenario& scenario, const NodeGroup& first) {
   std::vector<const NodeGroup*> tiers = scenario.reached_from(first);
   for (std::size_t i = 0; i < tiers.size(); ++i) {

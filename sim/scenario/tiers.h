@@ -14,6 +14,11 @@ bool has_tiers(const Scenario& scenario);
 // Whether some group calls this one directly.
 bool is_called(const Scenario& scenario, const NodeGroup& group);
 
+// Whether any node of the workload's target does a job as well as any other. That is not so for the
+// holders of a lock or the coordinators of transactions, which are parties with a state of their
+// own. A program cannot say what it is, and counts as a plain server. REQUIRES a workload.
+bool has_interchangeable_servers(const Scenario& scenario);
+
 // Returns `first` and all groups that its requests lead to, nearest first. Ignores unknown names.
 std::vector<const NodeGroup*> tiers_from(const Scenario& scenario, const NodeGroup& first);
 // Whether the group's calls lead back to it.

@@ -65,9 +65,8 @@ class Findings(Case):
         self.assertNotIn("split_vote", codes_of(self.told))
 
     def test_a_sentence_names_the_group_and_its_values_do_not(self):
-        self.tell("guide/uneven")
-        self.assertIn("slow/" + self.find("speeds_differ")["slowest"], self.shown)
         self.tell("guide/uneven", faults=[{"at": "19s", "crash": "slow/n9"}])
+        self.assertIn("slow/" + self.find("servers_ejected")["first"], self.shown)
         self.assertEqual([each["node"] for each in self.lines("trace.jsonl")
                           if each.get("what") == "crashed"], ["n9"])
         self.play(shipped("guide/uneven"), 65, faults=[{"at": "1s", "crash": "fast/n9"}])
@@ -165,18 +164,10 @@ class Findings(Case):
         self.assertEqual(told["servers_changed"] / told["servers"], 0.1)
         self.near(told["moved"] / told["replicas"], self.summary()["metrics"]["moved_replicas"])
 
-    def test_only_a_long_queue_is_called_overloaded(self):
-        self.tell("balancing/unequal_round_robin", options="--trace none")
-        self.find("servers_overloaded", nodes=["n3", "n4"])
-        self.tell("balancing/unequal_weighted", options="--trace none")
-        self.assertNotIn("servers_overloaded", codes_of(self.told))
-        self.tell("balancing/unequal_round_robin", options="--trace none",
-                  faults=[{"at": "1s", "pause": 3, "for": "1ms"}])
-        self.find("servers_overloaded", nodes=["n4"])
-        self.find("servers_failing", nodes=["n3"])
-        for change in ("network.loss=15% --until 20s", "network.latency=50ms --until 450ms"):
-            self.tell("quick/balancing_equal", (0, 2), f"--trace none --set {change}", expect=None)
-            self.assertNotIn("servers_overloaded", codes_of(self.told))
+    def test_the_queues_of_the_slow_servers_make_the_tail(self):
+        self.tell("guide/uneven", options="--trace none")
+        largest = self.summary()["slowest"]["parts"][0]
+        self.assertEqual((largest["spent"], largest["place"]), ("waiting", "slow"))
 
     def test_an_ejection_is_told(self):
         self.tell("balancing/black_hole", options="--trace none")

@@ -7,8 +7,8 @@
 namespace ballast::balancing::ring_hash_policy {
 namespace {
 
-// envoy    ketama by xxHash; the ring holds the endpoints that are up; attempt k of a request goes
-//          to the k-th point further on
+// envoy    ketama by xxHash; the ring holds the endpoints that are up; Pick::attempt k goes to the
+//          k-th point further on
 // nginx    CRC-32; the ring holds all endpoints; a point whose endpoint is down or excluded passes
 //          the request on to the next one, after 20 of them to smooth turns
 // haproxy  the ring holds the endpoints that are up; the nearer of the points before and after

@@ -104,4 +104,10 @@ const std::vector<ReturnPath>& ProxyCalls::receivers(const RequestId& request, N
   return receivers_;
 }
 
+std::uint32_t ProxyCalls::count_arrival(const RequestId& request) {
+  Arrivals& latest = arrivals_[{request.client, request.session, 0}];
+  if (request.sequence > latest.sequence) latest = {request.sequence, 0};
+  return latest.count++;
+}
+
 }  // namespace ballast

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "sim/base/hash_index.h"
@@ -31,6 +32,10 @@ class ProxyCalls {
   // Whether the proxy still waits for an answer with this ticket. Another node of the server's
   // group may give it, unless `is_exact`.
   bool is_open(const RequestId& request, ReturnPath path, NodeId server, bool is_exact) const;
+
+  // A real proxy does not say which attempt of a request it sends. So its endpoints count them
+  // here. Returns how often the request has arrived before.
+  std::uint32_t count_arrival(const RequestId& request);
 
   // False until the first call, so that other worlds pay for one test only.
   bool is_used() const { return !last_proxy_.empty(); }
@@ -65,6 +70,12 @@ class ProxyCalls {
   std::vector<std::uint32_t> groups_;            // by node
   std::vector<std::vector<NodeId>> last_proxy_;  // by group and client
   std::vector<ReturnPath> receivers_;
+  struct Arrivals {
+    std::uint64_t sequence = 0;
+    std::uint32_t count = 0;
+  };
+  // Has the latest request of each session. The key is a RequestId without its sequence number.
+  std::map<RequestId, Arrivals> arrivals_;
 };
 
 }  // namespace ballast

@@ -47,9 +47,13 @@ std::optional<Note> why_no_core(const NodeGroup& group, const std::vector<NodeId
 
 // Whether requests are forwarded to the group by nodes that cannot tell which members work.
 // A health check shows that a node runs, and not that it reaches the nodes on which it depends.
-// A caller has no health checks at all.
+// A caller has no health checks at all, and nor has a client that spreads its jobs.
 bool gets_requests_even_if_broken(const Scenario& scenario, const NodeGroup& group) {
   if (!group.callees().empty() || is_called(scenario, group)) return true;
+  if (scenario.workload && scenario.workload->target == group.name && !scenario.workload->sticky &&
+      has_interchangeable_servers(scenario) &&
+      std::ranges::count(operations_of(*scenario.workload), Operation::work) > 0)
+    return true;
   const bool hides_failures =
       scenario.detector.algorithm == nullptr && !group.traits().independent_nodes;
   return std::ranges::any_of(scenario.groups, [&](const NodeGroup& other) {

@@ -35,8 +35,8 @@ struct ServiceReport {
   std::vector<TierReport> tiers;
   // The rows add up to the failed requests, including those that were open at the end.
   std::vector<FailureRow> failures;
-  SlowRequests
-      slowest;  // This is empty unless the recorder wants it; see SlowRequestMeter::suits().
+  // This is empty unless the recorder wants it; see SlowRequestMeter::suits().
+  SlowRequests slowest;
 };
 
 }  // namespace ballast

@@ -152,8 +152,8 @@ TEST_CASE("an attempt is as hard as the first one, unless attempts are independe
   for (const bool independent : {false, true}) {
     BalancerBench balancer(std::string(R"({"retries": 1, "independent_attempts": )") +
                            (independent ? "true}" : "false}"));
-    const std::uint64_t first = balancer.ask_for(1).forward.at(0).request.command.work;
-    CHECK((balancer.failed(n2, 1).forward.at(0).request.command.work != first) == independent);
+    CHECK(!balancer.ask_for(1).forward.at(0).request.command.is_repeated_job());
+    CHECK(balancer.failed(n2, 1).forward.at(0).request.command.is_repeated_job() == independent);
   }
 }
 

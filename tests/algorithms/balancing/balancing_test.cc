@@ -299,7 +299,7 @@ TEST_CASE("retries: a refused request is sent elsewhere, as often as allowed") {
   const auto second = balancer.receive(n2, refused(1));
   CHECK(second.stated<Ended>() == 0);
   CHECK(second.fact<Routed>().endpoint == n3);
-  CHECK(second.forward.at(0).request == request(1));
+  CHECK(second.forward.at(0).request.id == request(1).id);
   CHECK(balancer.state().endpoints[0].active == 0);
   CHECK(balancer.receive(n2, refused(1)).silent());  // n3 has it now
   CHECK(balancer.receive(n3, refused(1)).fact<Routed>().endpoint == n4);

@@ -66,8 +66,11 @@ class HttpEndpoint final : public ProcessWrapper {
     Request request{{}, {Operation::work}};
     std::istringstream job{std::string(message->header(job_header))};
     if (!(job >> request.id.client.value >> request.id.session >> request.id.sequence >>
-          request.command.key >> request.command.work))
+          request.command.key >> request.command.work)) {
       request = {{peer.end.peer}, {Operation::read}};
+    } else if (std::string mark; !(job >> mark)) {  // The client marks a job of a fixed size.
+      request.command.count_attempt(context.proxy_calls->count_arrival(request.id));
+    }
     hand_in(*inner_, peer.end.peer, request, {peer.end.peer, {peer.end.id.value}}, context);
   }
 

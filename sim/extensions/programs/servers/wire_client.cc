@@ -205,7 +205,7 @@ class WireClient final : public DivertedClient {
       for (const std::uint64_t each : {std::uint64_t{id.client.value}, std::uint64_t{id.session},
                                        id.sequence, command.key, command.work})
         head += ' ' + std::to_string(each);
-      head += "\r\n";
+      head += command.value == Command::fixed_size ? " fixed\r\n" : "\r\n";
     }
     const std::string body = filled(operation_of(command).body, command);
     if (!body.empty() || !head.starts_with("GET "))

@@ -213,7 +213,7 @@ TEST_CASE("rendezvous and jump hashing spread keys as chance would") {
   CHECK(within(heavy, 15'000, 245));
 }
 
-TEST_CASE("hash policies send equal keys to equal endpoints, and a retry elsewhere") {
+TEST_CASE("hash policies send equal keys to equal endpoints, and a further pick elsewhere") {
   for (const std::string_view policy : {"ring_hash", "maglev"}) {
     Picker picker(policy, std::vector<std::uint64_t>(20, 1));
     int elsewhere = 0;

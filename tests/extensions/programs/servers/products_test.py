@@ -227,3 +227,27 @@ http { upstream app { server localhost:8001; server app.example:80; server app.e
         for metric in "failed", "p50_ns", "p99_ns":
             model, real = (each[metric]["value"] for each in told["values"])
             self.assertAlmostEqual(model, real, delta=real / 5)
+
+    def compare_haproxy(self, lines, options):
+        (self.folder / "h.cfg").write_text(
+            "defaults\n mode http\n timeout connect 1s\n timeout client 9s\n"
+            f"listen web\n bind :80\n{lines}\n server a 10.0.0.1:80\n server b 10.0.0.2:80\n")
+        told = self.command_json(f"compare h.cfg --real --allow-programs {options}", 0)
+        return [each["failed"]["value"] for each in told["values"]]
+
+    def test_the_seeds_meet_the_real_checks_at_every_phase(self):
+        """Half of the requests fail until the next check, which comes after a second on average.
+        The times of --set must move with the start of the requests."""
+        crash = '[{"at": "4s", "crash": {"nodes": 2, "refuse": true}}]'
+        shares = self.compare_haproxy(
+            " timeout server 1s\n retries 0\n default-server check inter 2s fall 1",
+            f"--rate 20/s --seeds 1..20 --set duration=10s --set 'faults={crash}'")
+        self.assertEqual(shares, [pytest.approx(0.05, abs=0.025)] * 2)
+
+    def test_a_retry_of_the_real_proxy_draws_its_own_service_time(self):
+        service = '{"bimodal": {"fast": "1ms", "slow": "1s", "slow_share": "30%"}}'
+        shares = self.compare_haproxy(
+            " timeout server 100ms\n retries 1\n retry-on response-timeout",
+            "--rate 20/s --concurrency 100 --seeds 1..4 --set duration=10s "
+            f"--set 'nodes.server.config.service={service}'")
+        self.assertEqual(shares, [pytest.approx(0.09, abs=0.045)] * 2)
