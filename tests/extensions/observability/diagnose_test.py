@@ -172,6 +172,29 @@ class States(Case):
         pool["workload"]["attempts"] = 1
         self.assertEqual(self.observe([fault(lasts="400ms", pause=1)], **pool)["amplifiers"], [])
 
+    def test_each_balancer_of_a_storm_counts_its_own_requests(self):
+        nodes = {"lb": {"count": 3, "algorithm": "balancer", "members": ["web"],
+                        "config": {"retries": 2, "per_try_timeout": "100ms"}},
+                 "web": {"count": 2, "algorithm": "endpoint", "config": {"service": "10ms"}}}
+        report = self.observe([fault(lasts="2s", slow_node={"nodes": "web", "factor": 5})],
+                              nodes=nodes, workload={"arrivals": {"periodic": "150/s"}})
+        counts = [int(re.search(r"(\d+) new", each)[1]) for each in report["amplifiers"]]
+        self.assertEqual(len(counts), 3)
+        self.assertLessEqual(sum(counts), 450)
+        self.assertEqual(report["failures"][0]["setting"], "nodes.lb.config.per_try_timeout")
+
+    def test_over_tcp_a_late_answer_is_not_lost_but_a_dropped_one_is(self):
+        def lost_messages(action, **config):
+            pool = balanced() | {"network": {"transport": "tcp"}}
+            pool["nodes"]["balancer"]["config"] |= {"timeout": "300ms", **config}
+            report = self.observe([fault(**action)], "--metrics", code=(0, 2), **pool)
+            return sum(point[2] for metric in report["metrics"] if metric["signal"] == "lost"
+                       for point in metric["points"])
+        for config in {}, {"cancel": True}, {"hedge": {"delay": "11ms"}}:
+            self.assertEqual(lost_messages({"slow_node": {"nodes": 2, "factor": 40}}, **config), 0)
+        for timeout in "300ms", "50ms":  # The second ends a call before TCP retransmits.
+            self.assertGreater(lost_messages({"drop_outbound": 2}, timeout=timeout), 0)
+
     def test_missing_monitors_make_the_outage_long(self):
         store = {"nodes": {"replica": {"count": 3, "algorithm": "replica"},
                            "monitor": {"count": 3, "algorithm": "replica_monitor"}},

@@ -12,6 +12,7 @@
 #include "sim/extensions/observability/diagnosis/overload.h"
 #include "sim/extensions/observability/diagnosis/reruns.h"
 #include "sim/output/files/invocation.h"
+#include "sim/output/requests.h"
 #include "sim/replay/commands/rerun.h"
 #include "sim/trials/interval.h"
 
@@ -410,6 +411,11 @@ ExitCode execute_diagnose(const Arguments& arguments) {
   result.title = rerun.scenario().name;
   result.method = formatted("seed {}", rerun.scenario().seed);
   result.next = next_steps(report, outcome, arguments);
+  if (const Incident* incident = report.incident) {
+    const FailureCounts failures = collector.failures_between(incident->from, incident->until);
+    result.tables.push_back(
+        failure_table(failure_rows(failures, rerun.scenario()), telemetry.node_names));
+  }
   if (arguments.has("--metrics")) result.tables.push_back(metric_table(telemetry));
   return show_result(result, arguments,
                      report.verdict() == "unknown" ? ExitCode::inconclusive : ExitCode::held);

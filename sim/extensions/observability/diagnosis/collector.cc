@@ -78,7 +78,8 @@ void SymptomCollector::sample(const Sample& sample) {
 OccurrenceMask Collector::wants() const {
   return mask_of(OccurrenceKind::booted) | mask_of(OccurrenceKind::sent) |
          mask_of(OccurrenceKind::received) | mask_of(OccurrenceKind::persisted) |
-         mask_of(OccurrenceKind::flushed) | mask_of(OccurrenceKind::stated);
+         mask_of(OccurrenceKind::flushed) | mask_of(OccurrenceKind::stated) |
+         mask_of(OccurrenceKind::dropped);
 }
 
 void Collector::begin(const Scenario& scenario, const World& world) {
@@ -140,6 +141,8 @@ void Collector::see(const Occurrence& seen, const World&) {
       return received(seen);
     case OccurrenceKind::stated:
       return stated(seen);
+    case OccurrenceKind::dropped:
+      return dropped(seen);
     default:
       return;
   }
@@ -165,6 +168,8 @@ void Collector::end_write(NodeId node, Time at) {
 void Collector::line(const HistoryLine& line) {
   SymptomCollector::line(line);
   load_ += line.invocation;
+  if (line.failure && line.at() < limit_)
+    failures_.emplace_back(line.operation->invoked, line.failure);
   // Without a balancer, only the clients can tell how the first tier answers.
   const ClientOperation& op = *line.operation;
   if (telemetry_.tiers.empty() || line.invocation || line.is_abandoned || op.returned >= limit_)
@@ -180,10 +185,21 @@ LoggedRequest* SymptomCollector::logged(const RequestId& request) {
   return number == 0 ? nullptr : &telemetry_.requests[number - 1];
 }
 
+// On a healthy link, three trips decide the fate of a message. It may wait for the two of a
+// handshake before it leaves, or travel to a closed socket and come back as a reset.
+Time Collector::due_on_healthy_link(const Occurrence& sent) {
+  Duration& longest_trip = hosts_[sent.node.value].longest_trip;
+  const Delivery& delivery = *sent.delivery;
+  if (delivery.arrivals > 0 && delivery.at[0] != Time::max())
+    longest_trip = std::max(longest_trip, delivery.at[0] - sent.at);
+  return saturating_add(sent.at, longest_trip * 3);
+}
+
 void Collector::sent(const Occurrence& seen) {
   if (seen.peer == seen.node) return;
   while (messages_.size() < seen.message) messages_.push_back({});
   messages_.push_back({stamp(seen.node), interval_, seen.node, seen.peer});
+  messages_.back().due = due_on_healthy_link(seen);
   if (seen.payload.type != Pools::request_type) return;
   const std::vector<std::string>& tiers = telemetry_.tiers;
   if (std::max(seen.node, seen.peer).value <= tiers.size())
@@ -208,6 +224,15 @@ void Collector::received(const Occurrence& seen) {
   observe(Signal::transit_time, seen.peer, seen.node, message.interval, transit.ns);
 }
 
+// A caller that times out closes its connection. A late answer or a cancellation then fails at one
+// socket, or is reset by the other, and both notice that. The network has not lost it. A message
+// that a bad link has held up beyond its time stays lost, because nobody sees what became of it.
+void Collector::dropped(const Occurrence& seen) {
+  if (seen.reason != DropReason::closed || seen.message >= messages_.size()) return;
+  Begun& message = messages_[static_cast<std::size_t>(seen.message)];
+  if (seen.at <= message.due) message.ended = true;
+}
+
 void Collector::stated(const Occurrence& seen) {
   SymptomCollector::see(seen, *world_);
   hosts_[seen.node.value].campaigns += seen.fact->kind().activity == FactActivity::contest;
@@ -215,7 +240,9 @@ void Collector::stated(const Occurrence& seen) {
     if (!routed->endpoint || routed->endpoint.value >= hosts_.size()) return;
     Host& host = hosts_[seen.node.value];
     // An open call makes this a retry or a hedge.
-    host.retries += end_call(seen.node, routed->ticket, !routed->redirected) && !routed->redirected;
+    const bool is_repeated = end_call(seen.node, routed->ticket, !routed->redirected);
+    host.retries += is_repeated && !routed->redirected;
+    observe(Signal::new_calls, seen.node, {}, interval_, !is_repeated);
     host.balances = true;
     ++host.open_calls;
     calls_.push_back({seen.at, interval_, seen.node, routed->endpoint});
@@ -320,6 +347,14 @@ void Collector::sample(const Sample& sample) {
     observe(Signal::retries, client, {}, interval_, std::exchange(client_retries_, 0));
   }
   ++interval_;
+}
+
+FailureCounts Collector::failures_between(Time from, Time until) const {
+  FailureCounts counts;
+  for (const auto& [begun, failure] : failures_) {
+    if (from <= begun && begun <= until) ++counts[failure];
+  }
+  return counts;
 }
 
 void Collector::finish() {

@@ -33,7 +33,7 @@ class SymptomCollector : public Recorder {
   std::map<std::uint64_t, std::size_t> sessions_;  // the latest request of each
 };
 
-// Hears only what a node can notice about itself: never a fault, a crash or a dropped message.
+// Hears only what a node can notice about itself: never a fault, a crash or a loss on a link.
 class Collector final : public SymptomCollector {
  public:
   explicit Collector(const Scenario& scenario) : SymptomCollector(scenario, {}) {}
@@ -46,6 +46,8 @@ class Collector final : public SymptomCollector {
 
   // Call once, after the run.
   void finish();
+  // Says why the requests have failed that began in this period, as the flags in a proxy's log do.
+  FailureCounts failures_between(Time from, Time until) const;
 
  private:
   // The sender's half of a span, or a balancer's call.
@@ -55,6 +57,7 @@ class Collector final : public SymptomCollector {
     NodeId node;
     NodeId peer;
     bool ended = false;
+    Time due = {};  // On a healthy link, a message has arrived or been reset by then.
   };
   struct Host {
     Duration offset;  // of its clock at the last scrape
@@ -67,13 +70,16 @@ class Collector final : public SymptomCollector {
     bool has_called = false;
     std::int64_t open_calls = 0;
     std::int64_t retries = 0;
+    Duration longest_trip;  // This covers the messages that it had to send only once.
   };
 
   void observe(Signal signal, NodeId node, NodeId peer, std::int64_t interval, std::int64_t value);
   Time stamp(NodeId node) const;
   void scrape_resources(NodeId node, Duration interval);
+  Time due_on_healthy_link(const Occurrence& sent);
   void sent(const Occurrence& seen);
   void received(const Occurrence& seen);
+  void dropped(const Occurrence& seen);
   void stated(const Occurrence& seen);
   bool end_call(NodeId balancer, Ticket ticket, std::optional<bool> failed);
   void observe_call(const Begun& call, bool failed);
@@ -89,6 +95,7 @@ class Collector final : public SymptomCollector {
   std::vector<Host> hosts_;      // by node number
   std::vector<Begun> messages_;  // by message number
   std::vector<Begun> calls_;
+  std::vector<std::pair<Time, RequestFailure>> failures_;  // The request began at that time.
   std::map<std::uint64_t, std::size_t> metrics_;
   std::map<std::uint64_t, std::size_t> open_calls_;  // by balancer and ticket
   std::map<RequestId, Begun> open_attempts_;         // These are the calls of services.
