@@ -61,10 +61,12 @@ class ScenarioLoader {
   virtual ~ScenarioLoader() = default;
   // Like require_scenario().
   virtual Scenario load(ScenarioOptions options, std::vector<std::string>* varied_paths);
-  // Whether the user wants to see the real product beside each model, and the scenario that runs
-  // it.
+  // Whether the user wants to see the real product beside each model.
   virtual bool has_real() const { return false; }
-  virtual Scenario load_real(const ScenarioOptions& options) { return load(options, nullptr); }
+  // Returns the model, and then the scenario that runs the real product, if the user wants that.
+  virtual std::vector<Scenario> load_with_real(const ScenarioOptions& options) {
+    return {load(options, nullptr)};
+  }
   // For a command that chooses the arrivals itself: removes those that the loader has added.
   virtual void drop_arrivals(Scenario&) const {}
 };

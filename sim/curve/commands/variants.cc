@@ -56,9 +56,9 @@ VariantGrid load_files(const Arguments& arguments, ScenarioLoader& loader) {
     grid.scenarios.push_back(std::move(scenario));
   };
   for (const std::string& file : arguments.all("FILES")) {
-    const ScenarioOptions options = scenario_options(arguments, file);
-    add(visible(utf8(file)), loader.load(options, nullptr));
-    if (loader.has_real()) add(visible(utf8(file)) + " (real)", loader.load_real(options));
+    std::vector<Scenario> sides = loader.load_with_real(scenario_options(arguments, file));
+    add(visible(utf8(file)), std::move(sides.front()));
+    if (loader.has_real()) add(visible(utf8(file)) + " (real)", std::move(sides.back()));
   }
   return grid;
 }

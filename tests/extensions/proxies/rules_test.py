@@ -86,6 +86,20 @@ class Rules(simulator.Case):
         self.assertNotIn("total_connections",
                          self.config(json.dumps(cluster | {"http2_protocol_options": {}})))
 
+    def test_envoy_hashes_only_with_a_hash_policy_and_moves_on_only_with_a_predicate(self):
+        def config(route):
+            cluster = {"name": "c", "lb_policy": "MAGLEV",
+                       "hosts": [{"socket_address": {"address": "10.0.0.1"}}]}
+            return self.config(json.dumps({"static_resources": {
+                "clusters": [cluster],
+                "listeners": [{"routes": [{"route": {"cluster": "c", **route}}]}]}}))
+        self.assertEqual(config({})["policy"], "weighted_random")
+        self.assertEqual(config({"hash_policy": [{"header": {}}]})["policy"], "maglev")
+        predicate = {"retry_host_predicate": [{"name": "x.previous_hosts"}]}
+        for more, picks, reselections in ({}, 3, None), (predicate, 3, 3), (predicate, 0, 1):
+            policy = {"retry_on": "5xx", "host_selection_retry_max_attempts": picks, **more}
+            self.assertEqual(config({"retry_policy": policy}).get("reselections"), reselections)
+
     @pytest.mark.needs("replication", "locks", "raft")
     def test_patronis_primary_gets_all_and_a_failover_costs_the_lock_and_rise(self):
         for rise, least, most in (1, 29, 36), (4, 38, 45):

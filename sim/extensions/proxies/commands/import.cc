@@ -247,7 +247,7 @@ class ProxyLoader final : public ScenarioLoader {
   Scenario load(ScenarioOptions options, std::vector<std::string>* varied_paths) override;
   void drop_arrivals(Scenario& scenario) const override;
   bool has_real() const override { return arguments_.has("--real"); }
-  Scenario load_real(const ScenarioOptions& given) override;
+  std::vector<Scenario> load_with_real(const ScenarioOptions& given) override;
 
  private:
   const Arguments& arguments_;
@@ -280,14 +280,38 @@ Scenario ProxyLoader::load(ScenarioOptions options, std::vector<std::string>* va
   return scenario;
 }
 
-Scenario ProxyLoader::load_real(const ScenarioOptions& given) {
+// Moves all that the scenario does to a later time, including what --set has added.
+void postpone(Scenario& scenario, Duration by) {
+  if (by == Duration{}) return;
+  scenario.duration += by;
+  if (scenario.until) *scenario.until += by;
+  for (Fault& fault : scenario.faults) fault.at += by;
+  if (std::optional<Workload>& workload = scenario.workload) {
+    workload->start += by;
+    if (workload->stop) *workload->stop += by;
+    if (workload->script) {
+      for (ScriptedOperation& each : *workload->script) each.at += by;
+    }
+  }
+  scenario.notes.push_back(
+      {"head_start",
+       formatted("the real proxy starts at a random moment of the first {}, so that its "
+                 "checks have every phase; all other times are that much later",
+                 by)});
+}
+
+std::vector<Scenario> ProxyLoader::load_with_real(const ScenarioOptions& given) {
+  std::vector<Scenario> sides{load(given, nullptr)};
+  if (!has_real()) return sides;
   const std::optional<std::string> text = proxy_configuration(given.file);
   if (!text)
     throw UsageError{ErrorCode::conflict, "--real is for a configuration of HAProxy or nginx"};
   ScenarioOptions options = given;
   const Imported imported = import_text(arguments_, given.file, *text, options, logged_, true);
   options.file += " (real)";
-  return load_imported(options, imported);
+  sides.push_back(load_imported(options, imported));
+  for (Scenario& each : sides) postpone(each, imported.head_start);
+  return sides;
 }
 
 void ProxyLoader::drop_arrivals(Scenario& scenario) const {

@@ -45,8 +45,28 @@ constexpr std::array fields{
     Field{"retry_policy.num_retries", "retries", Type::number},
     Field{"retry_policy.per_try_timeout", "per_try_timeout", Type::time},
     Field{"retry_policy.retry_back_off.base_interval", "backoff.base", Type::time},
-    Field{"retry_policy.retry_back_off.max_interval", "backoff.max", Type::time},
-    Field{"retry_policy.host_selection_retry_max_attempts", "reselections", Type::number}};
+    Field{"retry_policy.retry_back_off.max_interval", "backoff.max", Type::time}};
+
+// The model differs from Envoy's own tests in these settings, or no test pins their behaviour.
+struct Difference {
+  std::string_view path;
+  const char* text;
+  Matters matters;
+};
+constexpr std::array differences{
+    Difference{"health_checks.unhealthy_threshold",
+               "an error status counts as one failure, where Envoy marks the host down at once",
+               Matters::under_faults},
+    Difference{"health_checks.unhealthy_interval", "applies only once the host is down",
+               Matters::under_faults},
+    Difference{"outlier_detection.base_ejection_time",
+               "after many ejections, the time may shrink later than in Envoy", Matters::never},
+    Difference{"circuit_breakers.thresholds.max_requests",
+               "a request also counts while it waits for its retry", Matters::never},
+    Difference{"circuit_breakers.thresholds.max_connections",
+               "a request waits for any host, where Envoy picks one first", Matters::under_faults},
+    Difference{"circuit_breakers.thresholds.max_pending_requests",
+               "a request does not count while it waits for a handshake", Matters::under_faults}};
 
 // These keys only label the object that has them, and set nothing.
 constexpr std::string_view label_keys =
@@ -189,6 +209,9 @@ void read_fields(const Value& value, const std::string& path, Draft& draft) {
                field->type == Type::time     ? json_of(time_of(line, draft).value_or(Duration{}))
                : field->type == Type::number ? std::to_string(draft.number(line, value.text, ~0U))
                                              : json_of(value.text + "%"));
+    const auto difference = std::ranges::find(differences, path, &Difference::path);
+    if (difference != differences.end())
+      draft.note(line, Fate::approximated, difference->text, difference->matters);
   } else if (is_check) {
     draft.take(line, "probe_type",
                json_of(value.key[0] == 't' && !has(value, "receive") ? "connect" : "status"));
@@ -248,6 +271,14 @@ void read_route(const Resources::Route& route, Draft& draft) {
     read_key(each, "typed_config", draft);
     draft.take(directive_of(each, "retry_policy." + list.key), "reselections", "1");
   }
+  // Without a predicate Envoy accepts every pick, and it takes 0 for its default of 1.
+  const Value& picks = read_key(policy, "host_selection_retry_max_attempts", draft);
+  if (!picks.text.empty()) {
+    const Directive line = directive_of(picks, "retry_policy." + picks.key);
+    const std::uint64_t count = std::max<std::uint64_t>(draft.number(line, picks.text, ~0U), 1);
+    draft.has("reselections") ? draft.take(line, "reselections", std::to_string(count))
+                              : draft.note(line, Fate::taken, "no effect without previous_hosts");
+  }
   read_fields(policy, "retry_policy", draft);
 }
 
@@ -293,8 +324,8 @@ void read_rate_limit(const Value& limit, Draft& draft) {
     return draft.note(line, Fate::ignored, "a bucket needs a refill and 1 to 1,000,000 tokens");
   draft.take(line, "rate_limit.rate", json_of(to_text(Rate{refill, interval})));
   draft.take(line, "rate_limit.burst", std::to_string(burst));
-  if (refill > burst)
-    draft.note(line, Fate::approximated, "tokens arrive evenly, so no refill overflows the bucket");
+  draft.note(line, Fate::approximated, "tokens arrive evenly, where some versions add them at once",
+             refill > burst ? Matters::always : Matters::never);
 }
 
 // Any of `scopes` may replace the filter's configuration, and the last one wins. A filter other
@@ -442,6 +473,25 @@ void list_keys(const Value& parent, const std::string& parent_name, const Resour
   }
 }
 
+// Returns the name of the policy in Envoy's terms. `action` is that of the route, or null.
+std::string read_policy(const Value& cluster, const Value* action, Draft& draft) {
+  if (!has(cluster, "lb_policy")) return "round_robin";
+  const Directive line = directive_of(read_key(cluster, "lb_policy", draft), "lb_policy");
+  std::string policy = lower(line.word(1));
+  if (!is_among(policy, "round_robin least_request ring_hash maglev random"))
+    draft.reject(line, line.word(1), "ROUND_ROBIN, LEAST_REQUEST, RING_HASH, MAGLEV or RANDOM");
+  const bool hashes = is_among(policy, "ring_hash maglev");
+  const bool lacks_hash = hashes && action != nullptr && !has(*action, "hash_policy");
+  if (lacks_hash) policy = "weighted_random";
+  draft.take(line, "policy", json_of(policy == "round_robin" ? "edf_weighted_" + policy : policy));
+  if (hashes) {
+    draft.note(line, Fate::approximated,
+               lacks_hash ? "the route has no hash_policy, so Envoy picks at random"
+                          : "hashes the workload's key");
+  }
+  return policy;
+}
+
 }  // namespace
 
 void read_envoy(Value root, Draft& draft) {
@@ -458,18 +508,9 @@ void read_envoy(Value root, Draft& draft) {
   const Value& cluster = *resources.clusters[draft.result.backend];
   resources.chosen.push_back(&cluster);
 
-  std::string policy = "round_robin";
-  if (has(cluster, "lb_policy")) {
-    const Directive line = directive_of(read_key(cluster, "lb_policy", draft), "lb_policy");
-    policy = lower(line.word(1));
-    if (!is_among(policy, "round_robin least_request ring_hash maglev random"))
-      draft.reject(line, line.word(1), "ROUND_ROBIN, LEAST_REQUEST, RING_HASH, MAGLEV or RANDOM");
-    draft.take(line, "policy",
-               json_of(policy == "round_robin" ? "edf_weighted_" + policy : policy));
-    if (is_among(policy, "ring_hash maglev"))
-      draft.note(line, Fate::approximated, "hashes the workload's key");
-  }
   const auto [first, end] = resources.routes.equal_range(draft.result.backend);
+  const std::string policy =
+      read_policy(cluster, first == end ? nullptr : first->second.action, draft);
   if (first == end) {
     draft.result.assumed.push_back(
         {"assumed_route_defaults", "the route has Envoy's defaults: none is given"});
@@ -490,6 +531,11 @@ void read_envoy(Value root, Draft& draft) {
     draft.set("outlier.rule", json_of("within_share"));
     draft.result.assumed.push_back(
         {"assumed_version", "the version is 1.28 or later; see the option outlier.rule"});
+    if (has(cluster, "health_checks")) {
+      draft.note(directive_of(at(cluster, "outlier_detection"), "outlier_detection"),
+                 Fate::approximated, "a passed health check does not end an ejection",
+                 Matters::under_faults);
+    }
   }
   if (has(cluster, "common_lb_config.healthy_panic_threshold"))
     draft.set("panic_threshold", "\"0%\"");

@@ -74,6 +74,10 @@ struct Imported {
   LogOptions logged;
   bool needs_posts = false;  // Answers::posts matters, and is missing
   std::string scenario;
+  // A real proxy begins its health checks when it starts, so with every seed a fault would meet
+  // them at the same phase. It therefore starts at a random moment before this time, which is one
+  // interval of the checks. Everything else must come that much later. The time is 0 for a model.
+  Duration head_start;
 };
 
 // Whether the text looks like the configuration of a proxy, and not like a scenario.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "sim/base/escape.h"
+#include "sim/base/parse.h"
 #include "sim/extensions/proxies/import/draft.h"
 
 namespace ballast::importing {
@@ -96,6 +97,13 @@ std::string hosts_json(const Entrance& entrance, const Draft& draft) {
   return "{" + joined(members) + "}";
 }
 
+Duration interval_of_checks(const Draft& draft) {
+  const auto interval = std::ranges::find(draft.config.parts, "probe_interval", &Setting::key);
+  if (interval == draft.config.parts.end()) return {};
+  const std::string_view quoted = interval->json;
+  return parse_duration(quoted.substr(1, quoted.size() - 2)).value.value_or(Duration{});
+}
+
 }  // namespace
 
 std::string real_proxy(std::string_view text, Draft& draft) {
@@ -111,6 +119,11 @@ std::string real_proxy(std::string_view text, Draft& draft) {
   for (const auto& [name, value] : draft.answers.variables)
     command += "env " + shell_quoted(name + "=" + value) + " ";
   command += (product == "nginx" ? "nginx -p . -c " : "haproxy -dr -f ") + shell_quoted(main);
+  draft.result.head_start = interval_of_checks(draft);
+  if (const std::int64_t milliseconds = draft.result.head_start.ns / 1'000'000; milliseconds > 0) {
+    command = "sh -c " + shell_quoted(formatted("sleep $(shuf -i 0-{} -n 1)e-3; exec {}",
+                                                milliseconds - 1, command));
+  }
   const std::string key = draft.answers.log.empty() ? "" : draft.logged_key;
   const std::string path = is_among(key, "path uri") ? "" : entrance.path;
   const Ratio posts = draft.answers.posts.value_or(Ratio{});
