@@ -92,7 +92,9 @@ std::string result_text(const Result& result, const Painter& paint) {
     text = formatted("{}  {}\n", paint(Color::bold, visible(result.title)),
                      paint(Color::dim, visible(result.method)));
   text += details_text(result.details);
-  for (const ResultTable& table : result.tables) text += table_text(table, paint);
+  std::vector<std::string> tables;
+  for (const ResultTable& table : result.tables) tables.push_back(table_text(table, paint));
+  text += joined(tables, "\n");
   const std::string remarks = remarks_text("  note: ", messages_of(result.notes), 4) +
                               remarks_text("WARNING  ", messages_of(result.warnings), 9);
   if (result.ends_with_answer) text += remarks;
