@@ -303,13 +303,13 @@ class Pages(PageCase):
         self.browser.next_frame()
         self.assertEqual(self.js("views[0].diagram.lanes[0].name"), "n1")
         self.assertRegex("\n".join(self.texts(".request td")), "(?m)^Request.*n1.*n4.*down$")
-        rows = self.js("[0, 1, 2].map(row => views[0].strips[2].describe(3.4e9, 40 + 28 * row))")
+        rows = self.js("[0, 1, 2].map(row => views[0].strips.at(-1).describe(3.4e9, 40 + 28 * row))")
         # The crashed endpoint has two further remarks: its band, and the balancer's verdict on it.
         self.assertEqual([row.count(", ") for row in rows], [0, 0, 2])
         band = self.js("views[0].run.bands[4].items.find(band => band.name === 'down').label")
         self.assertRegex(rows[2], rf"/n4\D+0\D*, {re.escape(band)}, ")
         reds = self.js("""[0, 1, 2, 3, 4].map(row => { const { pen, strips } = views[0].diagram;
-          return pen.context.getImageData(pen.x(3.28e9), strips[2].top + 45 + 28 * row, 1, 1)
+          return pen.context.getImageData(pen.x(3.28e9), strips.at(-1).top + 45 + 28 * row, 1, 1)
             .data[0]; })""")
         self.assertEqual(reds.index(min(reds)), 2, "the crashed endpoint has the highest bar")
         self.assertNotRegex(self.texts(".states")[0], r"\d{12}")
