@@ -52,7 +52,7 @@ def draw_workload(chance, target):
 
 
 def draw_fault(chance, db):
-    leader = "leader" if db["algorithm"] in CONSENSUS else 1
+    leader = "db/leader" if db["algorithm"] in CONSENSUS else 1
     servers = list(range(1, db["count"] + 1))
     majority = servers[:len(servers) // 2 + 1]
     who = chance.choice([leader, leader, leader, chance.choice(servers), majority, "db"])

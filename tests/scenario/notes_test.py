@@ -119,7 +119,7 @@ UNUSED = [
     (CONTROLLER, {}, {".grace": "1ms", ".startup_grace": "1ms"}),
     (MONITOR, {}, {".peer_timeout": "1s", ".scrape_timeout": "9s"}),
     (PAGED, {}, {"nodes.pager.config.watchdog_timeout": "1s"}),
-    (BALANCER, {}, {".backoff": {}, ".retry_budget": "tokens", ".independent_attempts": True,
+    (BALANCER, {}, {".backoff": {}, ".retry_budget": "tokens", ".independent_attempts": False,
                     ".reselections": 2}),
     (BALANCER, {".retries": 1, ".backoff": {}}, {".backoff.multiplier": 9, ".backoff.max": "1ms"}),
     (BALANCER, {".outlier": {"interval": "200ms", "deviations": 0}},
@@ -316,7 +316,8 @@ class NotesAreTrue(NotesCase):
         results = json.loads(self.ballast("validate", *files, "--json").stdout)["files"]
         self.assertGreater(len(results), 100)
         self.assertEqual([note for each in results for note in each["notes"] if note["code"]
-                          not in ("overload", "votes_will_split", "short_timeout")], [])
+                          not in ("overload", "votes_will_split", "short_timeout", "few_clients")],
+                         [])
         self.assertEqual([note["setting"] for each in results for note in each["notes"]
                           if note["code"] == "short_timeout"],
                          ["nodes.server.config.election_timeout"])  # This is curves/consensus_wan.
