@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <sstream>
+#include <utility>
 
 #include "sim/base/sentence.h"
 #include "sim/trials/wall_clock.h"
@@ -47,6 +49,7 @@ constexpr std::string_view code(Color color) {
 
 constexpr std::string_view plain_code = "\033[0m";
 constexpr std::string_view rewrite_code = "\r\033[K";  // erases the progress line
+constexpr std::string_view line_up_code = "\033[A";
 
 // Returns the length of the program's own escape sequence at the start of the text, or 0.
 std::size_t own_code(std::string_view text) {
@@ -133,15 +136,21 @@ bool ProgressLine::is_due(std::uint64_t milliseconds) {
 }
 
 void ProgressLine::show(const std::string& text) {
-  if (!rewrites_) return complain(text + "\n");
-  // A line that wraps cannot be erased.
-  complain(std::string(rewrite_code) + text.substr(0, width_of(STDERR_FILENO) - 1));
-  shown_ = true;
+  if (!rewrites_) return complain(text.substr(text.rfind('\n') + 1) + "\n");
+  erase();
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    // A line that wraps cannot be erased.
+    complain(formatted("{}{}", shown_lines_++ == 0 ? rewrite_code : "\n",
+                       line.substr(0, width_of(STDERR_FILENO) - 1)));
+  }
 }
 
 void ProgressLine::erase() {
-  if (shown_) complain(rewrite_code);
-  shown_ = false;
+  std::string codes;
+  for (; shown_lines_ > 0; --shown_lines_)
+    codes += formatted("{}{}", rewrite_code, shown_lines_ > 1 ? line_up_code : "");
+  write(stderr, codes);
 }
 
 RunCounter::RunCounter(std::string activity)
@@ -152,7 +161,13 @@ void RunCounter::count() {
   ++runs_;
   const std::uint64_t milliseconds = wall_milliseconds() - begun_;
   if (!line_.is_due(milliseconds)) return;
-  line_.show(formatted("{}: {} in {} s", activity_, counted(runs_, "run"), milliseconds / 1000));
+  line_.show(above_ +
+             formatted("{}: {} in {} s", activity_, counted(runs_, "run"), milliseconds / 1000));
+}
+
+void RunCounter::show_above(std::string lines) {
+  const std::lock_guard lock(mutex_);
+  above_ = std::move(lines);
 }
 
 std::size_t stdout_width() { return width_of(STDOUT_FILENO); }

@@ -43,7 +43,7 @@ bool has_printed();
 // Whether a person watches stderr. That is not so in CI, even if it provides a terminal.
 bool is_stderr_a_terminal();
 
-// Shows progress on stderr: one line that is rewritten on a terminal, else a line every 10 s.
+// Shows progress on stderr: a text that is rewritten on a terminal, else a line every 10 s.
 class ProgressLine {
  public:
   ProgressLine();
@@ -53,13 +53,14 @@ class ProgressLine {
 
   // Whether to show the next text, this long after the work began.
   bool is_due(std::uint64_t milliseconds);
+  // A log gets only the last line of the text.
   void show(const std::string& text);
   void erase();
 
  private:
   bool rewrites_;
   std::uint64_t last_at_ = 0;
-  bool shown_ = false;
+  std::size_t shown_lines_ = 0;
 };
 
 // Shows how many runs have ended, for a search whose length is not known. Any thread may count.
@@ -67,10 +68,13 @@ class RunCounter {
  public:
   explicit RunCounter(std::string activity);
   void count();
+  // A terminal shows these lines above the count from now on. Each ends with a newline.
+  void show_above(std::string lines);
   void erase() { line_.erase(); }
 
  private:
   std::string activity_;
+  std::string above_;
   std::uint64_t begun_;
   std::mutex mutex_;
   std::uint64_t runs_ = 0;
