@@ -1,41 +1,20 @@
 // Latency against throughput: finds the capacity of each variant of a scenario, and measures points
 // up to it and beyond. Every variant runs with the same seeds, and so gets the same requests.
+// line_search.h explains how the loads and the lengths of the runs are chosen.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "sim/curve/load_point.h"
+#include "sim/base/ratio.h"
+#include "sim/curve/point.h"
 #include "sim/trials/seeds.h"
 #include "sim/trials/worker_pool.h"
 
 namespace ballast {
-
-// The runs of all seeds under one load.
-struct CurvePoint : RequestCounts {
-  OfferedLoad load;
-  MetricTotals totals;  // of CurveOptions::metrics
-  // Each entry holds the mean share of all seeds, and the node of the first seed.
-  std::array<BusiestNode, resource_count> busiest;
-
-  // Such a point has a goodput, but no steady latency.
-  bool is_overloaded = false;
-  // This is set if some run has only a lower limit that does not meet the objective, as when it
-  // has ended during the outage that the objective bounds.
-  std::optional<MetricValue> unfinished;
-  // Some run misses the objective by its own value, or has none.
-  bool has_run_beyond_objective = false;
-
-  // Over all seeds, on the scale of MetricValue::value; nothing if no run has the metric.
-  std::optional<std::uint64_t> value(std::span<const Metric> metrics, std::string_view name) const;
-  // In thousandths per second.
-  std::uint64_t throughput() const { return totals.requests.throughput.milli(); }
-};
 
 // A run that broke a property, or that ended before its window did.
 struct CurveTrouble {
@@ -46,23 +25,40 @@ struct CurveTrouble {
   Time ended = {};  // if it is violated
 };
 
-// The capacity that an Upgrade adds.
-struct CapacityGain {
-  // The search cannot tell a smaller gain from none, and reports 0.
-  static constexpr std::uint64_t least_percent = 5;
-
-  std::string what;
-  std::vector<std::string> groups;
-  std::uint64_t percent = 0;
-};
-
-// A 95 % interval of the capacity, in thousandths per second.
-struct CapacityInterval {
+// A 95 % interval of a load, in thousandths per second.
+struct LoadInterval {
   std::uint64_t low = 0;
   std::uint64_t high = 0;
 };
 
-struct CurveOptions;
+// The capacity that an Upgrade adds.
+struct CapacityGain {
+  static constexpr std::uint64_t least_percent = 10;
+
+  std::string what;
+  std::vector<std::string> groups;
+  // This is 0 if the upgrade does not keep up with `least_percent` more load.
+  std::uint64_t percent = 0;
+  // These are the ends of its interval, in percent. An end is missing if the runs give none.
+  std::optional<std::int64_t> low = {};
+  std::optional<std::int64_t> high = {};
+  // This resource is full at the new capacity, as in "workers of mid". It is empty if none is.
+  std::string full_resource = {};
+};
+
+// The highest load that clearly meets the objective, also after fresh seeds have joined its point.
+struct ConfirmedLoad {
+  CurvePoint point;
+  std::string fresh_seeds;
+  std::optional<OfferedLoad> clear_miss;  // This is the next load that clearly misses it.
+};
+
+// Says where the longest runs have not been enough for CurveOptions::precision.
+struct Imprecision {
+  bool of_capacity = false;
+  bool of_objective = false;
+  std::vector<OfferedLoad> latencies;
+};
 
 struct CurveLine {
   std::vector<CurvePoint> points;  // by ascending load
@@ -70,11 +66,12 @@ struct CurveLine {
   // up with no load. It is a lower bound unless `is_saturated`.
   std::uint64_t capacity = 0;
   bool is_saturated = false;
-  // This is known if the line is saturated, and there are several seeds.
-  std::optional<CapacityInterval> capacity_interval;
-  // These are the runs at the highest load that fresh seeds have confirmed to meet the objective.
-  // The points alone would promise too much, because the last one that meets it is often lucky.
-  std::optional<CurvePoint> confirmed;
+  std::optional<LoadInterval> capacity_interval;  // Only a saturated line has one.
+  std::optional<ConfirmedLoad> confirmed;
+  Imprecision imprecision;
+  // This is not 0 if retries make the system collapse by chance. The capacity then holds only for
+  // about this many requests.
+  std::uint64_t requests_without_collapse = 0;
   // The share of the requests that the faults cost at a light load, in millionths. These failures
   // are no sign of overload.
   std::uint64_t cost_of_faults = 0;
@@ -87,32 +84,36 @@ struct CurveLine {
   // The lightest and the heaviest point that is not overloaded; null if there is none.
   const CurvePoint* lightest() const;
   const CurvePoint* heaviest() const;
-  // The end of the first stretch of points that meet the objective; null if none does. The lightest
-  // loads may miss it, because one failure is a large share of their few requests.
-  const CurvePoint* within(const CurveOptions& options) const;
   // Where the limit shows: heaviest(), or the overloaded point after it if the loads were given.
   const CurvePoint* at_limit() const;
-  // The upgrade that helps most, or one of fewer groups that helps nearly as much. Null if none
-  // adds a tenth.
+  // The upgrade that gains most; null if none gains anything. Several groups are upgraded together
+  // only if no single one helps.
   const CapacityGain* bottleneck() const;
 };
 
 struct CurveOptions {
+  static constexpr std::uint64_t latency_precision_factor = 3;
+
   std::vector<OfferedLoad> loads;  // ascending; empty to place the points by the capacity
   std::vector<Metric> metrics;
+  std::vector<Metric> shown;             // These are in the table and the picture.
   std::optional<Requirement> objective;  // on one of them
   bool finds_bottleneck = true;
-  std::uint64_t requests = 0;  // in the window of each run; 0 for usual_requests()
+  // The intervals of the capacity and of the load within the objective reach this far to each side.
+  // That of a shown latency reaches latency_precision_factor times as far, unless the line is so
+  // steep that this error in the load would explain it. Shorter runs than those of the default
+  // mistake filling queues for an overload, so this must not be larger.
+  Ratio precision = {5, 100};
+  // If this is not 0, each window has this many requests, whatever precision that gives.
+  std::uint64_t requests = 0;
   // Hears of each finished run, on its thread.
   std::function<void()> progress = [] {};
+  // Hears what is known of the lines after each round of runs.
+  std::function<void(const std::vector<CurveLine>&)> preview = [](const auto&) {};
 };
 
-// Returns the seeds with which a curve confirms the load within its objective.
-SeedList confirming_seeds(const SeedList& seeds);
-// Rounds a rate down to two digits. Below 30 the step is a half, so that at most 5 % are lost.
-std::uint64_t round_rate_down(std::uint64_t milli);
-
-// Returns a line for each variant. REQUIRES that why_load_is_fixed() is empty for all.
+// Returns a line for each variant. A load that needs more runs than there are seeds gets the seeds
+// after them. REQUIRES that why_load_is_fixed() is empty for all.
 std::vector<CurveLine> measure_curves(const std::vector<Scenario>& variants, const SeedList& seeds,
                                       const CurveOptions& options, WorkerPool& pool);
 

@@ -1,6 +1,7 @@
 #include "sim/curve/load_point.h"
 
 #include <algorithm>
+#include <span>
 #include <vector>
 
 #include "sim/base/fixed_math.h"
@@ -19,12 +20,15 @@ constexpr std::int64_t window_latencies = 15;
 constexpr std::uint64_t max_window_factor = 3;
 // A window has this many requests for each one that is open at its beginning.
 constexpr std::uint64_t requests_per_open_request = 10;
+// A run with faults has no limit on its requests. It gives up with this many open, whatever its
+// plan says, so that its memory is bounded.
+constexpr std::int64_t max_open_requests = 200'000;
 
 // Finds the window of a run, measures it, and then stops the run.
 class LoadWindow final : public Recorder {
  public:
-  LoadWindow(std::uint64_t requests, LoadPurpose purpose)
-      : requests_(requests), purpose_(purpose), next_warmup_test_(requests / 2) {}
+  LoadWindow(std::uint64_t requests, InOverload in_overload)
+      : requests_(requests), in_overload_(in_overload), next_warmup_test_(requests / 2) {}
 
   OccurrenceMask wants() const override { return 0; }
   void see(const Occurrence&, const World&) override {}
@@ -34,7 +38,7 @@ class LoadWindow final : public Recorder {
     const Workload& workload = *scenario.workload;
     timeout_ = workload.timeout;
     start_ = Time{} + workload.start;
-    usage.resize(scenario.server_count());
+    usage = usage_before = std::vector<Usage>(scenario.server_count());
     if (workload.jobs) earliest_ = saturating_add(start_, workload.jobs->warmup_time());
     if (scenario.faults.empty()) return;
     latest_ = Time{} + std::min(scenario.length(), workload.stop.value_or(Duration::max()));
@@ -60,11 +64,13 @@ class LoadWindow final : public Recorder {
     if (latest_ && from && !stop && sample.to >= *latest_) close(sample.to);
   }
 
-  // Twice the rise of the mean from the first half of the window to the second.
-  std::int64_t backlog_growth() const {
-    const std::size_t half = (open_sums_.size() - 1) / 2;
-    if (half == 0) return 0;
-    return 2 * (open_sums_[2 * half] - 2 * open_sums_[half]) / static_cast<std::int64_t>(half);
+  std::int64_t backlog_growth() const { return growth_between(first_in_window_, begun()); }
+  std::int64_t earlier_growth() const {
+    return latest_ ? backlog_growth() : 4 * growth_between(first_in_window_ / 4, begun() / 4);
+  }
+  std::uint64_t mean_backlog() const {
+    return static_cast<std::uint64_t>(open_sums_.back() - open_sums_[first_in_window_]) /
+           std::max<std::uint64_t>(invoked, 1);
   }
 
   bool stop = false;
@@ -73,23 +79,39 @@ class LoadWindow final : public Recorder {
   std::uint64_t invoked = 0;  // since the warm-up or the window began
   Histogram answered;
   Histogram failed;
-  std::vector<Usage> usage;  // by server
+  bool has_given_up = false;
+  // Each server has used this much within the window, and before it.
+  std::vector<Usage> usage;
+  std::vector<Usage> usage_before;
 
  private:
-  // Whether a window that began at `since` has had its requests, and has lasted long enough.
-  bool is_over(Time since, Time now, std::uint64_t requests) const {
-    return invoked >= requests && first_latency_ &&
-           (now - since) / window_latencies >= *first_latency_;
+  std::size_t begun() const { return open_sums_.size() - 1; }
+
+  // Returns the trend of the open requests from one invocation of the run to another. That is twice
+  // the rise of their mean from the first half to the second.
+  std::int64_t growth_between(std::size_t first, std::size_t end) const {
+    const std::size_t half = (end - first) / 2;
+    if (half == 0) return 0;
+    const std::int64_t rise =
+        open_sums_[first + 2 * half] - 2 * open_sums_[first + half] + open_sums_[first];
+    return 2 * rise / static_cast<std::int64_t>(half);
   }
 
-  // A search need not see the rest of the window if more requests have failed than the whole window
-  // allows, or if the backlog has grown by more than the longest queue for which the window was
-  // sized. A quarter of the window is always measured, because a trend needs a sample.
-  bool may_end_early(Time now) const {
-    if (purpose_ != LoadPurpose::search || !is_over(*from, now, requests_ / 4)) return false;
-    const RequestCounts at_best{.invoked = requests_, .ok = requests_, .failed = failed.count()};
-    return !at_best.keep_up() ||
-           backlog_growth() > static_cast<std::int64_t>(requests_ / requests_per_open_request);
+  // Whether a window that began at `since` has had its requests, and has lasted long enough.
+  bool is_over(Time since, Time now, std::uint64_t requests) const {
+    return invoked >= requests && has_lasted(now - since, window_latencies);
+  }
+  bool has_lasted(Duration time, std::int64_t latencies) const {
+    return first_latency_ && time / latencies >= *first_latency_;
+  }
+
+  // A quarter of the window is always measured, because a trend needs a sample.
+  bool gives_up(Time now) const {
+    if (latest_) return open_ > max_open_requests;
+    if (in_overload_ != InOverload::gives_up || !is_over(*from, now, requests_ / 4)) return false;
+    const RequestCounts so_far{
+        .invoked = requests_, .failed = failed.count(), .backlog_growth = backlog_growth()};
+    return so_far.unserved() > requests_ / 10;
   }
 
   // A long queue changes slowly. The limit ends a run whose backlog grows for ever.
@@ -104,40 +126,52 @@ class LoadWindow final : public Recorder {
   bool may_begin_window(Time now) {
     if (now < earliest_) return false;
     if (latest_) return first_latency_.has_value();
+    if (in_overload_ == InOverload::gives_up)
+      return invoked >= requests_ / 3 && has_lasted(now - start_, window_latencies / 3);
     if (invoked < next_warmup_test_) return false;
     next_warmup_test_ = invoked + invoked / 4;
+    if (in_overload_ == InOverload::settles) {
+      const std::uint64_t latest = invoked / 5;
+      const RequestCounts recent{.invoked = latest,
+                                 .ok = latest,
+                                 .backlog_growth = growth_between(invoked - latest, invoked)};
+      return recent.keep_up() || invoked >= max_settling_windows * requests_;
+    }
     return warmup_.has_warmed_up() || is_over(start_, now, max_window_factor * requests_ / 2);
   }
 
   void invoke(Time now) {
     if (!from && may_begin_window(now)) {
       from = now;
-      requests_ = enough_requests();
+      if (in_overload_ != InOverload::settles) requests_ = enough_requests();
+      first_in_window_ = begun();
       invoked = 0;
-      add_usage(-1);
+      add_usage(usage, -1);
+      add_usage(usage_before, 1);
     } else if (!from) {
       warmup_.began(now, static_cast<std::uint64_t>(open_));
-    } else if (!latest_ && (is_over(*from, now, requests_) || may_end_early(now))) {
+    } else if (has_given_up = gives_up(now);
+               has_given_up || (!latest_ && is_over(*from, now, requests_))) {
       return close(now);
     }
     ++invoked;
     ++open_;
-    if (from) open_sums_.push_back(open_sums_.back() + open_);
+    open_sums_.push_back(open_sums_.back() + open_);
   }
 
   void close(Time now) {
     to = now;
-    add_usage(1);
+    add_usage(usage, 1);
     stop = true;
   }
 
-  void add_usage(std::int64_t sign) {
-    for (std::uint32_t i = 0; i < usage.size(); ++i)
-      usage[i].add(world_->machine({i + 1}).usage, sign);
+  void add_usage(std::vector<Usage>& sums, std::int64_t sign) const {
+    for (std::uint32_t i = 0; i < sums.size(); ++i)
+      sums[i].add(world_->machine({i + 1}).usage, sign);
   }
 
   std::uint64_t requests_;
-  LoadPurpose purpose_;
+  InOverload in_overload_;
   SteadyState warmup_{StatisticsSpec{}};  // It hears the requests until the window begins.
   std::uint64_t next_warmup_test_;
   const World* world_ = nullptr;
@@ -147,8 +181,33 @@ class LoadWindow final : public Recorder {
   std::optional<Time> latest_;  // set if the scenario keeps its own times
   std::optional<Duration> first_latency_;
   std::int64_t open_ = 0;
-  std::vector<std::int64_t> open_sums_{0};  // of open_, up to each invocation of the window
+  std::vector<std::int64_t> open_sums_{0};  // of open_, up to each invocation of the run
+  std::size_t first_in_window_ = 0;
 };
+
+// In a short window, the busiest of a hundred equal servers has mostly been unlucky. So among
+// independent servers, the warm-up chooses the busiest and the window measures it.
+std::vector<BusyResources> busiest_by_group(const Scenario& s, const LoadWindow& window) {
+  const std::vector<BusyResources> measured =
+      busy_by_server(s, window.usage, *window.to - *window.from);
+  const std::vector<BusyResources> before =
+      busy_by_server(s, window.usage_before, std::max(*window.from - Time{}, 1_ns));
+  std::vector<BusyResources> groups;
+  std::size_t first = 0;
+  for (const NodeGroup& group : s.groups) {
+    const std::span choosing =
+        std::span(group.traits().independent_nodes && s.faults.empty() ? before : measured)
+            .subspan(first, group.count);
+    BusyResources& busiest = groups.emplace_back();
+    for (std::size_t r = 0; r < resource_count && !choosing.empty(); ++r) {
+      const auto most = std::ranges::max_element(
+          choosing, {}, [&](const BusyResources& server) { return server[r].share; });
+      busiest[r] = measured[first + static_cast<std::size_t>(most - choosing.begin())][r];
+    }
+    first += group.count;
+  }
+  return groups;
+}
 
 std::string violation_text(const Scenario& s, const RunOutcome& outcome) {
   if (outcome.violations.empty()) return {};
@@ -255,15 +314,6 @@ bool has_finite_resource(const Scenario& s) {
          std::any_of(s.faults.begin(), s.faults.end(), limits) || (s.workload && s.workload->jobs);
 }
 
-std::uint64_t usual_requests(const Scenario& scenario) {
-  std::uint64_t requests = 10'000;
-  for (const NodeGroup& group : scenario.groups) {
-    if (group.algorithm->options(group.config).capacity() > 0)
-      requests += std::uint64_t{4'000} * group.count;
-  }
-  return std::min<std::uint64_t>(requests, 200'000);
-}
-
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed) {
   Scenario s = scenario;
   s.seed = seed;
@@ -292,11 +342,12 @@ Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t se
 }
 
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, LoadPurpose purpose) {
+                     const LoadPlan& plan) {
   const Scenario s = under_load(scenario, load, seed);
-  LoadWindow window(std::max(requests, std::uint64_t{10} * load.clients), purpose);
+  LoadWindow window(std::max(plan.requests, requests_per_open_request * load.clients),
+                    plan.in_overload);
   RunDemands demands = demands_of(s);
-  demands.checks = purpose == LoadPurpose::checked_metrics;
+  demands.checks = plan.checks;
   demands.follows_open_requests = false;
   RunOutcome outcome = run(s, demands, {.recorder = &window, .stop = &window.stop});
   LoadRun measured;
@@ -315,11 +366,18 @@ LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t s
   measured.backlog_growth = window.backlog_growth();
   measured.ok = window.answered.count();
   measured.failed = window.failed.count();
-  for (const Usage& used : window.usage) measured.refused += used.refused;
+  measured.earlier_growth = window.earlier_growth();
+  measured.mean_backlog = window.mean_backlog();
+  measured.events = outcome.counters.events;
+  measured.has_given_up = window.has_given_up;
+  for (const Usage& used : window.usage) {
+    measured.refused += used.refused;
+    measured.arrivals_at_servers += used.requests;
+  }
   measured.metrics.requests = {
       window.answered, window.failed, {measured.ok, static_cast<std::uint64_t>(length.ns)}};
   measured.metrics.others = std::move(outcome.metrics.others);
-  measured.busiest = busiest_of(s, window.usage, length);
+  measured.busiest_by_group = busiest_by_group(s, window);
   return measured;
 }
 

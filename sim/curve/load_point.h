@@ -1,17 +1,16 @@
 // Measures a scenario under one load, in its steady state.
 //
 // The clients start when the servers have had time to elect a leader. A warm-up follows, whose end
-// SteadyState detects, and then a window. The window lasts for a number of requests, so every load
-// is measured equally well.
+// SteadyState detects, and then a window, which lasts for a number of requests.
 //
 // A scenario with faults has no steady state. It keeps its own start and duration, and its window
 // begins when the first request has ended, so that all loads meet the same faults.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sim/base/note.h"
 #include "sim/protocol/checking/meter.h"
@@ -56,8 +55,15 @@ struct RequestCounts {
 // The window of one run.
 struct LoadRun : RequestCounts {
   RunMetrics metrics;  // all but those of the requests cover the whole run
-  std::array<BusiestNode, resource_count> busiest;
-  std::string trouble;  // why the window is incomplete: a violation, or a budget
+  std::vector<BusyResources> busiest_by_group;
+  // The backlog would have grown by this much at the pace that it had in the first quarter of the
+  // run. With faults, this equals `backlog_growth`.
+  std::int64_t earlier_growth = 0;
+  std::uint64_t mean_backlog = 0;
+  std::uint64_t arrivals_at_servers = 0;  // Counts each attempt at each tier.
+  std::uint64_t events = 0;               // These cover the whole run.
+  bool has_given_up = false;              // See InOverload::gives_up.
+  std::string trouble;                    // why the window is incomplete: a violation, or a budget
   bool violated = false;
   Time ended;  // if it is violated
 };
@@ -72,21 +78,31 @@ std::string why_load_is_fixed(const Scenario& scenario);
 std::optional<Note> lost_by_load(const Scenario& scenario);
 // Whether any resource, service time or fault limits the scenario's throughput.
 bool has_finite_resource(const Scenario& scenario);
-// A window that suits the scenario. Many queues need many requests to settle.
-std::uint64_t usual_requests(const Scenario& scenario);
 
 // The scenario that measure_load() runs. It has no checks of progress, which an overload fails.
 Scenario under_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed);
 
-// Says what the caller needs from a run, which does no more than that.
-enum class LoadPurpose : std::uint8_t {
-  search,   // Only keep_up() counts, so the run ends once it is clearly overloaded.
-  metrics,  // The window is complete, but no check runs.
-  checked_metrics
+// Says what a run does if the system cannot keep up.
+enum class InOverload : std::uint8_t {
+  completes,  // It measures its whole window.
+  // It ends once it has left a tenth of its window's requests unserved. Over up to ten runs, that
+  // alone is more than keep_up() allows. Its warm-up has a third of the window's requests, so the
+  // caller must judge by the backlog whether the runs were long enough.
+  gives_up,
+  // It warms up until timeouts or limits keep the backlog from growing, so that it shows the
+  // goodput that lasts. The warm-up has at most max_settling_windows times the window's requests.
+  settles
+};
+inline constexpr std::uint64_t max_settling_windows = 8;
+
+struct LoadPlan {
+  std::uint64_t requests = 0;  // The window has at least this many, unless the scenario has faults.
+  bool checks = false;         // Whether the safety checks judge the run.
+  InOverload in_overload = InOverload::completes;
 };
 
 // REQUIRES that why_load_is_fixed() is empty.
 LoadRun measure_load(const Scenario& scenario, OfferedLoad load, std::uint64_t seed,
-                     std::uint64_t requests, LoadPurpose purpose = LoadPurpose::metrics);
+                     const LoadPlan& plan);
 
 }  // namespace ballast

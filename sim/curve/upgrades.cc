@@ -12,6 +12,9 @@ namespace ballast {
 namespace {
 
 constexpr std::size_t max_single_groups = 4;
+// A resource that is busy for less of the time, in millionths, takes as little of any request's
+// round trip. So doubling it cannot gain much, even where a window limits the throughput.
+constexpr std::uint64_t idle_share = 50'000;
 
 // Changes each time and bandwidth of a resource, also within a distribution.
 void speed_up(Value& value) {
@@ -46,7 +49,8 @@ void find_limits(const TypeInfo& type, const std::string& prefix, std::vector<st
 
 class UpgradeList {
  public:
-  explicit UpgradeList(const Scenario& scenario) : has_faults_(!scenario.faults.empty()) {
+  UpgradeList(const Scenario& scenario, const CurvePoint& limit)
+      : scenario_(scenario), limit_(limit) {
     Problems none;
     tree_ = parse_json(resolved_json(scenario), "", none).value();
     // Each group gets its own copy of the resources.
@@ -57,12 +61,17 @@ class UpgradeList {
     }
   }
 
-  // `like` is one of the groups.
-  void add_all(const std::vector<std::string>& groups, const NodeGroup& like) {
-    add("CPU", groups, [](Value& group) { speed_up(*group.find("cpu")); });
-    add("NIC", groups, [](Value& group) { speed_up(*group.find("nic")); });
-    if (like.algorithm->writes)
-      add("disk", groups, [](Value& group) { speed_up(*group.find("disk")); });
+  // The indexes are those of groups of one algorithm.
+  void add_all(const std::vector<std::size_t>& indexes) {
+    const NodeGroup& like = scenario_.groups[indexes.front()];
+    std::vector<std::string> groups;
+    for (const std::size_t g : indexes) groups.push_back(scenario_.groups[g].name);
+    for (const Resource resource : {Resource::cpu, Resource::nic, Resource::disk}) {
+      if (std::ranges::all_of(indexes, [&](std::size_t g) { return is_idle(g, resource); }))
+        continue;
+      add(word_for(resource), groups,
+          [&](Value& group) { speed_up(*group.find(name_of(resource))); });
+    }
     std::vector<std::string> paths;
     find_limits(like.algorithm->config.info(), "", paths);
     for (const std::string& path : paths) {
@@ -75,13 +84,24 @@ class UpgradeList {
     }
     // A job model has costs of its own, so more servers stand for faster ones. Faults name nodes by
     // their numbers, which would move.
-    if (!like.traits().job_model.empty() && !has_faults_)
+    if (!like.traits().job_model.empty() && scenario_.faults.empty())
       add("count", groups, [](Value& group) { double_option(group, "count"); });
   }
 
   std::vector<Upgrade> upgrades;
 
  private:
+  bool is_idle(std::size_t g, Resource resource) const {
+    const NodeGroup& group = scenario_.groups[g];
+    const std::uint64_t share =
+        limit_.busiest_by_group[g][static_cast<std::size_t>(resource)].share;
+    if (resource == Resource::cpu) return share * scenario_.cpu_of(group).cores < idle_share;
+    // The share of a disk leaves out the flushes, for which requests wait all the same.
+    const bool has_flushes = resource == Resource::disk && group.algorithm->writes &&
+                             scenario_.disk_of(group).flush.max() > Duration{};
+    return share < idle_share && !has_flushes;
+  }
+
   // Leaves out a change that changes nothing, or that takes an option beyond its range.
   void add(const std::string& what, const std::vector<std::string>& groups, const auto& change) {
     Value tree = tree_;
@@ -92,24 +112,40 @@ class UpgradeList {
       upgrades.push_back({what, groups, std::move(*scenario)});
   }
 
+  const Scenario& scenario_;
+  const CurvePoint& limit_;
   Value tree_;
-  bool has_faults_;
 };
 
 }  // namespace
 
-std::vector<Upgrade> upgrades_of(const Scenario& scenario) {
-  std::map<std::string_view, std::vector<std::string>> alike;  // by algorithm
-  for (const NodeGroup& group : scenario.groups) alike[group.algorithm->name].push_back(group.name);
-  UpgradeList list(scenario);
-  for (const NodeGroup& group : scenario.groups) {
-    const std::vector<std::string>& all = alike[group.algorithm->name];
+std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& limit,
+                                 UpgradeSize size) {
+  std::map<std::string_view, std::vector<std::size_t>> by_algorithm;
+  for (std::size_t g = 0; g < scenario.groups.size(); ++g)
+    by_algorithm[scenario.groups[g].algorithm->name].push_back(g);
+  UpgradeList list(scenario, limit);
+  for (const auto& [algorithm, all] : by_algorithm) {
     // Many groups of one algorithm are usually shards, which only help together. Tiers differ.
-    if (all.size() > 1 && (all.size() <= max_single_groups || has_tiers(scenario)))
-      list.add_all({group.name}, group);
-    if (group.name == all.back()) list.add_all(all, group);
+    const bool tries_each = all.size() <= max_single_groups || has_tiers(scenario);
+    std::uint64_t most = 0;
+    for (const std::size_t g : all) most = std::max(most, limit.utilisation(g));
+    std::vector<std::size_t> busiest = all;
+    std::erase_if(busiest, [&](std::size_t g) { return limit.utilisation(g) * 5 < most * 4; });
+    if (size == UpgradeSize::smallest && tries_each) {
+      for (const std::size_t g : all) list.add_all({g});
+    } else if (size == UpgradeSize::busiest && (busiest.size() > 1 || !tries_each)) {
+      list.add_all(busiest);
+    } else if (size == UpgradeSize::all && all.size() > busiest.size()) {
+      list.add_all(all);
+    }
   }
   return std::move(list.upgrades);
+}
+
+std::string word_for(Resource resource) {
+  const bool is_acronym = resource == Resource::cpu || resource == Resource::nic;
+  return is_acronym ? upper(name_of(resource)) : std::string(name_of(resource));
 }
 
 std::optional<Scenario> without_reordering(const Scenario& scenario) {

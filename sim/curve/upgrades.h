@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/base/note.h"
+#include "sim/curve/point.h"
 #include "sim/scenario/scenario.h"
 
 namespace ballast {
@@ -16,10 +17,17 @@ struct Upgrade {
   Scenario scenario;
 };
 
-// A resource is doubled by halving its times and doubling its bandwidth. The options are those
-// marked with Field::limits_capacity(). Groups of one algorithm, such as shards, may all be full.
-// So they are upgraded together and, if they are few, also one by one.
-std::vector<Upgrade> upgrades_of(const Scenario& scenario);
+// Groups of one algorithm, such as shards or equal tiers, may all be full, and then help only
+// together. So an upgrade covers one group, those of an algorithm that are about as busy as the
+// busiest, or all of them.
+enum class UpgradeSize : std::uint8_t { smallest, busiest, all };
+
+// A resource is doubled by halving its times and doubling its bandwidth, unless it is idle at the
+// `limit` of the line. The options are those marked with Field::limits_capacity().
+std::vector<Upgrade> upgrades_of(const Scenario& scenario, const CurvePoint& limit,
+                                 UpgradeSize size);
+// Returns "CPU", "NIC", "disk" or "workers".
+std::string word_for(Resource resource);
 
 // The scenario with links that keep the order; nothing if no replicas exchange datagrams that may
 // overtake each other.

@@ -21,11 +21,15 @@ struct BusiestNode {
   std::string main_activity = {};  // This may be empty, or a text like "sending AppendEntries".
 };
 
-// Returns the busiest server for each Resource. `usage` holds what each server has used within the
-// window, whose length must be positive.
-std::array<BusiestNode, resource_count> busiest_of(const Scenario& scenario,
-                                                   const std::vector<Usage>& usage,
-                                                   Duration window);
+// Has an entry for each Resource.
+using BusyResources = std::array<BusiestNode, resource_count>;
+
+// Returns how busy each server was. `usage` holds what each has used within the window, whose
+// length must be positive.
+std::vector<BusyResources> busy_by_server(const Scenario& scenario, const std::vector<Usage>& usage,
+                                          Duration window);
+// Queues grow steeply before a resource is always busy, so nine tenths count as full.
+constexpr bool is_full(const BusiestNode& resource) { return resource.share >= 900'000; }
 
 // Marks the start of a window of measurement. The default is the start of the run.
 struct UsageMark {
@@ -35,9 +39,8 @@ struct UsageMark {
   std::vector<Usage> usage = {};
 };
 UsageMark mark_usage(const Scenario& scenario, const World& world);
-// Returns busiest_of() the window from the mark until now. All are unset if that is empty.
-std::array<BusiestNode, resource_count> busiest_since(const UsageMark& since,
-                                                      const Scenario& scenario, const World& world);
+// Returns the busiest servers from the mark until now. All are unset if no time has passed.
+BusyResources busiest_since(const UsageMark& since, const Scenario& scenario, const World& world);
 
 // Names a resource that has been busy for nine tenths of the time since the mark, as in "n4 is
 // overloaded (cpu, mostly receiving Prepare)". Empty if there is none.

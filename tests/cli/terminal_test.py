@@ -92,6 +92,14 @@ class Texts(Case):
         self.assertRegex(progress, r"50000\.000 s.* \d+ s\b.*\Z")  # the duration and the time left
         self.assertRegex(result, "^small ")
 
+    def test_a_curve_shows_a_rough_table_and_erases_it(self):
+        rough = re.compile(r"capacity \d.*\n.*\bruns\b")
+        shown = self.on_terminal(
+            [BALLAST, "curve", self.small, "--set", "cpu.request=1ms", "--precision", "1%"],
+            lambda text, _, curve: rough.search(text) and not curve.send_signal(signal.SIGINT))
+        self.assertRegex(shown, rough)
+        self.assertIn(ERASE_LINE + "\033[A" + ERASE_LINE, shown[rough.search(shown).end():])
+
     def test_a_sweep_has_no_more_time_left_than_its_limit(self):
         estimate = re.compile(r", ([\d,]+) s\b")
         shown = self.on_terminal(

@@ -42,7 +42,7 @@ double value_of(const LoadRun& run, std::string_view metric) {
 }
 
 double capacity_of(const Scenario& scenario, std::uint32_t clients = 200) {
-  return value_of(measure_load(scenario, {.clients = clients}, 1, 5'000), "throughput");
+  return value_of(measure_load(scenario, {.clients = clients}, 1, {5'000}), "throughput");
 }
 
 doctest::Approx within(double percent, double exact) {
@@ -53,7 +53,7 @@ doctest::Approx within(double percent, double exact) {
 void check_mean(const Scenario& scenario, std::uint64_t per_second, double exact) {
   std::vector<std::int64_t> means;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, 10'000);
+    const LoadRun run = measure_load(scenario, {per_second * 1000}, seed, {10'000});
     means.push_back(static_cast<std::int64_t>(
         run.metrics.value(*find_metric("mean", metrics_for({}))).value << fine_bits));
   }
@@ -200,20 +200,20 @@ TEST_CASE("the replies to a batch of b share one send: 1 / (c + (2 n - 1) c / b)
 
 TEST_CASE("a closed loop keeps Little's law, and each resource the utilisation law") {
   const Scenario raft = group_of("raft", 3, {config(unbatched), "network.latency=1ms"});
-  const double alone = value_of(measure_load(raft, {.clients = 1}, 1, 500), "mean");
+  const double alone = value_of(measure_load(raft, {.clients = 1}, 1, {500}), "mean");
   for (const std::uint32_t clients : {10u, 50u, 300u}) {
     CAPTURE(clients);
     // The answers come in waves, so the edges of a short window would show in its throughput.
-    const LoadRun run = measure_load(raft, {.clients = clients}, 1, 20'000);
+    const LoadRun run = measure_load(raft, {.clients = clients}, 1, {20'000});
     const double throughput = value_of(run, "throughput");
     CHECK(throughput * value_of(run, "mean") == within(1, clients));
     CHECK(throughput <= 1.01 * std::min(clients / alone, 1 / (6 * cost_c)));
-    CHECK(static_cast<double>(run.busiest.front().share) / 1e6 ==
+    CHECK(static_cast<double>(run.busiest_by_group[0].front().share) / 1e6 ==
           within(2, throughput * 6 * cost_c));
   }
 }
 
-TEST_CASE("a run of a search ends early only if the whole run would not keep up") {
+TEST_CASE("a run gives up only if the whole run would not keep up") {
   for (const char* max_pending : {"50", "1000000"}) {
     const Scenario scenario =
         group_of("raft", 3, {config(unbatched + R"(, "max_pending": )" + max_pending)});
@@ -221,10 +221,10 @@ TEST_CASE("a run of a search ends early only if the whole run would not keep up"
     for (const double share : {0.5, 0.95, 1.05, 1.5}) {
       CAPTURE(share);
       const OfferedLoad load{static_cast<std::uint64_t>(1000 * share * capacity)};
-      const LoadRun whole = measure_load(scenario, load, 1, 2000);
-      const LoadRun search = measure_load(scenario, load, 1, 2000, LoadPurpose::search);
-      CHECK(search.keep_up() == whole.keep_up());
-      if (whole.keep_up()) CHECK(search.invoked == whole.invoked);
+      const LoadRun whole = measure_load(scenario, load, 1, {2000});
+      const LoadRun search =
+          measure_load(scenario, load, 1, {.requests = 2000, .in_overload = InOverload::gives_up});
+      if (search.has_given_up) CHECK_FALSE(whole.keep_up());
       if (share > 1.4) CHECK(search.invoked < whole.invoked / 2);
     }
   }
@@ -236,7 +236,7 @@ TEST_CASE("at three times its capacity each algorithm keeps 80 % of its goodput"
   const auto check_overload = [](const Scenario& scenario) {
     const double capacity = capacity_of(scenario, 500);
     const LoadRun run =
-        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, 30'000);
+        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, {30'000});
     CHECK(run.refused > 0);
     CHECK(value_of(run, "throughput") >= 0.8 * capacity);
   };
@@ -263,7 +263,7 @@ TEST_CASE("slow servers keep 80 % of their goodput although the clients retry" *
     const Scenario scenario = group_of(algorithm, 3, slow);
     const double capacity = capacity_of(scenario, 150);
     const LoadRun run =
-        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, 30'000);
+        measure_load(scenario, {static_cast<std::uint64_t>(3'000 * capacity)}, 1, {30'000});
     CHECK(value_of(run, "throughput") >= 0.8 * capacity);
   }
 }
@@ -272,7 +272,7 @@ TEST_CASE("sessions that ask again at once after a refusal cannot stop a server"
   const Scenario scenario = group_of(
       "raft", 1,
       {"workload.retry_after=null", "network.latency=20us", config(R"("max_pending": 50)")});
-  const LoadRun run = measure_load(scenario, {.clients = 300}, 1, 100'000);
+  const LoadRun run = measure_load(scenario, {.clients = 300}, 1, {100'000});
   CHECK(run.refused > run.ok);
   CHECK(value_of(run, "throughput") >= 0.95 / (3 * cost_c));
 }
@@ -294,14 +294,14 @@ TEST_CASE("a new leader of Multi-Paxos takes over a full window in batches" *
       group_of("multi_paxos", 5,
                {"cpu.receive=100us", "cpu.send=100us", "network.latency=500us", "duration=4s",
                 "workload.start=500ms", R"(faults=[{"at": "1s", "crash": "leader"}])"});
-  const LoadRun run = measure_load(scenario, {8'000'000}, 1, 0);
+  const LoadRun run = measure_load(scenario, {8'000'000}, 1, {});
   CHECK(value_of(run, "throughput") > 2'000);
 }
 
 TEST_CASE("a follower's report of a gap repairs a lost batch within a round trip" *
           needs({"replication"})) {
   const Scenario scenario = group_of("replica", 3, {"network.latency=500us", "network.loss=1%"});
-  CHECK(value_of(measure_load(scenario, {1'000'000}, 1, 5'000), "p50") < 3e-3);
+  CHECK(value_of(measure_load(scenario, {1'000'000}, 1, {5'000}), "p50") < 3e-3);
 }
 
 TEST_CASE("a client that does not retry leaves a deposed leader that refuses it") {
@@ -311,7 +311,7 @@ TEST_CASE("a client that does not retry leaves a deposed leader that refuses it"
         "raft", 3,
         {config(R"("max_pending": 4)"), "workload.retry_after=null", "workload.timeout=500ms",
          "duration=20s", R"(faults=[{"at": "1s", "partition": )" + std::string(cut) + "}]"});
-    const LoadRun run = measure_load(scenario, {120'000}, 1, 0);
+    const LoadRun run = measure_load(scenario, {120'000}, 1, {});
     CHECK(run.failed * 20 < run.ok);
   }
 }

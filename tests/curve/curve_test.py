@@ -65,6 +65,69 @@ class Curve(simulator.Case):
             self.curve(RAFT, **more)
             self.require_bottleneck(named)
 
+    def test_the_bottleneck_is_the_smallest_thing_that_helps(self):
+        def gains(*services):
+            nodes = {f"t{i}": {"algorithm": "endpoint", "config": {
+                "service": service, "async": True,
+                "calls": [{"to": f"t{i + 1}"}] * (i + 1 < len(services))}}
+                for i, service in enumerate(services)}
+            self.curve({"nodes": nodes, "workload": {"target": "t0"}})
+            return self.summary()["lines"][0]["gains"]
+        best = gains("1ms", "1250us", "2ms")[0]
+        self.assertEqual(best["groups"], ["t2"])
+        self.assertIn("t1", best["then_full"])
+        self.assertTrue(best["low"] <= 800 / 500 * 100 - 100 <= best["high"], best)
+        self.assertEqual(gains("2ms", "500us", "2ms")[0]["groups"], ["t0", "t2"])
+
+    def test_an_idle_resource_is_not_doubled(self):
+        self.curve(RAFT, cpu=COSTS, nic={"bandwidth": "100Gbit/s"})
+        doubled = [each["doubled"] for each in self.summary()["lines"][0]["gains"]]
+        self.assertEqual(("CPU" in doubled, "NIC" in doubled), (True, False))
+
+    def test_runs_grow_only_where_the_precision_needs_it(self):
+        queue = {"nodes": {"web": ENDPOINTS["nodes"]["fast"]}, "workload": {}}
+        requests = []
+        for precision in "3%", "5%":
+            self.play(queue, 0, verb="curve",
+                      options=f"--no-plot --no-bottleneck --precision {precision}")
+            line, = self.summary()["lines"]
+            invoked = [point["invoked"] for point in line["points"] if not point["overloaded"]]
+            requests.append(sum(invoked))
+        self.assertGreater(requests[0], 1.5 * requests[1])
+        self.assertLessEqual(4 * invoked[0], invoked[-1])
+        self.assertLess(line["capacity_high"] / line["capacity_low"], 1.2)
+        self.refused(queue, "--precision 90%", "wrong_value", "--precision", code=64)
+
+    def test_the_confirmed_load_is_a_point_of_the_picture(self):
+        self.curve(ENDPOINTS, "--no-bottleneck --objective p99=300ms")
+        line, = self.summary()["lines"]
+        point, = (each for each in line["points"] if each["offered"] == line["within_objective"])
+        self.assertEqual(point["p99_ns"], line["confirmation"]["p99_ns"])
+        self.assertLessEqual(point["p99_ns"]["high"], 300e6)
+        self.assertGreaterEqual(point["p99_ns"]["runs"], 12)
+
+    def test_an_unclear_objective_beside_an_overload_ends(self):
+        queue = {"nodes": {"web": ENDPOINTS["nodes"]["fast"]}, "network": {"latency": "1us"},
+                 "workload": {}}
+        (self.folder / "s.json").write_text(json.dumps(queue))
+        self.ballast("curve", "s.json", "--load", "100,400", "--objective", "p99=46.2ms",
+                     "--no-plot", "--no-bottleneck", timeout=600)
+
+    def test_long_timeouts_do_not_prolong_an_overload(self):
+        self.curve(ENDPOINTS, "--no-bottleneck --set workload.timeout=1d "
+                              "--set balancer.config.timeout=1d")
+        last = self.summary()["lines"][0]["points"][-1]
+        self.assertTrue(last["overloaded"])
+        self.assertLessEqual(last["invoked"], 2 * 3000)
+
+    def test_a_collapse_by_retries_is_named(self):
+        storm = {"nodes": {"web": ENDPOINTS["nodes"]["fast"]},
+                 "workload": {"attempts": 3, "retry_after": "100ms", "timeout": "300ms"}}
+        self.curve(storm, "--no-bottleneck")
+        require_note(self.summary(), "retry_storm")
+        self.curve(storm, "--no-bottleneck --set workload.attempts=1")
+        self.assertNotIn("retry_storm", [each["code"] for each in self.summary()["notes"]])
+
     def test_the_result_does_not_depend_on_the_number_of_jobs(self):
         summaries = []
         for jobs in 1, 3:

@@ -445,9 +445,9 @@ class Metrics(Case):
         self.command("fit s.json m.csv", 2)
 
     def test_how_much_load_meets_an_objective(self):
-        line, = self.ask(self.QUEUE, "--no-plot --objective p90=10ms --requests 20000",
+        line, = self.ask(self.QUEUE, "--no-plot --objective p90=10ms --no-bottleneck",
                          "curve")["lines"]
-        self.assertAlmostEqual(line["within_objective"], 1000 - math.log(10) / 0.010, delta=30)
+        self.assertTrue(0.9 <= line["within_objective"] / (1000 - math.log(10) / 0.010) <= 1)
 
     def test_the_table_of_a_curve_does_not_interpolate_across_the_knee(self):
         said = self.play(self.QUEUE, 0, options=QUICK + "--load 50,900", verb="curve")

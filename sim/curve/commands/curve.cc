@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sim/base/parse.h"
 #include "sim/base/text.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/load.h"
@@ -135,7 +136,7 @@ void load_variants(const Arguments& arguments, Curves& curves) {
 
 std::string method_of(const Scenario& scenario, const SeedList& seeds, bool is_closed) {
   const bool is_periodic = std::holds_alternative<Periodic>(scenario.workload->arrivals);
-  return formatted("seeds {}, {}, {}", seeds.text(),
+  return formatted("seeds {} and more as needed, {}, {}", seeds.text(),
                    is_closed     ? "closed loop"
                    : is_periodic ? "periodic arrivals"
                                  : "Poisson arrivals",
@@ -237,18 +238,27 @@ void choose_metrics(const Arguments& arguments, Curves& curves) {
   plan.metrics = metrics_for_all(curves.variants);
   const std::vector<Metric> nameable = nameable_metrics_of_all(curves.variants);
   const std::string usual = arguments.has("--objective") ? "p50" : "p50,p99";
-  curves.shown =
+  plan.shown =
       parse_metrics(arguments.has("--metrics") ? arguments.text("--metrics") : usual, nameable);
   for (const Requirement& each :
        parse_requirements("--objective", arguments.all("--objective"), nameable)) {
     plan.objective = each;
-    add_metrics(curves.shown, {&each.metric, 1});
+    add_metrics(plan.shown, {&each.metric, 1});
   }
   if (!std::ranges::all_of(curves.variants,
                            [](const Scenario& each) { return each.faults.empty(); }))
-    add_metrics(curves.shown, std::array{failed_metric.metric()});
-  add_metrics(plan.metrics, curves.shown);
-  for (Scenario& each : curves.variants) add_metrics(each.asked_metrics, curves.shown);
+    add_metrics(plan.shown, std::array{failed_metric.metric()});
+  add_metrics(plan.metrics, plan.shown);
+  for (Scenario& each : curves.variants) add_metrics(each.asked_metrics, plan.shown);
+}
+
+Ratio precision_of(const Arguments& arguments) {
+  if (!arguments.has("--precision")) return CurveOptions{}.precision;
+  const std::string text = arguments.text("--precision");
+  const std::optional<Ratio> precision = parse_ratio(text).value;
+  if (!precision || *precision < Ratio{1, 100} || CurveOptions{}.precision < *precision)
+    reject_value("--precision", text, "a share from 1% to 5%, such as 2%");
+  return *precision;
 }
 
 ExitCode execute_curve(const Arguments& arguments) {
@@ -261,6 +271,7 @@ ExitCode execute_curve(const Arguments& arguments) {
   const std::vector<Scenario>& variants = curves.variants;
   plan.loads = given_loads(arguments);
   plan.requests = arguments.number("--requests", 100, 10'000'000).value_or(0);
+  plan.precision = precision_of(arguments);
   plan.finds_bottleneck = !arguments.has("--no-bottleneck");
   load_variants(arguments, curves);
   choose_metrics(arguments, curves);
@@ -279,6 +290,9 @@ ExitCode execute_curve(const Arguments& arguments) {
   {
     RunCounter counter("measuring " + counted(variants.size(), "curve"));
     plan.progress = [&] { counter.count(); };
+    plan.preview = [&](const std::vector<CurveLine>& lines) {
+      counter.show_above(preview_text(curves, lines));
+    };
     curves.lines = measure_curves(variants, seeds, plan, pool);
   }
   Result result = curve_result(curves);
@@ -312,18 +326,21 @@ CommandSpec curve_spec() {
       "  ballast curve FILE --clients 1,10,100,1000\n"
       "  ballast curve haproxy.cfg new.cfg --service 20ms --concurrency 4\n\n"
       "The command finds the capacity of each line: the highest throughput at which at most 1 %\n"
-      "of the requests fail and no backlog grows. It measures eight loads up to there and two\n"
-      "beyond, in the steady state, with the same seeds for each line. It adds no faults.\n"
-      "With several seeds, a capacity has a 95 % interval. The load within --objective is one at\n"
-      "which ten fresh seeds meet the bound with their whole 95 % interval.\n"
-      "To find the bottleneck, it doubles each resource and each limit, and measures again.",
+      "of the requests fail and no backlog grows. It measures loads up to there and beyond, in\n"
+      "the steady state, with the same seeds for each line. It adds no faults. Runs grow until\n"
+      "the 95 % intervals of the capacity and of the load within --objective reach about 5 % to\n"
+      "each side, and those of the latencies 15 %. Fresh seeds confirm the load within the bound.\n"
+      "To find the bottleneck, it doubles each busy resource and each limit, and measures again.",
       {files_option,
        {"--vary", "PATH=A,B,C", "Draw a line for each value; may be repeated", Occurs::any_number},
        {"--objective", "BOUND", "Find the highest load within this bound, as in p99=20ms"},
        {"--load", "RATES", "Measure these loads, as in 100/s,200/s or 100/s:900/s:100/s"},
        {"--clients", "COUNTS", "Measure closed loops of this many clients, as in 1,10,100"},
-       {"--seeds", "A..B", "Seeds to run at each load; default 1..3"},
-       {"--requests", "N", "Requests to measure in each run; default 10000, more for endpoints"},
+       {"--precision", "SHARE",
+        "Ask for narrower intervals than 5%; half as wide takes four times as long"},
+       {"--seeds", "A..B",
+        "Seeds to run at each load; default 1..3, and the next ones where needed"},
+       {"--requests", "N", "Measure this many requests in each run, whatever precision that gives"},
        metrics_option,
        {"--no-bottleneck", "", "Leave out the runs that find the bottleneck"},
        {"--no-plot", "", "Draw no picture"},

@@ -259,8 +259,8 @@ class Fit {
     pool_->run_all(runs.size(), [&](std::size_t i) {
       const Task& task = tasks[i / seeds];
       if (!task.scenario) return;
-      runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds], requests_,
-                             with_predicted ? LoadPurpose::checked_metrics : LoadPurpose::metrics);
+      runs[i] = measure_load(*task.scenario, task.point->load, seeds_[i % seeds],
+                             {.requests = requests_, .checks = with_predicted});
       counter_.count();
     });
     std::vector<std::vector<double>> values(sets.size());

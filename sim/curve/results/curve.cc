@@ -5,17 +5,13 @@
 #include "sim/base/rounded.h"
 #include "sim/base/text.h"
 #include "sim/command/arguments.h"
+#include "sim/curve/line_search.h"
 #include "sim/curve/upgrades.h"
 #include "sim/measure/latency.h"
 #include "sim/measure/metric.h"
 
 namespace ballast {
 namespace {
-
-// Lines that differ by less are level, in percent. Queues settle slowly near the capacity, so that
-// is known less well.
-constexpr std::uint64_t level_percent = 5;
-constexpr std::uint64_t level_capacity_percent = 10;
 
 std::string rate_text(std::uint64_t milli) { return to_text(OfferedLoad{milli}); }
 std::string objective_text(const Requirement& objective) {
@@ -33,13 +29,13 @@ std::string capacity_text(const CurveLine& line) {
   if (line.capacity == 0) return "-";
   if (line.is_saturated) return rate_text(line.capacity);
   const CurvePoint& limit = *line.at_limit();
-  if (!limit.is_overloaded || limit.load.clients > 0) return ">= " + rate_text(line.capacity);
+  if (!limit.is_overloaded() || limit.load.clients > 0) return ">= " + rate_text(line.capacity);
   return rate_text(line.capacity) + " to " + to_text(limit.load);
 }
 
 // "654/s [630, 690]"
 std::string capacity_with_interval(const CurveLine& line) {
-  if (!line.capacity_interval) return capacity_text(line);
+  if (!line.capacity_interval || !line.is_saturated) return capacity_text(line);
   const auto number = [](std::uint64_t milli) { return replaced(rate_text(milli), "/s", ""); };
   return formatted("{} [{}, {}]", capacity_text(line), number(line.capacity_interval->low),
                    number(line.capacity_interval->high));
@@ -61,38 +57,43 @@ std::string upgrade_text(const CapacityGain& gain) {
 
 std::string bottleneck_text(const CurveLine& line) {
   if (line.heaviest() == nullptr) return why_not_sustained(line);
-  if (!line.is_saturated && !line.at_limit()->is_overloaded) return "not reached";
+  if (!line.is_saturated && !line.at_limit()->is_overloaded()) return "not reached";
   if (line.gains.empty()) return "not measured";
   return line.bottleneck() == nullptr ? "no single resource or limit"
                                       : upgrade_text(*line.bottleneck());
 }
 
-// Returns a row for each upgrade that adds capacity, unless upgrading fewer groups does as well.
-// The last row has those that add none.
+// "+60 % [45, 77]"
+std::string gain_text(const CapacityGain& gain) {
+  if (!gain.low) return formatted("+{} %", gain.percent);
+  return formatted("+{} % [{}, {}]", gain.percent, *gain.low,
+                   gain.high ? std::to_string(*gain.high) : "...");
+}
+
+// Returns a row for each upgrade that adds capacity. The last row has those that add none.
 std::vector<std::string> gain_rows(const CurveLine& line, bool names_groups) {
-  const auto row = [](const std::string& gain, const std::string& what) {
-    constexpr std::size_t width = sizeof "+100 %";
-    return formatted("{}{}  {}", std::string(width - std::min(width, gain.size()), ' '), gain,
-                     what);
-  };
-  std::vector<std::string> rows, useless;
+  std::vector<std::pair<std::string, std::string>> rows;
+  std::vector<std::string> useless;
   for (const CapacityGain& gain : line.gains) {
-    const auto does_as_well = [&](const CapacityGain& other) {
-      return other.what == gain.what && other.groups.size() < gain.groups.size() &&
-             other.percent + CapacityGain::least_percent >= gain.percent;
-    };
     if (gain.percent == 0) {
       useless.push_back(gain.what);
-    } else if (std::ranges::none_of(line.gains, does_as_well)) {
-      rows.push_back(
-          row(formatted("+{} %", gain.percent), names_groups ? upgrade_text(gain) : gain.what));
+      continue;
     }
+    const std::string next = gain.full_resource.empty() ? "" : "then full: " + gain.full_resource;
+    rows.emplace_back(gain_text(gain),
+                      joined({names_groups ? upgrade_text(gain) : gain.what, next}, "; "));
   }
-  if (useless.empty()) return rows;
-  const std::string rest = rows.empty() ? "anything" : "anything else";
-  rows.push_back(
-      row(formatted("< {} %", CapacityGain::least_percent), names_groups ? rest : joined(useless)));
-  return rows;
+  if (!useless.empty()) {
+    const std::string rest = rows.empty() ? "anything" : "anything else";
+    rows.emplace_back(formatted("< {} %", CapacityGain::least_percent),
+                      names_groups ? rest : joined(useless));
+  }
+  std::size_t width = 0;
+  for (const auto& [gain, what] : rows) width = std::max(width, gain.size());
+  std::vector<std::string> texts;
+  for (const auto& [gain, what] : rows)
+    texts.push_back(gain + std::string(width + 2 - gain.size(), ' ') + what);
+  return texts;
 }
 
 // A metric at a throughput, between the neighbouring points; nothing beyond the heaviest.
@@ -100,14 +101,14 @@ std::optional<std::uint64_t> value_at(const Curves& curves, std::size_t line,
                                       std::string_view metric, std::uint64_t milli) {
   const CurvePoint* below = nullptr;
   for (const CurvePoint& point : curves.lines[line].points) {
-    if (point.is_overloaded) continue;
-    if (point.throughput() >= milli) {
+    if (point.is_overloaded()) continue;
+    if (point.throughput >= milli) {
       const auto high = point.value(curves.options.metrics, metric);
       const auto low =
           below == nullptr ? std::nullopt : below->value(curves.options.metrics, metric);
       if (!low || !high) return high;
-      const Wide to_below = milli - below->throughput();
-      const Wide to_above = point.throughput() - milli;
+      const Wide to_below = milli - below->throughput;
+      const Wide to_above = point.throughput - milli;
       return static_cast<std::uint64_t>((*high * to_below + *low * to_above) /
                                         (to_below + to_above));
     }
@@ -116,24 +117,27 @@ std::optional<std::uint64_t> value_at(const Curves& curves, std::size_t line,
   return std::nullopt;
 }
 
-// The lines whose p99 at this throughput is the lowest, or level with it.
+// The lines whose p99 at this throughput is the lowest, or within the precision of it.
 std::vector<std::size_t> fastest_at(const Curves& curves, std::uint64_t milli) {
   std::vector<std::uint64_t> p99s;
   for (std::size_t i = 0; i < curves.lines.size(); ++i)
     p99s.push_back(value_at(curves, i, p99_metric.info.name, milli).value_or(MetricValue::most));
+  const std::uint64_t lowest = std::ranges::min(p99s);
   std::vector<std::size_t> fastest;
   for (std::size_t i = 0; i < p99s.size(); ++i) {
-    if (p99s[i] * 100 <= std::ranges::min(p99s) * (100 + level_percent)) fastest.push_back(i);
+    if (p99s[i] - lowest <=
+        curves.options.precision.of(lowest * CurveOptions::latency_precision_factor))
+      fastest.push_back(i);
   }
   return fastest;
 }
 
-// The lines whose load is the highest, or level with it.
-std::vector<std::size_t> highest_of(const std::vector<std::uint64_t>& loads,
-                                    std::uint64_t percent) {
+// The lines whose interval reaches above the low end of all others, or that have the same load.
+std::vector<std::size_t> highest_of(const std::vector<LoadInterval>& loads) {
+  const std::uint64_t best = std::ranges::max(loads, {}, &LoadInterval::low).low;
   std::vector<std::size_t> highest;
   for (std::size_t i = 0; i < loads.size(); ++i) {
-    if (loads[i] * (100 + percent) >= std::ranges::max(loads) * 100) highest.push_back(i);
+    if (loads[i].low == best || loads[i].high > best) highest.push_back(i);
   }
   return highest;
 }
@@ -155,9 +159,9 @@ std::uint64_t compared_load(const Curves& curves) {
   for (const CurveLine& line : curves.lines) {
     const CurvePoint* chosen = line.lightest();
     for (const CurvePoint& point : line.points) {
-      if (!point.is_overloaded && point.throughput() <= line.capacity * 4 / 5) chosen = &point;
+      if (!point.is_overloaded() && point.throughput <= line.capacity * 4 / 5) chosen = &point;
     }
-    if (chosen != nullptr) loads.push_back(chosen->throughput());
+    if (chosen != nullptr) loads.push_back(chosen->throughput);
   }
   return loads.empty() ? 0 : std::ranges::min(loads);
 }
@@ -165,7 +169,7 @@ std::uint64_t compared_load(const Curves& curves) {
 std::uint64_t lightest_common_load(const Curves& curves) {
   std::uint64_t load = 0;
   for (const CurveLine& line : curves.lines) {
-    if (line.lightest() != nullptr) load = std::max(load, line.lightest()->throughput());
+    if (line.lightest() != nullptr) load = std::max(load, line.lightest()->throughput);
   }
   return load;
 }
@@ -177,37 +181,53 @@ std::string about_rate(std::uint64_t milli) {
   return rate_text((milli + milli / 200) / unit * unit);
 }
 
+// The rate of a load, or the throughput of a closed loop.
+std::uint64_t rate_of(const CurvePoint& point) {
+  return point.load.clients > 0 ? three_digits(point.throughput) : point.load.milli;
+}
+
 // The highest load that was confirmed to meet the objective; 0 if there is none.
 std::uint64_t load_within(const CurveLine& line) {
-  if (!line.confirmed) return 0;
-  const OfferedLoad load = line.confirmed->load;
-  return load.clients > 0 ? round_rate_down(line.confirmed->throughput()) : load.milli;
+  return line.confirmed ? rate_of(line.confirmed->point) : 0;
 }
 
-std::string within_text(const Curves& curves, const CurveLine& line) {
+// The next load that clearly misses the objective; 0 if there is none.
+std::uint64_t load_beyond(const CurveLine& line) {
+  return line.confirmed && line.confirmed->clear_miss ? line.confirmed->clear_miss->milli : 0;
+}
+
+bool has_met_objective(const CurveLine& line) {
+  return std::ranges::any_of(line.points, is_likely, &CurvePoint::meets_objective);
+}
+
+std::string within_text(const CurveLine& line) {
   if (line.confirmed) return rate_text(load_within(line));
-  return curves.options.objective && line.within(curves.options) ? "not confirmed" : "never";
+  return has_met_objective(line) ? "not confirmed" : "never";
 }
 
-// Holds the figures of the runs that have confirmed the load.
+// Holds the figures of the point that has confirmed the load.
 ResultCell confirmation_cell(const Curves& curves, const CurveLine& line) {
   if (!line.confirmed) return {};
   const std::vector<Metric>& metrics = curves.options.metrics;
   const Metric& metric = curves.options.objective->metric;
-  const MetricEstimate value =
-      line.confirmed->totals.estimate(metrics, index_of(metrics, metric.name));
-  return object_cell({{"seeds", confirming_seeds(curves.seeds).text()},
+  const CurvePoint& point = line.confirmed->point;
+  const MetricEstimate value = point.estimate(metrics, metric.name);
+  return object_cell({{"seeds", line.confirmed->fresh_seeds},
+                      {"throughput", rate_cell(point.throughput, "")},
                       {metric.key(), estimate_cell(metric.unit, value)}});
 }
 
 std::string objective_headline(const Curves& curves) {
   const std::string objective = objective_text(*curves.options.objective);
   std::vector<std::uint64_t> loads;
-  for (const CurveLine& line : curves.lines) loads.push_back(load_within(line));
+  std::vector<LoadInterval> intervals;
+  for (const CurveLine& line : curves.lines) {
+    loads.push_back(load_within(line));
+    intervals.push_back({loads.back(), load_beyond(line)});
+  }
   const auto best = static_cast<std::size_t>(std::ranges::max_element(loads) - loads.begin());
   const std::string& metric = curves.options.objective->metric.name;
-  const auto has_met = [&](const CurveLine& line) { return line.within(curves.options); };
-  if (loads[best] == 0 && std::ranges::any_of(curves.lines, has_met)) {
+  if (loads[best] == 0 && std::ranges::any_of(curves.lines, has_met_objective)) {
     return formatted(
         "Some loads met {}, but fresh seeds confirmed none of them; longer runs may tell.",
         objective);
@@ -216,11 +236,12 @@ std::string objective_headline(const Curves& curves) {
     return formatted("{} has no value in these runs, so the objective cannot be judged.", metric);
   if (loads[best] == 0) return formatted("No measured load meets {}.", objective);
   std::vector<std::string> level;
-  for (const std::size_t line : highest_of(loads, level_percent)) {
+  for (const std::size_t line : highest_of(intervals)) {
     if (line != best)
       level.push_back(formatted("{} ({})", curves.labels[line], rate_text(loads[line])));
   }
-  const bool is_last = curves.lines[best].confirmed->load == curves.lines[best].points.back().load;
+  const bool is_last =
+      curves.lines[best].confirmed->point.load == curves.lines[best].points.back().load;
   return formatted("{} carries {}{}{} within {}{}.", curves.labels[best],
                    loads.size() > 1 ? "the most load, " : "", is_last ? "at least " : "",
                    rate_text(loads[best]) + (loads.size() > 1 ? "," : ""), objective,
@@ -243,10 +264,15 @@ std::string curve_headline(const Curves& curves) {
                      limit == nullptr ? "" : ", and the bottleneck is the " + upgrade_text(*limit));
   }
   std::vector<std::uint64_t> capacities;
-  for (const CurveLine& line : lines) capacities.push_back(line.capacity);
+  std::vector<LoadInterval> intervals;
+  for (const CurveLine& line : lines) {
+    capacities.push_back(line.capacity);
+    intervals.push_back(
+        line.capacity_interval.value_or(LoadInterval{line.capacity, line.capacity}));
+  }
   const bool are_known = std::ranges::all_of(
       lines, [](const CurveLine& line) { return line.is_saturated || line.capacity == 0; });
-  const std::vector<std::size_t> highest = highest_of(capacities, level_capacity_percent);
+  const std::vector<std::size_t> highest = highest_of(intervals);
   const std::string most = formatted("{} capacity, {}", leaders_text(curves, highest, "highest"),
                                      rate_text(std::ranges::max(capacities)));
   const std::uint64_t light = lightest_common_load(curves);
@@ -274,29 +300,30 @@ std::vector<ResultRow> point_rows(const Curves& curves, std::size_t line) {
         {"line", curves.labels[line]},
         {"offered", "offered", rate_cell(point.load.milli, to_text(point.load))},
         {"clients", point.load.clients == 0 ? ResultCell() : std::uint64_t{point.load.clients}},
-        {"overloaded", "overloaded", point.is_overloaded},
+        {"overloaded", "overloaded", point.is_overloaded()},
         {"invoked", point.invoked},
         {"ok", point.ok},
         {"refused", point.refused}};
     for (std::size_t k = 0; k < metrics.size(); ++k) {
       const Metric& metric = metrics[k];
-      const bool is_shown = metric.is_share_of_failures() ||
-                            metric.statistic == RequestStatistic::throughput ||
-                            index_of(curves.shown, metric.name) < curves.shown.size();
-      const bool is_steady = !point.is_overloaded || !metric.is_latency();
-      row.push_back({metric.key(), is_shown ? metric.name : "",
-                     estimate_cell(metric.unit, is_steady ? point.totals.estimate(metrics, k)
-                                                          : MetricEstimate{})});
+      const bool is_shown =
+          metric.is_share_of_failures() || metric.statistic == RequestStatistic::throughput ||
+          index_of(curves.options.shown, metric.name) < curves.options.shown.size();
+      const bool is_steady = !point.is_overloaded() || !metric.is_latency();
+      row.push_back(
+          {metric.key(), is_shown ? metric.name : "",
+           estimate_cell(metric.unit, is_steady ? point.estimates[k] : MetricEstimate{})});
     }
     for (std::size_t r = 0; r < resource_count; ++r) {
-      const BusiestNode& most = point.busiest[r];
+      const auto resource = static_cast<Resource>(r);
+      const BusiestNode most = point.busiest(resource);
       ResultCell busy = most.node ? metric_cell(MetricUnit::share, most.share) : ResultCell();
       if (most.node)
         busy.text =
             joined({formatted("{} on {}", busy.text, most.node), most.main_activity}, ", mostly ");
-      const auto resource = static_cast<Resource>(r);
       row.push_back({formatted("{}_busy", resource),
-                     points.back().busiest[r].node ? formatted("busiest {}", resource) : "", busy});
+                     points.back().busiest(resource).node ? formatted("busiest {}", resource) : "",
+                     busy});
     }
     rows.push_back(std::move(row));
   }
@@ -310,26 +337,32 @@ ResultTable line_table(const Curves& curves) {
   for (std::size_t i = 0; i < curves.lines.size(); ++i) {
     const CurveLine& line = curves.lines[i];
     ResultRow row{{"label", curves.varied.empty() ? "line" : curves.varied, curves.labels[i]}};
-    for (const Metric& metric : curves.shown)
+    for (const Metric& metric : curves.options.shown)
       row.push_back(
           {"", metric.name, metric_cell(metric.unit, value_at(curves, i, metric.name, load))});
-    const CapacityInterval interval = line.capacity_interval.value_or(CapacityInterval{});
+    const LoadInterval interval =
+        line.is_saturated ? line.capacity_interval.value_or(LoadInterval{}) : LoadInterval{};
     std::vector<ResultRow> gains;
     for (const CapacityGain& gain : line.gains)
       gains.push_back({{"doubled", gain.what},
                        {"groups", json_cell(to_json(gain.groups))},
-                       {"percent", gain.percent}});
+                       {"percent", gain.percent},
+                       {"low", number_cell(gain.low ? std::to_string(*gain.low) : "")},
+                       {"high", number_cell(gain.high ? std::to_string(*gain.high) : "")},
+                       {"then_full", gain.full_resource.empty() ? ResultCell()
+                                                                : ResultCell(gain.full_resource)}});
     row.insert(
         row.end(),
         {{"settings", object_cell(curves.settings[i])},
          {"capacity", "capacity", rate_cell(line.capacity, capacity_with_interval(line))},
-         {"capacity_low", line.capacity_interval
+         {"capacity_low", interval.high > 0
                               ? number_cell(fixed_point(static_cast<std::int64_t>(interval.low), 3))
                               : ResultCell()},
          {"capacity_high", rate_cell(interval.high, "")},
          {"saturated", line.is_saturated},
          {"within_objective", objective ? objective_text(*objective) : "",
-          rate_cell(load_within(line), within_text(curves, line))},
+          rate_cell(load_within(line), within_text(line))},
+         {"beyond_objective", rate_cell(load_beyond(line), "")},
          {"confirmation", confirmation_cell(curves, line)},
          {"bottleneck", "bottleneck", bottleneck_text(line)},
          {"gains", list_cell(gains)},
@@ -342,13 +375,56 @@ ResultTable line_table(const Curves& curves) {
         "the metrics are those at about {}{}", about_rate(load),
         lightest_common_load(curves) > load * 5 / 4 ? ", or at a line's lightest load" : ""));
   if (std::ranges::any_of(curves.lines, load_within))
-    table.footnotes.push_back(formatted("the fresh seeds {} have confirmed each load within {}",
-                                        confirming_seeds(curves.seeds).text(),
-                                        objective_text(*objective)));
+    table.footnotes.push_back("fresh seeds have confirmed each load within " +
+                              objective_text(*objective));
   return table;
 }
 
+// Says which figures of a line are less precise than promised.
+std::vector<Note> precision_notes(const CurveLine& line, const CurveOptions& options) {
+  std::vector<Note> notes;
+  const auto& [of_capacity, of_objective, latencies] = line.imprecision;
+  std::vector<std::string> vague, loads;
+  if (of_capacity) vague.emplace_back("the capacity");
+  if (of_objective) vague.emplace_back("the load within the objective");
+  for (const OfferedLoad load : latencies) loads.push_back(to_text(load));
+  if (!loads.empty()) vague.push_back("the latencies at " + first_few(loads, 3));
+  if (!vague.empty() && options.requests == 0) {
+    notes.push_back(
+        Note("imprecise", formatted("even the longest runs leave wide intervals for {}; "
+                                    "a smaller --precision allows longer ones",
+                                    joined(vague, " and for "))));
+  }
+  if (line.requests_without_collapse > 0) {
+    notes.push_back(Note("retry_storm",
+                         formatted("retries make the system collapse by chance; the capacity has "
+                                   "held for {}, and a longer time may see a collapse at less",
+                                   counted(line.requests_without_collapse, "request"))));
+  }
+  return notes;
+}
+
 }  // namespace
+
+std::string preview_text(const Curves& curves, const std::vector<CurveLine>& lines) {
+  std::size_t width = 0;
+  for (const std::string& label : curves.labels) width = std::max(width, label.size());
+  std::string text;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const CurveLine& line = lines[i];
+    const std::string& label = curves.labels[i];
+    text += formatted("  {}{}  capacity {}", label, std::string(width - label.size(), ' '),
+                      capacity_with_interval(line));
+    const auto last =
+        std::find_if(line.points.rbegin(), line.points.rend(),
+                     [](const CurvePoint& point) { return is_likely(point.meets_objective); });
+    if (last != line.points.rend())
+      text += formatted(", {} up to about {}", objective_text(*curves.options.objective),
+                        rate_text(rate_of(*last)));
+    text += '\n';
+  }
+  return text;
+}
 
 ResultTable point_table(const Curves& curves) {
   ResultTable table;
@@ -375,6 +451,8 @@ Result curve_result(const Curves& curves) {
       const std::string gain = formatted("the capacity is {} % higher", line.gain_in_order);
       result.notes.push_back(reordering_note(gain).labelled(label));
     }
+    for (const Note& each : precision_notes(line, curves.options))
+      result.notes.push_back(each.labelled(label));
     if (line.cost_of_faults == 0) continue;
     const Note note("faults_cost_requests",
                     formatted("the faults cost {} of the requests even at a "
@@ -386,8 +464,13 @@ Result curve_result(const Curves& curves) {
       std::string(failures_count),
       "in overload no latency is steady: the backlog grows, or requests are refused"};
   std::vector<std::string> shown;
-  for (const Metric& metric : curves.shown) shown.push_back(metric.name);
-  result.data = {{"varied", curves.varied}, {"asked_metrics", json_cell(to_json(shown))}};
+  for (const Metric& metric : curves.options.shown) shown.push_back(metric.name);
+  result.data = {
+      {"varied", curves.varied},
+      {"asked_metrics", json_cell(to_json(shown))},
+      {"precision", curves.options.requests > 0
+                        ? ResultCell()
+                        : metric_cell(MetricUnit::share, curves.options.precision.of(1'000'000))}};
   if (const std::optional<Requirement>& objective = curves.options.objective) {
     result.data.push_back(
         {"objective",

@@ -10,7 +10,6 @@ struct Curves {
   std::string varied;  // the short names of the settings; empty for a single line
   CurveOptions options;
   SeedList seeds;
-  std::vector<Metric> shown;  // in the table and the picture
   // By line:
   std::vector<std::string> labels;
   std::vector<ResultRow> settings;  // These hold the value of each varied path.
@@ -20,6 +19,8 @@ struct Curves {
 
 // The headline, the tables, and the gains of the upgrades.
 Result curve_result(const Curves& curves);
+// Returns a line of text for each line of the curve, which says what is known of it so far.
+std::string preview_text(const Curves& curves, const std::vector<CurveLine>& lines);
 // A row for each point of each line, for curve.csv.
 ResultTable point_table(const Curves& curves);
 
