@@ -1,5 +1,6 @@
 """The program behind `ballast plot`, whose help explains the arguments."""
 import argparse
+import csv
 import json
 import os
 import re
@@ -23,6 +24,8 @@ KINDS = {
     "elections": tails.elections, "messages": grids.messages, "spread": grids.spread,
     "detection": detection.tradeoff, "outages": tails.outages, "tiers": timeline.tiers,
 }
+# These kinds draw baselines in a way of their own. To the others they are further series.
+WITH_BASELINES = ("curve", "compare", "metrics", "throughput", "against", "heat")
 USUAL_COUNT = 2  # of pictures, if the user names no kind
 INCHES = {"in": 1, "cm": 1 / 2.54, "mm": 1 / 25.4, "pt": 1 / 72}
 
@@ -45,6 +48,7 @@ def arguments():
     parser.add_argument("words", nargs="+")
     parser.add_argument("--out")
     parser.add_argument("--title", type=data.as_label)
+    parser.add_argument("--name", action="append", default=[])
     parser.add_argument("--size")
     parser.add_argument("--style")
     parser.add_argument("--cells", action="append", default=[])
@@ -82,6 +86,8 @@ def mistakes_in(options):
     if options.style is not None and options.style not in style.known_styles():
         mistakes.append(f'--style: got "{options.style}"; expected one of '
                         + ", ".join(style.known_styles()))
+    mistakes += [f'--name: got "{each}"; expected OLD=NEW, such as "hedge_ms=Hedging delay (ms)"'
+                 for each in options.name if not each.partition("=")[0].strip() or "=" not in each]
     if names_one_file(options.out) and (len(options.kinds) > 1 or "all" in options.kinds):
         mistakes.append(f"--out: the file {options.out} holds one picture; name one kind, or give "
                         "a folder")
@@ -109,6 +115,8 @@ def draw(kind, results, options):
         raise data.NoData(f"{kind}: the results of `ballast curve` have only the kind curve")
     if results.is_choice and kind not in ("heat", "metrics"):
         raise data.NoData(f"{kind}: the choice of a setting has only the kinds heat and metrics")
+    if kind not in WITH_BASELINES:
+        results = results.with_baselines()
     if kind in ("curve", "compare", "metrics"):
         return function(results, options.metrics)
     return function(results, options.value) if kind == "heat" else function(results)
@@ -122,7 +130,9 @@ def main():
     if mistakes := mistakes_in(options):
         print(*(f"ballast: {each}" for each in mistakes), sep="\n", file=sys.stderr)
         return 64
-    style.set_up(options.title, options.size and inches(options.size), options.style)
+    names = {" ".join(old.split()): data.as_label(new)
+             for old, _, new in (each.partition("=") for each in options.name)}
+    style.set_up(options.title, options.size and inches(options.size), options.style, names)
     written = []
     missing = []
     try:
@@ -170,6 +180,9 @@ def main():
         if not options.json:
             print(*paths, sep="\n", flush=True)
         written += paths
+    for old in names if written else []:
+        if old not in style.wishes.used_names:
+            print(f'ballast: warning: --name: no picture has the name "{old}"', file=sys.stderr)
     if options.json:
         print(json.dumps({"pictures": written}, indent=2))
     if (options.kinds and not wants_all) or not written:
@@ -180,4 +193,12 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError,
+            csv.Error) as error:
+        # Results are files that anybody may have edited, so any part of them may be missing.
+        progress()
+        print(f"ballast: these results cannot be drawn ({type(error).__name__}: {error}); if they "
+              "are unchanged results of this version, please report that as a bug", file=sys.stderr)
+        sys.exit(65)

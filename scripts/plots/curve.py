@@ -1,8 +1,9 @@
 """The picture of `ballast curve`: latencies against throughput, and goodput against load."""
 import textwrap
 
-from matplotlib.collections import LineCollection
+from matplotlib.collections import PolyCollection
 
+import multiples
 import style
 from data import NoData, as_label, metrics_of
 
@@ -11,6 +12,8 @@ GREY = "#555555"
 AGAINST_LOAD = ("throughput", "failed")
 # If the capacities differ by more than this factor, a linear axis squeezes the slower lines.
 WIDE = 3
+STAR = {"linestyle": "none", "marker": "*", "markersize": 14, "markeredgecolor": "white",
+        "markeredgewidth": 0.6, "zorder": 3}
 
 
 def draw_line(ax, line, name, look):
@@ -24,11 +27,13 @@ def draw_line(ax, line, name, look):
     rate = style.amount(line["capacity"], "number")
     capacity = f", up to {rate}/s" if line["saturated"] else ""
     ax.plot(x, [m.value for m in values], label=as_label(line["label"]) + capacity, **look)
-    # Few seeds can give a huge interval. The values set the scale, and the frame cuts it off.
+    # The values set the scale, and the frame cuts off a huge interval.
     beyond_frame = 1e6 * max((m.value for m in values), default=0)
-    bars = [[(at, m.low), (at, min(m.high, beyond_frame))] for at, m in zip(x, values)]
-    ax.add_collection(LineCollection(bars, color=look["color"], linewidth=0.9, alpha=0.55),
-                      autolim=False)
+    band = [*zip(x, (m.low for m in values)),
+            *reversed([*zip(x, (min(m.high, beyond_frame) for m in values))])]
+    if band:
+        ax.add_collection(PolyCollection([band], color=look["color"], alpha=0.15, linewidth=0),
+                          autolim=False)
     failing = [(at, own[name].value) for at, (_, own) in zip(x, points) if own["failed"].value]
     if failing and name != "failed":
         ax.plot(*zip(*failing), linestyle="none", marker="o", markersize=9, fillstyle="none",
@@ -38,11 +43,35 @@ def draw_line(ax, line, name, look):
     return values
 
 
-def draw_panel(ax, summary, lines, name):
+def mark_confirmed(ax, line, name, colour):
+    """Stars the point of the load that the headline promises."""
+    if confirmation := line.get("confirmation"):
+        metric = metrics_of(confirmation).get(name)
+        at = line["within_objective"] if name in AGAINST_LOAD else confirmation.get("throughput")
+        if metric and at and not (name in AGAINST_LOAD and line["points"][0]["clients"]):
+            ax.plot(at, metric.value, color=colour, **STAR)
+
+
+def draw_baselines(ax, results, name):
+    """A baseline has one load, so it is a point. Returns the values that it has drawn."""
+    values = []
+    for (each, _), marker in zip(multiples.baseline_looks(results), style.MARKERS):
+        own = each.metrics
+        if name in own and name not in AGAINST_LOAD and "throughput" in own:
+            ax.plot(own["throughput"].value, own[name].value, linestyle="none", marker=marker,
+                    markersize=7, color="black", label=each.label)
+            values.append(own[name])
+    return values
+
+
+def draw_panel(ax, results, lines, name):
     values = [m for line, colour, marker in zip(lines, style.COLOURS, style.MARKERS)
               for m in draw_line(ax, line, name, {"color": colour, "marker": marker})]
+    values += draw_baselines(ax, results, name)
+    for line, colour in zip(lines, style.COLOURS):
+        mark_confirmed(ax, line, name, colour)
     unit = values[0].unit if values else "number"
-    objective = summary.get("objective")
+    objective = results.curve.get("objective")
     if objective and objective["metric"] == name:
         ax.axhline(objective["bound"] / (1e9 if unit == "duration" else 1), color=GREY,
                    linestyle="--", linewidth=0.9, label="objective")
@@ -73,8 +102,9 @@ def legend(fig, axes, lines):
         axes[-1].plot([], [], linestyle="none", marker="o", markersize=9, fillstyle="none",
                       label="some requests failed", color=GREY)
     if any(point["throughput"]["runs"] > 1 for point in points):
-        axes[-1].plot([], [], linestyle="none", marker="|", markersize=10, color=GREY,
-                      label="95 % interval over the seeds")
+        axes[-1].fill([], [], color=GREY, alpha=0.15, linewidth=0, label="95 % interval")
+    if any(line.get("confirmation") for line in lines):
+        axes[-1].plot([], [], color=GREY, label="confirmed load", **STAR)
     entries = {label: handle for ax in axes
                for handle, label in zip(*ax.get_legend_handles_labels())}
     fitting = int(fig.get_figwidth() * 15) // (max(map(len, entries)) + 8)
@@ -89,12 +119,14 @@ def picture(results, wanted=None, narrow=False):
     lines = [line for line in summary.get("lines", []) if line["capacity"]]
     if not lines:
         raise NoData("curve: takes the results of `ballast curve`, with a load that was sustained")
+    if len(lines) > style.MAX_LINES:
+        raise NoData(f"curve: {len(lines)} lines are more than {style.MAX_LINES}")
     names = list(dict.fromkeys([*(wanted or results.asked), "throughput"]))
     rows = len(names) if narrow else -(-len(names) // 3)
     size = (style.PHONE_INCHES, 2 + 2.3 * rows) if narrow else (11, 1.2 + 3.2 * rows)
     fig, grid = style.figure(rows, -(-len(names) // rows), squeeze=False, figsize=size)
     for ax, name in zip(grid.flat, names):
-        draw_panel(ax, summary, lines, name)
+        draw_panel(ax, results, lines, name)
     for ax in grid.flat[len(names):]:
         ax.remove()
     legend(fig, grid.flat[:len(names)], lines)

@@ -1,9 +1,11 @@
 """Reads what `ballast run`, `sweep` and `compare` wrote."""
 import csv
 import io
+import itertools
 import json
 import math
 import os
+import pathlib
 import re
 from dataclasses import dataclass, field, replace
 
@@ -112,6 +114,7 @@ class Series:
     values: dict = field(default_factory=dict)     # of the grid
     failed: float = None                           # share of requests; None without any
     scenario: str = ""                             # the name of a cell's scenario
+    source: str = ""                               # names its result, if there are several
     folder: str = ""                               # of a run
     unfinished: float = 0                          # share of requests that were open at the end
     metrics: dict = field(default_factory=dict)   # Metric by name
@@ -164,6 +167,7 @@ class Results:
     series: list
     axes: list          # of the grid; "file" if there are several
     is_sweep: bool = False
+    name: str = ""      # tells it from the other results in its picture
     varied: str = ""    # the setting of a comparison
     confidence: str = "95 %"
     warning: str = ""     # why some runs cannot be trusted
@@ -171,9 +175,26 @@ class Results:
     heading: str = ""   # replaces the first line of the usual title
     is_choice: bool = False  # of a comparison that has chosen a setting
     curve: dict = field(default_factory=dict)  # the summary of `ballast curve`
+    # The series of further results, if those have other axes than the first. Pictures along an axis
+    # draw them as levels, and the others list them among the series.
+    baselines: list = field(default_factory=list)
 
     def only(self, series):
         return replace(self, series=series)
+
+    def with_baselines(self):
+        """The same results with the baselines among the series, which then form no grid."""
+        if not self.baselines:
+            return self
+        return replace(self, series=self.series + self.baselines, baselines=[], axes=[])
+
+    def name_of(self, axis):
+        """The shortest end of its path that tells an axis from the others."""
+        parts = axis.split(".")
+        ends = (".".join(parts[-count:]) for count in range(1, len(parts) + 1))
+        others = [other for other in self.axes if other != axis]
+        return next((end for end in ends if not end[0].isdigit()
+                     and not any(f".{other}".endswith(f".{end}") for other in others)), axis)
 
 
 def percent(share):
@@ -397,20 +418,65 @@ def name_by_settings(all_results):
             result.series[0].label = as_label(label)
 
 
+def name_by_folders(all_results):
+    """Names each result by the shortest end of its path that tells all of them apart."""
+    paths = [pathlib.Path(os.path.abspath(results.path)).parts for results in all_results]
+    count = next(count for count in itertools.count(1)
+                 if len({parts[-count:] for parts in paths}) == len(set(paths)))
+    for results, parts in zip(all_results, paths):
+        results.name = as_label("/".join(parts[-count:]))
+
+
+def as_baselines(all_results):
+    """Returns their series, each with a label that names its folder."""
+    return [replace(each, label=results.name + f": {each.label}" * (len(results.series) > 1))
+            for results in all_results for each in results.series]
+
+
+def curves_together(all_results):
+    """Draws the lines of all curves. Each other result is a baseline."""
+    curves = [results for results in all_results if results.curve]
+    points = [point for results in curves for line in results.curve["lines"]
+              for point in line["points"]]
+    if len({bool(point["clients"]) for point in points}) > 1:
+        raise NoData("curves of open and of closed loops cannot share a picture; draw them alone")
+    lines = [line | {"label": f"{results.name}: " * (len(curves) > 1) + line["label"]}
+             # The picture has the objective of the first curve, and no stars for another one.
+             | ({} if results.curve.get("objective") == curves[0].curve.get("objective")
+                else {"confirmation": None})
+             for results in curves for line in results.curve["lines"]]
+    return replace(curves[0], curve=curves[0].curve | {"lines": lines},
+                   title=" / ".join(dict.fromkeys(results.title for results in curves)),
+                   series=[each for results in curves for each in results.series],
+                   baselines=as_baselines([r for r in all_results if not r.curve]))
+
+
 def together(all_results):
     """Several results as one, with the directory in labels where two would be the same."""
     if len(all_results) == 1:
         return all_results[0]
-    if alone := [r.path for r in all_results if r.curve or r.is_choice]:
-        raise NoData(f"{alone[0]}: a curve or the choice of a setting cannot share a picture with "
-                     "other results; draw it alone")
+    name_by_folders(all_results)
+    if any(results.curve for results in all_results):
+        return curves_together(all_results)
+
+    def shape(results):
+        return set(results.axes), results.varied
+
+    first = next((each for each in all_results if each.axes or each.varied), all_results[0])
+    if others := [results for results in all_results if shape(results) != shape(first)]:
+        alike = [results for results in all_results if shape(results) == shape(first)]
+        return replace(together(alike), baselines=as_baselines(others))
+    if alone := [r.path for r in all_results if r.is_choice]:
+        raise NoData(f"{alone[0]}: the choice of a setting cannot share a picture with other "
+                     "results of the same axes; draw it alone")
     name_by_settings(all_results)
     labels = [s.label for r in all_results for s in r.series]
     for result in all_results:
         for series in result.series:
+            series.source = result.name
             if labels.count(series.label) > 1:
-                series.label += f" ({as_label(os.path.basename(os.path.normpath(result.path)))})"
-            elif result.is_sweep:
+                series.label += f" ({result.name})"
+            elif result.is_sweep and len({r.title for r in all_results}) > 1:
                 series.label = f"{result.title}, {series.label}"
     titles = list(dict.fromkeys(r.title for r in all_results))
     seeds = list(dict.fromkeys(r.seeds for r in all_results))

@@ -3,7 +3,7 @@ import numpy as np
 
 import multiples
 import style
-from data import Metric, NoData, natural, number, plain, short
+from data import Metric, NoData, natural, number, plain
 
 MAX_ROWS = 100  # of bars or boxes
 BEST_MARK = "#D55E00"  # This colour stands out from all those of the heat map.
@@ -95,6 +95,8 @@ def latency_figure(kind, results, axis, place):
         fig, axes = multiples.figure(kind, panels)
     for ax, panel in zip(axes, panels):
         draw_latency(ax, panel.lines, place)
+        for name in "p50", "p99":
+            multiples.draw_levels(ax, results, name, is_labelled=name == "p50")
         if len(panels) > 1:
             ring_failures(ax, panel.lines, place)
     style.log_time(axes[0].yaxis)
@@ -109,7 +111,8 @@ def hockey_stick(results):
                      "--vary workload.arrivals.poisson=100/s:900/s:100/s")
     axis = axes[0]
     fig, panels = latency_figure("throughput", results, axis, lambda s: throughput(s.runs))
-    style.title(fig, f"Latency against throughput, {short(axis)} rising along each line", results)
+    rising = results.name_of(axis)
+    style.title(fig, f"Latency against throughput, {rising} rising along each line", results)
     closed = "closed" in axis or "sessions" in axis
     loop = "closed loop" if closed else "open loop: from the intended send"
     multiples.name_axes(fig, panels, "operations answered ok per simulated second",
@@ -127,8 +130,8 @@ def against(results):
     texts = natural([s.values[axis] for s in results.series])
     places = [number(text) for text in texts]
     fig, panels = latency_figure("against", results, axis, lambda s: number(s.values[axis]))
-    style.title(fig, f"Latency against {axis}", results)
-    multiples.name_axes(fig, panels, axis, style.LATENCY_UPWARDS)
+    style.title(fig, f"Latency against {results.name_of(axis)}", results)
+    multiples.name_axes(fig, panels, results.name_of(axis), style.LATENCY_UPWARDS)
     if places[0] > 0 and places[-1] >= 20 * places[0]:
         panels[0].set_xscale("log")
     panels[0].set_xticks(places, texts)
@@ -193,7 +196,6 @@ def draw_heat(ax, cells, name, ticks, norm):
     ax.set_xticks(range(len(columns)), [plain(text) for text in columns],
                   rotation=45 if len(columns) > 5 else 0)
     ax.set_yticks(range(len(rows)), [plain(text) for text in rows])
-    ax.set(xlabel=across, ylabel=down)
     return image
 
 
@@ -217,16 +219,24 @@ def heat(results, wanted=None):
                                        max(3.6, 0.5 * len(ticks[axes[0]]) + 1.6) * tall))
     words = style.heading(name)
     style.title(fig, f"{words[0].upper()}{words[1:]} for each cell of the grid", results)
-    norm = heat_scale(name, metrics)
+    levels = [(each, metric) for each, _ in multiples.baseline_looks(results)
+              if (metric := heat_metric(each, name))]
+    norm = heat_scale(name, metrics + [metric for _, metric in levels])
     for ax, (title, cells) in zip(plots.flat, panels.items()):
         image = draw_heat(ax, cells, name, ticks, norm)
-        ax.set_title(title)
+        ax.set(title=title, xlabel=results.name_of(axes[1]), ylabel=results.name_of(axes[0]))
     for ax in plots.flat[len(panels):]:
         ax.remove()
     used = list(plots.flat[:len(panels)])
     bar = fig.colorbar(image, ax=used, format=lambda v, _: style.amount(v, metrics[0].unit),
                        label=words)
     bar.ax.minorticks_off()
+    for _, metric in levels:
+        bar.ax.axhline(metric.value, color=BEST_MARK, linewidth=2)
+    if levels:
+        fig.supxlabel("Marked on the scale: " + "; ".join(
+            f"{each.label}, {style.amount(metric.value, metric.unit)}" for each, metric in levels),
+            x=0.01, ha="left", fontsize=8, color=BEST_MARK, wrap=True)
     marks = {label: handle for ax in used for handle, label in zip(*ax.get_legend_handles_labels())}
     if marks:
         used[0].legend(marks.values(), marks.keys(), loc="lower right", bbox_to_anchor=(1, 1),

@@ -6,14 +6,14 @@ import textwrap
 
 import multiples
 import style
-from data import NoData, natural, number, percent
+from data import NoData, natural, number, percent, short
 from grids import check_rows, numeric_axes
 
 
 def chosen(results, wanted):
     """The names of the panels. Failed requests, and more than 1 % of open ones, always lead."""
     for name in wanted or []:
-        for each in results.series:
+        for each in results.series + results.baselines:
             each.add_percentile(name)
     known = list(dict.fromkeys(name for s in results.series for name in s.metrics))
     mistakes = [f'no metric "{name}"' + "".join(
@@ -83,6 +83,7 @@ def footnote(fig, results, *more):
 
 
 def rows_of_values(results, wanted, what):
+    results = results.with_baselines()
     series = results.series
     check_rows("metrics", series)
     names = chosen(results, wanted)
@@ -117,7 +118,7 @@ def rows_of_values(results, wanted, what):
 def compare(results, wanted=None):
     if not results.varied:
         raise NoData("compare: takes one directory of `ballast compare --out DIR`")
-    fig = rows_of_values(results, wanted, "Comparison by " + results.varied)
+    fig = rows_of_values(results, wanted, "Comparison by " + short(results.varied))
     footnote(fig, results, "Filled blue: the difference from the first row is significant.",
              "Hollow: no difference is proven.")
     return fig
@@ -133,7 +134,7 @@ def draw_along(ax, lines, name, axis, everywhere):
                         [m.value if m else math.nan for m in values], list(zip(*reaches)),
                         label=line.label, capsize=2, elinewidth=0.8, **line.look)
     scale(ax.yaxis, everywhere)
-    ax.set(xlabel=axis, ylabel=textwrap.fill(style.heading(name), 22))
+    ax.set_ylabel(textwrap.fill(style.heading(name), 22))
 
 
 def along(results, wanted, axis):
@@ -142,16 +143,17 @@ def along(results, wanted, axis):
     parts = multiples.along(results, cells, axis)
     pairs = list(itertools.product(chosen(results, wanted), parts))
     multiples.check_count("metrics", len(pairs))
-    has_legend = any(len(part.lines) > 1 for part in parts)
+    has_legend = bool(results.baselines) or any(len(part.lines) > 1 for part in parts)
     fig, axes = panels(len(pairs), 2.7, 3.6 if has_legend else 1.2,
                        columns=len(parts) if 1 < len(parts) <= 4 else None)
-    style.title(fig, f"Metrics against {axis}", results)
+    style.title(fig, f"Metrics against {results.name_of(axis)}", results)
     ticks = natural([s.values[axis] for s in cells])
     ticks = ticks[::math.ceil(sum(len(tick) + 2 for tick in ticks) / 36)]
     for ax, (name, part) in zip(axes, pairs):
-        everywhere = [s.metrics[name] for s in cells if name in s.metrics]
+        everywhere = [s.metrics[name] for s in cells + results.baselines if name in s.metrics]
+        multiples.draw_levels(ax, results, name)
         draw_along(ax, part.lines, name, axis, everywhere)
-        ax.set_title(part.title)
+        ax.set(title=part.title, xlabel=results.name_of(axis))
         if number(ticks[-1]) >= 20 * number(ticks[0]) > 0:
             ax.set_xscale("log")
             ax.minorticks_off()
@@ -165,9 +167,7 @@ def along(results, wanted, axis):
 def of_sweep(results, wanted=None):
     if not (results.is_sweep or results.is_choice or wanted):
         raise NoData("metrics: takes a sweep, or runs and --metrics")
-    # The cells of several sweeps form lines only if they make up one grid.
-    points = {tuple(s.values.values()) for s in results.series if list(s.values) == results.axes}
-    axes = numeric_axes(results) if len(points) == len(results.series) else []
+    axes = numeric_axes(results)
     if axes:
         fig = along(results, wanted,
                     max(axes, key=lambda a: len({s.values[a] for s in results.series})))

@@ -6,6 +6,7 @@ import style
 from data import NoData, label_of
 
 MAX_PANELS = 36
+MAX_BASELINES = 8
 FEWER_CELLS = "choose some cells, as in --cells count=3,5"
 
 
@@ -66,11 +67,37 @@ def arrange(series, panel_title, line_label):
 def along(results, series, axis):
     """Panels whose lines run along `axis`. One other axis makes the lines, and the rest panels."""
     others = [each for each in varying_axes(results, series) if each != axis]
+    # Two results with the same cells need a line each.
+    is_doubled = len(grouped(series, by_axes(results.axes))) < len(series)
+
+    def line_label(axes):
+        return lambda cell: ", ".join(filter(None, [cell.source * is_doubled, by_axes(axes)(cell)]))
+
     if len(others) < 2:
-        return arrange(series, lambda _: "", lambda cell: label_of(
-            {a: v for a, v in cell.values.items() if a != axis}) or results.title)
+        label = line_label([a for a in results.axes if a != axis])
+        return arrange(series, lambda _: "", lambda cell: label(cell) or results.title)
     lines = line_axis(series, others)
-    return arrange(series, by_axes([a for a in others if a != lines]), by_axes([lines]))
+    return arrange(series, by_axes([a for a in others if a != lines]), line_label([lines]))
+
+
+def baseline_looks(results):
+    """Returns each baseline with a look that no line of a grid or a curve has."""
+    dashes = ["-.", (0, (1, 1)), (0, (6, 2, 1, 2, 1, 2)), (0, (8, 3))]
+    if len(results.baselines) > MAX_BASELINES:
+        raise NoData(f"{len(results.baselines)} baselines are more than {MAX_BASELINES}; a "
+                     "baseline is a run, or a sweep of few cells")
+    return [(each, {"color": ("#000000", "#8C8C8C")[i // len(dashes)], "linewidth": 1.1,
+                    "linestyle": dashes[i % len(dashes)]})
+            for i, each in enumerate(results.baselines)]
+
+
+def draw_levels(ax, results, name, is_labelled=True):
+    """Draws the metric of each baseline across the panel, with its interval."""
+    for each, look in baseline_looks(results):
+        if metric := each.metrics.get(name):
+            ax.axhline(metric.value, label=each.label if is_labelled else None, **look)
+            if metric.low < metric.high < math.inf:
+                ax.axhspan(metric.low, metric.high, color=look["color"], alpha=0.08, linewidth=0)
 
 
 def of_cells(results, series):

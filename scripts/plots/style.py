@@ -3,7 +3,7 @@ import errno
 import os
 import re
 import textwrap
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 # The import reads the working directory's matplotlibrc, which can run code.
 started_in = os.getcwd()
@@ -37,6 +37,8 @@ class Wishes:
     """What the user has chosen for all pictures. None stands for no choice."""
     title: str = None  # An empty title is left out.
     size: tuple = None  # (width, height) in inches
+    names: dict = field(default_factory=dict)  # The keys are the texts that they replace.
+    used_names: set = field(default_factory=set)
 
 
 wishes = Wishes()
@@ -46,9 +48,9 @@ def known_styles():
     return [name for name in plt.style.available if not name.startswith("_")]
 
 
-def set_up(title=None, size=None, style=None):
+def set_up(title=None, size=None, style=None, names=()):
     """Sets the look of all later pictures. `style` is one of known_styles()."""
-    wishes.title, wishes.size = title, size
+    wishes.title, wishes.size, wishes.names = title, size, dict(names)
     matplotlib.rcdefaults()  # whatever this machine's matplotlibrc says
     plt.rcParams.update({
         "font.size": 9, "axes.titlesize": 10, "axes.titlelocation": "left", "axes.grid": True,
@@ -167,6 +169,33 @@ def legend(ax, count, **options):
         ax.legend(**options)
 
 
+def rename(fig):
+    """Replaces the names that the user has chosen, wherever they stand as whole words."""
+    if not wishes.names:
+        return
+    longest_first = sorted(wishes.names, key=len, reverse=True)
+    # A long label may have been wrapped at any space.
+    pattern = re.compile("|".join(
+        r"(?<![\w.])" + r"\s+".join(map(re.escape, old.split())) + r"(?!\w|\.\w)"
+        for old in longest_first))
+
+    def new_name(found):
+        old = " ".join(found[0].split())
+        wishes.used_names.add(old)
+        return wishes.names[old]
+
+    for ax in fig.axes:
+        # Drawing sets the texts of the ticks anew, from their formatter.
+        for axis in ax.xaxis, ax.yaxis:
+            if isinstance(axis.get_major_locator(), matplotlib.ticker.FixedLocator):
+                places = axis.get_majorticklocs()
+                texts = axis.get_major_formatter().format_ticks(places)
+                axis.set_major_formatter(matplotlib.ticker.FixedFormatter(
+                    [pattern.sub(new_name, text) for text in texts]))
+    for text in fig.findobj(matplotlib.text.Text):
+        text.set_text(pattern.sub(new_name, text.get_text()))
+
+
 def is_ours(path):
     """Whether a file may be replaced: its metadata must name this script as its creator."""
     if os.path.islink(path):
@@ -192,6 +221,7 @@ def usual_files(folder, name):
 
 def save(fig, paths):
     """Writes each file atomically, and returns the paths. Refuses to replace a stranger's file."""
+    rename(fig)
     for path in paths:
         os.makedirs(os.path.dirname(path) or ".", exist_ok=True)
         if not is_ours(path):

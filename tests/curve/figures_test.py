@@ -1,6 +1,8 @@
 """Figures for a document: one file, of a chosen size, with every cell of a grid."""
+import itertools
 import json
 import re
+import shutil
 import sys
 import xml.etree.ElementTree
 
@@ -64,6 +66,37 @@ class Figures(simulator.Case):
         self.assertNotIn("count 3", chosen)
         self.assertIn("#e24a33", (self.folder / "figure.svg").read_text())
         self.assertFalse([text for text in self.texts("--title", "") if "seeds" in text])
+
+    def test_names_are_short_and_can_be_replaced(self):
+        self.assertIn("latency", self.texts("against"))
+        renamed = self.texts("against", "--name", "random=Chance", "--name", "count 2=Two")
+        self.assertLessEqual({"Chance", "Two", "count 3"}, set(renamed))
+        self.assertFalse({"random", "count 2"} & set(renamed))
+        self.assertIn("Chance", self.texts("heat", "--name", "random=Chance"))
+        done = self.ballast("plot", "grid", "--name", "absent=x", "--out", "figure.svg")
+        self.assertIn("absent", done.stderr)
+
+    def test_any_two_results_share_a_picture_or_are_refused(self):
+        sweep = "sweep", "s.json", "--profile", "none", "--seeds", "1..2"
+        self.ballast(*sweep, "--vary", "web.count=2,3", "--out", "mine")
+        self.ballast(*sweep, "--vary", "policy=random,round_robin", "--out", "other")
+        self.ballast("run", "s.json", "--trace", "none", "--out", "run")
+        results = data.together([data.read(self.folder / name) for name in ("mine", "other")])
+        levels = {line.get_ydata()[0] for ax in metrics.of_sweep(results, ["p99"]).axes
+                  for line in ax.lines}
+        self.assertLessEqual({each.metrics["p99"].value for each in results.baselines}, levels)
+        shutil.copytree(self.folder / "mine", self.folder / "earlier/mine")
+        twice = data.together([data.read(self.folder / name) for name in ("mine", "earlier/mine")])
+        self.assertEqual(len(metrics.of_sweep(twice, ["p99"]).axes[0].containers), 2)
+        for pair in itertools.permutations(["mine", "other", "run", "choice"], 2):
+            self.ballast("plot", *pair, "--out", "pair.svg",
+                         code=(0, 66) if "choice" in pair else 0)
+
+    def test_damaged_results_give_an_error(self):
+        shutil.copytree(self.folder / "grid", self.folder / "damaged")
+        for text in "cell\n1\n", "cell,file,runs,failed_share\n9,s.json,x,y\n":
+            (self.folder / "damaged/grid.csv").write_text(text)
+            self.ballast("plot", "damaged", code=65)
 
     def test_mistakes_are_refused_before_anything_is_drawn(self):
         for words in (("--size", "7"), ("--style", "../mine"), ("--cells", "count=9"),

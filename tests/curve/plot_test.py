@@ -203,16 +203,27 @@ class Plots(simulator.Case):
         points = summary["lines"][0]["points"]
         self.assertTrue(any(point["overloaded"] for point in points))
         _, panel = style.figure()
-        curve.draw_panel(panel, summary, summary["lines"][:1], "throughput")
+        results = data.read(self.folder / "curve")
+        curve.draw_panel(panel, results, summary["lines"][:1], "throughput")
         self.assertIn(len(points), [len(line.get_xdata()) for line in panel.lines])
         quantity = panel.get_ylabel()
         self.assertTrue(quantity and quantity in drawn, quantity)
         again = json.loads(self.plot("curve", "--json").stdout)["pictures"][1]
         self.assertEqual((self.folder / again).read_text(encoding="utf-8"), drawn)
 
-    def test_one_seed_promises_no_interval(self):
-        self.ballast("curve", "balance.json", "--seeds=1", "--requests=500", "--out", "one")
-        self.assertNotIn("95 %", (self.folder / "one/plots/curve.svg").read_text("utf-8"))
+    def test_a_curve_marks_its_confirmed_load_and_takes_a_baseline(self):
+        self.ballast("curve", "balance.json", "--requests=1000", "--objective=p99=200ms",
+                     "--no-bottleneck", "--no-plot", "--out", "one")
+        results = data.together([data.read(self.folder / name) for name in ("one", "run")])
+        line, = results.curve["lines"]
+        _, panel = style.figure()
+        curve.draw_panel(panel, results, [line], "p99")
+        single = {(each.get_xdata()[0], each.get_ydata()[0]) for each in panel.lines
+                  if len(each.get_xdata()) == 1}
+        run = results.baselines[0].metrics
+        self.assertLessEqual({(line["confirmation"]["throughput"],
+                               line["confirmation"]["p99_ns"]["value"] / 1e9),
+                              (run["throughput"].value, run["p99"].value)}, single)
 
     def test_a_sweep_of_a_failover_draws_its_outages_and_any_metric(self):
         self.ballast("sweep", ROOT / "scenarios/guide/regions.json", "--seeds=1..3", "--plot",

@@ -14,7 +14,9 @@ ExitCode execute_plot(const Arguments& arguments) {
     // An empty title counts too.
     if (!arguments.all(option).empty()) options.push_back(option + "=" + arguments.text(option));
   }
-  for (const std::string& cells : arguments.all("--cells")) options.push_back("--cells=" + cells);
+  for (const std::string option : {"--cells", "--name"}) {
+    for (const std::string& each : arguments.all(option)) options.push_back(option + "=" + each);
+  }
   if (format_of(arguments) == Format::json) options.emplace_back("--json");
   std::vector<std::string> words = arguments.all("RESULTS");
   for (std::string& word : words) word = follow_to_earlier(word);
@@ -32,8 +34,9 @@ CommandSpec plot_spec() {
       "  ballast plot RESULTS throughput heat\n"
       "  ballast plot RUN OTHER_RUN --title 'Before and after'\n"
       "  ballast plot RESULTS against --cells count=3,5 --size 7x3 --title '' --out figure.pdf\n\n"
-      "Needs matplotlib. Several runs or sweeps are drawn into one picture. Words that are not\n"
-      "folders choose the kinds of pictures; by default the one or two that fit best,\n"
+      "Needs matplotlib. Several results are drawn into one picture; beside a grid or a curve,\n"
+      "those with other axes are baselines. Words that are not folders\n"
+      "choose the kinds of pictures; by default the one or two that fit best,\n"
       "and with the word all every kind that there is data for:\n"
       "  of a curve       curve\n"
       "  of a comparison  compare; if it chose a setting, heat and metrics\n"
@@ -45,6 +48,8 @@ CommandSpec plot_spec() {
        {"--out", "PATH",
         "A folder, or one file .pdf, .svg or .png; default plots/ of the first result"},
        {"--title", "TEXT", "Replace the title; '' leaves it out"},
+       {"--name", "OLD=NEW", "Replace the name of an axis or a line; may be repeated",
+        Occurs::any_number},
        {"--size", "WxH", "The size in inches, as in 7x3.5, or in other units, as in 18x9cm"},
        {"--style", "NAME", "A style of matplotlib, such as grayscale"},
        {"--cells", "PATH=A,B", "Draw only the cells of a grid with these values; may be repeated",
